@@ -53,6 +53,7 @@ export class ServerDriver implements RunningServer {
       tree,
       sessions,
       unsyncedBytes: () => store.unsyncedBytes,
+      syncedZxid: () => store.syncedZxid,
       isBlank: () => store.blank,
       diskWatch: kind.diskWatch,
       quorum: kind.quorum,

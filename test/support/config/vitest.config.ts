@@ -45,7 +45,7 @@ const SLOW = [
   'packages/server/src/serving/zookeeper-server-{connections,ensemble}.test.ts',
   'packages/server/src/quorum-server{,-garbage,-kinds}.test.ts',
   'packages/server/src/core/election/fast-leader-election-rounds.test.ts',
-  'packages/server/src/quorum-server-{bursts,full-disk,hung-leader,last-copy,port,stuck}.test.ts',
+  'packages/server/src/quorum-server-{bursts,full-disk,hung-leader,last-copy,port,stuck,turns}.test.ts',
   'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
   'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
   'packages/server/src/storage/txn-log/file-txn-log.test.ts',

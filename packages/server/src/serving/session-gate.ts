@@ -12,8 +12,9 @@
  * A leader expires a session only when its learners have reported their clients up to the session's
  * deadline (`session-reports.ts`).
  *
- * The server also stops reading from a connection while its requests wait for the disk. It cannot
- * see the client's pings then, so the session does not expire during that time either.
+ * The server keeps reading a client's pings while its request waits, so the wait does not extend the
+ * session. But it stops reading once much input of that connection waits. It cannot tell then
+ * whether the client is silent, so the session does not expire during that time.
  */
 import { ConnectRequest, ConnectResponse, ErrorCode, frame } from '@baton/jute'
 import { JuteError, Reader, Writer } from '@baton/jute'

@@ -62,8 +62,9 @@ test('a session does not expire while a slow disk keeps the server from reading 
       const [client, gone] = [await world.session(), await world.session()]
       slowSync(world, 30_000)
       const stop = world.client.clock.every(1000, () => client.send(OpCode.ping, undefined, -2))
-      for (let xid = 1; xid <= 4; xid++) client.send(OpCode.setData, setData('/', 'x'), xid)
-      for (let xid = 1; xid <= 4; xid++) gone.send(OpCode.setData, setData('/', 'y'), xid)
+      const write = setData('/', 'x'.repeat(500_000))
+      for (let xid = 1; xid <= 4; xid++) client.send(OpCode.setData, write, xid)
+      for (let xid = 1; xid <= 4; xid++) gone.send(OpCode.setData, write, xid)
       await world.sleep(25_000)
       slowSync(world, 10)
       gone.close()

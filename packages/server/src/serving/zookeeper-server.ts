@@ -6,8 +6,9 @@
  * writes. Committed txns arrive through `deliver`, with or without a role. `ServerDriver` owns this
  * object. All calls are synchronous, and their output is sent by `endTurn`.
  *
- * No load may keep the server from its quorum. So three kinds of work each have a `TimeShare`: the
- * clients' requests, output to many connections, and the committed txns, which fire the watches.
+ * No load may keep the server from its quorum. So each kind of work has a `TimeShare`: the clients'
+ * requests, each `WaitingLine`, output to many connections, and the committed txns, which fire the
+ * watches.
  *
  * The server gives its clients these guarantees:
  * - It replies to a write only after the txn is synced and applied. A failed write is a txn too.
@@ -49,9 +50,10 @@ import {
 } from '../clients/four-letter-words/four-letter-words.ts'
 import { ServerCnxnFactory } from '../clients/connections/server-cnxn-factory.ts'
 import type { ServerCnxn } from '../clients/connections/server-cnxn.ts'
+import { WaitingLine } from '../clients/connections/waiting-line.ts'
 import { Proposer, type ProposerOptions } from '../core/requests/proposer.ts'
 import { LearnerProposer, type LearnerProposerOptions } from '../core/requests/learner-proposer.ts'
-import { isLargeRead, LARGE_BYTES } from '../core/requests/large-reads.ts'
+import { hasLargeReply } from '../core/requests/large-reads.ts'
 import { operationOf } from '../core/requests/operations.ts'
 import { PrepRequestProcessor } from '../core/requests/prep-request-processor.ts'
 import { RequestPipeline, type Obstacle, type TurnTime } from '../core/requests/request-pipeline.ts'
@@ -99,6 +101,8 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
    * exceeds a limit, the server stops reading requests.
    */
   readonly unsyncedBytes: () => number
+  /** Returns the zxid of the last txn that is synced to disk. */
+  readonly syncedZxid: () => number
   readonly diskWatch: { readonly isHung: boolean; readonly isFull: boolean }
   /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
   readonly isBlank?: () => boolean
@@ -134,6 +138,8 @@ export class ZooKeeperServer implements Deliveries {
   readonly #quotaWarnings: QuotaWarnings
   readonly #connectionThrottle: ConnectionThrottle
   readonly #requestTime: TimeShare
+  readonly #writes: WaitingLine
+  readonly #largeReads: WaitingLine
   readonly #gate: SessionGate
   readonly #pipeline: RequestPipeline
   readonly #factory: ServerCnxnFactory
@@ -170,10 +176,13 @@ export class ZooKeeperServer implements Deliveries {
     this.#quotaWarnings = new QuotaWarnings(options.runtime.clock, options.runtime.logger)
     this.sessions = new SessionTracker(expiryStepMs(config.tickTimeMs))
     this.sessions.stopExpiring()
-    this.#requestTime = new TimeShare(clock, () => this.#flush())
+    const timeShare = (): TimeShare => new TimeShare(clock, () => this.#flush())
+    this.#requestTime = timeShare()
     this.#pipeline = this.#makePipeline(tree)
     this.#gate = this.#makeGate()
     this.#factory = this.#makeFactory()
+    this.#writes = new WaitingLine(this.#pipeline.hasTooManyBytes, timeShare())
+    this.#largeReads = new WaitingLine(this.#factory.unread.isCongested, timeShare())
     this.#held = this.#makeHeld()
     if (this.#held !== undefined) this.#factory.holdAll()
     this.#containers = this.#makeContainers()
@@ -330,6 +339,8 @@ export class ZooKeeperServer implements Deliveries {
   /** Resumes the connections that had to wait, and sends all buffered output. */
   endTurn(): void {
     if (this.role !== undefined) this.#pipeline.resumeThrottled(this.#time().nowMs)
+    this.#writes.advance()
+    this.#largeReads.advance()
     this.#factory.resumeWaiting()
     this.#flush()
   }
@@ -434,6 +445,7 @@ export class ZooKeeperServer implements Deliveries {
       audit: this.#options.audit,
       outstandingMax: this.#config.globalOutstandingMax,
       unsyncedBytes: this.#options.unsyncedBytes,
+      syncedZxid: this.#options.syncedZxid,
       requestThrottle: this.#config.requestThrottle,
       now: () => this.#options.runtime.clock.now(),
       applied: {
@@ -473,6 +485,7 @@ export class ZooKeeperServer implements Deliveries {
       networks,
       logger,
       warnings: this.#warnings,
+      onOutputMeasured: () => this.endTurn(),
       host: {
         clock,
         requestTime: this.#requestTime,
@@ -482,7 +495,8 @@ export class ZooKeeperServer implements Deliveries {
         aclRules: this.#aclRules,
         onConnectRequest: (cnxn, payload) => this.#onConnectRequest(cnxn, payload),
         onSessionCreated: cnxn => this.#gate.onSessionCreated(cnxn),
-        onRequest: (cnxn, payload) => this.#onRequest(cnxn, payload),
+        onRequest: (cnxn, payload, isOld) => this.#onRequest(cnxn, payload, isOld),
+        onHeard: ({ session }) => void (session && this.#gate.touch(session)),
         allowsWord: word => isWhitelisted(word, config.fourLetterWords),
         onFourLetterWord: (word, argument) =>
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
@@ -571,7 +585,7 @@ export class ZooKeeperServer implements Deliveries {
     return this.#config.quorum?.localSessionsEnabled === true ? 'local' : 'global'
   }
 
-  #onRequest(cnxn: ServerCnxn, payload: Buffer): void {
+  #onRequest(cnxn: ServerCnxn, payload: Buffer, isOld: boolean): void {
     if (this.#stopped || this.role === undefined) return
     if (payload.length < REQUEST_BYTES_MIN)
       return cnxn.reject('the client sent a frame that is too short for a request')
@@ -587,8 +601,8 @@ export class ZooKeeperServer implements Deliveries {
     if (!mayRequest(cnxn, payload, this.#config)) return
     const { session } = cnxn
     // Drop requests that follow a closeSession or belong to an expired session.
-    if (cnxn.isEnding || session === undefined) return
-    if (!this.#gate.touch(session, this.#requestTime.jobBeganMs)) return
+    if (cnxn.isEnding || session === undefined || session.closing) return
+    if (!isOld) this.#gate.touch(session, this.#requestTime.jobBeganMs)
     if (type === OpCode.closeSession) cnxn.isEnding = true
     // After a move, ZooKeeper's leader closes the old connection at its next request. A learner
     // does so only at a write. Both still let that connection close the session.
@@ -605,12 +619,22 @@ export class ZooKeeperServer implements Deliveries {
     return this.#pipeline.isFull(queue)
   }
 
-  #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined {
-    if (payload.length < REQUEST_BYTES_MIN || cnxn.isClientGone) return undefined
-    const { isCongested } = this.#factory.unread
-    if (isCongested() && (cnxn.queuedBytes > LARGE_BYTES || isLargeRead(this.tree, payload)))
-      return isCongested
-    return this.#pipeline.obstacleTo(cnxn, payload)
+  /** A request waits for its own client and session first, and only then joins a line. */
+  #obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | WaitingLine | undefined {
+    if (payload.length < REQUEST_BYTES_MIN) return undefined
+    const { unread } = this.#factory
+    if (unread.isBehind(cnxn)) return unread.isBehind.bind(unread, cnxn)
+    const type = payload.readInt32BE(4)
+    const kind = operationOf(type)?.kind
+    if (kind === 'write' || kind === 'sync') {
+      // closeSession frees resources, and other clients may be waiting for its locks.
+      const isExempt = type === OpCode.closeSession && payload.length === REQUEST_BYTES_MIN
+      return this.#writes.mustJoin && !isExempt ? this.#writes : undefined
+    }
+    if (cnxn.isClientGone) return undefined
+    const obstacle = this.#pipeline.obstacleToRead(cnxn, payload)
+    if (obstacle !== undefined || !this.#largeReads.mustJoin) return obstacle
+    return hasLargeReply(this.tree, payload) ? this.#largeReads : undefined
   }
 
   /** Sends the buffered output, and tells `ServerDriver` to process the submitted requests. */

@@ -134,6 +134,7 @@ export class PipelineWorld {
       upgradeSession: () => false,
       outstandingMax: 1000,
       unsyncedBytes: () => 0,
+      syncedZxid: () => Infinity,
       requestThrottle: { ...NO_THROTTLE, ...options.requestThrottle },
     })
     const quotaRules = {

@@ -202,6 +202,7 @@ export async function withServing(
       tree: new DataTree(),
       sessions: options.sessions ?? new Map(),
       unsyncedBytes: () => 0,
+      syncedZxid: () => Infinity,
       learners: () => ({
         learnersCount: 2,
         syncedFollowersCount: 1,

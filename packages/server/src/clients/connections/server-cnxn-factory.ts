@@ -31,6 +31,8 @@ export interface FactoryOptions {
   readonly networks: ServerNetworks
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
+  /** Is called when requests that wait because of unread output may be able to begin. */
+  readonly onOutputMeasured: () => void
   /** The callbacks for connections, except those that the factory implements itself. */
   readonly host: Omit<CnxnHost, 'onRejected' | 'onOutput' | 'onSent' | 'onWaiting'>
 }
@@ -71,10 +73,7 @@ export class ServerCnxnFactory {
       clock: options.clock,
       cnxnBytesMax: options.config.outputQueueBytesMax,
       cnxns: () => this.#cnxns.keys(),
-      onRoom: () => {
-        this.resumeWaiting()
-        options.host.onTurnEnd()
-      },
+      onMeasured: options.onOutputMeasured,
     })
     this.#host = {
       ...options.host,
@@ -208,8 +207,8 @@ export class ServerCnxnFactory {
   }
 
   /**
-   * Yields the sessions whose connections the server has stopped reading because requests are in
-   * progress. Their pings may be unread, so these sessions must not expire.
+   * Yields the sessions whose connections the server has stopped reading because much of their
+   * input waits. Their pings may be unread, so these sessions must not expire.
    */
   *stalledSessions(): Generator<Session> {
     for (const { isStalled, session } of this.#waiting) {
@@ -217,7 +216,7 @@ export class ServerCnxnFactory {
     }
   }
 
-  /** Resumes reading from each paused connection that no longer has to wait. */
+  /** Resumes each connection that no longer has to wait. */
   resumeWaiting(): void {
     if (this.#waiting.size === 0) return
     for (const cnxn of [...this.#waiting]) {

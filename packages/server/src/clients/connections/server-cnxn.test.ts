@@ -75,6 +75,7 @@ function world(afterTurn = run => run()): World {
     obstacleTo: (cnxn, payload) =>
       String(payload) === 'large' && !cnxn.isClientGone ? () => true : undefined,
     requestTime: new TimeShare({ now: () => 0, afterTurn }),
+    onHeard: () => {},
     onWaiting: () => {},
     onOutput: cnxn => void state.dirty.push(cnxn),
     onTurnEnd: () => {
@@ -174,7 +175,7 @@ test.each(['stays connected', 'disconnects'])(
     const texts = Array.from({ length: 150 }, (_, at) => String(at))
     made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
     made.cnxn.resume()
-    expect([made.frames.length, made.link.paused]).toEqual([64, true])
+    expect(made.frames).toHaveLength(64)
     if (what === 'disconnects') made.link.onClose({ kind: 'end' })
     while (later.length > 0) later.shift()()
     expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
@@ -188,6 +189,25 @@ test('a client that disconnects loses no request that was waiting behind a large
   expect(made.frames.map(String)).toEqual(['write'])
   made.link.onClose({ kind: 'end' })
   expect(made.frames.map(String)).toEqual(texts)
+})
+
+test('a waiting connection reads only a limited amount, and its session is kept alive only beyond that', () => {
+  const later = []
+  const made = established(world(run => void later.push(run)))
+  made.link.send = () => true
+  made.wait = true
+  let count = 0
+  for (; count < 100 && !made.link.paused; count++) {
+    expect(made.cnxn.isStalled).toBe(false)
+    made.link.onData(frame(Buffer.alloc(10_000, count)))
+  }
+  expect(made.cnxn.isStalled).toBe(true)
+  expect(made.cnxn.pendingBytes).toBeLessThan(300_000)
+  made.wait = false
+  made.cnxn.resume()
+  while (later.length > 0) later.shift()()
+  expect(made.frames.map(([first]) => first)).toEqual([...Array(count).keys()])
+  expect(made.link.paused).toBe(false)
 })
 
 test('a reply with an error has no body', () => {

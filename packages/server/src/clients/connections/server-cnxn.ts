@@ -15,6 +15,8 @@
  * Limits:
  * - All connections share a limited time in each turn, and take turns in it. Only a connect request
  *   and a single ping are handled at once, because they cost little more than reading them.
+ * - While a request waits, up to `AHEAD_BYTES_MAX` more are read. So the server sees whether the
+ *   client still sends pings, or has disconnected.
  * - `jute.maxbuffer` limits the size of a frame.
  * - When the socket's buffer is full, no further frame is read until the client has caught up.
  * - The connection is reset if more than `outputQueueBytesMax` of watch events are unread. Replies
@@ -22,16 +24,7 @@
  *   client reads.
  * - `UnreadOutput` limits the unread output of all connections together.
  */
-import {
-  frame,
-  FrameDecoder,
-  JuteError,
-  OpCode,
-  Perms,
-  ReplyHeader,
-  Writer,
-  Xid,
-} from '@baton/jute'
+import { frame, JuteError, OpCode, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
 import { WatcherEvent, type ACL, type Id } from '@baton/jute'
 import type { Cancel, Clock, Connection, TimeShare } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../../core/tree/acl.ts'
@@ -44,6 +37,8 @@ import { detectForeignProtocol, detectFourLetterWord } from '../../core/clients/
 import type { FourLetterWord, WordAnswer } from '../../core/clients/first-bytes.ts'
 import type { ServerMetrics } from '../../metrics/metrics.ts'
 import { CnxnStatistics } from '../../metrics/statistics.ts'
+import { CnxnInput } from './cnxn-input.ts'
+import { WaitingLine } from './waiting-line.ts'
 
 /** The settings and callbacks that a connection needs from its server. */
 export interface CnxnHost {
@@ -58,8 +53,13 @@ export interface CnxnHost {
   onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
   /** Is called when the createSession txn of this connection has been applied. */
   onSessionCreated(cnxn: ServerCnxn): void
-  /** Handles each frame after the connect request. */
-  onRequest(cnxn: ServerCnxn, payload: Buffer): void
+  /**
+   * Handles each frame after the connect request. If `isOld` is true, the frame must not renew the
+   * session, because `onHeard` has done so before the frame waited.
+   */
+  onRequest(cnxn: ServerCnxn, payload: Buffer, isOld: boolean): void
+  /** Renews the session for input that has to wait. */
+  onHeard(cnxn: ServerCnxn): void
   /** True if the word is in `4lw.commands.whitelist`. */
   allowsWord(word: FourLetterWord): boolean
   /** Returns the answer to a four-letter word. `argument` is the trace mask that follows `stmk`. */
@@ -72,9 +72,9 @@ export interface CnxnHost {
    */
   mustWait(cnxn: ServerCnxn): boolean
   /** Returns what keeps this particular request from beginning, if anything. */
-  obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | undefined
+  obstacleTo(cnxn: ServerCnxn, payload: Buffer): Obstacle | WaitingLine | undefined
   /**
-   * Is called when the connection stops reading requests, and again whenever it has processed some
+   * Is called when the connection begins to wait, and again whenever it has processed some requests
    * and still waits. The server must call `resume` on the connection after it has sent replies.
    */
   onWaiting(cnxn: ServerCnxn): void
@@ -99,7 +99,9 @@ const EMPTY = Buffer.alloc(0)
 const WORD_BYTES = 4
 const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
+const LENGTH_BYTES = 4
 const PING_BYTES = 12
+const AHEAD_BYTES_MAX = 256 * 1024
 /**
  * The maximum number of frames that a connection processes in a row. It then lets other connections
  * run, so that one busy client cannot starve the others. Large output also ends the row.
@@ -138,7 +140,7 @@ export class ServerCnxn implements ClientCnxn {
   isClientGone = false
   readonly #connection: Connection
   readonly #host: CnxnHost
-  readonly #decoder: FrameDecoder
+  readonly #input: CnxnInput
   #phase: Phase = 'new'
   #firstBytes: Buffer = EMPTY
   /**
@@ -156,13 +158,17 @@ export class ServerCnxn implements ClientCnxn {
   #eventBytes = 0
   #full = false
   #waiting = false
+  /** True while the socket is not read. */
+  #isPaused = false
   #decoding = false
   /** The number of frames that this connection may still process before it lets others run. */
   #framesLeft = 0
   /** True while this connection waits for its part of `requestTime`. */
-  #isInLine = false
+  #awaitsTime = false
   /** What the first buffered request waits for. */
   #obstacle: Obstacle | undefined
+  /** The line in which the first buffered request waits. Only `admit` can then begin it. */
+  #line: WaitingLine | undefined
   #held = false
   /** Is set once the session has moved to another server. */
   #cancelSilenceCheck: Cancel | undefined
@@ -173,7 +179,7 @@ export class ServerCnxn implements ClientCnxn {
     this.remote = connection.remote
     this.openedWallMs = openedWallMs
     this.ids = [ipId(connection.remote.host)]
-    this.#decoder = new FrameDecoder(host.frameBytesMax)
+    this.#input = new CnxnInput(host.frameBytesMax, this.#onFrame)
     connection.onDrain = () => this.#onDrain()
     connection.onClose = () => this.#onClose()
     connection.onData = bytes => this.#onData(bytes)
@@ -202,7 +208,8 @@ export class ServerCnxn implements ClientCnxn {
    * by their cxids, so the request could otherwise get the result of a write of the new handle.
    */
   onMoved(sessionTimeoutMs: number): void {
-    if ((this.queue?.length ?? 0) > 0) return this.close('its session moved to another server')
+    if (this.isClientGone || (this.queue?.length ?? 0) > 0)
+      return this.close('its session moved to another server')
     let count = this.statistics.receivedCount
     this.#cancelSilenceCheck ??= this.#host.clock.every(sessionTimeoutMs, () => {
       if (count === this.statistics.receivedCount) this.close('its session moved to another server')
@@ -230,8 +237,9 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #onFrameBytes(bytes: Uint8Array): void {
-    const isSinglePing = isPing(bytes) && this.#decoder.pendingBytes === 0
-    this.#decoder.keep(bytes)
+    const isSinglePing = isPing(bytes, PING_BYTES) && this.#input.pendingBytes === 0
+    const wasWaiting = this.#waiting
+    this.#input.keep(bytes)
     if (this.#held) {
       this.#wait()
       this.#host.onHeld(this)
@@ -243,6 +251,7 @@ export class ServerCnxn implements ClientCnxn {
     } else {
       this.resume()
     }
+    if (wasWaiting || this.#waiting) this.#host.onHeard(this)
   }
 
   /**
@@ -299,7 +308,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#decoding = true
     this.#framesLeft = framesMax
     try {
-      if (this.#decoder.pendingBytes > 0) this.#decoder.push(EMPTY, this.#onFrame)
+      this.#input.decode()
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       const { frameBytesMax } = this.#host
@@ -320,21 +329,23 @@ export class ServerCnxn implements ClientCnxn {
 
   /** Whether the connection has buffered input or output, or may have input that was not read. */
   get hasPending(): boolean {
-    return this.#output !== undefined || this.#decoder.pendingBytes > 0 || this.#waiting
+    return this.#output !== undefined || this.#input.pendingBytes > 0 || this.#waiting
   }
 
   get pendingBytes(): number {
-    return this.#decoder.pendingBytes + (this.#output?.offset ?? 0)
+    return this.#input.pendingBytes + (this.#output?.offset ?? 0)
   }
 
   /** Counts the requests that are buffered and not yet decoded. */
   countPendingRequests(): number {
-    return this.#decoder.countPending()
+    return this.#input.countFrames()
   }
 
   /** Stops processing frames and sending output until `release` is called. */
   hold(): void {
     this.#held = true
+    this.#leaveLine()
+    if (this.isClientGone) this.#end()
   }
 
   /**
@@ -355,34 +366,73 @@ export class ServerCnxn implements ClientCnxn {
     if (this.#phase === 'handshake') {
       this.#phase = 'connecting'
       host.onConnectRequest(this, payload)
-    } else {
-      this.#obstacle = host.obstacleTo(this, payload)
-      if (this.#obstacle !== undefined) {
-        this.#decoder.putBack()
-        this.#wait()
-        return false
-      }
-      host.onRequest(this, payload)
+    } else if (!this.#begin(payload)) {
+      this.#input.putBack()
+      this.#wait()
+      return false
     }
     this.statistics.receivedCount++
-    if (this.isClientGone) return this.#mayContinue()
     if (--this.#framesLeft > 0 && host.requestTime.isSpent) this.#framesLeft = 0
     return this.#framesLeft > 0 && this.#mayContinue()
   }
 
+  /**
+   * Begins a request, or returns false if it has to wait. A request renews the session when it
+   * becomes the first of its connection, because some clients send no pings while they get replies.
+   */
+  #begin(payload: Buffer): boolean {
+    const host = this.#host
+    const isAdmitted = this.#line !== undefined
+    const isOldPing = this.#waiting && isPing(payload, PING_BYTES - LENGTH_BYTES)
+    const isOld = isAdmitted || this.#obstacle !== undefined || isOldPing || this.isClientGone
+    const obstacle = isAdmitted ? undefined : host.obstacleTo(this, payload)
+    this.#line = undefined
+    this.#obstacle = undefined
+    if (obstacle === undefined) {
+      host.onRequest(this, payload, isOld)
+      return true
+    }
+    if (obstacle instanceof WaitingLine) this.#line = obstacle
+    else this.#obstacle = obstacle
+    this.#line?.join(this)
+    if (!isOld) host.onHeard(this)
+    return false
+  }
+
+  /** Begins the request that has waited in a line. No other limit may hold up the line now. */
+  admit(): void {
+    this.#decode(1)
+  }
+
+  #leaveLine(): void {
+    this.#line?.leave(this)
+    this.#line = undefined
+  }
+
   #mayContinue(): boolean {
     if (this.#phase === 'closed') return false
-    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#isInLine
+    const isFree = this.#takesRequests && !this.#awaitsTime && this.#line === undefined
     if (isFree && this.#obstacle?.() !== true && !this.#host.mustWait(this)) return true
     this.#wait()
     return false
   }
 
+  get #takesRequests(): boolean {
+    return this.#phase === 'established' && !this.#held && !this.#full
+  }
+
   #wait(): void {
+    this.#setPaused(!this.#takesRequests || this.#input.aheadBytes >= AHEAD_BYTES_MAX)
     if (this.#waiting) return
     this.#waiting = true
-    this.#connection.pause()
     this.#host.onWaiting(this)
+  }
+
+  #setPaused(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return
+    this.#isPaused = isPaused
+    if (isPaused) this.#connection.pause()
+    else this.#connection.resume()
   }
 
   /**
@@ -391,25 +441,26 @@ export class ServerCnxn implements ClientCnxn {
    */
   resume(): void {
     if (this.#phase === 'handshake' || this.#held || this.#decoding || !this.#mayContinue()) return
-    if (this.#decoder.pendingBytes === 0) return this.#readOn()
-    this.#isInLine = true
+    if (this.#input.pendingBytes === 0) return this.#readOn()
+    this.#awaitsTime = true
     this.#host.requestTime.run(this.#takeTurn)
-    if (this.#isInLine) this.#wait()
+    if (this.#awaitsTime) this.#wait()
   }
 
   readonly #takeTurn = (): void => {
-    this.#isInLine = false
+    this.#awaitsTime = false
     if (this.#mayContinue()) this.#decode(FRAMES_IN_A_ROW_MAX)
   }
 
   #readOn(): void {
     if (!this.#waiting) return
     this.#waiting = false
-    this.#connection.resume()
+    this.#setPaused(false)
+    if (this.isClientGone) this.#end()
   }
 
   /**
-   * True if the server has stopped reading from this connection, for example because too many
+   * True if the server has stopped processing this connection's input, for example because too many
    * requests are in progress or because the client reads its replies slowly.
    */
   get isWaiting(): boolean {
@@ -421,7 +472,7 @@ export class ServerCnxn implements ClientCnxn {
    * too many requests in progress. False if the reason is that the client reads its replies slowly.
    */
   get isStalled(): boolean {
-    return this.isWaiting && !this.#full
+    return this.isWaiting && this.#isPaused && !this.#full && !this.isClientGone
   }
 
   #onDrain(): void {
@@ -533,7 +584,7 @@ export class ServerCnxn implements ClientCnxn {
     if (output === undefined) return
     if (this.#held && this.#phase !== 'closed') return this.#holdOutput(output.offset)
     this.#output = undefined
-    if (this.#phase === 'closed') return
+    if (this.#phase === 'closed' || this.isClientGone) return
     const isLarge = output.offset > LARGE_BYTES
     this.#outputSizeHint = isLarge ? OUTPUT_BYTES_MIN : Math.max(OUTPUT_BYTES_MIN, output.offset)
     const isTaken = this.#connection.send(output.finish(), isUrgent)
@@ -593,13 +644,13 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #onClose(): void {
-    // A client may send its last requests and disconnect at once. Process the frames that were
-    // waiting only for their turn, or behind a large request.
+    if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
     this.isClientGone = true
     this.#obstacle = undefined
-    if (this.#phase === 'established' && !this.#decoding) this.#takeTurn()
-    if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
-    this.#end()
+    // A client may send its last requests and disconnect at once. They keep their place, and the
+    // connection ends after them, or with its session.
+    if (this.#takesRequests && this.#waiting && this.#input.pendingBytes > 0) this.resume()
+    else this.#end()
     this.#host.onTurnEnd()
   }
 
@@ -608,14 +659,15 @@ export class ServerCnxn implements ClientCnxn {
     this.#phase = 'closed'
     this.#output = undefined
     this.#firstBytes = EMPTY
+    this.#leaveLine()
     this.#cancelSilenceCheck?.()
     this.#host.onClosed(this)
   }
 }
 
 /** A ping is a frame with a length, an xid and its type. Other bytes of that size cost as little. */
-function isPing(bytes: Uint8Array): boolean {
-  return bytes.length === PING_BYTES && bytes[PING_BYTES - 1] === OpCode.ping
+function isPing(bytes: Uint8Array, pingBytes: number): boolean {
+  return bytes.length === pingBytes && bytes[pingBytes - 1] === OpCode.ping
 }
 
 /** Encodes the frame of a watch event. The result is cached and shared by all its watchers. */

@@ -2,12 +2,16 @@
  * Limits the total output that clients have not read. Thousands of connections could each stay
  * below their own limit and still exhaust the memory.
  *
- * A burst of large reads is slowed down to the speed of the network: while much of the recent output
- * is unread, the server is congested, and begins no large read. Older output does not count, so that
- * clients that have stopped reading cannot block the others. If the total still passes its limit,
- * the connections with the most unread output are closed.
+ * The clients that have caused the total are the first to wait:
+ * 1. Above 32 MiB, a connection with much unread output begins no request until its client has read.
+ *    A client that has stopped reading then holds one large reply, and delays only itself.
+ * 2. Above half of the limit, large reads wait in line while much of the recent output is unread.
+ *    This slows a burst down to the speed of the network. Older output does not count, so the line
+ *    moves even if no client reads.
+ * 3. Above the limit, the connections with the most unread output are closed.
  */
 import type { Clock } from '@baton/runtime'
+import { LARGE_BYTES } from '../../core/requests/large-reads.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 
 /**
@@ -24,8 +28,8 @@ interface Options {
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly cnxnBytesMax: number
   readonly cnxns: () => Iterable<ServerCnxn>
-  /** Is called when large reads may begin again. */
-  readonly onRoom: () => void
+  /** Is called after each measurement, because waiting requests may then begin. */
+  readonly onMeasured: () => void
 }
 
 export class UnreadOutput {
@@ -46,7 +50,14 @@ export class UnreadOutput {
     this.#options = options
   }
 
-  readonly isCongested = (): boolean => this.#bytes - this.#oldBytes > CONGESTED_BYTES
+  /** Returns true if the connection must wait until its own client has read more. */
+  isBehind(cnxn: ServerCnxn): boolean {
+    return this.#bytes > CONGESTED_BYTES && cnxn.queuedBytes > LARGE_BYTES
+  }
+
+  /** Returns true if no large read may begin. */
+  readonly isCongested = (): boolean =>
+    this.#bytes > this.#bytesMax / 2 && this.#bytes - this.#oldBytes > CONGESTED_BYTES
 
   onSent(cnxn: ServerCnxn): void {
     this.#measure(cnxn)
@@ -72,7 +83,7 @@ export class UnreadOutput {
       this.#isMeasurementDue = false
       this.#measureAll()
       this.#measureLater()
-      if (!this.isCongested()) this.#options.onRoom()
+      this.#options.onMeasured()
     })
   }
 

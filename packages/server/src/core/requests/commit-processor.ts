@@ -11,7 +11,7 @@
  * Invariant between calls: a queue is empty, or its head is a submitted write or sync.
  */
 import { OpCode, type TxnHeader } from '@baton/jute'
-import { assert } from '@baton/runtime'
+import { assert, Fifo } from '@baton/runtime'
 import type { Txn } from '../tree/txn.ts'
 import type { FinalRequestProcessor } from './final-request-processor.ts'
 import { SessionQueue, type Request } from './request.ts'
@@ -21,6 +21,10 @@ export class CommitProcessor {
   readonly #final: FinalRequestProcessor
   readonly #queues = new Map<bigint, SessionQueue>()
   readonly #largeBytesMin: number
+  readonly #syncedZxid: () => number
+  /** The writes that the other servers have committed before this one had synced them. */
+  readonly #unsynced = new Fifo<{ readonly zxid: number; readonly bytes: number }>()
+  #unsyncedBytes = 0
   #outstandingCount = 0
   #outstandingBytes = 0
   #largeBytes = 0
@@ -29,7 +33,8 @@ export class CommitProcessor {
    * Creates the commit stage. Requests of more than `largeBytesMin` bytes count toward
    * `largeBytes`.
    */
-  constructor(final: FinalRequestProcessor, largeBytesMin: number) {
+  constructor(final: FinalRequestProcessor, largeBytesMin: number, syncedZxid: () => number) {
+    this.#syncedZxid = syncedZxid
     this.#final = final
     this.#largeBytesMin = largeBytesMin
   }
@@ -47,6 +52,16 @@ export class CommitProcessor {
   /** The total size of the unanswered large requests. */
   get largeBytes(): number {
     return this.#largeBytes
+  }
+
+  /** Returns the total size of the answered writes that are not yet on this server's disk. */
+  answeredUnsyncedBytes(): number {
+    for (;;) {
+      const oldest = this.#unsynced.peek()
+      if (oldest === undefined || oldest.zxid > this.#syncedZxid()) return this.#unsyncedBytes
+      this.#unsyncedBytes -= oldest.bytes
+      this.#unsynced.shift()
+    }
   }
 
   /** Returns the queue of a session, and creates it if necessary. */
@@ -86,10 +101,17 @@ export class CommitProcessor {
         'the requests of a session must be delivered in the order in which they were submitted',
       )
       this.#dequeue(queue)
+      this.#countIfUnsynced(header, request?.payload.length ?? 0)
       this.#final.apply(header, txn, request)
       this.#answerReads(queue)
     }
     if (header.type === OpCode.closeSession) this.forget(header.clientId)
+  }
+
+  #countIfUnsynced({ zxid }: TxnHeader, bytes: number): void {
+    if (zxid <= this.#syncedZxid()) return
+    this.#unsyncedBytes = this.answeredUnsyncedBytes() + bytes
+    this.#unsynced.push({ zxid, bytes })
   }
 
   /** Finds the waiting request that produced a txn, if the txn arrives without its request. */

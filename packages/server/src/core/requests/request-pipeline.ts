@@ -4,12 +4,12 @@
  * no I/O: it gets frames and the time, writes replies into connections, and submits writes to the
  * role. Without a role, its driver only delivers txns.
  *
- * The server stops reading from a connection that has requests in progress if:
+ * A connection waits, at most until its own requests in progress are answered, if:
  * - the server has `globalOutstandingLimit` requests in progress,
  * - more than 64 MiB of txns wait for the disk, or
  * - 128 reads of that connection wait behind a write.
  *
- * Large requests, and reads with large replies, can also wait before they begin: see `obstacleTo`.
+ * A request can also wait before it begins: see `hasTooManyBytes` and `obstacleToRead`.
  *
  * A txn may be at most twice `jute.maxbuffer`, because followers refuse larger ones. So a
  * closeSession txn lists only as many ephemeral znodes as fit, although all are deleted. The limits
@@ -23,7 +23,7 @@ import type { DataTree } from '../tree/data-tree.ts'
 import { CommitProcessor } from './commit-processor.ts'
 import { FinalRequestProcessor } from './final-request-processor.ts'
 import type { FinalOptions } from './final-request-processor.ts'
-import { isCostlyRead, LARGE_BYTES } from './large-reads.ts'
+import { isCostlyRead } from './large-reads.ts'
 import { operationOf, type Operation } from './operations.ts'
 import { RequestThrottler } from './request-throttler.ts'
 import { makesEphemeral } from './prep-operations.ts'
@@ -33,12 +33,14 @@ import type { ServingRole } from './serving-role.ts'
 
 export interface PipelineOptions extends FinalOptions {
   /**
-   * When this many requests are in progress, the server stops reading from each session that is
+   * When this many requests are in progress, the server takes no more from each session that is
    * still waiting for a reply.
    */
   readonly outstandingMax: number
   /** Returns the size of the logged txns that are not yet on this server's disk. */
   readonly unsyncedBytes: () => number
+  /** Returns the zxid of the last txn that is on this server's disk. */
+  readonly syncedZxid: () => number
   readonly requestThrottle: RequestThrottleValues
   /**
    * Upgrades a local session to a global one, because it is about to create an ephemeral znode.
@@ -76,15 +78,15 @@ export interface SessionCnxn extends ClientCnxn {
   onMoved(sessionTimeoutMs: number): void
 }
 
-/** The server stops reading a connection when this many of its reads wait behind a write. */
+/** A connection waits when this many of its reads wait behind a write. */
 const QUEUED_READS_MAX = 128
 /**
- * When more than this many bytes of txns are not yet synced to disk, the server stops reading from
+ * When more than this many bytes of txns are not yet synced to disk, the server takes no more from
  * connections with requests in progress. This limits its memory use.
  */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
 /**
- * A large request waits while the requests in progress and the unsynced txns exceed this size. Pings
+ * Writes wait while the requests in progress and the unsynced txns exceed this size. Pings
  * between the servers must not wait long behind the requests. The txns count because the other
  * servers can commit them, while this one falls behind and loses its role after `syncLimit`.
  */
@@ -113,7 +115,11 @@ export class RequestPipeline {
     const { requestThrottle } = options
     const { requestsMax, largeBytesMin } = requestThrottle
     const hasLarge = largeBytesMin > 0
-    this.commit = new CommitProcessor(this.#final, hasLarge ? largeBytesMin : Infinity)
+    this.commit = new CommitProcessor(
+      this.#final,
+      hasLarge ? largeBytesMin : Infinity,
+      options.syncedZxid,
+    )
     if (requestsMax > 0 || hasLarge) {
       this.#throttler = new RequestThrottler(requestThrottle, this.commit)
     }
@@ -127,17 +133,24 @@ export class RequestPipeline {
   }
 
   /**
-   * Returns what keeps a request from beginning, if anything. A costly read is not queued behind a
+   * Returns what keeps a read from beginning, if anything. A costly read is not queued behind a
    * write, because the commit would have to answer all such reads at once.
    */
-  obstacleTo({ queue }: SessionCnxn, payload: Buffer): Obstacle | undefined {
-    if (payload.length > LARGE_BYTES && this.#hasTooManyBytes()) return this.#hasTooManyBytes
+  obstacleToRead({ queue }: SessionCnxn, payload: Buffer): Obstacle | undefined {
     if (queue === undefined || queue.length === 0) return undefined
     return isCostlyRead(this.tree, payload) ? () => queue.length > 0 : undefined
   }
 
-  readonly #hasTooManyBytes = (): boolean =>
-    this.commit.outstandingBytes + this.#unsyncedBytes() > OUTSTANDING_BYTES_MAX
+  /**
+   * Returns true if no write may begin. The unsynced txns count only as far as this server's clients
+   * can have caused them. The clients of other servers do not wait here, and could keep the limit
+   * exceeded forever.
+   */
+  readonly hasTooManyBytes = (): boolean => {
+    const { outstandingBytes } = this.commit
+    const ownBytes = outstandingBytes + this.commit.answeredUnsyncedBytes()
+    return outstandingBytes + Math.min(ownBytes, this.#unsyncedBytes()) > OUTSTANDING_BYTES_MAX
+  }
 
   get tree(): DataTree {
     return this.#final.tree
@@ -184,7 +197,7 @@ export class RequestPipeline {
   }
 
   /**
-   * Returns true if the throttler is delaying the connection's last request. The server reads no
+   * Returns true if the throttler is delaying the connection's last request. The server takes no
    * further request from the connection during that time.
    */
   isThrottled(cnxn: SessionCnxn): boolean {

@@ -1,7 +1,7 @@
 /**
  * Delays writes while too many requests are in progress (ZooKeeper 3.9 `RequestThrottler`,
- * `largeRequestMaxBytes`). A connection has at most one waiting write, because the server stops
- * reading from it. A write that waits too long gets the error `throttledOp` and never enters the
+ * `largeRequestMaxBytes`). A connection has at most one waiting write, because the server takes
+ * no more from it. A write that waits too long gets the error `throttledOp` and never enters the
  * pipeline, so later stages need not handle it (ZOOKEEPER-3683).
  *
  * ZooKeeper closes the connection if there is no room for a large request. Here such a request
