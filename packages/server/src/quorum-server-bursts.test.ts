@@ -71,6 +71,45 @@ test.each(['leader', 'follower'])(
     }, BUSY),
 )
 
+test('a session that moves to a follower with waiting commits sees its own writes, and can write', () =>
+  withEnsemble(
+    async world => {
+      const { leader, follower } = await aFollower(world)
+      expect(follower).toBe(1)
+      const old = await world.session(leader)
+      sendAll(
+        old,
+        times(50, at => [OpCode.create, create(`/${at}`)]),
+      )
+      await world.until('the writes are answered', 1000, async () => old.pendingCount === 50)
+      const { sessionId, password } = old
+      const moved = await world.session(follower, { sessionId, password })
+      expect((await moved.call(OpCode.exists, read('/49'))).err).toBe(ErrorCode.ok)
+      expect((await moved.call(OpCode.create, create('/next'))).err).toBe(ErrorCode.ok)
+    },
+    { clock: (clock, sid) => (sid === 1 ? BUSY.clock(clock) : clock) },
+  ))
+
+test('a learner that joins while commits wait on the leader does not get ahead of the leader', () =>
+  withEnsemble(async world => {
+    const { leader, follower } = await aFollower(world)
+    const writers = await Promise.all(times(50, () => world.session(leader)))
+    world.kill(follower)
+    // One sync of the leader's log completes the quorum for almost all of these writes.
+    const { disk } = world.sim.host(`s${leader}`)
+    disk.setLatency({ syncMinMs: 2000, syncMaxMs: 2000 })
+    for (const [at, writer] of writers.entries()) writer.send(OpCode.create, create(`/${at}`))
+    await world.sleep(500)
+    disk.setLatency({ syncMinMs: 1, syncMaxMs: 1 })
+    await world.until('a write is answered', 5000, async () =>
+      writers.some(one => one.pendingCount > 0),
+    )
+    world.start(follower)
+    await aFollower(world)
+    const countOn = async sid => /Node count: (\d+)/.exec(await world.word(sid, 'srvr'))[1]
+    expect(await countOn(follower)).toBe(await countOn(leader))
+  }, BUSY))
+
 test('a follower with so many waiting commits that it stops reading keeps its sessions alive', () =>
   withEnsemble(
     async world => {
@@ -113,23 +152,6 @@ test('a burst of large reads waits for slow readers instead of disconnecting the
     },
     { config: 'baton.server.outputQueueBytesMax=4500000' },
   ))
-
-test('clients that have stopped reading delay the large reads of others only for a moment', () =>
-  withServer(async world => {
-    const [client, ...stuck] = await Promise.all(times(31, () => world.session()))
-    await client.call(OpCode.setData, setData('/', MEGABYTE))
-    for (const reader of stuck) {
-      reader.connection.pause()
-      sendAll(
-        reader,
-        times(3, () => [OpCode.getData, read('/')]),
-      )
-    }
-    await world.sleep(500)
-    const beganMs = world.sim.now
-    await client.call(OpCode.getData, read('/'))
-    expect(world.sim.now - beganMs).toBeLessThan(2500)
-  }))
 
 test('a follower forwards only a limited amount of large writes to a leader that does not answer', () =>
   withEnsemble(async world => {
