@@ -478,3 +478,23 @@ test("a manager's files for clients get one finding, which points to the steps f
     },
   ])
 })
+
+test.each([
+  ['ipc.8020.backoff.enable', undefined, 1],
+  ['ipc.8020.backoff.enable', 'servicerpc', 0],
+  ['ipc.8020.backoff.enable', 'lifeline.rpc', 0],
+  ['ipc.8050.backoff.enable', 'servicerpc', 1],
+  ['ipc.backoff.enable', 'lifeline.rpc', 1],
+])('%s with the further port %s gets %i warnings', async (key, port, count) => {
+  const hosts = ['nn1', 'nn2']
+  const ports = hosts.map(id => [
+    `dfs.namenode.${port}-address.mycluster.${id}`,
+    `${id}.example.com:8050`,
+  ])
+  const added = [[key, 'true'], ...(port ? ports : [])].map(
+    ([name, value]) => `<property name="${name}" value="${value}"/>`,
+  )
+  for (const id of hosts) edit(`${id}/hdfs-site.xml`, '</configuration>', `${added.join('')}$&`)
+  const warning = { key, rule: 'health-backoff', severity: 'warning' }
+  expect((await check()).findings).toMatchObject(Array(count).fill(warning))
+})

@@ -250,6 +250,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       return [about(conf, REQUIRES_ADMIN, why, WEB_REFUSAL_ADVICE.webForbidden)]
     },
   },
+  { name: 'health-backoff', severity: 'warning', find: ({ conf }) => findHealthBackoff(conf) },
   {
     name: 'no-policy',
     severity: 'warning',
@@ -313,6 +314,27 @@ function isJmxLocked(conf: Configuration): boolean {
   if (isKerberosOn(conf)) return admins.length === 0
   const reader = conf.getTrimmed('hadoop.http.staticuser.user') ?? 'dr.who'
   return !admins.some(name => name === '*' || name === reader)
+}
+
+const LIFELINE_ADDRESS = 'dfs.namenode.lifeline.rpc-address'
+
+/** Follows Hadoop 3.4.3 `Server.getClientBackoffEnable`: a port cannot turn the general key off. */
+function findHealthBackoff(conf: Configuration): readonly Found[] {
+  const found = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
+    const at = (base: string) => addressOf(conf, suffixed(base, nameserviceId, namenodeId))
+    const own = at(LIFELINE_ADDRESS) ?? at('dfs.namenode.servicerpc-address')
+    const clientPort = at(RPC_ADDRESS)?.port
+    const keys = ['ipc.backoff.enable', `ipc.${own?.port ?? clientPort}.backoff.enable`]
+    const key = keys.find(one => conf.getTrimmed(one)?.toLowerCase() === 'true')
+    if (key === undefined || clientPort === undefined) return []
+    const why =
+      "lets an overloaded NameNode reject its health checks. Hadoop's controller then fails over at once, and Baton's if that outlasts its wait for a busy NameNode. Fencing usually kills the NameNode"
+    const add =
+      own === undefined ? `set ${LIFELINE_ADDRESS}.${nameserviceId}.ID for each NameNode, and ` : ''
+    const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after baton switchover, and each controller after its NameNode`
+    return [about(conf, key, why, remedy)]
+  })
+  return [...new Map(found.map(one => [one.key, one])).values()]
 }
 
 const FENCES_NOTHING =
@@ -444,7 +466,7 @@ function listListeners(conf: Configuration): readonly Listener[] {
     const own = [
       ['dfs.namenode.servicerpc-address', 'the service port'],
       [RPC_ADDRESS, 'the RPC port'],
-      ['dfs.namenode.lifeline.rpc-address', 'the lifeline port'],
+      [LIFELINE_ADDRESS, 'the lifeline port'],
     ].flatMap(([base = '', what]) => {
       const address = addressOf(conf, at(base))
       return address === undefined

@@ -14,7 +14,7 @@ import {
 } from '../answers.ts'
 import { adviseInsteadOfStart, commandForLog, commandOn, commandTo } from '../commands.ts'
 import { adviseFirstStart } from '../conversion.ts'
-import { REFUSED, type NameNodeFacts } from '../facts.ts'
+import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts.ts'
 import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
 import { listAnswers, type View } from '../view.ts'
@@ -334,7 +334,9 @@ function hanging(view: View): readonly NameNodeFacts[] {
 
 function hangs(view: View, node: NameNodeFacts): Found {
   const [candidate] = view.candidates
-  const seen = reportOf(node.controller)?.silence?.text ?? 'its process hangs, or its host is gone'
+  const isRejecting = whyNot(node.status) === TOO_BUSY.why
+  const guess = isRejecting ? TOO_BUSY.why : 'its process hangs, or its host is gone'
+  const seen = reportOf(node.controller)?.silence?.text ?? guess
   const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
   const remedy =
     candidate === undefined || view.isNewWriterRefused
