@@ -57,9 +57,20 @@ export async function fetchNumber(
 
 /** Fetches the txid of the last edit that the NameNode has written or applied. It needs no lock. */
 export async function fetchTxid(web: WebEndpoint, withinMs = TXID_MS): Promise<number | undefined> {
-  const text = await fetchText(web, TXID, withinMs)
-  const txid = /LastAppliedOrWrittenTxId\W+(\d+)/.exec(text ?? '')?.[1]
-  return txid === undefined ? undefined : Number(txid)
+  return (await sampleTxid(web, withinMs)).txid
+}
+
+/** Like `fetchTxid`, but tells a silent web port from one that refuses, and so shows a running JVM. */
+export async function sampleTxid(
+  web: WebEndpoint,
+  withinMs = TXID_MS,
+): Promise<{ readonly txid?: number; readonly isWebSilent: boolean }> {
+  const { bean, failure } = await readBean(web, TXID, withinMs)
+  const txid = /LastAppliedOrWrittenTxId\W+(\d+)/.exec(String(bean?.[TXID.attribute]))?.[1]
+  return {
+    ...(txid !== undefined && { txid: Number(txid) }),
+    isWebSilent: failure?.kind === 'silent',
+  }
 }
 
 /**

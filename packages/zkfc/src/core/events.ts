@@ -201,6 +201,8 @@ export interface EventDetails {
     readonly isKillRefused?: true
     /** Present if the controller has attached to the NameNode's JVM. */
     readonly isAttach?: true
+    /** Present if the NameNode steps down because its JVM stood still this long. Since 0.6. */
+    readonly standstillMs?: number
     /** Present if the message says what fencing waits for, and for how long at most. Since 0.5. */
     readonly fencingStep?: FencingStep & { readonly leftMs: number | null }
     /** Present if the message says why an activation has failed. */

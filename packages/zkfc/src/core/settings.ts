@@ -10,6 +10,7 @@ type Used =
   | 'connectRetryIntervalMs'
   | 'sleepAfterDisconnectMs'
   | 'healthTimeoutMs'
+  | 'threadDumpTimeoutMs'
   | 'hungLimitMs'
   | 'busyLimitMs'
   | 'handoverAfterMs'

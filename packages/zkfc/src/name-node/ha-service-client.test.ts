@@ -82,3 +82,13 @@ test.each([
     expect(await client.sharesHost({ resolve: async () => [ip], isOwnAddress })).toBe(isShared)
   },
 )
+
+test('the next transition ends the repetitions of a step-down', () => {
+  const signals = []
+  const call = (_address, _method, _request, { signal }) => new Promise(() => signals.push(signal))
+  const client = new HaServiceClient({ call, open: () => new Promise(() => {}) }, {}, () => {})
+  for (const id of [1, 2]) client.call(id, 'transitionToStandby', 0)
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false])
+  client.openForActive(3, 1000)
+  expect(signals[1].aborted).toBe(true)
+})

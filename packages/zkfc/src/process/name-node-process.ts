@@ -1,4 +1,4 @@
-import { fetchProgress, fetchTxid, fetchThreadDump, type WebEndpoint } from '@baton/hadoop'
+import { fetchProgress, fetchThreadDump, sampleTxid, type WebEndpoint } from '@baton/hadoop'
 import { within, type Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
@@ -173,15 +173,15 @@ export class NameNodeProcess {
     const checked = isThorough ? this.#successors.run(SAMPLE_LIMIT_MS) : undefined
     const sample = await localProcesses.sample?.(identity, withHandlers)
     if (sample === undefined) return step({ kind: 'processSampled', id })
-    const [txid] = await Promise.all([
-      withTxid && !sample.isStopped ? fetchTxid(web) : undefined,
+    const [ofWeb] = await Promise.all([
+      withTxid && (sample.isStopped ? { isWebSilent: false } : sampleTxid(web)),
       withThreads && !sample.isStopped
         ? within(runtime.clock, SAMPLE_LIMIT_MS, this.#findDeadlock(identity))
         : undefined,
     ])
     const deadlock = this.#deadlock
     this.#deadlock = undefined
-    const more = { ...(txid !== undefined && { txid }), ...(deadlock && { deadlock }) }
+    const more = { ...ofWeb, ...(deadlock && { deadlock }) }
     await checked
     const facts = this.#successors.take()
     step({ kind: 'processSampled', id, sample: { ...sample, ...more }, ...(facts && { facts }) })

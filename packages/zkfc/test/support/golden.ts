@@ -52,6 +52,7 @@ export const SETTINGS: FailoverSettings = {
   journalNodeCount: 3,
   writeTxnsMs: 20_000,
   threadDumps: true,
+  threadDumpTimeoutMs: 20_000,
   parentPath: '/hadoop-ha/ns',
   lockPath: '/hadoop-ha/ns/ActiveStandbyElectorLock',
 }

@@ -39,7 +39,7 @@ interface Quit {
   readonly reason: 'health' | 'badState' | 'observer' | 'cede' | 'stop'
   readonly proof?: InactivityProof | undefined
   /** If the reason is `cede`, this is the id of the cedeActive request that awaits an answer. */
-  readonly request?: number
+  readonly request?: number | undefined
 }
 
 interface CandidacyState {

@@ -58,15 +58,28 @@ export class CedeRequests {
     }
     const isForSwitchover = context.now < this.#switchoverUntilMs
     this.#switchoverUntilMs = -Infinity
-    if (!isForSwitchover && nameNode.currentCall?.isForSwitchover === true) this.#stopWaiting()
+    if (!isForSwitchover && nameNode.currentCall?.isForSwitchover === true) {
+      this.stopWaiting('a failover was requested')
+    }
     const cede = { request, periodMs }
     nameNode.call({ call: 'standby', purpose: 'cede', cede, isForSwitchover, callerContext })
   }
 
-  #stopWaiting(): void {
+  /** Cedes without a request, as in a switchover, and for the same period. */
+  resign(): void {
+    const cede = { periodMs: 2 * this.#settings.gracefulFenceTimeoutMs }
+    this.#parts.nameNode.call({ call: 'standby', purpose: 'cede', cede, isForSwitchover: true })
+  }
+
+  get isResigning(): boolean {
+    const cede = this.#parts.nameNode.currentCall?.cede
+    return cede !== undefined && cede.request === undefined
+  }
+
+  /** Gives up the running step-down, so that the next controller has to fence our NameNode. */
+  stopWaiting(why: string): void {
     const { nameNode } = this.#parts
-    const text =
-      'the controller stopped waiting for the NameNode to step down, because a failover was requested'
+    const text = `the controller stopped waiting for the NameNode to step down, because ${why}`
     const ended = nameNode.end(nameNode.giveUp(text))
     if (ended !== undefined) this.onSteppedDown(ended)
     nameNode.next()
@@ -75,7 +88,7 @@ export class CedeRequests {
   /** Called when the transitionToStandby of a cedeActive has ended, with or without success. */
   onSteppedDown({ cede, isForSwitchover, hasSteppedDown }: EndedCall): void {
     const { pauses, election, candidacy } = this.#parts
-    assert(cede !== undefined, 'a call for cedeActive must name its request')
+    assert(cede !== undefined, 'a call for cedeActive must name its period')
     const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
     candidacy.stayOutFor(cede.periodMs)
     candidacy.quit({ reason: 'cede', proof, request: cede.request })

@@ -20,6 +20,7 @@ import { StepContext } from '../step-context.ts'
 import { EditLogRoller } from '../survey/edit-log-roller.ts'
 import { ReadinessWatch } from '../survey/readiness-watch.ts'
 import type { Standing } from '../survey/standing.ts'
+import { StandstillHandover } from '../survey/standstill-handover.ts'
 import { StopGuard } from '../survey/stop-guard.ts'
 import { Successors } from '../survey/successors.ts'
 import { Surveys } from '../survey/surveys.ts'
@@ -34,6 +35,7 @@ import { Shutdown } from './shutdown.ts'
  * component that awaits it, and passes what that component returns to those that must know.
  *
  *   ReadinessWatch, EditLogRoller, StopGuard    act on the surveys of the cluster
+ *   StandstillHandover                          gives the role away after a long collection
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
  *   Election                                    wins the lock, fences and activates
@@ -68,6 +70,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #surveys = new Surveys(this.#context)
   readonly #roller: EditLogRoller
   readonly #stopGuard: StopGuard
+  readonly #standstill: StandstillHandover
   readonly #settings: FailoverSettings
 
   constructor(settings: FailoverSettings) {
@@ -112,12 +115,9 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const successors = new Successors(settings, context)
     this.shutdown = new Shutdown(settings, { ...base, election, candidacy, surveys })
     this.successors = successors
-    this.readiness = new ReadinessWatch(settings, {
-      context,
-      surveys,
-      successors,
-      cedes: this.#cedes,
-    })
+    const forHandovers = { context, surveys, successors, cedes: this.#cedes }
+    this.readiness = new ReadinessWatch(settings, forHandovers)
+    this.#standstill = new StandstillHandover(settings, { ...forHandovers, watch: health.watch })
     this.#roller = new EditLogRoller(context, surveys)
     this.#stopGuard = new StopGuard(settings.local.namenodeId, { context, surveys, pauses })
     this.#settings = settings
@@ -147,6 +147,13 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const { isPaused } = this
     const holdsRole = this.election.isActive && this.session.isConnected
     return { isPaused, canFailOver: holdsRole && !this.#candidacy.isLeaving && !isPaused }
+  }
+
+  get #mayResign(): boolean {
+    const { health, nameNode, lease, shutdown } = this
+    const isServing = health.isHealthy && nameNode.isActive && !nameNode.isBusy && !lease.isFrozen
+    const isStopping = this.#stopGuard.isStopping || shutdown.mode !== undefined
+    return this.#hangFacts.canFailOver && isServing && !isStopping
   }
 
   get #roleFacts(): RoleFacts {
@@ -181,6 +188,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#dispatch(input)
     this.graceful.checkSession()
     this.#followPauses(this.pauses.changesSince(holding), wasPaused)
+    this.#standstill.advance(this.#hangFacts.canFailOver)
     this.lease.advance(this.#roleFacts)
     this.health.setFrozen(this.lease.isFrozen)
     if (this.lease.isFrozen) this.#whileFrozen()
@@ -291,6 +299,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const { successors } = this
     this.#surveys.onSurveyed(input)
     successors.remember(facts, askedMs)
+    this.#standstill.remember(facts)
     switch (purpose) {
       case 'readiness':
         this.#stopGuard.endPause(this.#standing)
@@ -306,6 +315,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#roller.onSurveyed(input, this.#standing)
       case 'stopGuard':
         return this.#stopGuard.onSurveyed(facts)
+      case 'standstill':
+        return this.#standstill.onSurveyed(input, this.#mayResign)
       case 'successor':
         return this.shutdown.onSuccessorFound(successors.isAnyReady(facts, 'stop'))
     }

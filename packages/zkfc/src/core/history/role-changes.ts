@@ -1,4 +1,4 @@
-import { firstIndex } from '@baton/runtime'
+import { durationText, firstIndex } from '@baton/runtime'
 import type { ControllerEvent, EventKind, EventOf } from '../events.ts'
 import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
@@ -100,7 +100,14 @@ function isLeaving(event: ControllerEvent): boolean {
 /** True for an event that only the controller of an active NameNode records. */
 function showsWasActive(event: ControllerEvent): boolean {
   const isKill = event.kind === 'silenceJudged' && event.isEnded
-  return event.kind === 'lockLost' || isFrozen(event) || isKill
+  return event.kind === 'lockLost' || isFrozen(event) || isKill || isResignation(event)
+}
+
+/** True if the NameNode steps down because its JVM has stood still. */
+function isResignation(
+  event: ControllerEvent,
+): event is EventOf<'decision'> & { standstillMs: number } {
+  return event.kind === 'decision' && event.standstillMs !== undefined
 }
 
 /**
@@ -482,6 +489,10 @@ function describeCause(
   to: string | undefined,
 ): string {
   const because = (cause: string | undefined): string => (cause === undefined ? '' : `: ${cause}`)
+  const still = events.find(isResignation)
+  if (still !== undefined) {
+    return `${still.namenodeId} stood still for ${durationText(still.standstillMs)}, as in a garbage collection`
+  }
   const request = find(events, 'gracefulFailoverRequested')
   if (request !== undefined) {
     const ended = find(events, 'gracefulFailoverEnded')
@@ -639,6 +650,7 @@ export interface OutageStart {
  * - It fell silent: the time of its last answer, or later.
  * - It answered health checks while requests were stuck: the time of the first such request, or
  *   earlier.
+ * - Its JVM stood still, and it then stepped down: the start of that standstill, or earlier.
  * - It exited: the time at which its connection ended.
  * - Its own controller sent it to standby: the time of that request, because clients wait during
  *   the step-down.
@@ -655,6 +667,8 @@ export function findOutageStart(
   if (frozen !== undefined) {
     return { at: frozen.at, precision: 'least', earliestAt: frozen.at - (frozen.durationMs ?? 0) }
   }
+  const still = events.find(isResignation)
+  if (still !== undefined) return { at: still.at - still.standstillMs, precision: 'least' }
   const stuck = events.findLast(e => e.kind === 'silenceJudged' && e.namenodeId === from)
   if (stuck?.kind === 'silenceJudged' && stuck.isEnded && stuck.of !== 'health') {
     return { at: stuck.at - stuck.silentMs, precision: 'least' }

@@ -44,6 +44,8 @@ export interface NameNodeSample {
   readonly deadlock?: readonly string[]
   /** The txid of the newest edit. Absent if the web port did not report it. */
   readonly txid?: number
+  /** True if the process is not stopped, yet its web port gave no answer. Absent if not checked. */
+  readonly isWebSilent?: boolean
   /** True if another NameNode is ready to take over. Absent if that was not checked. */
   readonly hasSuccessor?: boolean
 }

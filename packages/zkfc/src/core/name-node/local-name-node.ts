@@ -21,8 +21,8 @@ export interface NameNodeCall {
   readonly purpose: 'elected' | 'activate' | 'revoke' | 'cede' | 'handOver' | 'read'
   /** For `activate`, the number of the attempt that the call belongs to. */
   readonly attempt?: number
-  /** For `cede`, the id of the request to answer and the time to stay out of the election. */
-  readonly cede?: { readonly request: number; readonly periodMs: number }
+  /** For `cede`, the id of the request to answer, if any, and the time to stay out of the election. */
+  readonly cede?: { readonly request?: number; readonly periodMs: number }
   /**
    * True for a transitionToStandby that is part of `baton switchover`. Such a call has no timeout.
    * Instead, `ProgressWatch` decides from the NameNode's progress how long to wait.

@@ -20,6 +20,14 @@ class Beside {
   sample: ((nowMs: number) => Partial<NameNodeSample>) | undefined = () => ({})
   readonly facts = { canFailOver: true, isPaused: false }
   hasSuccessor = true
+  isTooBusy = false
+  readonly texts: string[] = []
+  readonly process = {
+    identity: IDENTITY,
+    onSilent() {},
+    onConnectionEnded() {},
+    onConnectionNew() {},
+  }
   readonly verdicts: string[] = []
   readonly reported: string[] = []
   readonly asked = { dumps: 0, txids: 0 }
@@ -36,12 +44,7 @@ class Beside {
       busyLimitMs: 300_000,
       ...changed,
     }
-    this.monitor = new HealthMonitor(settings, this.#context, {
-      identity: IDENTITY,
-      onSilent: () => {},
-      onConnectionEnded: () => {},
-      onConnectionNew: () => {},
-    })
+    this.monitor = new HealthMonitor(settings, this.#context, this.process)
     this.#step(() => this.monitor.begin())
     this.run(SETTLED_MS)
     this.verdicts.length = 0
@@ -78,9 +81,13 @@ class Beside {
     if (effect.kind === 'event' && effect.event.kind === 'silenceEnded') {
       this.reported.push(`answers after ${Math.round(effect.event.silentMs / 1000)} s`)
     }
+    if (effect.kind === 'event') this.texts.push(effect.event.text ?? effect.event.cause)
     if (!('id' in effect)) return
     const { kind, id } = effect
     const status = { state: 'active', readyToBecomeActive: true } as const
+    if (kind === 'getStatus' && this.isTooBusy) {
+      return this.#input({ kind: 'healthCallFailed', id, how: 'busy', text: '' })
+    }
     if (kind === 'connectHealth') this.#answer('health', { kind: 'healthConnected', id })
     if (kind === 'getStatus') this.#answer('health', { kind: 'statusReplied', id, status })
     if (kind === 'checkHealth') this.#answer('health', { kind: 'healthReplied', id })
@@ -96,6 +103,7 @@ class Beside {
       deadlock: effect.withThreads ? (sample.deadlock ?? []) : undefined,
       handlerWaits: effect.withHandlers ? (sample.handlerWaits ?? ['8/2']) : undefined,
       txid: effect.withTxid ? sample.txid : undefined,
+      isWebSilent: effect.withTxid ? sample.isWebSilent === true : undefined,
     }
     this.#input({ kind: 'processSampled', id, ...(seen && { sample: all }) })
   }
@@ -387,5 +395,73 @@ describe('periods of silence', () => {
     expect(beside.verdicts).toEqual([])
     beside.run(100)
     expect(beside.verdicts).toHaveLength(1)
+  })
+})
+
+describe('a NameNode that rejects health calls as too busy', () => {
+  test.each([
+    ['is idle', 45, () => ({})],
+    ['works', 90, now => ({ cpuMs: now })],
+    ['writes edits', 300, now => ({ txid: now })],
+  ])('and %s gets %i s, like a silent one', (_, seconds, sample) => {
+    Object.assign(beside, { sample, isTooBusy: true })
+    beside.run(2000)
+    // An answer on a new connection makes the controller search for the process again.
+    beside.process.identity = null
+    beside.run(seconds * 1000)
+    expect(beside.verdicts).toEqual([`notResponding: silence @${seconds}`])
+    expect(beside.texts.filter(text => text?.includes('too busy'))).toEqual([
+      'the NameNode rejects calls as too busy. The controller waits as for any busy NameNode',
+      `no answer for ${seconds}000 ms (the NameNode rejects calls as too busy)`,
+    ])
+  })
+
+  test('gets its whole time again after one answer', () => {
+    for (const isTooBusy of [true, false, true, false]) {
+      beside.isTooBusy = isTooBusy
+      beside.run(isTooBusy ? 44_000 : 250)
+    }
+    expect(beside.verdicts).toEqual([])
+  })
+
+  test('gets its whole time again after a long transition', () => {
+    beside.isTooBusy = true
+    beside.monitor.watch.beginTransition('active', 100_000)
+    beside.run(60_000)
+    beside.monitor.onTransitionEnded(true)
+    beside.run(50_000)
+    expect(beside.verdicts).toEqual(['notResponding: silence @105'])
+  })
+})
+
+describe('a JVM that stands still', () => {
+  const collects = now => ({ cpuMs: now, isWebSilent: true })
+  const holdsLock = now => ({ cpuMs: now })
+
+  /** Returns the standstill that the watch reports afterwards. */
+  function stall(sample, durationMs) {
+    Object.assign(beside, { sample, answers: silent })
+    beside.run(durationMs)
+    expect(beside.monitor.watch.takeEndedStandstillMs()).toBe(0)
+    beside.goOn()
+    return beside.monitor.watch.takeEndedStandstillMs()
+  }
+
+  test.each([
+    ['a collection', 79_000, collects],
+    ['a lock', 0, holdsLock],
+  ])('survives %s of 80 s, of which %i ms are reported once', (_, stillMs, sample) => {
+    expect([stall(sample, 80_000), stall(holdsLock, 1500)]).toEqual([stillMs, 0])
+    expect(beside.verdicts).toEqual([])
+  })
+
+  test.each([
+    ['a collection', 65, collects],
+    ['a lock', 46, holdsLock],
+    ['an idle silence', 46, () => ({ isWebSilent: true })],
+  ])('after an earlier stall, %s gets %i s, as with Hadoop', (_, seconds, sample) => {
+    stall(collects, 60_000)
+    stall(sample, 70_000)
+    expect(beside.verdicts[0]).toBe(`notResponding: silence @${60 + seconds}`)
   })
 })

@@ -8,6 +8,8 @@ import type { ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import { NO_STANDSTILL, updateStandstill } from './standstill.ts'
+import type { Standstill } from './standstill.ts'
 
 /*
  * Decides how long the controller waits for its NameNode. A NameNode *advances* if its txid or its
@@ -22,6 +24,9 @@ import type { StepContext } from '../step-context.ts'
  * | an activation without one     | when the NameNode has not worked for the default timeout, or   |
  * |                               | has not advanced for the busy limit                            |
  * | the step-down of a switchover | when the NameNode has not worked for the busy limit            |
+ *
+ * After the health timeout, Hadoop's controller waits for a thread dump before it leaves the election.
+ * A JVM that collects garbage gives none, and so gains that time. It gets no less here.
  *
  * Hadoop cannot cancel a transition, so the NameNode completes it even after the controller has
  * given up. Meanwhile it answers no RPC, and is sampled through its web port. The txid there
@@ -67,6 +72,9 @@ interface ProgressWatchState {
   isKillPending: boolean
   /** The latest verdict on what is outstanding, once that has been reported in an event. */
   reported: Silence | null
+  standstill: Standstill
+  /** The longest standstill during the health call that has just been answered. */
+  endedStandstillMs: number
   transition: Transition | null
   /** The times at which the NameNode was last seen to work, and to advance. */
   workedMs: number
@@ -141,6 +149,8 @@ const nothingOutstanding = () => ({
   dumpsMs: [],
   isKillPending: false,
   reported: null,
+  standstill: NO_STANDSTILL,
+  endedStandstillMs: 0,
 })
 
 export class ProgressWatch {
@@ -204,7 +214,7 @@ export class ProgressWatch {
    */
   silenceLimitAtMs(sinceMs: number, isWorkAssumed = false): number {
     const { workedMs, advancedMs, silences, isKillPending } = this.state
-    const { healthTimeoutMs, busyLimitMs, checkIntervalMs } = this.#settings
+    const { healthTimeoutMs, busyLimitMs, checkIntervalMs, threadDumpTimeoutMs } = this.#settings
     const earlierMs = silences
       .filter(({ endMs }) => endMs > sinceMs - SILENCES_KEPT_MS)
       .reduce((sum, { durationMs }) => sum + durationMs, 0)
@@ -216,8 +226,9 @@ export class ProgressWatch {
     )
     // The kill of a held NameNode is due at the timeout too, but needs a last sample. It saves fencing.
     const lastSampleMs = isKillPending ? checkIntervalMs + GAP_MAX_MS : 0
+    const isCollecting = this.standstillMs > 0 && workedMs > sinceMs
     return Math.max(
-      sinceMs + healthTimeoutMs + lastSampleMs,
+      sinceMs + healthTimeoutMs + (isCollecting ? threadDumpTimeoutMs : lastSampleMs),
       busyUntilMs,
       this.#transitionLimitAtMs,
     )
@@ -246,6 +257,18 @@ export class ProgressWatch {
     if (durationMs < SILENCE_MIN_MS || s.transition !== null) return
     const recent = s.silences.filter(silence => silence.endMs > endMs - SILENCES_KEPT_MS)
     s.silences = [...recent, { endMs, durationMs }]
+  }
+
+  /** How long the NameNode's JVM has been standing still, or 0. */
+  get standstillMs(): number {
+    return this.state.standstill.currentMs
+  }
+
+  /** Returns, once, how long the JVM stood still before its latest answer. */
+  takeEndedStandstillMs(): number {
+    const { endedStandstillMs } = this.state
+    this.state.endedStandstillMs = 0
+    return endedStandstillMs
   }
 
   // Transitions
@@ -353,7 +376,11 @@ export class ProgressWatch {
   onAnswered(what: Outstanding): void {
     const s = this.state
     const sinceMs = this.#sinceMs
-    if (what === 'health') this.#endSilence()
+    if (what === 'health') {
+      this.#endSilence()
+      s.endedStandstillMs = Math.max(s.endedStandstillMs, s.standstill.longestMs)
+      s.standstill = NO_STANDSTILL
+    }
     if (what === 'namespace') Object.assign(s, { namespaceId: 0, dumpsMs: [] })
     s.outstanding[what] = Infinity
     if (s.reported === null || this.#sinceMs === sinceMs) return
@@ -462,6 +489,7 @@ export class ProgressWatch {
     const dumps = samples.slice(0, 1 - SAMPLES_MAX).filter(({ deadlock }) => deadlock !== undefined)
     // Only the samples of the current silence are needed, and the newest one.
     s.samples = [...dumps, ...samples.slice(1 - SAMPLES_MAX), sample]
+    s.standstill = updateStandstill(s.standstill, sample, s.outstanding.health)
     if ((sample.txid ?? 0) > (lastTxid ?? Infinity)) {
       this.#endSilence()
       s.advancedMs = sample.atMs

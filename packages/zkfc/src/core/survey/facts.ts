@@ -66,7 +66,14 @@ export function takeoverOf({ controller }: Peer): TakeoverVerdict | undefined {
 export type Wanted = { readonly [Fact in keyof Facts]?: number }
 
 /** Each purpose has at most one survey at a time, so slow queries do not pile up. */
-export type Purpose = 'readiness' | 'handover' | 'takeover' | 'roll' | 'stopGuard' | 'successor'
+export type Purpose =
+  | 'readiness'
+  | 'handover'
+  | 'takeover'
+  | 'roll'
+  | 'stopGuard'
+  | 'successor'
+  | 'standstill'
 
 export interface Surveyed {
   readonly kind: 'surveyed'

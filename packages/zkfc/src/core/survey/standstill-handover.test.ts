@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest'
+import { StandstillHandover } from './standstill-handover.ts'
+
+/** Returns a handover that has seen one input, and the list of what it has done. */
+function open({ endedMs = 50_000, canFailOver = true, busyLimitMs = 300_000, ...given }) {
+  const { isReady = true, isResigning = false, standstillMs = 0, transition = null } = given
+  const done = []
+  const note = what => void done.push(what)
+  const settings = { healthTimeoutMs: 45_000, gracefulFenceTimeoutMs: 5000, busyLimitMs }
+  const handover = new StandstillHandover(settings, {
+    context: { now: 20_000, event: note },
+    watch: { takeEndedStandstillMs: () => endedMs, standstillMs, transitionAt: () => transition },
+    surveys: { ask: (purpose, wanted) => note(`${purpose}: ${Object.keys(wanted)}`) },
+    successors: { isAnyReady: (_, purpose) => isReady && purpose === 'stop' },
+    cedes: { isResigning, resign: () => note('resign'), stopWaiting: note },
+  })
+  handover.advance(canFailOver)
+  return { handover, done }
+}
+
+test.each([
+  [{ endedMs: 45_001 }, ['standstill: firstPeers,protection']],
+  [{ endedMs: 45_000 }, []],
+  [{ canFailOver: false }, []],
+  [{ isResigning: true }, []],
+])('a standstill with %j starts the surveys %j', (given, expected) => {
+  expect(open(given).done).toEqual(expected)
+})
+
+const WHAT = 'its NameNode stood still for 50.0 s, as in a garbage collection'
+const RESIGNS = [
+  { kind: 'decision', text: `${WHAT}, and steps down before the next one`, standstillMs: 50_000 },
+  'resign',
+]
+const stays = why => [
+  { kind: 'decision', text: expect.stringContaining(`${WHAT}, but stays active, because ${why}`) },
+]
+const [OFF, ON] = [{ safeMode: '' }, { safeMode: 'Safe mode is ON.' }]
+const ALONE = { ...OFF, dataNodes: { liveCount: 0 } }
+const OTHERS = [
+  { id: 'nn2', pendingReportCount: 0 },
+  { id: 'nn3', pendingReportCount: 7 },
+]
+
+test.each([
+  ['a successor is ready', { protection: OFF }, RESIGNS],
+  ['safe mode was never known', {}, RESIGNS],
+  ['safe mode has ended', { earlier: ON, protection: OFF }, RESIGNS],
+  ['no successor is ready', { isReady: false }, stays('no other NameNode can take over')],
+  ['safe mode has begun', { earlier: OFF, protection: ON }, stays('it is in safe mode')],
+  ['safe mode was on when last seen', { earlier: ON, protection: {} }, stays('it is in safe mode')],
+  ['a standby would delete blocks', { earlier: OFF, protection: ALONE }, stays('nn3 holds 7')],
+  ['the role is changing already', { mayResign: false }, []],
+  ['the facts are old', { askedMs: 9999 }, []],
+])('the decision after a standstill if %s', (_, given, expected) => {
+  const { earlier = {}, protection, askedMs = 10_000, mayResign = true } = given
+  const { handover, done } = open(given)
+  for (const own of [earlier, {}]) handover.remember({ nameNodes: { own, others: OTHERS } })
+  handover.remember({})
+  handover.onSurveyed({ facts: { protection }, askedMs }, mayResign)
+  expect(done.slice(1)).toEqual(expected)
+})
+
+test.each([
+  [{ standstillMs: 4999, transition: { idleMs: 44_999, runningMs: 299_999 } }, []],
+  [{ standstillMs: 5000 }, ['it stands still again']],
+  [{ standstillMs: 5000, canFailOver: false }, []],
+  [{ transition: { idleMs: 45_000 } }, ['it shows no activity']],
+  [{ transition: { runningMs: 300_000 } }, ['it takes too long']],
+  [{ transition: { runningMs: 44_999 }, busyLimitMs: 0 }, []],
+])('a step-down with %j is given up for the reasons %j', (given, expected) => {
+  expect(open({ isResigning: true, ...given }).done).toEqual(expected)
+})

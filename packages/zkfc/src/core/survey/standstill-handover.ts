@@ -1,0 +1,101 @@
+import { durationText } from '@baton/runtime'
+import type { CedeRequests } from '../controller/cede-requests.ts'
+import type { ProgressWatch } from '../name-node/progress-watch.ts'
+import { findSafeModeRisk } from '../readiness/safe-mode-guard.ts'
+import { TAKEOVER_ANSWER_MS } from '../readiness/takeover.ts'
+import type { FailoverSettings } from '../settings.ts'
+import type { StepContext } from '../step-context.ts'
+import { QUERY_MS } from './facts.ts'
+import type { Facts, Surveyed } from './facts.ts'
+import type { Successors } from './successors.ts'
+import type { Surveys } from './surveys.ts'
+
+/*
+ * Gives the active role away once the NameNode answers again after its JVM stood still for longer
+ * than the health timeout. Another such collection is likely, and would get the NameNode killed.
+ *
+ * This is safe, and ends no worse than with Hadoop, for these reasons:
+ *
+ * 1. Hadoop's controller gives up the role after every such silence. Ours does so only if a new survey
+ *    shows that a successor can take over, and that safe mode protects nothing.
+ * 2. The step-down is that of a switchover. The controller keeps the lock and the lease meanwhile, and
+ *    deletes the breadcrumb only after the NameNode has confirmed standby. It sends no signal.
+ * 3. If the successor fails after all, this controller rejoins the election when its cede period ends.
+ * 4. If the next collection begins before the step-down ends, Hadoop's controllers fence after their
+ *    timeout for a step-down. Ours then leaves the election and keeps the breadcrumb, so that clients
+ *    do not wait for a second collection. A step-down that is merely slow gets far more time.
+ */
+
+/** A survey takes less, unless the controller has stalled. */
+const FACTS_AGE_MS_MAX = 10_000
+
+interface Parts {
+  readonly context: StepContext
+  readonly watch: Pick<ProgressWatch, 'takeEndedStandstillMs' | 'standstillMs' | 'transitionAt'>
+  readonly surveys: Pick<Surveys, 'ask'>
+  readonly successors: Pick<Successors, 'isAnyReady'>
+  readonly cedes: Pick<CedeRequests, 'resign' | 'isResigning' | 'stopWaiting'>
+}
+
+export class StandstillHandover {
+  readonly #settings: FailoverSettings
+  readonly #parts: Parts
+  #standstillMs = 0
+  /** The last survey that our NameNode has answered. It may stand still again during the next one. */
+  #known: Facts['nameNodes']
+
+  constructor(settings: FailoverSettings, parts: Parts) {
+    this.#settings = settings
+    this.#parts = parts
+  }
+
+  remember({ nameNodes }: Facts): void {
+    if (nameNodes?.own.safeMode !== undefined) this.#known = nameNodes
+  }
+
+  /** Is called after every input. `canFailOver` is false during a pause, or without the role. */
+  advance(canFailOver: boolean): void {
+    const { watch, surveys, cedes } = this.#parts
+    const endedMs = watch.takeEndedStandstillMs()
+    if (!canFailOver) return
+    if (cedes.isResigning) {
+      const why = this.#whyStopWaiting()
+      if (why !== undefined) cedes.stopWaiting(why)
+    } else if (endedMs > this.#settings.healthTimeoutMs) {
+      this.#standstillMs = Math.round(endedMs)
+      surveys.ask('standstill', { firstPeers: TAKEOVER_ANSWER_MS, protection: QUERY_MS })
+    }
+  }
+
+  /** `mayResign` is true if our healthy NameNode has the role, and nothing else is changing that. */
+  onSurveyed({ facts, askedMs }: Surveyed, mayResign: boolean): void {
+    const { context, cedes } = this.#parts
+    if (!mayResign || context.now - askedMs > FACTS_AGE_MS_MAX) return
+    const standstillMs = this.#standstillMs
+    const what = `its NameNode stood still for ${durationText(standstillMs)}, as in a garbage collection`
+    const why = this.#whyKeepRole(facts)
+    if (why !== undefined) {
+      return context.event({ kind: 'decision', text: `${what}, but stays active, because ${why}` })
+    }
+    const text = `${what}, and steps down before the next one`
+    context.event({ kind: 'decision', text, standstillMs })
+    cedes.resign()
+  }
+
+  #whyKeepRole(facts: Facts): string | undefined {
+    if (!this.#parts.successors.isAnyReady(facts, 'stop')) return 'no other NameNode can take over'
+    const own = facts.protection?.safeMode === undefined ? this.#known?.own : facts.protection
+    if (own === undefined) return undefined
+    if (own.safeMode !== '') return 'it is in safe mode'
+    return this.#known?.others.map(other => findSafeModeRisk(own, other)?.text).find(Boolean)
+  }
+
+  #whyStopWaiting(): string | undefined {
+    const { context, watch } = this.#parts
+    const { gracefulFenceTimeoutMs, healthTimeoutMs, busyLimitMs } = this.#settings
+    const { idleMs = 0, runningMs = 0 } = watch.transitionAt(context.now) ?? {}
+    if (watch.standstillMs >= gracefulFenceTimeoutMs) return 'it stands still again'
+    if (idleMs >= healthTimeoutMs) return 'it shows no activity'
+    return runningMs >= Math.max(busyLimitMs, healthTimeoutMs) ? 'it takes too long' : undefined
+  }
+}
