@@ -53,10 +53,12 @@ export const CRITERIA = {
     return [ms > both * 1000 && `two NameNodes were active for ${seconds(ms)}`]
   },
 
-  healthyEnd({ failover }, baton, hadoop) {
+  healthyEnd({ failover, old }, baton, hadoop) {
     const exited = (hadoop === undefined ? [] : lossesOf(hadoop)).filter(each => !each.isKilled)
     const isJustified = (loss: Ending): boolean =>
-      allows(failover) && (isReplaced(loss, baton) || exited.some(one => one.part === loss.part))
+      allows(failover) &&
+      old !== 'survives' &&
+      (isReplaced(loss, baton) || exited.some(one => one.part === loss.part))
     return [
       ...lossesOf(baton).map(loss => !isJustified(loss) && `${loss.part} was healthy, and ended`),
       ...baton.measurement.leftFrozen.map(name => `${name} stays frozen, and clients reach it`),

@@ -314,11 +314,23 @@ export const ROWS: readonly Row[] = [
     'collect nn1 20,40',
   ),
   row(
-    'the active NameNode pauses for six garbage collections of 60 s',
+    'the active NameNode pauses for one garbage collection of 80 s',
     `${SHARED} variant=long-collections`,
-    // Hadoop's controller gives up during the first pause, and Baton's waits for a second one.
-    'failover=required within=150 extra=90',
-    'collect nn1 60,60,60,60,60,60',
+    // Hadoop's controllers kill it after 70 s.
+    'failover=required within=90 old=survives',
+    'collect nn1 80',
+  ),
+  row(
+    'the active NameNode pauses for garbage collections of 40 s and 60 s',
+    `${SHARED} variant=long-collections`,
+    'failover=required within=112 old=survives',
+    'collect nn1 40,60',
+  ),
+  row(
+    'the active NameNode pauses for three garbage collections of 60 s',
+    `${SHARED} variant=long-collections`,
+    'failover=required within=70 old=survives hadoop=fails-over',
+    'collect nn1 60,60,60',
   ),
   row(
     'a disk that holds only a metrics file is frozen for 30 s while clients read',

@@ -63,6 +63,8 @@ const LIMITS = {
    * roles and the lock must not change either.
    */
   failover: 'none',
+  /** Whether a NameNode that is replaced `may-end`, or `survives`. */
+  old: 'may-end',
   /** Whether it is known that Hadoop's side `fails-over`, or that it `waits` for the repair. */
   hadoop: 'unknown',
   /** The time from the last fault until the standby begins a required transition to active. */
@@ -80,6 +82,7 @@ const LIMITS = {
 }
 const LIMIT_WORDS = {
   failover: ['none', 'never', 'allowed', 'required'],
+  old: ['may-end', 'survives'],
   hadoop: ['unknown', 'fails-over', 'waits'],
   awaits: ['agent', 'all'],
 }

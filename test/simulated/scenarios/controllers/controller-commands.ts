@@ -4,6 +4,7 @@ import { describeEvent, znodeData } from '@baton/zkfc'
 import { readFileSync } from 'node:fs'
 import { PARENT, RPC_PORT, ZKFC_PORT } from '../../worlds/controllers/cluster-conf.ts'
 import { Cluster } from '../../worlds/controllers/cluster.ts'
+import { collectGarbage } from '../../worlds/controllers/jvm.ts'
 import { formatZkMain } from '../../worlds/controllers/programs.ts'
 import { parseMs } from '../parse-ms.ts'
 
@@ -15,7 +16,8 @@ const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
  * restarted. A command's output is the controllers' events, without durations. The controllers
  * offer leases if the scenario has the line "The controllers offer leases.". With the line "There
  * are three NameNodes.", nn3 is a second standby. With the line "The controllers have the cautious
- * settings.", they get the keys that deploy/failover.md recommends for the first weeks.
+ * settings.", they get the keys that deploy/failover.md recommends for the first weeks. The command
+ * `collect` needs the line "The NameNodes have JVMs.".
  */
 export async function openControllers(text) {
   const told = []
@@ -28,6 +30,7 @@ export async function openControllers(text) {
       ...(isCautious ? readCautiousSettings() : []),
     ],
     first: 'nn1',
+    hasJvms: text.includes('\nThe NameNodes have JVMs.\n'),
     lease: isCautious || text.includes('\nThe controllers offer leases.\n'),
     fenceMode: () => 'really',
     onEvent: event => {
@@ -50,6 +53,8 @@ export async function openControllers(text) {
       what === 'namenode'
         ? cluster.pauseNameNode(id, parseMs(time))
         : slotOf(what, id).process?.stall(parseMs(time)),
+    collect: ([id, time]) => collectGarbage(cluster, id, parseMs(time)),
+    overload: ([id, time]) => cluster.makeBusy(id, parseMs(time), 'queue'),
     stop: ([id, mode]) => void runningControllers.get(id).stop(mode === 'keep' ? mode : 'handOver'),
     /**
      * Prevents the controllers from inspecting their NameNodes' processes. A controller then cannot

@@ -63,12 +63,18 @@ export function clusterConf(nodes, id, entries = []) {
     ['baton.zkfc.activation-backoff.base.ms', '500'],
     ['baton.zkfc.activation-backoff.max.ms', '3000'],
     ['dfs.ha.zkfc.nn.http.timeout.ms', '0'],
-    // A roll needs the NameNode's web port, which only returning-journal-node.test.ts opens.
+    // A roll needs the NameNode's web port, which most runs do not open.
     ['baton.zkfc.roll-edits', 'false'],
     ['dfs.ha.namenode.id', id],
     ...entries,
   ])
 }
+
+/** Opens the web ports, and gives a JVM that collects garbage 5 s beyond the health timeout. */
+export const jvmEntries = nodes => [
+  ...nodes.map(node => [`dfs.namenode.http-address.${NAMESERVICE}.${node}`, `${node}:9870`]),
+  ['dfs.ha.zkfc.nn.http.timeout.ms', '5000'],
+]
 
 export const ZOO_CFG = [
   'dataDir=/data',

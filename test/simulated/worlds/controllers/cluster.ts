@@ -5,7 +5,7 @@ import { HANGING_PROGRAM } from '../fault-points.ts'
 import { AcknowledgedEditsChecker } from './acknowledged-edits.ts'
 import { AppliedEditsChecker } from './applied-edits.ts'
 import { BreadcrumbChecker } from './breadcrumb.ts'
-import { clusterConf, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
+import { clusterConf, jvmEntries, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { whyNotConverged } from './convergence.ts'
 import { runFence, SSH_LOGIN } from './fences.ts'
 import { GentleFencingChecker } from './gentle-fencing.ts'
@@ -94,7 +94,8 @@ export class Cluster {
 
   /**
    * Creates the cluster from these options. `first` is the NameNode whose controller starts first,
-   * so that it becomes active. `wrapRuntime` wraps the runtime of each process.
+   * so that it becomes active. `wrapRuntime` wraps the runtime of each process. With `hasJvms`, the
+   * NameNodes have web ports.
    */
   constructor(options) {
     this.options = options
@@ -181,7 +182,8 @@ export class Cluster {
 
   conf(id) {
     const methods = ['dfs.ha.fencing.methods', this.methods.join('\n')]
-    return clusterConf(this.nodes, id, [methods, ...(this.options.entries ?? [])])
+    const jvm = this.options.hasJvms ? jvmEntries(this.nodes) : []
+    return clusterConf(this.nodes, id, [methods, ...jvm, ...(this.options.entries ?? [])])
   }
 
   get updateCommittedTxid() {
@@ -434,7 +436,8 @@ export class Cluster {
 
   /**
    * Makes a NameNode accept connections but hold back calls. If it lacks `handlers`, all calls wait.
-   * If it lacks its `lock`, as while it loads edits, it still reports its health and state.
+   * If it lacks its `lock`, as while it loads edits, it still reports its health and state. If it lacks
+   * room in its `queue`, it rejects all calls as too busy.
    */
   makeBusy(id, durationMs, what) {
     const untilMs = Math.max(this.sim.now + durationMs, this.busy.get(id)?.untilMs ?? 0)

@@ -1,4 +1,5 @@
 import { HUNG_LIMIT_MS, JOURNAL_TIMEOUT_MS, LEASE_MS } from './cluster-conf.ts'
+import { isCollecting } from './jvm.ts'
 import { RISKS } from './risks.ts'
 
 /**
@@ -174,6 +175,7 @@ export class JustifiedKillChecker {
 
   #isHungWithSuccessor(id) {
     const { sim, nodes, stalledMs, nameNodes } = this.#cluster
+    if (isCollecting(nameNodes.get(id).process)) return false
     // Accept a stall that is up to one second shorter than the limit for a hang. The controller
     // first samples the NameNode's process one second after its unanswered request, so it cannot
     // see whether the process was stalled during that second.

@@ -4,8 +4,10 @@ import { ReferenceNameNode } from '@baton/reference-namenode'
 import { parseZooCfg, startServer } from '@baton/server'
 import { describeEvent, formatZk, readZkfcConfig, Zkfc } from '@baton/zkfc'
 
+import { simHttp } from '../journal/sim-http.ts'
 import { NAMESERVICE, RPC_PORT, ZKFC_PORT, ZOO_CFG } from './cluster-conf.ts'
 import { SHARED_EDITS, startJournalNode } from './journal-quorum.ts'
+import { cpuMsOf, isCollecting, rejectAsTooBusy } from './jvm.ts'
 import { SessionAnswers } from './session-answers.ts'
 import { CallFinder, tapNetwork } from './wire-tap.ts'
 
@@ -68,6 +70,7 @@ export async function nameNodeMain(cluster, id, runtime, self) {
       conf: withJournal(cluster.conf(id)),
       nameserviceId: NAMESERVICE,
       namenodeId: id,
+      startHttp: cluster.options.hasJvms ? simHttp(runtime.network) : undefined,
       tailIntervalMs: 2000,
       segmentTxnsMax: SEGMENT_TXNS_MAX,
       updateCommittedTxid: cluster.updateCommittedTxid,
@@ -184,6 +187,12 @@ function nameNodeTap(cluster, node, clock) {
   const finders = new WeakMap()
   let needsLock = false
   return {
+    drops(link) {
+      const { what, untilMs } = cluster.busy.get(node) ?? {}
+      const isFull = what === 'queue' && cluster.sim.now < untilMs && link.local.port === RPC_PORT
+      if (isFull) rejectAsTooBusy(link)
+      return isFull
+    },
     onReceive(bytes, link) {
       // Ignore the replies from JournalNodes.
       if (link.local.port !== RPC_PORT) return
@@ -282,8 +291,12 @@ export function localProcesses(cluster, id) {
     sample({ pid }) {
       const found = running()
       if (found?.pid !== pid || cluster.isBlind) return Promise.resolve(undefined)
-      const idle = { cpuMs: 0, readBytes: 0, diskWaits: [], disks: [] }
-      return Promise.resolve({ isStopped: found.paused, ...idle })
+      const idle = { readBytes: 0, diskWaits: [], disks: [] }
+      return Promise.resolve({
+        isStopped: found.paused && !isCollecting(found),
+        cpuMs: cpuMsOf(found),
+        ...idle,
+      })
     },
   }
 }

@@ -2,7 +2,7 @@ import { intercept } from '../intercept.ts'
 
 /**
  * Wraps a network so that the observer `tap` sees all traffic. The traffic itself is not changed,
- * but `tap.deliver` may delay what a connection receives.
+ * but `tap.deliver` may delay what a connection receives, and `tap.drops` may withhold it.
  */
 export function tapNetwork(network, tap) {
   return intercept(network, {
@@ -20,6 +20,7 @@ function tapConnection(link, tap) {
       return proceed()
     },
     onData(proceed, bytes) {
+      if (tap.drops?.(link)) return
       tap.onReceive?.(bytes, link)
       if (tap.deliver === undefined) proceed()
       else tap.deliver(link, () => isClosed || proceed())

@@ -1,6 +1,7 @@
 import { Cluster } from './cluster.ts'
 import { CONTROLLER_FAULTS } from './controller-faults.ts'
 import { FENCING_FAULTS } from './fencing-faults.ts'
+import { JVM_FAULTS } from './jvm-faults.ts'
 import { LEASE_FAULTS, LONG_OUTAGE_MS, longOutage, smallClockStep } from './lease-faults.ts'
 import { sampleKinds, sampleScale } from '../inject-faults.ts'
 import { ControllerStory, FILE_EDITS } from './story.ts'
@@ -55,6 +56,12 @@ function withLongOutage(random, sampled) {
   return { ...sampled, kinds, durationMs: sampled.durationMs + LONG_OUTAGE_MS }
 }
 
+function withJvmFaults(random, sampled) {
+  const kinds = Object.keys(JVM_FAULTS).filter(() => random.chance(0.15))
+  const isBlind = sampled.isBlind && !kinds.includes('longCollections')
+  return { ...sampled, kinds: [...sampled.kinds, ...kinds], isBlind }
+}
+
 /** Makes each fault note that the cluster has been disturbed. */
 function disturbing(faults) {
   const noting = inject => context => {
@@ -70,11 +77,17 @@ function disturbing(faults) {
  */
 export const controllers = {
   faults: {
-    ...disturbing({ ...CONTROLLER_FAULTS, ...LEASE_FAULTS, ...FENCING_FAULTS, longOutage }),
+    ...disturbing({
+      ...CONTROLLER_FAULTS,
+      ...LEASE_FAULTS,
+      ...FENCING_FAULTS,
+      ...JVM_FAULTS,
+      longOutage,
+    }),
     smallClockStep,
   },
-  sample: random =>
-    withLease(random.fork('lease'), {
+  sample: random => {
+    const sampled = withLease(random.fork('lease'), {
       kinds: sampleKinds(random, Object.keys(CONTROLLER_FAULTS), KINDS_MAX),
       nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
       meanPauseMs: sampleScale(random, 500, 5000),
@@ -97,7 +110,9 @@ export const controllers = {
        * and kill that NameNode, so the other controller has to fence it.
        */
       isBlind: random.chance(0.5),
-    }),
+    })
+    return withJvmFaults(random.fork('jvm'), sampled)
+  },
   /**
    * Creates the cluster. Some runs tell the controllers that the shared edits are in a file, so
    * that they fence a NameNode even if its process is proven gone.
@@ -110,6 +125,7 @@ export const controllers = {
         ...(journal || lease ? [] : FILE_EDITS),
         ...(options.kinds.includes('unreadySuccessor') ? SAFE_MODE_IS_HEALTHY : []),
       ],
+      hasJvms: options.kinds.includes('longCollections'),
       hasNameServers: options.kinds.includes('slowLookups'),
       fenceMode: () => random.pick(fences),
       isUndisturbed: true,
