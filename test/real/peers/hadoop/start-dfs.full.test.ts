@@ -9,12 +9,12 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freePorts, run, Teardown, until, type Ended } from '../../../support/child.ts'
+import { HADOOP_HOME, isHadoop2 } from '../../../support/hadoop-release.ts'
 import { QUICK_JAVA } from '../../../support/java.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../../support/paths.ts'
 import { writeSite } from '../../../support/site.ts'
 import { startCoordination } from '../../../support/zookeeper.ts'
 
-const HADOOP_HOME = process.env['BATON_TEST_HADOOP_HOME'] ?? ''
 /** Host n has the address 127.0.0.n, and runs the NameNode nn<n> if it is one of the first two. */
 const HOSTS = [2, 3, 4] as const
 const NAMENODE_HOSTS = [2, 3] as const
@@ -77,6 +77,8 @@ function writeScripts(): void {
       '[[ $1 == -- ]] && shift',
       'exec env -i "${kept[@]}" bash -c "$*"',
     ].join('\n'),
+    // For root, Hadoop 3.4 runs `sudo -u root --`, which this machine may lack.
+    sudo: 'exec "${@:4}"',
     baton: `exec ${BATON.join(' ')} "$@"`,
   }
   for (const [name, line] of Object.entries(scripts)) {
@@ -145,72 +147,84 @@ function killDaemons(): void {
   }
 }
 
-describe.skipIf(HADOOP_HOME === '')("Hadoop's scripts with Baton's shell profile", () => {
-  beforeAll(async () => {
-    const { path, remove } = temporaryDirectory('scripts')
-    directory = path
-    teardown.add(remove)
-    const server = await startCoordination('baton', { directory: join(path, 'server'), teardown })
-    teardown.add(killDaemons)
-    await configure(server.connectString)
-    writeScripts()
-  })
-
-  afterAll(() => teardown.run())
-
-  test('a new cluster is formatted with the commands of the Hadoop manual', async () => {
-    for (const host of HOSTS) await succeed(host, 'hdfs --daemon start journalnode')
-    await succeed(2, 'hdfs namenode -format -nonInteractive')
-    const nameDirectory = (host: Host): string => join(directory, `host${host}/data/name`)
-    cpSync(nameDirectory(2), nameDirectory(3), { recursive: true })
-    for (const host of HOSTS) await succeed(host, 'hdfs --daemon stop journalnode')
-    await succeed(2, 'hdfs zkfc -formatZK')
-    expect((await on(2, 'hdfs zkfc -formatZK -nonInteractive')).exitCode).toBe(2)
-  })
-
-  test("start-dfs.sh starts Baton's daemons, with Hadoop's pid files and logs", async () => {
-    await succeed(2, 'start-dfs.sh')
-    expect(commandLineOf(2, 'namenode')).toContain('org.apache.hadoop')
-    await untilSettled()
-    const daemons = [
-      ...HOSTS.map(host => [host, 'journalnode'] as const),
-      ...NAMENODE_HOSTS.map(host => [host, 'zkfc'] as const),
-    ]
-    for (const [host, daemon] of daemons) {
-      expect(commandLineOf(host, daemon)).toContain(BATON.join(' '))
-      await succeed(host, `hdfs --daemon status ${daemon}`)
-      const log = join(directory, `host${host}/logs/hadoop-test-${daemon}-${hostname()}.log`)
-      expect(readFileSync(log, 'utf8')).toContain('"level":"info"')
-    }
-    expect((await on(2, 'hdfs --daemon start zkfc')).text).toContain('zkfc is running as process')
-  })
-
-  test('as with Java, the standby takes over when the other controller is stopped', async () => {
-    const { active, standby } = await untilSettled()
-    await succeed(active, 'hdfs --daemon stop zkfc')
-    // Hadoop 3.4.1 prints the state, and exits with 0 also for a daemon that is stopped.
-    const { exitCode, stdout } = await on(active, 'hdfs --daemon status zkfc')
-    expect(`${exitCode} ${stdout}`).toMatch(/^3 |zkfc is stopped/)
-    await until('the standby is active', async () => (await stateOf(standby)) === 'active', {
-      everyMs: 1_000,
-    })
-    expect(await stateOf(active)).toBe('standby')
-    await succeed(active, 'hdfs --daemon start zkfc')
-  })
-
-  test('without the file, the scripts stop a daemon of Baton and start the one of Java', async () => {
-    rmSync(profile())
-    await succeed(4, 'hdfs --daemon status journalnode')
-    await succeed(4, 'hdfs --daemon stop journalnode && hdfs --daemon start journalnode')
-    expect(commandLineOf(4, 'journalnode')).toContain('hdfs.qjournal.server.JournalNode')
-    cpSync(join(ROOT, 'deploy/shellprofile.d/baton.sh'), profile())
-  })
-
-  test('stop-dfs.sh stops the daemons of both kinds, and the cluster starts again', async () => {
-    expect(await succeed(2, 'stop-dfs.sh')).not.toMatch(/(zkfc|journalnode) did not stop/)
-    expect(pidFiles()).toEqual([])
-    expect((await run(['pgrep', '-af', `Dproc_.*${directory}`])).stdout).toBe('')
-    await succeed(2, 'start-dfs.sh')
-    await untilSettled()
-  })
+beforeAll(async () => {
+  const { path, remove } = temporaryDirectory('scripts')
+  directory = path
+  teardown.add(remove)
+  const server = await startCoordination('baton', { directory: join(path, 'server'), teardown })
+  teardown.add(killDaemons)
+  await configure(server.connectString)
+  writeScripts()
 })
+
+afterAll(() => teardown.run())
+
+test.runIf(isHadoop2)(
+  "Hadoop 2 ignores the shell profile, and still runs Java's daemons",
+  async () => {
+    await succeed(4, 'hadoop-daemon.sh start journalnode')
+    expect(commandLineOf(4, 'journalnode')).toContain('hdfs.qjournal.server.JournalNode')
+    await succeed(4, 'hadoop-daemon.sh stop journalnode')
+  },
+)
+
+describe.skipIf(HADOOP_HOME === '' || isHadoop2)(
+  "Hadoop's scripts with Baton's shell profile",
+  () => {
+    test('a new cluster is formatted with the commands of the Hadoop manual', async () => {
+      for (const host of HOSTS) await succeed(host, 'hdfs --daemon start journalnode')
+      await succeed(2, 'hdfs namenode -format -nonInteractive')
+      const nameDirectory = (host: Host): string => join(directory, `host${host}/data/name`)
+      cpSync(nameDirectory(2), nameDirectory(3), { recursive: true })
+      for (const host of HOSTS) await succeed(host, 'hdfs --daemon stop journalnode')
+      await succeed(2, 'hdfs zkfc -formatZK')
+      expect((await on(2, 'hdfs zkfc -formatZK -nonInteractive')).exitCode).toBe(2)
+    })
+
+    test("start-dfs.sh starts Baton's daemons, with Hadoop's pid files and logs", async () => {
+      await succeed(2, 'start-dfs.sh')
+      expect(commandLineOf(2, 'namenode')).toContain('org.apache.hadoop')
+      await untilSettled()
+      const daemons = [
+        ...HOSTS.map(host => [host, 'journalnode'] as const),
+        ...NAMENODE_HOSTS.map(host => [host, 'zkfc'] as const),
+      ]
+      for (const [host, daemon] of daemons) {
+        expect(commandLineOf(host, daemon)).toContain(BATON.join(' '))
+        await succeed(host, `hdfs --daemon status ${daemon}`)
+        const log = join(directory, `host${host}/logs/hadoop-test-${daemon}-${hostname()}.log`)
+        expect(readFileSync(log, 'utf8')).toContain('"level":"info"')
+      }
+      expect((await on(2, 'hdfs --daemon start zkfc')).text).toContain('zkfc is running as process')
+    })
+
+    test('as with Java, the standby takes over when the other controller is stopped', async () => {
+      const { active, standby } = await untilSettled()
+      await succeed(active, 'hdfs --daemon stop zkfc')
+      // Hadoop 3.4.1 prints the state, and exits with 0 also for a daemon that is stopped.
+      const { exitCode, stdout } = await on(active, 'hdfs --daemon status zkfc')
+      expect(`${exitCode} ${stdout}`).toMatch(/^3 |zkfc is stopped/)
+      await until('the standby is active', async () => (await stateOf(standby)) === 'active', {
+        everyMs: 1_000,
+      })
+      expect(await stateOf(active)).toBe('standby')
+      await succeed(active, 'hdfs --daemon start zkfc')
+    })
+
+    test('without the file, the scripts stop a daemon of Baton and start the one of Java', async () => {
+      rmSync(profile())
+      await succeed(4, 'hdfs --daemon status journalnode')
+      await succeed(4, 'hdfs --daemon stop journalnode && hdfs --daemon start journalnode')
+      expect(commandLineOf(4, 'journalnode')).toContain('hdfs.qjournal.server.JournalNode')
+      cpSync(join(ROOT, 'deploy/shellprofile.d/baton.sh'), profile())
+    })
+
+    test('stop-dfs.sh stops the daemons of both kinds, and the cluster starts again', async () => {
+      expect(await succeed(2, 'stop-dfs.sh')).not.toMatch(/(zkfc|journalnode) did not stop/)
+      expect(pidFiles()).toEqual([])
+      expect((await run(['pgrep', '-af', `Dproc_.*${directory}`])).stdout).toBe('')
+      await succeed(2, 'start-dfs.sh')
+      await untilSettled()
+    })
+  },
+)
