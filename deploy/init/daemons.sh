@@ -15,8 +15,29 @@ run_as_superuser() {
   run_as "$ACCOUNT" env "KRB5CCNAME=$cache" "$@"
 }
 
-namenode() { run_as "$ACCOUNT" env "${NAMENODE_VARIABLES[@]}" "$HDFS" namenode "$@"; }
-dfsadmin() { run_as_superuser "$HDFS" dfsadmin -fs "hdfs://$1" "${@:2}"; }
+# The variables may be secret and come from another user, so they reach neither a command line nor
+# a process of root.
+run_with() { # ASSIGNMENTS USER COMMAND...
+  # shellcheck disable=SC2016
+  run_as "$2" bash -c 'set -a; eval "$(cat <&3)"; exec "$@" 3<&-' bash "${@:3}" 3<<<"$1"
+}
+
+# Runs a tool of the NameNode, whose output must not go to the log file of the daemon.
+namenode() {
+  local variable assignments
+  assignments=$(<"$STATE/merged/tools.env")
+  for variable in "${NAMENODE_VARIABLES[@]}"; do
+    if [[ $variable == @(HADOOP_LOGFILE|HADOOP_ROOT_LOGGER)=* ]]; then continue; fi
+    assignments+=$(printf '\nexport %q' "$variable")
+  done
+  run_with "$assignments" "$ACCOUNT" "$HDFS" namenode "$@"
+}
+
+# A checkpoint may take an hour, but Hadoop 3.4's client gives up after two minutes by default.
+dfsadmin() {
+  run_as_superuser "$HDFS" dfsadmin -Dipc.client.rpc-timeout.ms=0 -Dipc.client.ping=true -fs "hdfs://$1" "${@:2}"
+}
+
 baton() { run_as_superuser baton "$@"; }
 
 connect() { LC_ALL=C timeout 5 bash -c ": </dev/tcp/$1/$2" 2>&1; }
@@ -45,60 +66,32 @@ running_unit() {
   local pid unit
   pid=$(main_pid_of "$1")
   unit=$(sed -n 's,.*/system\.slice/\(.*/\)\?\([^/]*\.service\)$,\2,p' "/proc/$pid/cgroup" | head -n 1)
-  [[ -n $unit ]] || return 0
-  if [[ ${unit,,} == *$1* || $(property "$unit" MainPID) == "$pid" ]]; then echo "$unit"; fi
+  if [[ -z $unit || (${unit,,} != *$1* && $(property "$unit" MainPID) != "$pid") ]]; then
+    # The su in an init script can move the daemon out of its unit, into a session.
+    unit=$(installed_unit "$1")
+    [[ -n $unit && $(property "$unit" ActiveState) == active ]] || return 0
+    [[ $(property "$unit" SourcePath) == */init.d/* || $(property "$unit" MainPID) == "$pid" ]] || return 0
+  fi
+  echo "$unit"
 }
 
+# The name must end with that of the daemon, unlike namenode-exporter.service.
 installed_unit() {
   systemctl list-unit-files --no-legend --type=service | cut -d ' ' -f 1 |
-    grep -i "$1[^@]*\$" | grep -iv secondary | head -n 1
+    grep -i "$1\.service\$" | grep -iv "secondary.*$1" | head -n 1
 }
 
 property() { systemctl show --value --property="$2" "$1"; }
-
-# Records how a running daemon was started, for `start_as_before`.
-remember() {
-  local unit owner locked inherited enabled=
-  unit=$(running_unit "$1") owner=$(owner_of "$1") locked=$(locked_by "$1")
-  if [[ -n $unit ]] && systemctl -q is-enabled "$unit"; then enabled=yes; fi
-  # The shell that started the daemon may have set these, instead of hadoop-env.sh.
-  mapfile -t inherited < <(
-    cd "/proc/$(main_pid_of "$1")" || exit
-    tr '\0' '\n' <cmdline | sed -n 's/^-Xmx/HADOOP_HEAPSIZE_MAX=/p'
-    tr '\0' '\n' <environ | grep -E '^(JAVA_HOME|HADOOP_(CLASSPATH|LOG_DIR|PID_DIR))='
-  )
-  [[ -n $unit ]] || run_as "$owner" env "${inherited[@]}" "$HDFS" version >>"$LOG" 2>&1 ||
-    fail "\"$HDFS version\" fails as $owner, so the $1 could not be started again. Correct HDFS in $HERE/plan.sh."
-  declare -p unit owner locked inherited enabled >"$STATE/$1"
-}
 
 stop_daemon() {
   runs "$1" || return 0
   say "Stopping the $1"
   local unit
   unit=$(running_unit "$1")
-  if [[ -n $unit ]]; then logged systemctl stop "$unit"; else pids_of "$1" | xargs -r kill; fi
+  if [[ -n $unit ]]; then logged systemctl stop "$unit"; fi
+  # The daemon may end by itself meanwhile, so only the wait below decides.
+  pids_of "$1" | xargs -r kill 2>>"$LOG" || true
   await 120 "The $1 does not stop." has_ended "$1"
-}
-
-start_as_before() {
-  [[ -e $STATE/$1 ]] || return 0
-  local unit owner locked inherited enabled
-  # shellcheck disable=SC1090
-  . "$STATE/$1"
-  if [[ -n $enabled ]]; then logged systemctl enable "$unit"; fi
-  if ! runs "$1"; then
-    say "Starting the $1"
-    if [[ -n $unit ]]; then
-      logged systemctl start "$unit"
-    else
-      logged run_as "$owner" env "${inherited[@]}" setsid -w "$HDFS" --daemon start "$1"
-    fi
-  fi
-  await 30 "The $1 does not start. See its log." runs "$1"
-  # A DataNode opens its directories when it has reached a NameNode.
-  [[ $1 != datanode || -z $locked ]] ||
-    await 300 "The DataNode has not opened $(xargs <<<"$locked") again. See its log." holds "$1" "$locked"
 }
 
 # A DataNode reads the list of NameNodes when it starts.
@@ -119,17 +112,24 @@ retire_secondary() {
   stop_daemon secondarynamenode
 }
 
+# "enable --now" does not start an init script, and its unit may count as active without a process.
+start_with_unit() { # DAEMON UNIT
+  logged systemctl enable "$2"
+  if runs "$1"; then logged systemctl start "$2"; else logged systemctl restart "$2"; fi
+}
+
 start_namenode() {
   local unit
   unit=$(<"$STATE/namenode-unit")
   say "Starting $ROLE with $unit"
-  logged systemctl enable --now "$unit"
+  start_with_unit namenode "$unit"
+  await 60 "$ROLE does not start. See journalctl -u $unit, and its log." runs namenode
   await 3600 "$ROLE does not open its port. See journalctl -u $unit." \
     has_started "$unit" "$(property "$unit" NRestarts)"
 }
 
 has_started() { # UNIT RESTARTS
-  if ! systemctl -q is-active "$1" || [[ $(property "$1" NRestarts) != "$2" ]]; then
+  if ! runs namenode || ! systemctl -q is-active "$1" || [[ $(property "$1" NRestarts) != "$2" ]]; then
     fail "$ROLE has exited. See journalctl -u $1, and its log."
   fi
   listens "$FOLDER" "$RPC_PORT"
@@ -138,7 +138,8 @@ has_started() { # UNIT RESTARTS
 disable_namenode() {
   stop_daemon namenode
   if [[ -e $STATE/replaced && -e $STATE/namenode-unit ]]; then
-    logged systemctl disable --now "$(<"$STATE/namenode-unit")"
+    logged systemctl disable "$(<"$STATE/namenode-unit")"
+    logged systemctl stop "$(<"$STATE/namenode-unit")"
   fi
 }
 
@@ -146,6 +147,29 @@ create_znode() {
   say "Creating the znode for the election"
   REMEDY="If the znode exists and no other cluster uses it, remove it with baton zkcli deleteall." \
     logged baton zkfc -formatZK -nonInteractive
+}
+
+zkcli() {
+  local flags=''
+  if [[ -n $PRINCIPAL ]]; then
+    echo "Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=\"$KEYTAB\" principal=\"$PRINCIPAL\"; };" >"$SCRATCH/jaas.conf"
+    flags=-Djava.security.auth.login.config=$SCRATCH/jaas.conf
+  fi
+  CLIENT_JVMFLAGS=$flags command baton zkcli -server "$QUORUM" "$@" </dev/null >>"$LOG" 2>&1
+}
+
+# The znode would stop a later conversion. HDFS is down now, so a failure must not end the step.
+remove_znode() {
+  zkcli deleteall "$ZNODE" || [[ -n $SERVER_HOSTS ]] ||
+    say "The znode could not be removed. Run: baton zkcli -server $QUORUM deleteall $ZNODE"
+}
+
+journal_exists() {
+  if has_journal "$FOLDER"; then
+    [[ -e $(directories journal)/$NAMESERVICE/current/VERSION ]]
+  else
+    baton journal ls --json 2>>"$LOG" | grep -q '"writerEpoch": [0-9]'
+  fi
 }
 
 start_controller() {
@@ -158,6 +182,8 @@ start_controller() {
 is_nn1_active() {
   listens "$CONTROLLER_HOST1" "$CONTROLLER_PORT" && [[ $(baton haadmin -getServiceState nn1 2>>"$LOG") == active ]]
 }
+
+is_nn1_single() { baton status --json 2>>"$LOG" | grep -q '"without-ha"'; }
 
 can_fail_over() { baton status >>"$LOG" 2>&1; }
 
@@ -183,10 +209,8 @@ has_left_safe_mode() { # ADDRESS REMEDY
 # Leaves the NameNode in safe mode, so that nothing changes after the checkpoint.
 checkpoint() { # ADDRESS
   say "Writing a checkpoint"
-  local answer
-  answer=$(dfsadmin "$1" -safemode get 2>&1) || fail "The NameNode at $1 does not answer: $answer"
-  [[ $answer == *'Safe mode is OFF'* ]] ||
-    fail "The NameNode is in safe mode, which a restart would end. Wait until it has ended, or end it yourself."
+  check_serving "$1"
+  end_checks
   IN_SAFE_MODE=$1
   logged dfsadmin "$1" -safemode enter
   logged dfsadmin "$1" -saveNamespace

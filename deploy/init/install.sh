@@ -3,15 +3,21 @@
 
 UNITS=/etc/systemd/system
 SERVER_DATA=/var/lib/baton-server
+NEW_UNIT=hadoop-hdfs-namenode.service
+NAMENODE_ENV=/etc/baton/namenode.env
 
-# Adds the new keys to this host's own site files, which may differ from those of the first host.
+# plan.sh decides, because a folder that was copied twice may have files of the earlier plan.
+has_journal() { [[ " $JOURNAL_HOSTS " == *" $1 "* ]]; }
+has_server() { [[ " $SERVER_HOSTS " == *" $1 "* ]]; }
+
+# Adds the new settings to this host's own files, which may differ from those of the first host.
 # The result is in $STATE/merged.
 merge_site_files() {
   if [[ -e $STATE/replaced ]]; then return; fi
-  [[ -d $CONF ]] || ! runs datanode || fail "$CONF does not exist. Correct CONF in $HERE/plan.sh."
-  mkdir -p "$CONF"
+  local own=$CONF
+  [[ -d $CONF ]] || own=$(mktemp -d -p "$SCRATCH")
   rm -rf "$STATE/merged"
-  HADOOP_HOME=${HDFS%/bin/hdfs} command baton init --conf "$CONF" --user "$ACCOUNT" --like "$HERE" --out "$STATE/merged"
+  HADOOP_HOME=${HDFS%/bin/hdfs} command baton init --conf "$own" --user "$ACCOUNT" --like "$HERE" --out "$STATE/merged"
 }
 
 directories() { xargs -r -d '\n' readlink -m <"$STATE/merged/$1-directories" | sort -u; }
@@ -27,7 +33,7 @@ create_directories() { # name, data or journal
 }
 
 install_all() {
-  if [[ $ROLE != other ]]; then once owns-daemons require_no_daemons; fi
+  if [[ $ROLE != other ]]; then mark owns-daemons; fi
   echo "$PLAN" >"$STATE/plan"
   # The way back must not depend on a folder that somebody may delete.
   if [[ $HERE != "$STATE/folder" ]]; then
@@ -39,27 +45,22 @@ install_all() {
   if [[ $ROLE == nn? ]]; then
     create_directories name
     install_namenode_units
-    if [[ -e $HERE/id_ecdsa ]]; then install_fencing_keys; fi
+    # The controller proves a deadlock through this socket, which a cleaner of /tmp would remove.
+    put /etc/tmpfiles.d/baton-init.conf 644 root <<<'x /tmp/.java_pid*'
+    if $NEEDS_SSH_KEYS; then install_fencing_keys; fi
   fi
-  if [[ -e $HERE/zoo.cfg ]]; then install_server_files; fi
-  create_directories journal
-  drop_in baton-journalnode.service '[Unit]' "RequiresMountsFor=\"$(directories journal)\"" \
-    '[Service]' "User=$ACCOUNT" "Group=$(id -gn "$ACCOUNT")" "Environment=HADOOP_CONF_DIR=$CONF"
+  if has_server "$FOLDER"; then install_server_files; fi
+  if has_journal "$FOLDER"; then
+    create_directories journal
+    drop_in baton-journalnode.service '[Unit]' "RequiresMountsFor=\"$(directories journal)\"" \
+      '[Service]' "User=$ACCOUNT" "Group=$(id -gn "$ACCOUNT")" "Environment=HADOOP_CONF_DIR=$CONF"
+  fi
   systemctl daemon-reload
   say "Checking the configuration"
   local report
   report=$(run_as "$ACCOUNT" baton check --offline 2>&1) || (($? == 1)) || fail "baton check says:"$'\n'"$report"
-  if [[ -e $HERE/zoo.cfg ]]; then start_unit baton-server 2181; fi
-  start_unit baton-journalnode "$JOURNAL_PORT"
-}
-
-require_no_daemons() {
-  if listens "$FOLDER" "$JOURNAL_PORT" || [[ -e $(directories journal)/$NAMESERVICE ]]; then
-    fail "This host already has a JournalNode, or its data in $(directories journal)/$NAMESERVICE. Choose another host."
-  fi
-  if [[ -e $HERE/zoo.cfg ]] && { listens "$FOLDER" 2181 || [[ -e $SERVER_DATA/version-2 ]]; }; then
-    fail "This host already has a ZooKeeper server, or its data in $SERVER_DATA. To use it, run baton init with --zookeeper."
-  fi
+  if has_server "$FOLDER"; then start_unit baton-server 2181; fi
+  if has_journal "$FOLDER"; then start_unit baton-journalnode "$JOURNAL_PORT"; fi
 }
 
 start_unit() { # UNIT PORT
@@ -72,6 +73,7 @@ site_files() { find "$STATE/merged/conf" -type f -printf '%P\n'; }
 
 install_site_files() {
   say "Installing the site files in $CONF"
+  mkdir -p "$CONF"
   local name mode owner
   while read -r name; do
     mode=$(stat -c %a "$STATE/merged/conf/$name") owner=$ACCOUNT:
@@ -84,22 +86,10 @@ install_site_files() {
   done < <(site_files)
 }
 
-# Restoring the old files must not silently drop a later change, such as a new disk.
-require_unedited_site_files() {
-  [[ -e $STATE/replaced ]] || return 0
-  local name path
-  while read -r name; do
-    path=$(readlink -m "$CONF/$name")
-    [[ ! -e $STATE/before$path || $STATE/before$path -nt $path ]] ||
-      cmp -s "$path" "$STATE/merged/conf/$name" || cmp -s "$path" "$STATE/before$path" ||
-      fail "$path was edited after the conversion. Repeat the edits that you want to keep in $STATE/before$path, which will replace it, or else touch that file."
-  done < <(site_files)
-}
-
 install_server_files() {
   local name
   for name in zoo.cfg jaas.conf java.env; do
-    if [[ -e $HERE/$name ]]; then put "/etc/baton/$name" 644 root <"$HERE/$name"; fi
+    if [[ $name == zoo.cfg ]] || $HAS_KERBEROS; then put "/etc/baton/$name" 644 root <"$HERE/$name"; fi
   done
   put "$SERVER_DATA/myid" 644 baton: <"$HERE/myid"
 }
@@ -108,22 +98,39 @@ drop_in() { # UNIT LINE...
   printf '%s\n' '# Written by the steps of baton init.' "${@:2}" | put "$UNITS/$1.d/10-baton-init.conf" 644 root
 }
 
-install_namenode_units() {
-  local unit='' user group variables=("${NAMENODE_VARIABLES[@]}")
+# Prints the NameNode's unit, unless there is none or these steps have installed it.
+site_unit() {
+  local unit=''
+  if grep -qsxF "$UNITS/$NEW_UNIT" "$STATE/replaced"; then return; fi
   if runs namenode; then unit=$(running_unit namenode); fi
-  unit=${unit:-$(installed_unit namenode)}
+  echo "${unit:-$(installed_unit namenode)}"
+}
+
+new_unit_variables() {
+  local variable
+  for variable in "${NAMENODE_VARIABLES[@]}"; do echo "Environment=\"$variable\""; done
+  if [[ -d $JAVA ]]; then echo "Environment=\"JAVA_HOME=$JAVA\""; fi
+}
+
+install_namenode_units() {
+  local unit group lines=()
+  unit=$(site_unit)
   if [[ -z $unit ]]; then
-    unit=hadoop-hdfs-namenode.service
-    sed "s,^User=.*,User=$ACCOUNT,; s,=/etc/hadoop/conf,=$CONF,; s,=/opt/hadoop/bin/hdfs,=$HDFS," "$HERE/$unit" |
+    unit=$NEW_UNIT
+    sed "s,^User=.*,User=$ACCOUNT,; s,=hadoop-hdfs-,=hadoop-$ACCOUNT-,; s,=/etc/hadoop/conf,=$CONF,; s,=/opt/hadoop/bin/hdfs,=$HDFS," "$HERE/$unit" |
       put "$UNITS/$unit" 644 root
-    if [[ -d $JAVA ]]; then variables+=("JAVA_HOME=$JAVA"); fi
-    if ((${#variables[@]} > 0)); then drop_in "$unit" '[Service]' "$(printf 'Environment="%s"\n' "${variables[@]}")"; fi
-    systemctl daemon-reload
-  elif [[ $(property "$unit" Restart) != @(always|on-failure) && $(property "$unit" Type) != oneshot ]]; then
-    drop_in "$unit" '[Service]' Restart=on-failure RestartSec=5s
+    mapfile -t lines < <(new_unit_variables)
+  elif [[ $(property "$unit" Restart) != @(always|on-failure) && $(property "$unit" Type) != oneshot ]] ||
+    grep -qs ^Restart= "$UNITS/$unit.d/10-baton-init.conf"; then
+    lines=(Restart=on-failure RestartSec=5s)
   fi
-  user=$(property "$unit" User) group=$(property "$unit" Group)
-  [[ ${user:-$ACCOUNT} == "$ACCOUNT" ]] || fail "$unit runs as $user, but both NameNodes must run as $ACCOUNT."
+  if [[ -s $STATE/merged/namenode.env ]]; then
+    put "$NAMENODE_ENV" 600 root <"$STATE/merged/namenode.env"
+    lines+=("EnvironmentFile=$NAMENODE_ENV")
+  fi
+  drop_in "$unit" '[Service]' "${lines[@]}"
+  systemctl daemon-reload
+  group=$(property "$unit" Group)
   echo "$unit" >"$STATE/namenode-unit"
   # The controller can freeze the NameNode only with the same user and group.
   drop_in baton-zkfc.service '[Unit]' "After=$unit" '[Service]' "User=$ACCOUNT" \
@@ -143,8 +150,8 @@ install_fencing_keys() {
 
 uninstall() {
   if is_done owns-daemons; then
-    logged systemctl disable --now baton-journalnode
-    if [[ -e $HERE/zoo.cfg ]]; then logged systemctl disable --now baton-server; fi
+    if has_journal "$FOLDER"; then logged systemctl disable --now baton-journalnode; fi
+    if has_server "$FOLDER"; then logged systemctl disable --now baton-server; fi
   fi
   local keys
   keys=$(home_directory)/.ssh/authorized_keys
@@ -154,7 +161,7 @@ uninstall() {
 
 # A later conversion must not find the edits and the election of this one.
 set_daemon_data_aside() {
-  set_aside "$(directories journal)/$NAMESERVICE"
-  if [[ -e $HERE/zoo.cfg ]]; then set_aside "$SERVER_DATA/version-2"; fi
+  if has_journal "$FOLDER"; then set_aside "$(directories journal)/$NAMESERVICE"; fi
+  if has_server "$FOLDER"; then set_aside "$SERVER_DATA/version-2"; fi
   if is_done controller; then set_aside /var/lib/baton-zkfc; fi
 }

@@ -5,12 +5,20 @@ STATE=/var/lib/baton-init
 LOG=/var/log/baton-init.log
 # The function that cleans up if the step fails now.
 ON_FAILURE=
+OBSTACLES=()
 
 say() { echo "- $1"; }
 
 fail() {
   echo "step: $1" >&2
   exit 1
+}
+
+# Notes a reason not to begin. `end_checks` fails with all of them.
+refuse() { OBSTACLES+=("$1"); }
+
+end_checks() {
+  ((${#OBSTACLES[@]} == 0)) || fail "Correct the following first:$(printf '\n* %s' "${OBSTACLES[@]}")"
 }
 
 # Runs a command with its output in the log, and shows the end of that output if it fails.
@@ -52,6 +60,7 @@ open_state() {
     fail "This host was set up by another run of baton init. Use its steps, also to undo them: $STATE/folder/step"
   fi
   TICKETS=$(runuser -u "$ACCOUNT" -- mktemp -d -p /tmp)
+  SCRATCH=$(mktemp -d -p /tmp)
   trap 'finish $?' EXIT
   trap 'exit 130' HUP INT TERM PIPE
 }
@@ -64,7 +73,7 @@ finish() { # EXIT_CODE
     if [[ -n $ON_FAILURE ]]; then (set -e; "$ON_FAILURE") 2>&1 | tee -p -a "$LOG"; fi
     echo "step: \"$STEP\" is not done. Remove the cause, and repeat it before you go on." >&2
   fi
-  rm -rf "$TICKETS"
+  rm -rf "$TICKETS" "$SCRATCH"
 }
 
 archive_state() {

@@ -1,17 +1,12 @@
 /** Derives the addresses of both NameNodes from those of the single one. */
-import { addressOf, effectiveKey, httpPolicy, isLoopbackOrAny, suffixed } from '@baton/hadoop'
+import { addressOf, effectiveKey, httpPolicy, suffixed } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { findAddresses, formatAddress, type Address, type Runtime } from '@baton/runtime'
-import { ownValue, type Keys } from './site.ts'
+import { formatAddress, type Address } from '@baton/runtime'
+import { isLocalOnly, type Layout } from './layout.ts'
+import type { Problems } from './problems.ts'
+import { ownValue, type Keys, type Site } from './site.ts'
+import { isSameHost } from './survey.ts'
 
-export type Hosts = readonly [string, string, string]
-
-export interface Layout {
-  readonly nameservice: string
-  readonly hosts: Hosts
-}
-
-const LOOKUP_MS_MAX = 5000
 const ANY = '0.0.0.0'
 
 /** Returns the key that has the single NameNode's RPC address, or undefined if there is none. */
@@ -22,17 +17,17 @@ export function oldAddressKey(conf: Configuration, nameservice: string): string 
 
 /** Both NameNodes get the ports of the single one, and listen on all interfaces where it did. */
 export async function addressKeys(
-  runtime: Runtime,
-  conf: Configuration,
-  { nameservice, hosts: [first, second] }: Layout,
+  { machine: { runtime }, installation: { isHadoop2 }, conf }: Site,
+  { nameservice, nameNodes: [first, second] }: Layout,
+  problems: Problems,
 ): Promise<Keys> {
   const { http, https } = httpPolicy(conf)
   const defaults: Readonly<Record<string, Address | undefined>> = {
     rpc: { host: first, port: 8020 },
     servicerpc: undefined,
     'lifeline.rpc': undefined,
-    ...(http && { http: { host: ANY, port: 9870 } }),
-    ...(https && { https: { host: ANY, port: 9871 } }),
+    ...(http && { http: { host: ANY, port: isHadoop2 ? 50070 : 9870 } }),
+    ...(https && { https: { host: ANY, port: isHadoop2 ? 50470 : 9871 } }),
   }
   const keys = new Map<string, string>()
   for (const [kind, usual] of Object.entries(defaults)) {
@@ -45,21 +40,16 @@ export async function addressKeys(
     if (old === undefined) continue
     const ofNn2 = suffixed(base, nameservice, 'nn2')
     const isOfFirst = isLocalOnly(old.host) || (await isSameHost(runtime, [old.host, first]))
-    if (!isOfFirst && kind === 'rpc') {
-      throw conf.problem(
-        key,
-        `the NameNode is on ${old.host}, so name that host first, not ${first}`,
-      )
-    }
-    if (!isOfFirst && !conf.has(ofNn2)) {
-      throw conf.problem(
-        key,
-        `this is not the address of ${first}. Give the standby's address in that network with -D ${ofNn2}=HOST:PORT`,
-      )
+    if (!isOfFirst && (kind === 'rpc' || !conf.has(ofNn2))) {
+      const why =
+        kind === 'rpc'
+          ? `the NameNode is on ${old.host}, so name that host first, not ${first}`
+          : `this is not the address of ${first}. Give the standby's address in that network with -D ${ofNn2}=HOST:PORT`
+      problems.add(conf.problem(key, why))
     }
     keys.set(
       suffixed(base, nameservice, 'nn1'),
-      formatAddress(isOfFirst ? { ...old, host: first } : old),
+      formatAddress(isOfFirst || kind === 'rpc' ? { ...old, host: first } : old),
     )
     keys.set(ofNn2, formatAddress({ ...old, host: second }))
     const bindKey = `dfs.namenode.${kind}-bind-host`
@@ -68,17 +58,4 @@ export async function addressKeys(
     if (bound !== '' && !isLocalOnly(bound)) keys.set(suffixed(bindKey, nameservice, 'nn2'), second)
   }
   return keys
-}
-
-/** True for a name or address that means another machine on each host. */
-export function isLocalOnly(host: string): boolean {
-  return host.toLowerCase() === 'localhost' || isLoopbackOrAny(host)
-}
-
-async function isSameHost(runtime: Runtime, names: readonly [string, string]): Promise<boolean> {
-  if (names[0].toLowerCase() === names[1].toLowerCase()) return true
-  const [one = [], other = []] = await Promise.all(
-    names.map(name => findAddresses(runtime, name.toLowerCase(), LOOKUP_MS_MAX)),
-  )
-  return one.some(address => other.includes(address))
 }

@@ -1,15 +1,19 @@
 /** Makes the folder of each host. A folder is complete, and has no private key of another host. */
 import { join } from 'node:path'
-import { addressOf, isKerberosOn, secretKeys, zkfcAddress } from '@baton/hadoop'
+import { addressOf, httpPolicy, isKerberosOn, secretKeys, zkfcAddress } from '@baton/hadoop'
 import { shellWord, formatAddress } from '@baton/runtime'
-import { jaasFile, JAVA_ENV, KERBEROS_ZOO_CFG, nameNodeLogin } from './kerberos.ts'
-import { journalPort, type Plan } from './plan.ts'
+import { logVariables } from './environment.ts'
+import { packInheritance } from './inheritance.ts'
+import { jaasFile, JAVA_ENV, KERBEROS_ZOO_CFG } from './kerberos.ts'
+import { journalPort, QUORUM, type Plan } from './plan.ts'
 import type { Report } from './report.ts'
 import { editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 import {
   ENV_FILE,
   isPublic,
+  keysOf,
   linesFile,
+  ownValue,
   SITE_FILES,
   textFile,
   textOf,
@@ -18,20 +22,21 @@ import {
 } from './site.ts'
 import { nextSteps, OTHERS } from './steps.ts'
 
-const ROLES = ['nn1', 'nn2', 'third']
+const ROLES = ['nn1', 'nn2']
 
 export async function makeFolders(
   plan: Plan,
   report: Report,
   { deployDirectory, stepsText }: Readonly<Record<'deployDirectory' | 'stepsText', string>>,
 ): Promise<Files> {
-  const { hosts, conf, old, site } = plan
+  const { hosts, nameNodes, servers, conf, old, site } = plan
   const { runtime, readText, createId, createSshKey } = site.machine
   const shipped = (name: string) => readText(join(deployDirectory, name))
   const steps = textFile(stepsText)
   const files = new Map([['steps.txt', steps]])
   const siteFiles = new Map(site.files)
   for (const name of SITE_FILES) siteFiles.set(`${name}.before`, textFile(textOf(old, name), 0o600))
+  const inheritance = await packInheritance(site, nameNodes[0])
   const id = createId()
   const sshKeys = plan.needsSshKeys ? [createSshKey(), createSshKey()] : []
   for (const [at, folder] of [...hosts, OTHERS].entries()) {
@@ -42,15 +47,17 @@ export async function makeFolders(
       add(name, textFile(await shipped(`init/${name}`), name === 'step' ? 0o755 : 0o644))
     }
     add('steps.txt', steps)
-    add('plan.sh', linesFile(planScript(plan, report, { id, folder, role: ROLES[at] ?? 'other' })))
+    const role = ROLES[at] ?? (folder === OTHERS ? 'other' : 'quorum')
+    if (nameNodes.includes(folder)) for (const [name, file] of inheritance) add(name, file)
+    add('plan.sh', linesFile(planScript(plan, report, { id, folder, role })))
     const [own, peer] = [sshKeys[at], sshKeys[1 - at]]
     if (own !== undefined && peer !== undefined) {
       add('id_ecdsa', textFile(own.privateKey, 0o600))
       add('authorized_key', textFile(peer.authorizedKey))
     }
-    if (!plan.hasServers || folder === OTHERS) continue
+    if (!servers.includes(folder)) continue
     add('zoo.cfg', textFile(zooCfg(plan, await shipped('zoo-ensemble.cfg'))))
-    add('myid', textFile(`${at + 1}\n`))
+    add('myid', textFile(`${servers.indexOf(folder) + 1}\n`))
     if (!isKerberosOn(conf)) continue
     add('jaas.conf', textFile(jaasFile(conf, folder)))
     add('java.env', textFile(JAVA_ENV))
@@ -80,11 +87,22 @@ function withoutSecrets(files: Files, { conf }: Plan): Files {
   return cleaned
 }
 
-function zooCfg({ hosts, conf }: Plan, sample: string): string {
+function zooCfg({ servers, conf }: Plan, sample: string): string {
   const text = sample
     .replace(/^(?:#.*\n)+/, '# Written by baton init. All servers have the same file.\n')
-    .replace(/zk(\d)\.example\.com/g, (_, number: string) => hosts[Number(number) - 1] ?? '')
+    .replace(
+      /(?:^server\..*\n)+/m,
+      servers.map((host, at) => `server.${at + 1}=${host}:2888:3888\n`).join(''),
+    )
   return isKerberosOn(conf) ? text + KERBEROS_ZOO_CFG : text
+}
+
+/** Returns the web port if it is Hadoop's default, which depends on the release. A step verifies it. */
+function assumedWebPort({ old, conf }: Plan): number | undefined {
+  const key = `dfs.namenode.${httpPolicy(conf).http ? 'http' : 'https'}-address`
+  const port = addressOf(conf, key)?.port ?? 0
+  const isSet = [...keysOf(old).keys()].some(one => /^dfs\.namenode\.https?-/.test(one))
+  return !isSet && [9870, 9871, 50070, 50470].includes(port) ? port : undefined
 }
 
 function planScript(
@@ -93,16 +111,16 @@ function planScript(
   { id, folder, role }: Readonly<Record<'id' | 'folder' | 'role', string>>,
 ): readonly string[] {
   const { conf, hosts, nameservice, oldAddress } = plan
-  const { account, confDirectory, hdfs, javaHome, variables } = plan.site.installation
-  const login =
-    isKerberosOn(conf) && role.startsWith('nn') ? nameNodeLogin(conf, folder) : undefined
+  const { account, confDirectory, hdfs, javaHome } = plan.site.installation
+  const logins = report.principals.filter(({ host }) => host === folder)
+  const login = logins.find(({ reader }) => reader === account)
   const next = nextSteps(plan, report, folder)
   const assign = (values: Readonly<Record<string, string | number | undefined>>): string[] =>
     Object.entries(values).map(([name, value = '']) => `${name}=${shellWord(String(value))}`)
   return [
     '# Written by baton init for the script "step". Correct these five if this host differs.',
     ...assign({ ACCOUNT: account, CONF: confDirectory, HDFS: hdfs, JAVA: javaHome }),
-    `NAMENODE_VARIABLES=(${variables.map(shellWord).join(' ')})`,
+    `NAMENODE_VARIABLES=(${logVariables(plan.site).map(shellWord).join(' ')})`,
     '',
     ...assign({
       PLAN: id,
@@ -112,7 +130,15 @@ function planScript(
       NAMESERVICE: nameservice,
       HOST1: hosts[0],
       HOST2: hosts[1],
-      HOST3: hosts[2],
+      HOSTS: hosts.join(' '),
+      JOURNAL_HOSTS: plan.journalNodes.join(' '),
+      SERVER_HOSTS: plan.servers.join(' '),
+      QUORUM: ownValue(conf, QUORUM),
+      ZNODE: join(conf.getTrimmed('ha.zookeeper.parent-znode') ?? '/hadoop-ha', nameservice),
+      WEB_PORT: assumedWebPort(plan),
+      NEEDS_SSH_KEYS: String(plan.needsSshKeys),
+      OWNS_FENCING: String(plan.ownsFencing),
+      HAS_KERBEROS: String(isKerberosOn(conf)),
       OLD_ADDRESS: oldAddress && formatAddress(oldAddress),
       RPC_PORT: addressOf(conf, 'dfs.namenode.rpc-address')?.port,
       JOURNAL_PORT: journalPort(conf),
@@ -122,6 +148,7 @@ function planScript(
       KEYTAB: login?.keytab,
       STEPS: [...next.keys()].join(', '),
     }),
+    `KEYTABS=(${[...new Set(logins.map(one => shellWord(`${one.reader}:${one.keytab}`)))].join(' ')})`,
     'declare -A NEXT',
     ...[...next].map(([name, text]) => `NEXT[${name}]=${shellWord(text)}`),
   ]

@@ -1,7 +1,7 @@
 /** What a cluster with Kerberos needs for its new daemons, following deploy/security.md. */
 import { isIpLiteral, type Configuration } from '@baton/hadoop'
-import { SetupError } from './setup-error.ts'
-import type { Hosts } from './addresses.ts'
+import type { Roles } from './layout.ts'
+import type { Problems } from './problems.ts'
 import { appendProperties, EMPTY_SITE } from './site-xml.ts'
 import { ownValue, readSite, textFile, type Keys, type Site } from './site.ts'
 
@@ -41,25 +41,24 @@ export interface NeededPrincipal extends Login {
   readonly reader: string
 }
 
-interface Cluster {
-  readonly hosts: Hosts
-  readonly hasServers: boolean
-}
-
 /** The JournalNodes log in like the NameNodes, so the rules for user names need no change. */
-export function kerberosKeys(conf: Configuration, { hosts, hasServers }: Cluster): Keys {
+export function kerberosKeys(
+  conf: Configuration,
+  { hosts, servers }: Roles,
+  problems: Problems,
+): Keys {
+  const refuse = (key: string, why: string): void => problems.add(conf.problem(key, why))
   const literal = hosts.find(host => isIpLiteral(host))
-  if (literal !== undefined)
-    throw new SetupError('input', `Kerberos needs the full name of the host ${literal}`)
+  if (literal !== undefined) problems.add(`Kerberos needs the full name of the host ${literal}`)
   const [, service] = /^([^/@]+)\/_HOST@[^/@]+$/.exec(ownValue(conf, PRINCIPAL)) ?? []
   if (service === undefined)
-    throw conf.problem(PRINCIPAL, 'must fit both NameNodes: write it as NAME/_HOST@REALM')
+    refuse(PRINCIPAL, 'must fit both NameNodes: write it as NAME/_HOST@REALM')
   if (!ownValue(conf, KEYTAB).startsWith('/'))
-    throw conf.problem(KEYTAB, "set it to the absolute path of the NameNode's keytab")
-  if (!hasServers && ownValue(conf, ACL) === '') {
-    throw conf.problem(
+    refuse(KEYTAB, "set it to the absolute path of the NameNode's keytab")
+  if (servers.length === 0 && ownValue(conf, ACL) === '') {
+    refuse(
       ACL,
-      `everybody could take the lock. Give an ACL that your ZooKeeper understands, such as -D ${ACL}=sasl:${service}:rwcda`,
+      `everybody could take the lock. Give an ACL that your ZooKeeper understands, such as -D ${ACL}=sasl:${service ?? 'NAME'}:rwcda`,
     )
   }
   return new Map([
@@ -106,22 +105,26 @@ function principalOf(conf: Configuration, name: string): string {
 
 export function neededPrincipals(
   conf: Configuration,
-  { hosts, hasServers }: Cluster,
+  { hosts, nameNodes, journalNodes, servers }: Roles,
   account: string,
 ): readonly NeededPrincipal[] {
-  const all = hosts.flatMap((host, at) => {
+  const all = hosts.flatMap(host => {
     const journal = {
       principal: ownValue(conf, JOURNAL_PRINCIPAL).replace('_HOST', host),
       keytab: ownValue(conf, JOURNAL_KEYTAB),
     }
-    const daemons = at < 2 ? [nameNodeLogin(conf, host), journal] : [journal]
+    const daemons = [
+      ...(nameNodes.includes(host) ? [nameNodeLogin(conf, host)] : []),
+      ...(journalNodes.includes(host) ? [journal] : []),
+    ]
     const named = WEB_KEYTABS.map(key => ownValue(conf, key)).filter(path => path !== '')
-    const webKeytabs = named.length > 0 ? named : daemons.map(({ keytab }) => keytab)
+    const webKeytabs =
+      named.length > 0 && daemons.length > 0 ? named : daemons.map(({ keytab }) => keytab)
     const web = webKeytabs.map(keytab => ({ principal: principalOf(conf, `HTTP/${host}`), keytab }))
     const server = { principal: principalOf(conf, `zookeeper/${host}`), keytab: SERVER_KEYTAB }
     return [
       ...[...daemons, ...web].map(login => ({ host, ...login, reader: account })),
-      ...(hasServers ? [{ host, ...server, reader: 'baton' }] : []),
+      ...(servers.includes(host) ? [{ host, ...server, reader: 'baton' }] : []),
     ]
   })
   return [...new Map(all.map(one => [JSON.stringify(one), one])).values()]

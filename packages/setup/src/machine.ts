@@ -1,14 +1,25 @@
 /** What the set-up needs from the host that it runs on. `node/` has the real implementation. */
 import type { Runtime } from '@baton/runtime'
 
+export type Variables = Readonly<Record<string, string | undefined>>
+
+export interface RunningNameNode {
+  readonly uid: string
+  /** The environment is empty if this user may not read it. */
+  readonly env: Variables
+  /** The arguments of Java before the main class. */
+  readonly flags: readonly string[]
+  readonly hasUnit: boolean
+}
+
 export interface Installation {
   readonly confDirectory: string
   readonly hadoopHome: string | undefined
   /** The path of Hadoop's command, or only `hdfs` if it must be looked up in the PATH. */
   readonly hdfs: string
   readonly javaHome: string | undefined
-  /** The running NameNode's heap and paths, which may come from a shell instead of hadoop-env.sh. */
-  readonly variables: readonly string[]
+  readonly isHadoop2: boolean
+  readonly running: RunningNameNode | undefined
   readonly account: string
   readonly accountHome: string | undefined
 }
@@ -22,6 +33,7 @@ export interface SshKey {
 
 export interface Machine {
   readonly runtime: Runtime
+  readonly hostName: string
   exists(path: string): boolean
   /** Returns the permission bits of an existing file. */
   modeOf(path: string): number

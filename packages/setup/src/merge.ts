@@ -1,42 +1,29 @@
 /**
  * `baton init --like FOLDER`, which the steps run on each host. Hosts differ, above all in their
- * disks, so a host keeps its own site files and gets only the keys that `baton init` has changed.
+ * disks, so a host keeps its own site files and gets the keys that `baton init` has changed.
+ * The standby's host also gets the other settings of the first NameNode.
  */
 import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
-import { SetupError } from './setup-error.ts'
+import { carryEnvironment } from './environment.ts'
+import { incompleteFolder, readInheritance, type Inheritance } from './inheritance.ts'
 import { withOpenPolicy } from './kerberos.ts'
-import { hasData } from './plan.ts'
+import { hasData, requireValid } from './plan.ts'
+import { Problems } from './problems.ts'
 import { requireSupported } from './refusals.ts'
+import { SetupError } from './setup-error.ts'
 import { ownProperties } from './site-xml.ts'
-import {
-  ENV_FILE,
-  homeOf,
-  isPublic,
-  linesFile,
-  ownValue,
-  readSite,
-  SITE_FILES,
-  textFile,
-  textOf,
-  withAttachFlag,
-  withKeys,
-} from './site.ts'
+import { ENV_FILE, homeOf, isPublic, keysOf, linesFile, readSite, scriptOf } from './site.ts'
+import { SITE_FILES, textFile, textOf, withAttachFlag, withKeys } from './site.ts'
 import type { Files, Keys, Site } from './site.ts'
+import { carryFiles, differentKeys, lacksPath, requireFiles } from './standby.ts'
+import { standbyKeys, withLastingNamespace } from './standby.ts'
 import { DATA_DIR, isTemporary, NAME_DIR, storageOf } from './storage.ts'
 
-/** The files of a DataNode's host may lack these keys, which a NameNode or a JournalNode needs. */
+/** The files of a DataNode's host may lack these keys, which a JournalNode and the commands need. */
 const DAEMON_KEYS =
   /^(?:dfs\.(?:namenode|journalnode|ha|hosts|permissions|cluster|web)|ha|baton|net\.topology|fs\.trash|hadoop\.proxyuser)(?:\.|$)/
-
-/** A NameNode starts without these files, and then admits any DataNode, or knows only one rack. */
-const FILE_KEYS = [
-  'dfs.hosts',
-  'dfs.hosts.exclude',
-  'net.topology.script.file.name',
-  'net.topology.table.file.name',
-]
 
 export interface Merged {
   /** The changed files below `conf`, and the lists of this host's storage directories. */
@@ -58,26 +45,41 @@ export async function mergeInto(own: Site, folder: string): Promise<Merged> {
     ...own,
     installation: { ...own.installation, confDirectory: resolve(folder) },
   })
-  const isBlank = keysOf(own).size === 0
-  const keys = new Map([
-    ...[...keysOf(model)].filter(
-      ([key]) => role !== 'other' && DAEMON_KEYS.test(key) && !keysOf(own).has(key),
-    ),
-    ...(await changedKeys(model, folder)),
-  ])
-  if (plan['KIND'] === 'new') {
-    const { name, data } = storageOf(own.conf, '', '')
-    const isChosen = (path: string): boolean => !isTemporary(path) || hasData(own, path)
-    if (role !== 'nn1' && name.some(isChosen)) keys.delete(NAME_DIR)
-    if (role !== 'nn1' && data.some(isChosen)) keys.delete(DATA_DIR)
-  }
-  if (!isBlank) requireNoLeak(model, own, keys)
-  const merged = isBlank
-    ? await copyOf(model, own)
-    : await withOpenPolicy(own, await withKeys(own, keys))
   const isNameNode = role.startsWith('nn')
-  const site = isNameNode ? withAttachFlag(merged) : merged
-  if (role === 'nn2') requireFiles(site)
+  // The folders of release 0.5.0 have neither HOSTS nor an inheritance.
+  const first = isNameNode && plan['HOSTS'] ? await readInheritance(own.machine, folder) : undefined
+  const host = { own, model, role, first, isNew: plan['KIND'] === 'new' }
+  return Problems.collect(problems => merge(host, problems))
+}
+
+interface Host {
+  readonly own: Site
+  /** The new files of the first host. */
+  readonly model: Site
+  readonly role: string
+  readonly first: Inheritance | undefined
+  readonly isNew: boolean
+}
+
+async function merge(host: Host, problems: Problems): Promise<Merged> {
+  const { own, model, role, first } = host
+  const [isNameNode, isStandby] = [role.startsWith('nn'), role === 'nn2']
+  const isBlank = keysOf(own).size === 0
+  const planned = await changedKeys(model, model.installation.confDirectory)
+  const keys = isBlank ? planned : chooseKeys(host, planned)
+  if (!isBlank) requireNoLeak(host, keys, problems)
+  let site = isBlank ? await copyOf(model, own) : await withKeys(own, keys)
+  const further = isStandby ? await carryFiles(model, site, first?.files ?? []) : undefined
+  if (further) site = await withLastingNamespace(model, own, further.site)
+  else if (!isBlank) site = await withOpenPolicy(own, site)
+  if (isNameNode) site = withAttachFlag(site)
+  const carried = first && carryEnvironment(site, first, isStandby)
+  // The first NameNode keeps its environment if it keeps its unit.
+  const environment = !isStandby && own.installation.running?.hasUnit ? undefined : carried
+  site = environment?.site ?? site
+  if (isStandby) requireFiles(site, problems)
+  if (role !== 'other') await problems.attempt(() => requireValid(site))
+
   const storage = storageOf(site.conf, onlyNameServiceId(site.conf), isNameNode ? role : '')
   const changed = [...site.files].filter(([name, { bytes }]) => {
     const old = own.files.get(name)
@@ -87,36 +89,74 @@ export async function mergeInto(own: Site, folder: string): Promise<Merged> {
   for (const [kind, paths] of Object.entries(storage))
     files.set(`${kind}-directories`, linesFile(paths))
   if (isBlank) files.set('was-blank', textFile(''))
-  return { files, notes: role === 'nn2' ? compareNameNodes(model, site) : [] }
+  if (carried) files.set('tools.env', carried.toolsFile)
+  if (carried) files.set('namenode.env', environment?.variablesFile ?? textFile(''))
+  const notes = listed(
+    `${role} gets these flags and variables of the first NameNode`,
+    environment?.added,
+  )
+  if (further === undefined) return { files, notes }
+  return {
+    files,
+    notes: [
+      ...listed('nn2 keeps its namespace in', storage.name),
+      ...listed(
+        `A REBOOT MAY DELETE these directories, so set ${NAME_DIR} on this host`,
+        storage.name.filter(isTemporary),
+      ),
+      ...listed('This host gets these keys and files of the first one', [
+        ...[...keys.keys()].filter(key => !planned.has(key)),
+        ...further.added,
+      ]),
+      ...notes,
+      ...listed('These settings are NOT carried over, so the two NameNodes will differ in them', [
+        ...differentKeys(model, site),
+        ...further.different,
+        ...(environment?.different ?? []),
+      ]),
+      ...listed(
+        'These paths exist only on the first host, so provide those that a NameNode needs',
+        first?.paths.filter(path => lacksPath(site, path)),
+      ),
+      ...(first?.isOfProcess || scriptOf(model) === scriptOf(site)
+        ? []
+        : [
+            `The environment of a running NameNode was not read, so compare ${ENV_FILE} on both hosts yourself.`,
+          ]),
+    ],
+  }
 }
 
-function requireNoLeak({ conf, files, installation }: Site, own: Site, keys: Keys): void {
+function listed(sentence: string, names: readonly string[] = []): readonly string[] {
+  return names.length === 0 ? [] : [`${sentence}: ${names.join(', ')}.`]
+}
+
+function chooseKeys({ own, model, role, isNew }: Host, planned: Keys): Keys {
+  const present = keysOf(own)
+  const isNeeded = (key: string): boolean =>
+    role !== 'other' && DAEMON_KEYS.test(key) && !present.has(key)
+  const inherited =
+    role === 'nn2' ? standbyKeys(model, own) : [...keysOf(model)].filter(([key]) => isNeeded(key))
+  const keys = new Map([...inherited, ...planned])
+  if (!isNew || role === 'nn1') return keys
+  const { name, data } = storageOf(own.conf, '', '')
+  const isChosen = (path: string): boolean => !isTemporary(path) || hasData(own, path)
+  if (name.some(isChosen)) keys.delete(NAME_DIR)
+  if (data.some(isChosen)) keys.delete(DATA_DIR)
+  return keys
+}
+
+function requireNoLeak({ model, own }: Host, keys: Keys, problems: Problems): void {
+  const { conf, files, installation } = model
   for (const key of keys.keys()) {
     const source = relative(installation.confDirectory, conf.sourceOf(key))
     const isSensitive = isSecretKey(key, conf) || !SITE_FILES.some(name => name === source)
     const target = own.files.get(homeOf(key))
     if (!isSensitive || isPublic(files.get(source)) || (target && !isPublic(target))) continue
-    throw new SetupError(
-      'input',
+    problems.add(
       `${key} is in the private file ${conf.sourceOf(key)}, and everybody may read this host's ${homeOf(key)}: set the key on this host yourself, in a private file`,
     )
   }
-}
-
-function requireFiles({ conf, machine }: Site): void {
-  const key = FILE_KEYS.find(
-    one => ownValue(conf, one).startsWith('/') && !machine.exists(ownValue(conf, one)),
-  )
-  if (key !== undefined)
-    throw conf.problem(
-      key,
-      "the standby needs this file too: copy it from the first NameNode's host",
-    )
-}
-
-function keysOf({ conf }: Site): Keys {
-  const keys = [...conf.keys()].filter(key => conf.sourceOf(key) !== 'default')
-  return new Map(keys.map(key => [key, conf.getRaw(key) ?? '']))
 }
 
 /** The comparison of the texts also finds what the operator has edited in the folder. */
@@ -125,8 +165,7 @@ async function changedKeys(model: Site, folder: string): Promise<Keys> {
   for (const name of SITE_FILES) {
     const path = join(folder, `${name}.before`)
     const text = await model.machine.readText(path)
-    if (text === '')
-      throw new SetupError('input', `${path} is missing or unreadable: copy the whole folder again`)
+    if (text === '') throw incompleteFolder(path)
     const before = ownProperties(text)
     for (const [key, value] of ownProperties(textOf(model, name))) {
       if (before.get(key) !== value || key === 'dfs.nameservices') changed.set(key, value)
@@ -140,16 +179,4 @@ function copyOf(model: Site, own: Site): Promise<Site> {
   const script = new TextDecoder().decode(own.files.get(ENV_FILE)?.bytes)
   const isKept = (name: string): boolean => name === ENV_FILE && /^[^#\n]*JAVA_HOME=/m.test(script)
   return readSite(own, new Map([...model.files].filter(([name]) => !isKept(name))))
-}
-
-function compareNameNodes(model: Site, site: Site): readonly string[] {
-  const [ofNn1, ofNn2] = [keysOf(model), keysOf(site)]
-  const different = [...new Set([...ofNn1.keys(), ...ofNn2.keys()])].filter(
-    key =>
-      !/^(?:dfs\.datanode|ssl)\./.test(key) && ofNn1.get(key)?.trim() !== ofNn2.get(key)?.trim(),
-  )
-  if (different.length === 0) return []
-  return [
-    `This host keeps its own setting of ${different.join(', ')}, so the two NameNodes will differ in that.`,
-  ]
 }

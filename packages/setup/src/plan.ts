@@ -10,17 +10,21 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import { SetupError } from './setup-error.ts'
-import { addressKeys, isLocalOnly, oldAddressKey, type Hosts, type Layout } from './addresses.ts'
+import { addressKeys, oldAddressKey } from './addresses.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
-import { requireSupported } from './refusals.ts'
+import { assignRoles, CLIENT_PORT, type Layout, type LayoutOptions } from './layout.ts'
+import { Problems } from './problems.ts'
+import { otherLayoutKeys, requirePlannedAddresses, requireSupported } from './refusals.ts'
+import { SetupError } from './setup-error.ts'
 import { ownValue, withAttachFlag, withKeys, type Keys, type Site } from './site.ts'
+import { askForDataNodes, findWorkers, findZooKeepers } from './survey.ts'
 import { DATA_DIR, isTemporary, JOURNAL_DIR, NAME_DIR, storageOf, type Storage } from './storage.ts'
 
-const QUORUM = 'ha.zookeeper.quorum'
+const METHODS = 'dfs.ha.fencing.methods'
+export const QUORUM = 'ha.zookeeper.quorum'
 const SSH_KEY = 'dfs.ha.fencing.ssh.private-key-files'
 
-export interface PlanOptions {
+export interface PlanOptions extends LayoutOptions {
   readonly ns?: string
   readonly zookeeper?: string
   readonly new?: true
@@ -42,75 +46,93 @@ export interface Plan extends Layout {
   readonly storage: Storage
   /** True if this host has the single NameNode's data. */
   readonly hasNamespace: boolean
-  /** False if the cluster uses an existing ZooKeeper. */
-  readonly hasServers: boolean
+  /** True if the NameNode has listed its DataNodes, so that no running one lacks a step. */
+  readonly knowsDataNodes: boolean
   readonly needsSshKeys: boolean
+  /** True if the operator has chosen neither a fencing method nor a key for it. */
+  readonly ownsFencing: boolean
 }
 
-export async function makePlan(
-  { args, options, overrides }: PlanRequest,
-  old: Site,
-): Promise<Plan> {
-  const hosts = parseHosts(args)
-  requireSupported(old.conf)
+export function makePlan({ args, options, overrides }: PlanRequest, old: Site): Promise<Plan> {
   const [oldName = ''] = getNameServiceIds(old.conf)
-  const nameservice = chooseName(oldName, options, hosts)
-  const oldStorage = storageOf(old.conf, oldName, '')
-  const addressKey = oldAddressKey(old.conf, oldName)
-  const kind = addressKey === undefined || options.new ? 'new' : 'conversion'
-  if (kind === 'new') requireNoData(old, oldStorage)
-
   const chosen = new Map(overrides.map(([key, value]) => [currentName(key), value]))
   if (options.zookeeper !== undefined) chosen.set(QUORUM, options.zookeeper)
   const given = promoteKeys(old.conf.with(chosen), oldName, '')
-  const layout = { nameservice, hosts, hasServers: ownValue(given, QUORUM) === '' }
-  const recommended = [
-    ...recommendedKeys(layout, old.installation.account),
-    ...(kind === 'new' ? lastingStorage(oldStorage) : []),
-    ...(isKerberosOn(given) ? kerberosKeys(given, layout) : []),
-  ]
-  const keys = new Map([
-    ...requiredKeys(given, layout),
-    ...(await addressKeys(old.machine.runtime, old.conf.with(chosen), layout)),
-    ...recommended.filter(([key]) => ownValue(given, key) === ''),
-    ...chosen,
-  ])
-  const site = withAttachFlag(await withOpenPolicy(old, await withKeys(old, keys)))
-  const storage = storageOf(site.conf, nameservice, 'nn1')
-  if (kind === 'conversion') requireSameStorage(oldStorage, storage)
-  requireValid(site)
-  return {
-    ...layout,
-    kind,
-    old,
-    site,
-    conf: promoteKeys(site.conf, nameservice, 'nn1'),
-    oldAddress: addressKey === undefined ? undefined : addressOf(old.conf, addressKey),
-    storage,
-    hasNamespace: storage.name.some(path => hasData(old, path)),
-    needsSshKeys: ownValue(given, SSH_KEY) === '',
-  }
+  const roles = assignRoles(args, options, ownValue(given, QUORUM) !== '')
+  requireSupported(old.conf)
+  const nameservice = chooseName(oldName, options, roles.hosts)
+  const layout = { ...roles, nameservice }
+  const addressKey = oldAddressKey(old.conf, oldName)
+  const kind = addressKey === undefined || options.new ? 'new' : 'conversion'
+  const needsSshKeys = ownValue(given, SSH_KEY) === ''
+  const ownsFencing =
+    needsSshKeys &&
+    ![...given.keys()].some(key => key.startsWith(METHODS) && ownValue(given, key) !== '')
+
+  return Problems.collect(async problems => {
+    const required = requiredKeys(given, layout)
+    for (const key of otherLayoutKeys(chosen, required)) {
+      problems.add(
+        `-D ${key} describes a layout that the steps do not build. They set up two NameNodes with automatic failover: choose the rest with -ns, --journalnodes, --servers or --zookeeper`,
+      )
+      chosen.delete(key)
+    }
+    await problems.attempt(() => requireNoZooKeeper(old, layout))
+    const addresses = await addressKeys({ ...old, conf: old.conf.with(chosen) }, layout, problems)
+    const ofKerberos = isKerberosOn(given) ? kerberosKeys(given, layout, problems) : []
+    const oldStorage = storageOf(old.conf, oldName, '')
+    const recommended = [
+      ...recommendedKeys(layout, old.installation.account, ownsFencing),
+      ...(kind === 'new' ? lastingStorage(oldStorage) : []),
+      ...ofKerberos,
+    ].filter(([key]) => ownValue(given, key) === '')
+    const edited = await withKeys(
+      old,
+      new Map([...required, ...addresses, ...recommended, ...chosen]),
+    )
+    const site = withAttachFlag(
+      (await problems.attempt(() => withOpenPolicy(old, edited))) ?? edited,
+    )
+    const storage = storageOf(site.conf, nameservice, 'nn1')
+    await problems.attempt(() =>
+      kind === 'new' ? requireNoData(old, oldStorage) : requireSameStorage(oldStorage, storage),
+    )
+    if ([...chosen.keys()].some(key => addresses.has(key)))
+      await problems.attempt(() => requirePlannedAddresses(site, layout))
+    requireValid(site)
+    const conf = promoteKeys(site.conf, nameservice, 'nn1')
+    const dataNodes = await askForDataNodes(old, conf)
+    return {
+      ...layout,
+      workers: await findWorkers(old, roles, dataNodes),
+      kind,
+      old,
+      site,
+      conf,
+      oldAddress: addressKey === undefined ? undefined : addressOf(old.conf, addressKey),
+      storage,
+      hasNamespace: storage.name.some(path => hasData(old, path)),
+      knowsDataNodes: dataNodes !== undefined,
+      needsSshKeys,
+      ownsFencing,
+    }
+  })
 }
 
-function parseHosts(args: readonly string[]): Hosts {
-  const hosts = args.flatMap(arg => arg.toLowerCase().match(/[^\s,]+/g) ?? [])
-  const odd = hosts.find(host => !/^[a-z\d][a-z\d.-]*$/.test(host) || isLocalOnly(host))
-  if (odd !== undefined) {
-    throw new SetupError(
-      'usage',
-      `"${odd}" is not a host name that other hosts can use: write only letters, digits, "." and "-", without a port`,
-    )
-  }
-  const [first, second, third] = hosts
-  if (first && second && third && hosts.length === 3 && new Set(hosts).size === 3)
-    return [first, second, third]
+async function requireNoZooKeeper({ machine }: Site, { servers }: Layout): Promise<void> {
+  const found = await findZooKeepers(machine.runtime, servers)
+  if (found.length === 0) return
   throw new SetupError(
-    'usage',
-    "name three different hosts: the NameNode's, the standby's, and a third one, so that a majority remains if one fails",
+    'input',
+    `a ZooKeeper server already runs at ${connectString(found)}. Name all servers of its ensemble with --zookeeper, or choose other hosts with --servers. If the steps of an earlier baton init have started it, finish or undo those`,
   )
 }
 
-function chooseName(oldName: string, { ns }: PlanOptions, hosts: Hosts): string {
+function connectString(hosts: readonly string[]): string {
+  return hosts.map(host => `${host}:${CLIENT_PORT}`).join()
+}
+
+function chooseName(oldName: string, { ns }: PlanOptions, hosts: readonly string[]): string {
   const name = ns ?? (oldName || 'mycluster')
   if (oldName !== '' && name !== oldName) {
     throw new SetupError(
@@ -129,29 +151,34 @@ export function journalPort(conf: Configuration): number {
   return addressOf(conf, 'dfs.journalnode.rpc-address', 8485)?.port ?? 8485
 }
 
-function requiredKeys(conf: Configuration, { nameservice, hosts }: Layout): Keys {
-  const journalNodes = hosts.map(host => `${host}:${journalPort(conf)}`).join(';')
+function requiredKeys(conf: Configuration, { nameservice, journalNodes }: Layout): Keys {
+  const addresses = journalNodes.map(host => `${host}:${journalPort(conf)}`).join(';')
   return new Map([
     ['fs.defaultFS', `hdfs://${nameservice}`],
     ['dfs.nameservices', nameservice],
     [`dfs.ha.namenodes.${nameservice}`, 'nn1,nn2'],
-    ['dfs.namenode.shared.edits.dir', `qjournal://${journalNodes}/${nameservice}`],
+    ['dfs.namenode.shared.edits.dir', `qjournal://${addresses}/${nameservice}`],
     ['dfs.ha.automatic-failover.enabled', 'true'],
   ])
 }
 
 /** The operator's own values for these keys stay. */
-function recommendedKeys({ nameservice, hosts }: Layout, account: string): Keys {
+function recommendedKeys(
+  { nameservice, servers }: Layout,
+  account: string,
+  ownsFencing: boolean,
+): Keys {
   return new Map([
-    [QUORUM, hosts.map(host => `${host}:2181`).join(',')],
+    [QUORUM, connectString(servers)],
     [JOURNAL_DIR, '/var/lib/hadoop/journal'],
     [
       `dfs.client.failover.proxy.provider.${nameservice}`,
       'org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider',
     ],
-    ['dfs.ha.fencing.methods', `sshfence(${account})`],
+    [METHODS, `sshfence(${account})`],
     [SSH_KEY, '/etc/baton/fencing/id_ecdsa'],
-    ['baton.fencing.ssh.rehearsal', 'login'],
+    // The operator's own key or account may have a forced command, which could fence in a rehearsal.
+    ['baton.fencing.ssh.rehearsal', ownsFencing ? 'commands' : 'login'],
   ])
 }
 
@@ -187,7 +214,7 @@ function requireSameStorage(before: Storage, after: Storage): void {
 }
 
 /** Applies the rules of `baton check` that need only the site files. */
-function requireValid({ conf, installation }: Site): void {
+export function requireValid({ conf, installation }: Site): void {
   const site = { name: 'the new files', directory: installation.confDirectory, isHere: false, conf }
   const errors = applyRules(SITE_RULES, site).filter(({ severity }) => severity === 'error')
   if (errors.length === 0) return

@@ -1,6 +1,8 @@
 /** The clusters that `baton init` does not set up, and what to do about each. */
-import type { Configuration } from '@baton/hadoop'
-import { ownValue } from './site.ts'
+import { addressOf, type Configuration } from '@baton/hadoop'
+import type { Layout } from './layout.ts'
+import { ownValue, type Keys, type Site } from './site.ts'
+import { isSameHost } from './survey.ts'
 
 interface Refusal {
   readonly key: RegExp
@@ -43,5 +45,39 @@ export function requireSupported(conf: Configuration): void {
       one => pattern.test(one) && ownValue(conf, one) !== '' && value.test(ownValue(conf, one)),
     )
     if (key !== undefined) throw conf.problem(key, why)
+  }
+}
+
+/** The steps rely on the values that the plan gives to these keys. */
+const LAYOUT_KEY =
+  /^(?:fs\.defaultFS|dfs\.(?:internal\.)?nameservices|dfs\.nameservice\.id|dfs\.ha\.(?:namenodes|namenode\.id|automatic-failover\.enabled)|dfs\.namenode\.shared\.edits\.dir|dfs\.federation\.router\.rpc-address)(?:\.|$)|^(?:ha\.zookeeper\.quorum|dfs\.namenode\.[\w.]+-address\.[^.]+(?!\.nn[12]$))\./
+
+/** Names the keys of `-D` that describe another layout than the planned one. */
+export function otherLayoutKeys(chosen: Keys, planned: Keys): readonly string[] {
+  const name = planned.get('dfs.nameservices')
+  return [...chosen]
+    .filter(([key, value]) => LAYOUT_KEY.test(key) && value !== (planned.get(key) ?? name))
+    .map(([key]) => key)
+}
+
+/** The steps look for each NameNode on its host, and for both on the same port. */
+export async function requirePlannedAddresses(
+  { conf, machine }: Site,
+  { nameservice, nameNodes }: Layout,
+): Promise<void> {
+  const keyOf = (at: number): string => `dfs.namenode.rpc-address.${nameservice}.nn${at + 1}`
+  const port = addressOf(conf, keyOf(0))?.port
+  for (const [at, host] of nameNodes.entries()) {
+    const address = addressOf(conf, keyOf(at))
+    if (
+      address &&
+      address.port === port &&
+      (await isSameHost(machine.runtime, [address.host, host]))
+    )
+      continue
+    throw conf.problem(
+      keyOf(at),
+      `the steps start this NameNode at ${host}:${port}, so leave out this -D`,
+    )
   }
 }

@@ -1,7 +1,7 @@
 /** What `baton init` tells the operator. */
 import { isKerberosOn } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
-import { isLocalOnly } from './addresses.ts'
+import { isLocalOnly, type Roles } from './layout.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { Plan } from './plan.ts'
 import { differences, ownValue, type Difference } from './site.ts'
@@ -14,6 +14,7 @@ export interface Report extends Steps {
   readonly source: string
   readonly directory: string
   readonly account: string
+  readonly layout: Omit<Roles, 'hosts'>
   readonly differences: readonly Difference[]
   readonly storage: Storage
   readonly principals: readonly NeededPrincipal[]
@@ -22,6 +23,7 @@ export interface Report extends Steps {
 
 export function makeReport(plan: Plan, operator: Operator): Report {
   const { kind, nameservice, storage, conf, old, site } = plan
+  const { nameNodes, journalNodes, servers, workers } = plan
   const { account, confDirectory } = site.installation
   return {
     kind,
@@ -29,6 +31,7 @@ export function makeReport(plan: Plan, operator: Operator): Report {
     source: confDirectory,
     directory: operator.directory,
     account,
+    layout: { nameNodes, journalNodes, servers, workers },
     differences: differences(old, site),
     storage,
     principals: isKerberosOn(conf) ? neededPrincipals(conf, plan, account) : [],
@@ -56,8 +59,8 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
       kind => ownValue(site.conf, `dfs.namenode.${kind}-address`) !== '',
     ) &&
     "Remove dfs.namenode.rpc-address and servicerpc-address afterwards, because Hadoop's balancer takes them for a second file system.",
-  ({ hasServers, conf }) =>
-    !hasServers &&
+  ({ servers, conf }) =>
+    servers.length === 0 &&
     `The controllers will use your ZooKeeper at ${ownValue(conf, 'ha.zookeeper.quorum')}. No other cluster there may have the same nameservice.`,
   ({ old, site }) =>
     !authorizes(old) &&
@@ -70,8 +73,12 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
   ({ site }) =>
     site.installation.hadoopHome !== undefined &&
     "systemd will run the NameNodes. Stop using start-dfs.sh and stop-dfs.sh, also at boot: they would run Hadoop's own JournalNodes and controllers.",
-  ({ kind }) =>
-    `If further hosts have DataNodes or clients, copy the folder "${OTHERS}" to each, and run its "step prepare"${kind === 'new' ? '' : ', one host at a time, before "step standby"'}.`,
+  ({ kind, knowsDataNodes }) =>
+    kind === 'conversion' &&
+    !knowsDataNodes &&
+    "The NameNode's web port did not list its DataNodes. If one of their hosts has no step below, run baton init again with --workers.",
+  () =>
+    `If further hosts have clients, copy the folder "${OTHERS}" to each, and run its "step prepare".`,
   ({ kind, oldAddress, nameservice }) =>
     kind === 'conversion' &&
     oldAddress &&

@@ -3,7 +3,7 @@ import { join, relative } from 'node:path'
 import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
 import { readFile } from '@baton/runtime'
 import { applyAssignments } from '@baton/server'
-import type { Installation, Machine } from './machine.ts'
+import type { Installation, Machine, Variables } from './machine.ts'
 import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 
 export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml'] as const
@@ -58,6 +58,12 @@ export function ownValue(conf: Configuration, key: string): string {
   return conf.sourceOf(key) === 'default' ? '' : (conf.getTrimmed(key) ?? '')
 }
 
+/** Returns the keys that the operator's files set, with their values as written. */
+export function keysOf({ conf }: Site): Keys {
+  const keys = [...conf.keys()].filter(key => conf.sourceOf(key) !== 'default')
+  return new Map(keys.map(key => [key, conf.getRaw(key) ?? '']))
+}
+
 /** Reads the files, with `replaced` in the place of those on the disk. A missing site file is empty. */
 export async function readSite(
   { machine, installation }: Pick<Site, 'machine' | 'installation'>,
@@ -89,13 +95,9 @@ export async function readSite(
  * Returns what `${...}` stands for in a NameNode that systemd starts. hadoop-env.sh is not run, so
  * the step `convert` compares the resulting directories with those of the running NameNode.
  */
-function nameNodeJvm({ account, accountHome, hadoopHome }: Installation, script: string) {
-  const env: Record<string, string | undefined> = {
-    USER: account,
-    HOME: accountHome,
-    HADOOP_HOME: hadoopHome,
-  }
-  applyAssignments(script.replaceAll('\r\n', '\n'), env, [])
+function nameNodeJvm(installation: Installation, script: string) {
+  const { account, accountHome } = installation
+  const env = evaluate(installation, script)
   const flags = [env['HADOOP_OPTS'], env['HADOOP_NAMENODE_OPTS'] ?? env['HDFS_NAMENODE_OPTS']]
   const given = [...flags.join(' ').matchAll(/(?<!\S)-D([^=\s]+)=(\S*)/g)]
   const systemProperties: Record<string, string> = {
@@ -157,13 +159,34 @@ function editSiteFiles(site: Site, edit: (text: string, name: string) => string)
   return readSite(site, files)
 }
 
+/** Returns the variables after the plain assignments of a hadoop-env.sh. */
+export function evaluate(
+  { account, accountHome, hadoopHome }: Installation,
+  script: string,
+  inherited: Variables = {},
+): Variables {
+  const env = { USER: account, HOME: accountHome, HADOOP_HOME: hadoopHome, ...inherited }
+  applyAssignments(script.replaceAll('\r\n', '\n'), env, [])
+  return env
+}
+
+/** Returns hadoop-env.sh without its lines of comments. */
+export function scriptOf({ files }: Site): string {
+  return new TextDecoder().decode(files.get(ENV_FILE)?.bytes).replace(/^\s*#.*/gm, '')
+}
+
 export function withAttachFlag(site: Site): Site {
+  return scriptOf(site).includes(ATTACH_FLAG) ? site : withScriptLines(site, ATTACH_LINES)
+}
+
+/** Appends lines that set HDFS_NAMENODE_OPTS to hadoop-env.sh. */
+export function withScriptLines(site: Site, lines: string): Site {
   const { bytes, mode } = site.files.get(ENV_FILE) ?? textFile('')
-  const code = new TextDecoder().decode(bytes).replace(/^\s*#.*/gm, '')
-  if (code.includes(ATTACH_FLAG)) return site
   // Hadoop 2 reads only the older name, and Hadoop 3 lets it override the newer one.
-  const variable = `${code.includes('HADOOP_NAMENODE_OPTS=') ? 'HADOOP' : 'HDFS'}_NAMENODE_OPTS`
-  const added = Buffer.from(ATTACH_LINES.replaceAll('HDFS_NAMENODE_OPTS', variable))
+  const isOlder = site.installation.isHadoop2 || scriptOf(site).includes('HADOOP_NAMENODE_OPTS=')
+  const added = Buffer.from(
+    isOlder ? lines.replaceAll('HDFS_NAMENODE_OPTS', 'HADOOP_NAMENODE_OPTS') : lines,
+  )
   const files = new Map(site.files).set(ENV_FILE, { bytes: Buffer.concat([bytes, added]), mode })
   return { ...site, files }
 }

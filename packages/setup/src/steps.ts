@@ -28,18 +28,25 @@ export interface Operator {
 }
 
 export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
-  const [first, second, third] = plan.hosts
+  const [first, second] = plan.nameNodes
+  const all = [...plan.hosts, ...plan.workers]
+  const folderOf = (host: string): string => (plan.hosts.includes(host) ? host : OTHERS)
   const { account, confDirectory, hdfs, javaHome } = plan.site.installation
   const step = (host: string, name: string, purpose: string): Step => {
-    const folder = host === first ? shellWord(`${directory}/${host}`) : `~/${host}`
+    const folder = host === first ? shellWord(`${directory}/${host}`) : `~/${folderOf(host)}`
     return { host, command: `${isRoot ? '' : 'sudo '}${folder}/step ${name}`, purpose, name }
   }
   const onFirst = (words: readonly string[], purpose: string): Step => {
     return { host: first, command: words.map(shellWord).join(' '), purpose }
   }
-  const copies = [second, third].map(host =>
-    onFirst(['scp', '-rp', `${directory}/${host}`, `${host}:`], `copy the folder for ${host}`),
-  )
+  const copies = all
+    .slice(1)
+    .map(host =>
+      onFirst(
+        ['scp', '-rp', `${directory}/${folderOf(host)}`, `${host}:`],
+        `copy the folder for ${host}`,
+      ),
+    )
   const asAccount = ['sudo', '-u', account]
   const ticket = isKerberosOn(plan.conf)
     ? ['env', `KRB5_CLIENT_KTNAME=${nameNodeLogin(plan.conf, first).keytab}`, 'KRB5CCNAME=MEMORY:']
@@ -50,24 +57,28 @@ export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
     'see that a failover would work',
   )
   const standby = step(second, 'standby', 'copy the namespace, and start the standby')
-  const prepare = "install the files, and start Baton's daemons"
+  const hasDaemons = (host: string): boolean =>
+    [...plan.journalNodes, ...plan.servers].includes(host)
+  const prepare = (host: string): string =>
+    `install the files${hasDaemons(host) ? ", and start Baton's daemons" : ''}`
   if (plan.kind === 'new') {
     const java = javaHome ? ['env', `JAVA_HOME=${javaHome}`] : []
     const format = [hdfs, '--config', confDirectory, 'namenode', '-format', '-nonInteractive']
     const steps = [
       ...copies,
-      ...plan.hosts.map(host => step(host, 'prepare', prepare)),
+      ...all.map(host => step(host, 'prepare', prepare(host))),
       onFirst([...asAccount, ...java, ...format], 'create the file system, unless there is one'),
       step(first, 'start', 'start the first NameNode'),
       standby,
-      ...plan.hosts.map(host => step(host, 'datanode', 'start a DataNode, if you want one there')),
+      ...all.map(host => step(host, 'datanode', 'start a DataNode, if you want one there')),
       status,
     ]
     return { steps, wayBack: [] }
   }
   const steps = [
     ...copies,
-    ...[second, third].map(host => step(host, 'prepare', `${prepare}; a DataNode restarts`)),
+    ...all.map(host => step(host, 'check', 'list the obstacles, and change nothing')),
+    ...all.slice(1).map(host => step(host, 'prepare', `${prepare(host)}; a DataNode restarts`)),
     step(first, 'convert', 'checkpoint, back up and restart the NameNode; HDFS IS DOWN meanwhile'),
     standby,
     status,
@@ -75,7 +86,15 @@ export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
   const wayBack = [
     step(second, 'undo', 'make nn1 active, and stop the standby'),
     step(first, 'undo', 'checkpoint and restart the NameNode; HDFS IS DOWN meanwhile'),
-    step(third, 'undo', "stop Baton's daemons"),
+    ...all
+      .slice(2)
+      .map(host =>
+        step(
+          host,
+          'undo',
+          `restore the files${hasDaemons(host) ? ", and stop Baton's daemons" : ''}`,
+        ),
+      ),
   ]
   return { steps, wayBack }
 }
@@ -87,18 +106,8 @@ export function nextSteps(
   folder: string,
 ): ReadonlyMap<string, string> {
   if (folder === OTHERS) {
-    const last = 'This host needs no further step.'
-    return new Map(
-      kind === 'new'
-        ? [
-            ['prepare', 'To start a DataNode here, run "step datanode".'],
-            ['datanode', last],
-          ]
-        : [
-            ['prepare', 'Restart the applications of this host.'],
-            ['undo', last],
-          ],
-    )
+    const names = kind === 'new' ? ['prepare', 'datanode'] : ['check', 'prepare', 'undo']
+    return new Map(names.map(name => [name, 'Continue with the next step in steps.txt.']))
   }
   const found = new Map<string, string>()
   for (const list of [steps, wayBack]) {

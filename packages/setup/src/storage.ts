@@ -20,7 +20,7 @@ export function storageOf(conf: Configuration, nameservice: string, namenodeId: 
   }
 }
 
-function directoriesOf(given: Configuration, key: string): readonly string[] {
+export function directoriesOf(given: Configuration, key: string): readonly string[] {
   const conf = withDefault(given, key)
   return conf.getTrimmedStrings(key).map(entry => {
     // A DataNode's directory may begin with its storage type, such as [SSD].

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { debianWith } from '../debian.ts'
+import { HADOOP_HOME, HADOOP_JAVA } from '../../support/hadoop-release.ts'
 import { jarsOf } from '../../support/java.ts'
 import type { Teardown } from '../../support/child.ts'
 import { createSwitch, hostAddress, SYSTEMD, SystemdHost } from './host.ts'
 
-const NUMBERS = [1, 2, 3, 4]
+const NUMBERS = [1, 2, 3, 4, 5]
 
 /** The Debian packages of a host with Hadoop. `sshfence` needs OpenSSH, and `fuser` from psmisc. */
 const PACKAGES = [
@@ -44,6 +45,36 @@ RestartSec=5
 WantedBy=multi-user.target
 `
 
+export const JAVA_HOME = '/opt/java'
+export const SMALL_JVM = '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true'
+
+async function installJars(host: SystemdHost): Promise<void> {
+  await host.copy(jarsOf('hadoop'), '/opt/hadoop/lib')
+  await host.write('/opt/hadoop/conf/log4j.properties', LOG4J)
+  await host.write('/usr/bin/hdfs', HDFS, 0o755)
+  await host.write('/opt/hadoop/bin/hdfs', HDFS, 0o755)
+}
+
+/** Installs Hadoop's own scripts, with a command in the PATH as the packages of Bigtop have it. */
+async function installRelease(host: SystemdHost): Promise<void> {
+  await host.copy(HADOOP_HOME, '/opt/hadoop')
+  if (HADOOP_JAVA === '') await host.mustRun(`ln -s /usr/lib/jvm/java-17-* ${JAVA_HOME}`)
+  else await host.copy(HADOOP_JAVA, JAVA_HOME)
+  await host.write(
+    '/etc/hadoop/conf/hadoop-env.sh',
+    `export HADOOP_OPTS="$HADOOP_OPTS ${SMALL_JVM}"\n`,
+  )
+  await host.mustRun(
+    'mkdir -m 1777 /opt/hadoop/logs; cp /opt/hadoop/etc/hadoop/log4j.properties /etc/hadoop/conf',
+  )
+  const variables = `JAVA_HOME=${JAVA_HOME} HADOOP_CONF_DIR=\${HADOOP_CONF_DIR:-/etc/hadoop/conf}`
+  await host.write(
+    '/usr/bin/hdfs',
+    `#!/bin/sh\n${variables} exec /opt/hadoop/bin/hdfs "$@"\n`,
+    0o755,
+  )
+}
+
 /**
  * Boots the hosts on one switch. Each has sshd, Java, Hadoop's jars, the command `hdfs`, and the
  * disabled units hadoop-hdfs-namenode and hadoop-hdfs-datanode. Baton is not installed, and Hadoop
@@ -62,9 +93,7 @@ export async function bootHadoopHosts(
     teardown.add(() => host.powerOff())
     await host.powerOn()
     await host.write('/etc/hosts', `127.0.0.1 localhost\n${HOSTS_FILE}`)
-    await host.copy(jarsOf('hadoop'), '/opt/hadoop/lib')
-    await host.write('/opt/hadoop/conf/log4j.properties', LOG4J)
-    await host.write('/usr/bin/hdfs', HDFS, 0o755)
+    await (HADOOP_HOME === '' ? installJars(host) : installRelease(host))
     for (const daemon of ['namenode', 'datanode']) {
       await host.write(`/usr/lib/systemd/system/hadoop-hdfs-${daemon}.service`, unitOf(daemon))
     }

@@ -4,7 +4,7 @@ import { jsonOption, nameserviceOption } from '../shared/command-line/common-opt
 export function initCommand(): BatonCommand {
   return new BatonCommand('init')
     .description('write the files and steps for a new cluster, or to give a NameNode a standby')
-    .argument('[host...]', "three hosts: the NameNode's, the standby's, and a third one")
+    .argument('[host...]', "the NameNode's host, the standby's, and one, three or five more")
     .option('--conf <dir>', "the existing site files (default: those of this host's NameNode)")
     .option(
       '-D <key=value>',
@@ -14,19 +14,23 @@ export function initCommand(): BatonCommand {
     .option('--out <dir>', 'the directory to create', 'baton-init')
     .addOption(nameserviceOption('the name that clients will use (default: mycluster)'))
     .option('--user <name>', "the NameNodes' account (default: that of the running one, or hdfs)")
+    .option('--journalnodes <host,...>', 'the three or five hosts for the JournalNodes')
+    .option('--servers <host,...>', 'the three or five hosts for the coordination servers')
+    .option('--workers <host,...>', 'further hosts with DataNodes or clients')
     .option('--zookeeper <host:port,...>', "use this ZooKeeper instead of starting Baton's servers")
     .option('--new', 'the site files name a NameNode, but it was never formatted')
     .option('--like <folder>', "only add the new keys of that host's folder to this host's files")
     .addOption(jsonOption())
     .examples(
       ['baton init host1 host2 host3', 'on host1, as root'],
+      ['baton init host1 host2 host3 host4 host5', 'keeps the quorums off host1 and host2'],
       ['baton init --conf /opt/hadoop/etc/hadoop -ns prod host1 host2 host3'],
       ['baton init -D dfs.journalnode.edits.dir=/ssd/journal host1 host2 host3'],
     )
     .notes(`
 The command reads this host's site files, and changes nothing outside the new directory. That has a folder
-for each host, with its files and the script "step". All three hosts get a JournalNode and a coordination
-server. See deploy/convert.md.`)
+for each host, with its files and the script "step". Each host after the first two gets a JournalNode and
+a coordination server. If you name only three hosts, all of them do. See deploy/convert.md.`)
     .exitCodes(
       '0; 1 the directory could not be written; 2 for wrong arguments, or an unsupported cluster.',
     )

@@ -2,9 +2,10 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync } from 'node
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { wrapNetwork } from '@baton/runtime'
+import { NetworkError, wrapNetwork } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { ownProperties } from '@baton/setup'
+import { execa } from 'execa'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 
@@ -35,11 +36,18 @@ function write(path: string, content: string | Buffer): void {
   writeFileSync(at(path), content)
 }
 
-/** In this network, hN and hN.example.com have the address 192.0.2.N. */
+/** In this network, hN and hN.example.com have the address 192.0.2.N, and only zN listens. */
 function baton(...args: string[]) {
   const real = createNodeRuntime()
   const resolve = async (host: string) => [`192.0.2.${/\d/.exec(host) ?? 9}`]
-  const runtime = async () => ({ ...real, network: wrapNetwork(real.network, { resolve }) })
+  const connect = async ({ host }) => {
+    if (host.startsWith('z')) return { destroy() {} }
+    throw new NetworkError('ECONNREFUSED', host)
+  }
+  const runtime = async () => ({
+    ...real,
+    network: wrapNetwork(real.network, { resolve, connect }),
+  })
   return run(args, { io: { runtime } })
 }
 
@@ -205,6 +213,12 @@ test.each([
   [{ ...KERBEROS, 'dfs.namenode.kerberos.principal': 'nn/h1@R' }, HOSTS, 'NAME/_HOST@REALM'],
   [KERBEROS, ['--zookeeper', 'z4,z5,z6', ...HOSTS], 'could take the lock'],
   [{ ...KERBEROS, 'security.client.protocol.acl': 'bob' }, HOSTS, 'could lock users out'],
+  [{}, [...HOSTS, 'h4'], 'one, three or five'],
+  [{}, ['--journalnodes', 'h1,h2', ...HOSTS], 'three or five different'],
+  [{}, ['--servers', 'h1,h2,h3', '--zookeeper', 'z4', ...HOSTS], 'leave out --servers'],
+  [{}, ['-D', 'dfs.ha.namenodes.mycluster=nn1,nn2,nn3', ...HOSTS], 'do not build'],
+  [{}, ['-D', 'dfs.namenode.rpc-address.mycluster.nn3=h3:9000', ...HOSTS], 'do not build'],
+  [{}, ['-D', 'dfs.namenode.rpc-address.mycluster.nn2=h4:9000', ...HOSTS], 'at h2:9000'],
   [{}, ['h2', 'h1', 'h3'], 'name that host first'],
   [{}, ['h1', 'h2', 'H2'], 'three different hosts'],
   [{}, ['h1', 'h2:8020', 'h3'], 'without a port'],
@@ -238,4 +252,148 @@ test('an existing directory is left as it is', async () => {
   write('out/mine', '')
   expect(await tryInit(...HOSTS)).toMatchObject({ rc: 2, stderr: expect.stringContaining('--out') })
   expect(readdirSync(root, { recursive: true })).toEqual(['conf', 'out', 'out/mine'])
+})
+
+test('all problems are refused in one list', async () => {
+  write('conf/core-site.xml', site(SINGLE))
+  const journal = '-Ddfs.namenode.shared.edits.dir=qjournal://h4;h5;h6/mycluster'
+  const { stderr } = await tryInit(journal, '-Ddfs.datanode.data.dir=/b', 'h2', 'h1', 'z3')
+  expect(stderr).toMatch(
+    /4 problems.*\n- .*--journalnodes.*\n- .*runs at z3:2181.*\n- .*host first.*\n- .*would move/,
+  )
+})
+
+test.each([
+  ['h1 h2 h3 h4 h5', 'h3 h4 h5', 'h3 h4 h5'],
+  ['h1 h2 --journalnodes h1,h2,h3 --servers h7,h6,h5,h4,h3', 'h1 h2 h3', 'h7 h6 h5 h4 h3'],
+  ['h1 h2 h3 --journalnodes h1,h2,h3,h4,h5', 'h1 h2 h3 h4 h5', 'h1 h2 h3'],
+])('%s puts JournalNodes on %s, and servers on %s', async (args, journalNodes, servers) => {
+  const { stdout } = await tryInit(...args.split(' '))
+  const edits = keysIn('out/h1/hdfs-site.xml')['dfs.namenode.shared.edits.dir']
+  expect(edits.match(/h\d/g).join(' ')).toBe(journalNodes)
+  expect(keysIn('out/h1/core-site.xml')['ha.zookeeper.quorum'].match(/h\d/g).join(' ')).toBe(
+    servers,
+  )
+  for (const host of args.match(/h\d/g)) expect(stdout).toContain(`/${host}/step prepare`)
+  for (const host of servers.split(' '))
+    expect(read(`out/${host}/zoo.cfg`)).toContain(
+      `server.${read(`out/${host}/myid`).trim()}=${host}:`,
+    )
+})
+
+test('each worker has its steps once, and every host is checked before the first change', async () => {
+  write('conf/core-site.xml', site({ ...SINGLE, 'dfs.namenode.secondary.http-address': 'h7:1' }))
+  write(
+    'conf/workers',
+    '\ufeffh4 # rack 1\r\n#h8\r\nlocalhost\r\nh2.example.com\r\n192.0.2.1\r\nh5\r\n-oOption',
+  )
+  const { steps, wayBack } = await init('--workers', 'h6,h4')
+  const hostsOf = name =>
+    [...steps, ...wayBack]
+      .filter(one => one.name === name)
+      .map(one => one.host)
+      .join(' ')
+  expect(['check', 'prepare', 'undo'].map(hostsOf)).toEqual([
+    'h1 h2 h3 h6 h4 h5 h7',
+    'h2 h3 h6 h4 h5 h7',
+    'h2 h1 h3 h6 h4 h5 h7',
+  ])
+  expect(steps.map(one => one.name).join('')).toMatch(/^(check)+(prepare)+convertstandby$/)
+})
+
+test('Hadoop 2 keeps its web port, and gets its own variable', async () => {
+  write('conf/core-site.xml', site(SINGLE))
+  write('conf/slaves', 'h4\n')
+  expect((await init()).layout.workers).toEqual(['h4'])
+  expect(keysIn('out/h1/hdfs-site.xml')['dfs.namenode.http-address.mycluster.nn1']).toBe('h1:50070')
+  expect(read('out/h1/hadoop-env.sh')).toContain('export HADOOP_NAMENODE_OPTS=')
+})
+
+test.each([
+  [{}, 'commands'],
+  [{ 'dfs.ha.fencing.ssh.private-key-files': '/own' }, 'login'],
+  [{ 'dfs.ha.fencing.methods': 'sshfence(fencer)' }, 'login'],
+])('with %j, the rehearsal of sshfence is %s', async (keys, rehearsal) => {
+  write('conf/hdfs-site.xml', site(keys))
+  await init()
+  expect(keysIn('out/h1/hdfs-site.xml')['baton.fencing.ssh.rehearsal']).toBe(rehearsal)
+})
+
+/** Merges the folder of h2 into its files, and returns the notes. */
+async function mergeStandby() {
+  const paths = ['--conf', at('h2'), '--like', at('out/h2'), '--out', at('merged')]
+  const { stdout, stderr } = await baton('init', '--user', 'ada', '--json', ...paths)
+  expect(stderr).toBe('')
+  return JSON.parse(stdout).notes.join('\n')
+}
+
+test('the standby gets any key and file of the first NameNode, and the rest is listed', async () => {
+  const shared = {
+    'hadoop.security.key.provider.path': `jceks://file${at('keys')}`,
+    'of.a.plugin': 'on',
+  }
+  write('keys', '')
+  write('conf/core-site.xml', site({ ...SINGLE, ...shared, 'dfs.datanode.hostname': 'h1' }))
+  write('h2/core-site.xml', site({ ...SINGLE, 'of.a.plugin': 'off', 'only.here': '1' }))
+  for (const name of ['log4j.properties', 'ssl-server.xml', 'yarn-site.xml', 'nn.keytab'])
+    write(`conf/${name}`, 'first')
+  for (const name of ['log4j.properties', 'ssl-server.xml']) write(`h2/${name}`, 'second')
+  await init()
+  for (const name of ['keys', 'conf']) rmSync(at(name), { recursive: true })
+  const notes = await mergeStandby()
+  expect(keysIn('merged/conf/core-site.xml')).toMatchObject(shared)
+  expect(readdirSync(at('merged/conf'))).toEqual([
+    'core-site.xml',
+    'hadoop-env.sh',
+    'hdfs-site.xml',
+    'log4j.properties',
+  ])
+  expect(notes).toMatch(/NOT carried.*: dfs.datanode.hostname, only.here, ssl-server.xml\./)
+  expect(notes).toMatch(/only on the first host.*nn.keytab, \S+keys\./)
+})
+
+test("the standby gets the first NameNode's flags and variables, each flag once", async () => {
+  for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
+  write(
+    'conf/hadoop-env.sh',
+    `export JAVA_HOME=/first
+export HDFS_AUDIT_LOGGER=INFO,RFAAUDIT
+export HADOOP_CREDSTORE_PASSWORD=hush
+export HDFS_NAMENODE_OPTS="-Xmx8g -javaagent:/a.jar --add-opens a/b=c -Djava.rmi.server.hostname=h1"`,
+  )
+  write('h2/hadoop-env.sh', 'export JAVA_HOME=/second\nexport HDFS_NAMENODE_OPTS=-Xmx1g')
+  await init()
+  const notes = await mergeStandby()
+  const script =
+    'HADOOP_OPTS=-javaagent:/a.jar; . ./namenode.env; . conf/hadoop-env.sh; echo $JAVA_HOME $HADOOP_CREDSTORE_PASSWORD $HDFS_NAMENODE_OPTS'
+  expect((await execa('bash', ['-c', script], { cwd: at('merged') })).stdout).toBe(
+    '/second hush -Xmx1g -XX:+StartAttachListener -Dhdfs.audit.logger=INFO,RFAAUDIT -Xmx8g --add-opens=a/b=c',
+  )
+  expect(notes).toMatch(/NOT carried.*: -Djava.rmi.server.hostname\./)
+  expect(notes).not.toContain('hush')
+})
+
+test.each([
+  [{}, '/data/dfs/name', '/tmp/hadoop-ada/dfs/data'],
+  [{ base: '/own', 'hadoop.tmp.dir': '${base}' }, '/own/dfs/name', '/own/dfs/data'],
+  [{ 'dfs.namenode.name.dir': '/tmp/name' }, '/tmp/name', '/tmp/hadoop-ada/dfs/data'],
+])('a standby with %j stores its namespace in %s, and blocks in %s', async (keys, name, data) => {
+  write('conf/core-site.xml', site({ ...SINGLE, base: '/data', 'hadoop.tmp.dir': '${base}' }))
+  write('h2/core-site.xml', site({ ...SINGLE, ...keys }))
+  await init()
+  const notes = await mergeStandby()
+  expect(read('merged/name-directories') + read('merged/data-directories')).toBe(
+    `${name}\n${data}\n`,
+  )
+  expect(notes).toContain(`namespace in: ${name}.`)
+  expect(notes.includes('A REBOOT MAY DELETE')).toBe(name.startsWith('/tmp'))
+})
+
+test('a folder of release 0.5.0 can still be merged', async () => {
+  for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
+  await init()
+  rmSync(at('out/h2/namenode.json'))
+  write('out/h2/plan.sh', 'KIND=conversion\nROLE=nn2\n')
+  await mergeStandby()
+  expect(keysIn('merged/conf/core-site.xml')['fs.defaultFS']).toBe('hdfs://mycluster')
 })

@@ -24,10 +24,19 @@ function stepLines(steps: readonly Step[]): readonly string[] {
 }
 
 export function reportLines(report: Report): readonly string[] {
-  const { kind, source, account, directory, storage, principals } = report
+  const { kind, source, account, directory, storage, principals, layout } = report
   const table = (rows: readonly (readonly string[])[]) => tableLines(rows).map(line => `  ${line}`)
   const kept = kind === 'conversion' ? 'as before' : 'new'
   const sections: readonly (readonly [string, readonly string[]])[] = [
+    [
+      'Hosts:',
+      table([
+        ['NameNodes', layout.nameNodes.join(', ')],
+        ['JournalNodes', layout.journalNodes.join(', ')],
+        ['coordination servers', layout.servers.join(', ') || 'your ZooKeeper'],
+        ['further workers', layout.workers.join(', ') || 'none'],
+      ]),
+    ],
     [`Differences from ${source}:`, differenceLines(report.differences)],
     [
       `Storage, for the user ${account}:`,

@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { unlessMissing, type Runtime } from '@baton/runtime'
 import { execa } from 'execa'
-import type { Installation } from '../machine.ts'
+import type { Installation, RunningNameNode, Variables } from '../machine.ts'
 import { SetupError } from '../setup-error.ts'
 import { readText } from './node-machine.ts'
 
@@ -11,16 +11,9 @@ import { readText } from './node-machine.ts'
 interface Hints {
   readonly conf: string | undefined
   readonly user: string | undefined
-  readonly env: Readonly<Record<string, string | undefined>>
+  readonly env: Variables
   readonly defaultConfDirectory: string
 }
-
-interface RunningNameNode {
-  readonly uid: string
-  readonly env: Readonly<Record<string, string | undefined>>
-}
-
-const INHERITED = ['HADOOP_HEAPSIZE_MAX', 'HADOOP_CLASSPATH', 'HADOOP_LOG_DIR', 'HADOOP_PID_DIR']
 
 /** These words go into systemd units and `sed` commands, which have their own rules for quotes. */
 const PLAIN_WORD = /^[\w/][\w./+@-]*$/
@@ -34,7 +27,7 @@ export async function findInstallation(runtime: Runtime, hints: Hints): Promise<
       `${named} is not a directory: name that of the site files with --conf DIR`,
     )
   }
-  const confOf = ({ HADOOP_CONF_DIR, HADOOP_HOME }: RunningNameNode['env']): string =>
+  const confOf = ({ HADOOP_CONF_DIR, HADOOP_HOME }: Variables): string =>
     [HADOOP_CONF_DIR, HADOOP_HOME && join(HADOOP_HOME, 'etc/hadoop')].find(
       path => path && existsSync(path),
     ) ?? hints.defaultConfDirectory
@@ -58,13 +51,19 @@ export async function findInstallation(runtime: Runtime, hints: Hints): Promise<
   const { stdout = '' } = await execa('getent', ['passwd', user], { cwd: '/', reject: false })
   const [name, , , , , accountHome] = stdout.split(':')
   const javaHome = env['JAVA_HOME']
-  const variables = INHERITED.filter(one => running?.env[one]).map(one => `${one}=${env[one]}`)
+  const hasScript = (name: string): boolean =>
+    existsSync(`${hadoopHome ?? env['HADOOP_HOME'] ?? '/usr/lib/hadoop'}/libexec/hadoop-${name}.sh`)
+  // Hadoop 3 has added hadoop-functions.sh, and has renamed the list of the workers.
+  const isHadoop2 = hasScript('config')
+    ? !hasScript('functions')
+    : existsSync(join(confDirectory, 'slaves')) && !existsSync(join(confDirectory, 'workers'))
   return {
     confDirectory,
     hadoopHome,
     hdfs,
     javaHome,
-    variables,
+    isHadoop2,
+    running,
     account: name || user,
     accountHome,
   }
@@ -86,8 +85,14 @@ async function runningNameNodes({ disk }: Runtime): Promise<readonly RunningName
     if (uid === undefined || isInContainer) continue
     const variables = (await readOfProcess(pid, 'environ')).matchAll(/([^=\0]+)=([^\0]*)/g)
     const env = Object.fromEntries([...variables].map(match => match.slice(1)))
-    const heap = args.findLast(arg => arg.startsWith('-Xmx'))?.slice('-Xmx'.length)
-    found.push({ uid, env: { ...env, HADOOP_HEAPSIZE_MAX: heap } })
+    const flags = args.slice(
+      1,
+      args.findLastIndex(arg => arg.endsWith('.NameNode')),
+    )
+    const hasUnit = /namenode[^/]*\.service$/im.test(await readOfProcess(pid, 'cgroup'))
+    // Hadoop 2 exports its home only under the older name.
+    if (env['HADOOP_PREFIX']) env['HADOOP_HOME'] ??= env['HADOOP_PREFIX']
+    found.push({ uid, env, flags, hasUnit })
   }
   return found
 }

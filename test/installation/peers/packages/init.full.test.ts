@@ -1,11 +1,16 @@
-/** Types the commands that `baton init` prints, on three hosts with systemd and real Hadoop. */
+/**
+ * Types the commands that `baton init` prints, on hosts with systemd and real Hadoop. They have
+ * Hadoop's own scripts if BATON_TEST_HADOOP_HOME names a release, and otherwise a stand-in.
+ */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
+import { HADOOP_HOME, isHadoop2 } from '../../../support/hadoop-release.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot, type SystemdHost } from '../../systemd/host.ts'
 import { buildDeb } from '../../systemd/packages.ts'
 import { addPrincipal, bootWithPackage, NAMES } from './single-namenode.ts'
 import {
+  startFromInitScripts,
   startFromTarball,
   startFromUnits,
   startWithKerberos,
@@ -13,7 +18,7 @@ import {
 } from './single-namenode.ts'
 
 const LIMIT_MS = 1_800_000
-const COMMANDS_MAX = 15
+const COMMANDS_PER_HOST_MAX = 5
 const PATIENTLY = { timeout: 180_000, interval: 2000 }
 
 const made = temporaryDirectory('deb')
@@ -37,15 +42,15 @@ interface Step {
 }
 
 /** Runs `baton init`, and reads the steps from its text, as the operator does. */
-async function init(hosts: readonly SystemdHost[]) {
-  const printed = await hosts[0].mustRun(`cd; baton init ${NAMES.join(' ')}`)
+async function init(hosts: readonly SystemdHost[], count = 3) {
+  const printed = await hosts[0].mustRun(`cd; baton init ${NAMES.slice(0, count).join(' ')}`)
   const [steps, wayBack = []] = printed.split('The way back').map(part =>
     [...part.matchAll(/^ ?\d+\. On (\S+): .*\n +(.*)$/gm)].map(([, name, command]) => ({
       host: hosts[NAMES.indexOf(name)],
       command,
     })),
   )
-  expect(1 + steps.length).toBeLessThanOrEqual(COMMANDS_MAX)
+  expect(1 + steps.length).toBeLessThanOrEqual(COMMANDS_PER_HOST_MAX * hosts.length)
   for (const { command } of steps) expect(command).not.toMatch(/[;&|]/)
   return { printed, steps, wayBack }
 }
@@ -54,10 +59,14 @@ async function type(...steps: readonly Step[]): Promise<void> {
   for (const { host, command } of steps) await host.mustRun(`cd; ${command}`)
 }
 
-async function expectRefusal({ host, command }: Step, reason: string): Promise<void> {
+async function expectRefusal({ host, command }: Step, ...reasons: string[]): Promise<void> {
   const { exitCode, text } = await host.run(command)
-  expect(text).toContain(reason)
+  for (const reason of reasons) expect(text).toContain(reason)
   expect(exitCode).not.toBe(0)
+}
+
+function withoutChecks(steps: readonly Step[]): Step[] {
+  return steps.filter(({ command }) => !command.endsWith(' check'))
 }
 
 /** Uses HDFS from a host, which keeps a local copy of every file. */
@@ -91,8 +100,9 @@ async function failOver(status: Step, { asSuperuser }: Hadoop): Promise<void> {
 
 /** Lists the files and daemons of each host that the way back must restore. */
 function describeHosts(hosts: readonly SystemdHost[], { conf }: Hadoop): Promise<string[]> {
-  const script = `find ${conf} /etc/baton /etc/systemd/system ! -type d -printf '%p %m %u\\n' -type f -exec md5sum {} + | sort
-    ps -eo user,args | sed -n 's/ java -Dproc_\\([a-z]*\\) .*/ \\1/p' | sort
+  const script = `find ${conf} /etc/baton /etc/systemd/system /etc/tmpfiles.d ! -type d -printf '%p %m %u\\n' -type f -exec md5sum {} + | sort
+    ps -eo user,args | sed -n 's/ [^ ]*java -Dproc_\\([a-z]*\\) .*/ \\1/p' | sort
+    find /etc/rc?.d -name 'S*' | sort
     systemctl list-units --no-legend --state=active 'baton-*'`
   return Promise.all(hosts.map(host => host.mustRun(script)))
 }
@@ -107,8 +117,8 @@ test.runIf(canBoot)(
     await client.write('single')
     const before = await describeHosts(hosts, hadoop)
     const { steps, wayBack } = await init(hosts)
-    const [copy2, copy3, prepare2, prepare3, convert, standby, status] = steps
-    expect(steps).toHaveLength(7)
+    const [copy2, copy3, , , , prepare2, prepare3, convert, standby, status] = steps
+    expect(steps).toHaveLength(10)
     expect(await describeHosts(hosts, hadoop)).toEqual(before)
     const expectAdvice = async (host: SystemdHost, next: string): Promise<void> => {
       const { text } = await host.run(status.command)
@@ -174,14 +184,14 @@ test.runIf(canBoot)(
     await client.write('single')
     const { printed, steps, wayBack } = await init(hosts)
     await type(...steps.slice(0, 2))
-    await expectRefusal(steps[2], 'hdfs.keytab')
+    await expectRefusal(steps[3], 'hdfs.keytab')
     for (const [, principal, host, keytab, reader] of printed.matchAll(
       /(\S+) +(\S+):(\S+) +readable by (\S+)/g,
     )) {
       await addPrincipal(hosts, { principal, host, keytab, reader })
     }
     const before = await describeHosts(hosts, hadoop)
-    await type(...steps.slice(2))
+    await type(...steps.slice(5))
     await expectCleanCheck(hosts, hadoop)
     const stranger = `baton zkcli -server ${NAMES[2]}:2181 ls /hadoop-ha/mycluster`
     await expectRefusal({ host: hosts[2], command: stranger }, 'Insufficient permission')
@@ -215,10 +225,9 @@ test.runIf(canBoot)(
 )
 
 test.runIf(canBoot)(
-  'the way back also works if no NameNode has become active, and on a further host',
+  'the way back also works if no NameNode has become active, and on a worker',
   async () => {
     const hosts = await boot(4)
-    const further = (name: string): Step => ({ host: hosts[3], command: `~/others/step ${name}` })
     const client = clientOn(hosts[0], await startFromUnits(hosts))
     await client.write('single')
     const { steps, wayBack } = await init(hosts)
@@ -226,11 +235,99 @@ test.runIf(canBoot)(
       '/etc/systemd/system/baton-zkfc.service.d/fail.conf',
       '[Service]\nExecStartPre=false\n',
     )
-    await hosts[0].mustRun('scp -rp ~/baton-init/others host4:')
-    await type(...steps.slice(0, 4), further('prepare'))
+    await type(...withoutChecks(steps).slice(0, -3))
     await hosts[3].mustRun('hdfs dfs -ls hdfs://mycluster/single')
-    await expectRefusal(steps[4], 'HDFS MAY STILL BE DOWN')
-    await type(...wayBack, further('undo'))
+    await expectRefusal(steps.at(-3), 'HDFS MAY STILL BE DOWN')
+    await type(...wayBack)
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
+
+/** Checks the heap, environment, web port and log files that `startFromTarball` gives a NameNode. */
+async function expectSameNameNode(host: SystemdHost): Promise<void> {
+  const pid = await host.mustRun('pgrep -f [D]proc_namenode')
+  const read = async name => (await host.mustRun(`cat /proc/${pid}/${name}`)).split('\0')
+  expect.soft((await read('cmdline')).findLast(flag => flag.startsWith('-Xmx'))).toBe('-Xmx300m')
+  expect.soft(await read('environ')).toContain('SITE_PASSWORD=hush $1 "%"')
+  expect
+    .soft(await host.mustRun(`ss -Hltnp sport ${isHadoop2 ? 50070 : 9870}`))
+    .toContain(`pid=${pid},`)
+  expect.soft(await host.mustRun('cat /var/log/baton-init.log')).not.toContain('hush')
+  if (HADOOP_HOME === '') return
+  const open = await host.mustRun(
+    `find /proc/${pid}/fd -ignore_readdir_race -lname '*.log' -printf '%l\\n'`,
+  )
+  expect.soft(open).toContain(`/opt/hadoop/logs/hadoop-hadoop-namenode-${host.name}.log`)
+  expect.soft(open).toContain('/opt/hadoop/logs/hdfs-audit.log')
+}
+
+test.runIf(canBoot)(
+  'on five hosts, the standby is like the first NameNode, and the quorums are on the other three',
+  async () => {
+    const hosts = await boot(5)
+    const [first, second, third] = hosts
+    const hadoop = await startFromTarball(hosts)
+    const client = clientOn(third, hadoop)
+    await client.write('single')
+    const before = await describeHosts(hosts, hadoop)
+    const { steps, wayBack } = await init(hosts, 5)
+
+    await type(...steps.slice(0, 4))
+    // Like SELinux, this drop-in keeps only systemd from running Hadoop.
+    const forbid = '/run/systemd/system/baton-init-.service.d/forbid.conf'
+    await first.write(forbid, '[Service]\nInaccessiblePaths=/opt/hadoop/bin\n')
+    await first.mustRun('systemctl daemon-reload; mkdir /srv/hadoop/dfs/name/previous')
+    await expectRefusal(steps[4], 'systemd cannot run', 'is not finalized')
+    await first.mustRun(`rm -r ${forbid} /srv/hadoop/dfs/name/previous; systemctl daemon-reload`)
+    await third.mustRun('chmod -x /opt/hadoop/bin/hdfs')
+    await expectRefusal(steps[10], 'the datanode could not be started again')
+    await third.mustRun('chmod +x /opt/hadoop/bin/hdfs')
+    await type(...steps.slice(4, 9))
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
+
+    await type(...steps.slice(9))
+    const units = (await describeHosts(hosts, hadoop)).map(text =>
+      text.match(/\w+(?=\.service +loaded)/g).join(),
+    )
+    expect(units).toEqual(['zkfc', 'zkfc', ...Array(3).fill('journalnode,server')])
+    for (const host of [first, second]) {
+      await expectSameNameNode(host)
+      await host.mustRun('runuser -u hadoop -- baton fence test; baton status')
+    }
+    for (const host of [first, second])
+      expect(await host.property('hadoop-hdfs-namenode', 'NRestarts')).toBe('0')
+    await failOver(steps.at(-1), hadoop)
+    await client.write('on-nn2')
+
+    await type(wayBack[0])
+    await first.mustRun('systemctl stop baton-zkfc')
+    await expectRefusal(wayBack[2], `${NAMES[0]} still runs its daemons`)
+    await first.mustRun('systemctl start baton-zkfc')
+    await client.write('on-nn1')
+    await type(wayBack[1])
+    expect(await third.mustRun(`baton zkcli -server ${NAMES[2]} ls /hadoop-ha`)).toBe('[]')
+    await type(...wayBack.slice(2))
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
+    await expectSameNameNode(first)
+    await client.readAll()
+  },
+  LIMIT_MS,
+)
+
+test.runIf(canBoot)(
+  'the conversion and the way back work with init scripts',
+  async () => {
+    const hosts = await boot()
+    const hadoop = await startFromInitScripts(hosts)
+    const client = clientOn(hosts[0], hadoop)
+    const before = await describeHosts(hosts, hadoop)
+    const { steps, wayBack } = await init(hosts)
+    await type(...withoutChecks(steps))
+    await hosts[0].mustRun(`${hadoop.asSuperuser} baton switchover nn2`)
+    await client.write('on-nn2')
+    await type(...wayBack)
+    expect(await describeHosts(hosts, hadoop)).toEqual(before)
     await client.readAll()
   },
   LIMIT_MS,

@@ -1,15 +1,19 @@
-/** Three hosts with Baton's package, as an operator has them before `baton init`. */
+/** Hosts with Baton's package, as an operator has them before `baton init`. */
 import { until, type Teardown } from '../../../support/child.ts'
-import { bootHadoopHosts } from '../../systemd/hadoop-hosts.ts'
+import { isHadoop2 } from '../../../support/hadoop-release.ts'
+import { bootHadoopHosts, JAVA_HOME, SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
 import type { SystemdHost } from '../../systemd/host.ts'
 
-export const NAMES = ['nn1.example.com', 'nn2.example.com', 'nn3.example.com']
+export const NAMES = [1, 2, 3, 4, 5].map(number => `nn${number}.example.com`)
 const REALM = 'EXAMPLE.COM'
 const KEYTAB = '/etc/hadoop/hdfs.keytab'
 
 type Properties = Record<string, string>
 const CORE = { 'fs.defaultFS': `hdfs://${NAMES[0]}:9000` }
 const HDFS = { 'dfs.replication': '1', 'dfs.namenode.safemode.extension': '0' }
+
+const START = `JAVA_HOME=${JAVA_HOME} setsid ${isHadoop2 ? '/opt/hadoop/sbin/hadoop-daemon.sh' : 'hdfs --daemon'} start`
+const FROM_SHELL = `${isHadoop2 ? 'HADOOP' : 'HDFS'}_NAMENODE_OPTS=-Xmx300m HDFS_AUDIT_LOGGER=INFO,RFAAUDIT SITE_PASSWORD='hush $1 "%"'`
 
 export interface Hadoop {
   readonly conf: string
@@ -53,16 +57,15 @@ async function untilDataNodes(host: SystemdHost, hadoop: Hadoop, count: number):
 /**
  * Starts HDFS as from Apache's tarball: by hand, as the user `hadoop`. The first host has the
  * NameNode and a DataNode with default directories, the second the SecondaryNameNode, and the third
- * a DataNode with a disk of its own.
+ * a DataNode with a disk of its own. The NameNode has some settings only from its shell.
  */
 export async function startFromTarball(hosts: readonly SystemdHost[]): Promise<Hadoop> {
   const conf = '/opt/hadoop/etc/hadoop'
   const asSuperuser = `runuser -u hadoop -- env HADOOP_CONF_DIR=${conf}`
   for (const host of hosts) {
     await host.mustRun(`useradd -m -g hadoop -s /bin/bash hadoop; install -d -o hadoop /srv/hadoop /disk
-      install -D /usr/bin/hdfs /opt/hadoop/bin/hdfs
+      mkdir -p ${conf}; echo 'export HADOOP_OPTS="-Dbase=/srv ${SMALL_JVM}"' >>${conf}/hadoop-env.sh
       rm -r /etc/hadoop /usr/lib/systemd/system/hadoop-hdfs-*; systemctl daemon-reload`)
-    await host.write(`${conf}/hadoop-env.sh`, 'export HADOOP_OPTS="-Dbase=/srv"\n')
     await writeSite(host, `${conf}/core-site.xml`, {
       ...CORE,
       'hadoop.tmp.dir': '${base}/${user.name}',
@@ -70,9 +73,9 @@ export async function startFromTarball(hosts: readonly SystemdHost[]): Promise<H
     const disk = host === hosts[2] && { 'dfs.datanode.data.dir': '/disk/blocks' }
     await writeSite(host, `${conf}/hdfs-site.xml`, { ...HDFS, ...disk })
   }
-  const start = `${asSuperuser} setsid hdfs --daemon start`
+  const start = `${asSuperuser} ${START}`
   await hosts[0].mustRun(
-    `${asSuperuser} hdfs namenode -format; ${start} namenode; ${start} datanode`,
+    `${asSuperuser} hdfs namenode -format; ${FROM_SHELL} ${start} namenode; ${start} datanode`,
   )
   await hosts[1].mustRun(`${start} secondarynamenode`)
   await hosts[2].mustRun(`${start} datanode`)
@@ -96,11 +99,30 @@ export async function startFromUnits(
     await writeSite(host, `${conf}/hdfs-site.xml`, { ...HDFS, ...hdfs })
   }
   const asSuperuser = 'runuser -u hdfs --'
-  await first.mustRun(
-    `${asSuperuser} hdfs namenode -format; systemctl enable --now hadoop-hdfs-namenode`,
-  )
-  await last.mustRun('systemctl enable --now hadoop-hdfs-datanode')
+  const enable = daemon =>
+    `systemctl enable hadoop-hdfs-${daemon}; systemctl start hadoop-hdfs-${daemon}`
+  await first.mustRun(`${asSuperuser} hdfs namenode -format; ${enable('namenode')}`)
+  await last.mustRun(enable('datanode'))
   return untilDataNodes(first, { conf, asSuperuser }, 1)
+}
+
+/** Like `startFromUnits`, with init scripts that tell systemd nothing about their processes. */
+export async function startFromInitScripts(hosts: readonly SystemdHost[]): Promise<Hadoop> {
+  const scriptOf = daemon => `#!/bin/sh
+### BEGIN INIT INFO
+# Provides: hadoop-hdfs-${daemon}
+# Default-Start: 2 3 4 5
+# Default-Stop: 0 1 6
+### END INIT INFO
+if [ "$1" = start ]; then exec runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/conf ${START} ${daemon}; fi
+while pkill -u hdfs -f Dproc_${daemon}; do sleep 1; done
+`
+  for (const host of hosts) {
+    for (const daemon of ['namenode', 'datanode'])
+      await host.write(`/etc/init.d/hadoop-hdfs-${daemon}`, scriptOf(daemon), 0o755)
+    await host.mustRun('rm /usr/lib/systemd/system/hadoop-hdfs-*; systemctl daemon-reload')
+  }
+  return startFromUnits(hosts)
 }
 
 /** Creates a principal in the KDC of the first host if it is missing, and adds it to a keytab. */

@@ -1,0 +1,96 @@
+/** Packs what the first NameNode has besides its keys into the NameNodes' folders, and reads it again. */
+import { join } from 'node:path'
+import { secretKeys } from '@baton/hadoop'
+import { DiskError, readFile, unlessMissing } from '@baton/runtime'
+import { readEnvironment, type Environment } from './environment.ts'
+import type { Machine } from './machine.ts'
+import { SetupError } from './setup-error.ts'
+import { keysOf, ownValue, textFile, type FileContent, type Files, type Site } from './site.ts'
+import { identitiesOf } from './survey.ts'
+
+const INDEX = 'namenode.json'
+export const FILES_FOLDER = 'files'
+const FILE_BYTES_MAX = 4 * 1024 * 1024
+
+/** No NameNode reads these files. */
+const UNRELATED_FILE =
+  /^(?:\.|yarn|mapred|kms-|httpfs-|(?:capacity|fair)-scheduler|container-|workers$|slaves$)|(?:\.(?:cmd|example|template|xsl|bak|orig)|~)$/
+/** These files may hold the identity of a host, so they never leave it. */
+const KEY_FILE = /keytab|keystore|^id_|\.(?:jks|jceks|p12|pfx|pem|key)$/
+
+export interface Inheritance extends Environment {
+  /** The further files of the configuration directory, which are in `FILES_FOLDER`. */
+  readonly files: readonly string[]
+  /** The paths that the NameNode may need, and that the operator must provide on the other host. */
+  readonly paths: readonly string[]
+}
+
+export async function packInheritance(site: Site, host: string): Promise<Files> {
+  const { machine, installation, conf } = site
+  const packed = new Map<string, FileContent>()
+  const files: string[] = []
+  const paths: string[] = []
+  const list = async (folder: string) =>
+    (await machine.runtime.disk
+      .list(join(installation.confDirectory, folder))
+      .catch(unlessMissing)) ?? []
+  const profiles = (await list('shellprofile.d')).map(name => `shellprofile.d/${name}`)
+  for (const name of [...(await list('.')), ...profiles]) {
+    if (site.files.has(name) || UNRELATED_FILE.test(name) || name === 'shellprofile.d') continue
+    const path = join(installation.confDirectory, name)
+    const file = KEY_FILE.test(name) ? undefined : await readSmallFile(machine, path)
+    if (file === undefined) {
+      paths.push(path)
+      continue
+    }
+    files.push(name)
+    packed.set(join(FILES_FOLDER, name), file)
+  }
+  const environment = readEnvironment(site, [
+    machine.hostName,
+    ...(await identitiesOf(machine.runtime, host)),
+  ])
+  const isSecret = secretKeys(conf)
+  const values = [...keysOf(site).keys()]
+    .filter(key => !isSecret(key) && !/\.dir\b|^dfs\.datanode\./.test(key))
+    .map(key => ownValue(conf, key))
+  const named =
+    [...values, ...environment.flags, ...Object.values(environment.variables)]
+      .join(' ')
+      .match(/(?<=^|[\s=:,@]|file:\/\/|:\/\/file)\/\w[\w./+-]*/g) ?? []
+  const index: Inheritance = {
+    ...environment,
+    files,
+    paths: [...new Set([...paths, ...named])].filter(path => machine.exists(path)),
+  }
+  return packed.set(INDEX, textFile(`${JSON.stringify(index, undefined, 2)}\n`, 0o600))
+}
+
+export async function readInheritance(machine: Machine, folder: string): Promise<Inheritance> {
+  const path = join(folder, INDEX)
+  try {
+    return JSON.parse(await machine.readText(path)) as Inheritance
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    throw incompleteFolder(path)
+  }
+}
+
+export function incompleteFolder(path: string): SetupError {
+  return new SetupError('input', `${path} is missing or unreadable: copy the whole folder again`)
+}
+
+/** Returns undefined for a directory, and for a file that is missing, large or unreadable. */
+export async function readSmallFile(
+  { runtime: { disk }, modeOf }: Machine,
+  path: string,
+): Promise<FileContent | undefined> {
+  try {
+    if ((await disk.stat(path))?.isDirectory) return undefined
+    const bytes = await readFile(disk, path, FILE_BYTES_MAX)
+    return bytes && { bytes, mode: modeOf(path) }
+  } catch (error) {
+    if (error instanceof DiskError && ['EFBIG', 'EACCES'].includes(error.code)) return undefined
+    throw error
+  }
+}

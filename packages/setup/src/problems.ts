@@ -1,0 +1,32 @@
+import { ConfigurationError } from '@baton/hadoop'
+import { SetupError } from './setup-error.ts'
+
+/** Collects the reasons to refuse, so that the operator gets them in one list. */
+export class Problems {
+  readonly #texts = new Set<string>()
+
+  add(problem: string | Error): void {
+    this.#texts.add(typeof problem === 'string' ? problem : problem.message)
+  }
+
+  /** Returns the result of `work`, or undefined after adding the problem that it throws. */
+  async attempt<T>(work: () => T | Promise<T>): Promise<T | undefined> {
+    try {
+      return await work()
+    } catch (error) {
+      if (!(error instanceof ConfigurationError || error instanceof SetupError)) throw error
+      this.add(error)
+      return undefined
+    }
+  }
+
+  /** Runs `work`, and throws one error with all problems that it adds or throws. */
+  static async collect<T extends object>(work: (problems: Problems) => Promise<T>): Promise<T> {
+    const problems = new Problems()
+    const result = await problems.attempt(() => work(problems))
+    const texts = [...problems.#texts]
+    if (result !== undefined && texts.length === 0) return result
+    const head = texts.length > 1 ? [`correct these ${texts.length} problems first:`] : []
+    throw new SetupError('input', [...head, ...texts].join('\n- '))
+  }
+}
