@@ -183,6 +183,27 @@ describe('finding this JournalNode in its quorum', () => {
   })
 })
 
+test.each(['other', 'same'])(
+  'only absence from the own journal is reported, if a remote one has the %s id',
+  async id => {
+    const conf = Configuration.fromEntries([
+      ['dfs.nameservices', 'remote,own'],
+      ['dfs.internal.nameservices', 'own'],
+      [`${SHARED}.remote`, `qjournal://jn1:1/${id}`],
+      [`${SHARED}.own`, 'qjournal://jn2:1/same'],
+    ])
+    const warnings = []
+    const options = {
+      network: networkOf(HOSTS),
+      clock: { after: () => () => {} },
+      logger: { warn: ({ why }) => warnings.push(why) },
+      own: () => ({ bound: { host: 'jn3', port: 1 }, advertisedHost: 'jn3', local: [] }),
+    }
+    for (const one of peersOf(conf, () => {})) await new QuorumSearch(one, options).start()
+    expect(warnings).toEqual([expect.stringContaining('jn2:1')])
+  },
+)
+
 describe('one DNS name for all JournalNodes', () => {
   const RESOLVED = ['dfs.namenode.edits.qjournals.resolution-enabled', 'true'] as const
   const network = networkOf({ ...HOSTS, all: ['10.0.0.1', '10.0.0.2', '10.0.0.3', 'fe80::1'] })

@@ -20,6 +20,8 @@ export interface JournalPeers {
    * expanded into one JournalNode for each address that it resolves to (`resolveJournalNodes`).
    */
   readonly isResolved?: boolean
+  /** True if `dfs.internal.nameservices` says that the journal belongs to another cluster. */
+  readonly isRemote?: boolean
 }
 
 /** Reads the quorums from `dfs.namenode.shared.edits.dir` and warns about invalid values. */
@@ -29,12 +31,17 @@ export function peersOf(
 ): readonly JournalPeers[] {
   const found = new Map<string, JournalPeers>()
   const isResolved = isResolvedIn(conf, warn)
+  const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
   for (const { key, nameServiceId } of sharedEditsKeys(conf)) {
     const uri = conf.getTrimmed(key) ?? ''
     if (!uri.startsWith('qjournal://')) continue
     try {
-      const peers = { ...parseQuorumUri(uri), nameServiceId }
-      if (found.has(peers.journalId)) continue
+      const isRemote =
+        internal.length > 0 && nameServiceId !== undefined && !internal.includes(nameServiceId)
+      const peers = { ...parseQuorumUri(uri), nameServiceId, ...(isRemote && { isRemote }) }
+      // Two clusters may use the same journal id.
+      const earlier = found.get(peers.journalId)
+      if (earlier !== undefined && (isRemote || !earlier.isRemote)) continue
       found.set(peers.journalId, isResolved ? { ...peers, isResolved } : peers)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
@@ -231,7 +238,8 @@ export class QuorumSearch {
       if (this.#lastLogged !== '') logger.info({}, 'this JournalNode has found itself in the list')
       return onFound(found.value)
     }
-    if (found.reason !== this.#lastLogged) {
+    // Clusters can share JournalNodes, so the search goes on for a remote journal too.
+    if (found.reason !== this.#lastLogged && !this.#peers.isRemote) {
       const text =
         'this JournalNode does not find itself among those of the journal. It checks the list of' +
         ' JournalNodes again every 30 s. Until it finds its own address there, it does not fetch' +
