@@ -66,9 +66,8 @@ test.each([
     ['overlapping the previous segment', 5, 10, 'overlaps the segment that begins at txid 1'],
     ['overlapping the next segment', 6, 11, 'overlaps the segment that begins at txid 11'],
     ['a rival of a segment', 1, 3, 'overlaps the segment that begins at txid 1'],
-    ['a rival of the open segment', 16, 16, 'does not end before the open segment'],
+    ['a rival of the open segment', 16, 16, 'overlaps the segment that begins at txid 16'],
     ['of a cluster with more edits', 90, 95, 'does not end before the open segment'],
-    ['of a cluster with other segments', 7, 9, 'adjoins neither'],
   ].map(([kind, first, last, why]) => [
     kind,
     finalizedName(first, last),
@@ -94,22 +93,32 @@ test.each([
   },
 )
 
-test('a copy does not extend the journal beyond the committed edits', async () => {
-  const { sim, warnings, finalize, put } = await start()
+test('a roll moves foreign segments out of the way, and a restart then keeps all edits', async () => {
+  const { cluster, writer, finalize, put } = await start()
+  const copies = [
+    [3, 7],
+    [16, 30],
+    [90, 95],
+  ]
+  for (const host of ALL) for (const [a, b] of copies) put(finalizedName(a, b), segment(a, b), host)
   await finalize(16, 20)
-  put(finalizedName(21, 22), segment(21, 22))
-  await sim.runFor(4_000)
-  expect(warnings).toEqual([expect.stringContaining('not known to be committed')])
+  await writer.segment(21, 23)
+  for (const host of ALL) await cluster.restart(host)
+  const next = await cluster.writer()
+  await next.run(journal => journal.recoverUnfinalizedSegments())
+  expect((await next.read(1)).lastTxid).toBe(23)
+  for (const [a, b] of copies)
+    expect(cluster.content('jn1', `${finalizedName(a, b)}.kept.1`)).toEqual(segment(a, b))
 })
 
-test('until a writer calls, copies continue a journal that was started from an old backup', async () => {
+test('copies continue a journal that was started from an old backup', async () => {
   const { cluster, sim, put, offered } = await start()
   for (const host of ALL) await cluster.restart(host)
   const next = await cluster.writer()
   await next.read(1)
   await sim.runFor(1_000)
   for (const host of ALL) {
-    for (const first of [16, 26, 50])
+    for (const first of [16, 26])
       put(finalizedName(first, first + 9), segment(first, first + 9), host)
   }
   await sim.runFor(1_100)

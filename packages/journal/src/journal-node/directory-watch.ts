@@ -3,20 +3,21 @@
  * JournalNode lists the directory for every request instead.
  *
  * A deleted segment is no longer offered, so the syncer fetches it again. A copy is adopted once it
- * is complete and fits (`segment-fit.ts`). Any other file is reported, and stays as it is.
+ * is complete and fits (`segment-fit.ts`). Any other file is reported. A writer does not wait for
+ * this watch: `journal-copies.ts` has its steps.
  */
 import { DiskError, oneByOne } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import type { JournalCall, Segment } from '../core/journal-node/inputs-and-effects.ts'
 import { JournalError } from '../core/journal-node/journal-error.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
-import { describeMisfit } from '../core/journal-node/segment-fit.ts'
+import { describeMisfit, isFinalized } from '../core/journal-node/segment-fit.ts'
 import { findSegment } from '../core/journal-node/segment-list.ts'
 import { describeDiskError } from './storage/disk-doubt.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import { isFileOf } from './storage/outside-changes.ts'
 import type { UnknownFile } from './storage/outside-changes.ts'
-import { nameOf } from './storage/segment-files.ts'
+import { nameOf, toSegment, type SegmentFile } from './storage/segment-files.ts'
 
 interface WatchedJournal {
   readonly state: Readonly<JournalState>
@@ -43,7 +44,7 @@ const INTERVAL_SECONDS_MAX = 60
 /** Readers that miss a segment can cause this many times as many listings. */
 const MISS_SPEEDUP = 5
 const ADVICE =
-  'If baton journal verify finds no fault and the file is of this cluster, restart this JournalNode to use it. Otherwise move it away before the next start'
+  'If it is not an intact part of this log, move it away now: it can prevent the next failover or start. Otherwise the next writer gets it, unless baton journal verify reports a conflict'
 
 export class DirectoryWatch {
   readonly #journal: WatchedJournal
@@ -115,10 +116,10 @@ export class DirectoryWatch {
     const { deleted, unknown } = await storage.outsideChanges.compare(state.segments.slice())
     // A journal that was loaded again has a new state.
     if (!this.#isActive || this.#journal.state !== state) return
-    this.#forget(deleted.filter(one => findSegment(state.segments, one.firstTxid) === one))
-    // A row of copies may adjoin the journal's segments at either end.
-    let adoptedCount = await this.#adoptAll(unknown)
-    if (adoptedCount > 0) adoptedCount += await this.#adoptAll(unknown.toReversed())
+    // The writer may have renamed an in-progress segment during the listing.
+    const gone = deleted.filter(isFinalized)
+    this.#forget(gone.filter(one => findSegment(state.segments, one.firstTxid) === one))
+    const adoptedCount = await this.#adoptAll(unknown)
     if (adoptedCount > 0) {
       this.#logger.info(
         { count: adoptedCount },
@@ -167,18 +168,22 @@ export class DirectoryWatch {
     }
     if (refusal.why !== undefined) this.#refusals.set(file.name, refusal)
     if (refusal.why !== undefined || file.kind !== 'finalized' || !this.#isActive) return false
-    const request = { startTxId: file.firstTxid, endTxId: file.lastTxid }
-    await this.#journal.call({ method: 'adopt', request }, 'this JournalNode')
-    return true
+    await this.#journal.call({ method: 'adopt', request: toSegment(file) }, 'this JournalNode')
+    return isFileOf(findSegment(state.segments, file.firstTxid), file)
   }
 
   async #findProblem(file: UnknownFile, refusal: Refusal): Promise<string | undefined> {
-    const { state, storage } = this.#journal
     if (file.kind === 'inProgress') return 'is not finalized'
     if (file.name !== nameOf(file)) return `must be named ${nameOf(file)}`
-    const misfit = describeMisfit(state, { startTxId: file.firstTxid, endTxId: file.lastTxid })
+    const misfit = describeMisfit(this.#journal.state, toSegment(file))
     if (misfit !== undefined) return misfit
-    return (refusal.damage ??= await storage.outsideChanges.verify(file, this.#abort.signal))
+    return (refusal.damage ??= await this.#findDamage(file))
+  }
+
+  async #findDamage(file: SegmentFile): Promise<string | undefined> {
+    const { outsideChanges } = this.#journal.storage
+    const found = await outsideChanges.verify(toSegment(file), this.#abort.signal)
+    return found.ok ? undefined : found.reason
   }
 
   /** Reports a file when it is found unchanged for the first time, so not while it is being copied. */
@@ -201,7 +206,7 @@ export class DirectoryWatch {
     const { outsideChanges, directory } = this.#journal.storage
     const file = await outsideChanges.findReplaced(firstTxid)
     if (file !== undefined) {
-      const damage = await outsideChanges.verify(file, this.#abort.signal).catch(describeUnreadable)
+      const damage = await this.#findDamage(file).catch(describeUnreadable)
       // The file may still be written, so the report waits for the next listing.
       if (damage) this.#served.set(firstTxid, `${nameOf(file)} was changed, and now it ${damage}`)
     } else if (earlier !== undefined) {

@@ -71,7 +71,7 @@ export type JournalCall =
   /** An internal call that adds a finalized segment downloaded from another JournalNode. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
   /** An internal call that adds a verified segment which an operator has copied into `current`. */
-  | { readonly method: 'adopt'; readonly request: FinalizedSegment }
+  | { readonly method: 'adopt'; readonly request: Segment }
   /**
    * An internal call that installs the journal copied from other JournalNodes after a disk loss.
    */
@@ -180,10 +180,28 @@ export type StorageOperation =
    * `answer`, which is false if the segment was already present.
    */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
-  /** Begins to use a finalized file in `current`. An in-progress copy of it is moved aside. */
-  | { readonly kind: 'adopt'; readonly startTxid: number; readonly endTxid: number }
+  /** Finds what other programs have done to the segment files. The outcome is `listed`. */
+  | { readonly kind: 'listDirectory' }
+  /** Reads and syncs a file that is not in use. The outcome has its `segment` if it is good. */
+  | { readonly kind: 'verifyCopy'; readonly segment: Segment }
+  /** Begins to use a verified file in `current`. An in-progress copy of it is moved aside. */
+  | { readonly kind: 'adopt'; readonly segment: Segment }
+  /** Renames an in-progress segment to `*.superseded`. */
+  | { readonly kind: 'supersede'; readonly txid: number }
+  /** Renames an operator's file to `*.kept.N`, which no purge removes. */
+  | { readonly kind: 'keepAside'; readonly segment: Segment }
+
+export interface Listing {
+  /** The first txids of the segments whose files are gone. */
+  readonly deleted: readonly number[]
+  /** The first txid of the newest segment, if it is in progress and its file was overwritten. */
+  readonly overwrittenTxid?: number | undefined
+  /** The files that are not in use, in the order of their names. */
+  readonly unused: readonly Segment[]
+}
 
 export type StorageOutcome =
+  | ({ readonly kind: 'listed' } & Listing)
   | { readonly kind: 'done' }
   | { readonly kind: 'segment'; readonly segment: Segment | undefined }
   | { readonly kind: 'stored'; readonly stored: StoredJournal }

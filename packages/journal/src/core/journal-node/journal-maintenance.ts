@@ -6,8 +6,8 @@ import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls } from './journal-plan.ts'
-import { segmentAt } from './journal-state.ts'
-import { describeMisfit } from './segment-fit.ts'
+import { adoptIfFitting, supersedeEarlier } from './journal-copies.ts'
+import { fitsFromPeer } from './segment-fit.ts'
 
 type WithEpoch = { request: { reqInfo: RequestInfo } } | { method: 'newEpoch' }
 
@@ -51,11 +51,8 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
 
   adopt(j, copy) {
     j.checkFormatted()
-    const { startTxId: startTxid, endTxId: endTxid } = copy
     // The journal may have changed while the file was verified.
-    const misfit = describeMisfit(j.state, copy)
-    if (misfit !== undefined) throw j.error('io', `Segment ${startTxid}-${endTxid} ${misfit}`)
-    return [{ kind: 'adopt', startTxid, endTxid }, forgetAccepted(startTxid)]
+    return adoptIfFitting(j, copy)
   },
 
   /**
@@ -71,13 +68,14 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     }
     // The writer may have purged the segment during its download.
     if (endTxid < j.state.minTxidToKeep) return []
+    const segment = { firstTxid: startTxid, lastTxid: endTxid, isInProgress: false }
+    if (!fitsFromPeer(j.state, segment)) return []
     return [
       () => (j.state.current?.firstTxid === startTxid ? abandonCurrent(j) : []),
       scanIfNeeded(startTxid),
-      () => {
-        if (segmentAt(j.state, startTxid)?.isInProgress === false) return []
-        return [{ kind: 'addFinalized', startTxid, endTxid }, forgetAccepted(startTxid)]
-      },
+      () => supersedeEarlier(j, segment),
+      { kind: 'addFinalized', startTxid, endTxid },
+      forgetAccepted(startTxid),
     ]
   },
 }

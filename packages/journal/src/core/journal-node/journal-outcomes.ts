@@ -5,7 +5,8 @@
  */
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
-import type { StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
+import type { Listing, Segment, StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
+import { adoptIfFitting } from './journal-copies.ts'
 import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
 import { toJournalState, segmentAt } from './journal-state.ts'
@@ -30,7 +31,6 @@ export function onOutcome(
       j.log('info', `promised epoch ${operation.epoch} to ${j.client}, was ${state.promisedEpoch}`)
       state.promisedEpoch = operation.epoch
       state.ipcSerial = -1
-      state.hasWriter = true
       return j.effects.emit({ kind: 'emptyCache' })
     case 'saveWriterEpoch':
       state.writerEpoch = operation.epoch
@@ -50,16 +50,27 @@ export function onOutcome(
     case 'scanSegment':
       assert(outcome.kind === 'segment', 'the outcome of a scan must be a segment')
       dropSegment(state.segments, operation.txid)
-      if (outcome.segment !== undefined) putSegment(state.segments, outcome.segment)
+      if (outcome.segment !== undefined) onFound(state, outcome.segment)
       return
     case 'finalizeSegment':
-    case 'adopt':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
-      if (operation.kind === 'adopt')
-        state.highestWrittenTxid = Math.max(state.highestWrittenTxid, lastTxid)
       return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
     }
+    case 'listDirectory':
+      assert(outcome.kind === 'listed', 'the outcome of a listing must say what has changed')
+      return onListed(state, outcome)
+    case 'verifyCopy':
+      assert(outcome.kind === 'segment', 'the outcome of a verification must be a segment')
+      return outcome.segment && adoptIfFitting(j, outcome.segment)
+    case 'adopt':
+      return onFound(state, operation.segment)
+    case 'supersede':
+      return dropSegment(state.segments, operation.txid)
+    case 'keepAside':
+      if (!state.unused.includes(operation.segment))
+        dropSegment(state.segments, operation.segment.firstTxid)
+      return
     case 'saveAccepted': {
       const { startTxId, endTxId } = operation.data.segmentState
       state.accepted.set(startTxId, operation.data)
@@ -86,13 +97,23 @@ export function onOutcome(
         outcome.kind === 'stored',
         'an operation that changes the journal directory must return the new stored state',
       )
-      j.state = {
-        ...toJournalState(outcome.stored),
-        ipcSerial: state.ipcSerial,
-        hasWriter: state.hasWriter,
-      }
+      j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial }
       return j.effects.emit({ kind: 'emptyCache' })
   }
+}
+
+function onFound(state: JournalState, segment: Segment): void {
+  putSegment(state.segments, segment)
+  if (segment !== state.segments.at(-1)) return
+  state.highestWrittenTxid = Math.max(state.highestWrittenTxid, segment.lastTxid ?? 0)
+}
+
+function onListed(state: JournalState, { deleted, overwrittenTxid, unused }: Listing): Plan {
+  const gone = new Set(deleted)
+  if (gone.size > 0) state.segments = state.segments.filter(({ firstTxid }) => !gone.has(firstTxid))
+  // The files that a purge has not removed yet are no copies.
+  state.unused = unused.filter(file => (file.lastTxid ?? file.firstTxid) >= state.minTxidToKeep)
+  return overwrittenTxid === undefined ? [] : [{ kind: 'scanSegment', txid: overwrittenTxid }]
 }
 
 function onAppended(

@@ -58,7 +58,6 @@ export function checkRequest(j: JournalContext, request: RequestInfo): Plan {
         throw j.error('outOfSync', text)
       }
       j.state.ipcSerial = ipcSerialNumber
-      j.state.hasWriter = true
       if (committedTxId === undefined || committedTxId === committedTxid) return
       if (committedTxId < committedTxid) {
         const text = `Client trying to move committed txid backward from ${committedTxid} to`

@@ -6,18 +6,21 @@ import { INVALID_TXID } from '@baton/hadoop'
 import type { SegmentState } from '@baton/hadoop'
 import type { JournalContext } from './journal-context.ts'
 import type { Segment } from './inputs-and-effects.ts'
+import { checkNoRival, verifyNewestCopies } from './journal-copies.ts'
 import { abandonCurrent, checkRequest, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan } from './journal-plan.ts'
 import { hasTxns, segmentAt } from './journal-state.ts'
 
 export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecovery'> = {
-  newEpoch(j, { nsInfo, epoch }) {
+  newEpoch(j, { nsInfo, epoch, wantsLeaseProbeAge }) {
     j.checkNamespace(nsInfo.storageInfo)
     const { promisedEpoch } = j.state
     if (epoch <= promisedEpoch) {
       throw j.error('io', `Proposed epoch ${epoch} <= last promise ${promisedEpoch}`)
     }
-    return [{ kind: 'savePromisedEpoch', epoch }, abandonCurrent, answerNewestSegment]
+    // A controller that fences recovers nothing, so it need not wait for the directory.
+    const update: Plan = wantsLeaseProbeAge ? [] : [{ kind: 'listDirectory' }, verifyNewestCopies]
+    return [{ kind: 'savePromisedEpoch', epoch }, abandonCurrent, ...update, answerNewestSegment]
   },
 
   prepareRecovery: (j, { reqInfo, segmentTxId: txid }) => [
@@ -34,6 +37,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       ...checkRequest(j, reqInfo),
       abandonCurrent,
       () => checkAcceptable(j, stateToAccept, epoch),
+      () => checkNoRival(j, { firstTxid: txid, lastTxid: endTxid, isInProgress: true }),
       scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)

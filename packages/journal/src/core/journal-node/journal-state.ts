@@ -21,6 +21,8 @@ export interface JournalState {
   committedTxid: number
   /** The segments, sorted by first txid. */
   segments: Segment[]
+  /** The other segment files that `listDirectory` has last found, as their names describe them. */
+  unused: readonly Segment[]
   /** The writer has purged the segments that end before this txid. The value is not stored. */
   minTxidToKeep: number
   accepted: Map<number, PersistedRecoveryPaxosData>
@@ -36,8 +38,6 @@ export interface JournalState {
   proposed: SegmentState | undefined
   /** The IPC serial number of the last call from the writer that has the promised epoch. */
   ipcSerial: number
-  /** True if a writer has called since the journal was opened. */
-  hasWriter: boolean
   current: CurrentSegment | undefined
   highestWrittenTxid: number
   readonly counts: JournalCounts
@@ -67,12 +67,12 @@ export function toJournalState(stored: StoredJournal): JournalState {
     writerEpoch: stored.writerEpoch,
     committedTxid: stored.committedTxid,
     segments: stored.segments.slice(),
+    unused: [],
     minTxidToKeep: 0,
     accepted: new Map(stored.accepted.map(data => [data.segmentState.startTxId, data])),
     halfDone: undefined,
     proposed: undefined,
     ipcSerial: -1,
-    hasWriter: false,
     current: undefined,
     highestWrittenTxid: newest?.lastTxid ?? 0,
     counts: { batchesWritten: 0, txnsWritten: 0, bytesWritten: 0, batchesWrittenWhileLagging: 0 },
@@ -83,7 +83,10 @@ export function toJournalState(stored: StoredJournal): JournalState {
  * Returns the segment that starts at `txid`. If that segment is being written, its `lastTxid` is
  * that of the edit which was appended last.
  */
-export function segmentAt(state: JournalState, txid: number): Segment | undefined {
+export function segmentAt(
+  state: Pick<JournalState, 'segments' | 'current'>,
+  txid: number,
+): Segment | undefined {
   const found = findSegment(state.segments, txid)
   const { current } = state
   if (found === undefined || current?.firstTxid !== txid) return found

@@ -4,6 +4,7 @@
  */
 import { checkOps } from '../edit-log/edit-log-ops.ts'
 import type { JournalContext } from './journal-context.ts'
+import { checkNoRival, clearWay, supersedeEarlier } from './journal-copies.ts'
 import { abandonCurrent, checkRequest, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan, RequestOf } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
@@ -26,8 +27,10 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
     return [
       ...checkRequest(j, reqInfo),
       () => abandonMissedSegment(j, txid),
+      { kind: 'listDirectory' },
       scanIfNeeded(txid),
       () => checkReplaceable(j, txid),
+      () => clearWay(j, { txid, epoch }),
       () => (j.state.writerEpoch === epoch ? [] : [{ kind: 'saveWriterEpoch', epoch }]),
       // The writer starts a segment at this txid, so any earlier recovery of that txid is over.
       // Delete its stored decision.
@@ -129,8 +132,14 @@ function finalize(j: JournalContext, startTxid: number, endTxid: number): Plan {
   const { lastTxid, isInProgress } = segment
   if (lastTxid === endTxid) {
     if (!isInProgress) return []
-    // The finalized segment makes the stored recovery decision unnecessary.
-    return [{ kind: 'finalizeSegment', startTxid, endTxid }, forgetAccepted(startTxid)]
+    const finalized = { ...segment, isInProgress: false }
+    checkNoRival(j, finalized)
+    return [
+      ...supersedeEarlier(j, finalized),
+      { kind: 'finalizeSegment', startTxid, endTxid },
+      // The finalized segment makes the stored recovery decision unnecessary.
+      forgetAccepted(startTxid),
+    ]
   }
   if (!isInProgress) {
     const range = `${startTxid}-${lastTxid}`

@@ -2,6 +2,7 @@
 import { joinBytes } from '@baton/runtime'
 import { decodePaxosData, encodePaxosData, INVALID_TXID, ProtocolError } from '@baton/hadoop'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
+import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 
 export const LOCK_FILE = 'in_use.lock'
 export const VERSION_FILE = 'VERSION'
@@ -51,6 +52,10 @@ export function finalizedName(firstTxid: number, lastTxid: number): string {
 
 export function inProgressName(firstTxid: number): string {
   return `edits_inprogress_${digits(firstTxid)}`
+}
+
+export function segmentName({ firstTxid, lastTxid = firstTxid, isInProgress }: Segment): string {
+  return isInProgress ? inProgressName(firstTxid) : finalizedName(firstTxid, lastTxid)
 }
 
 export function fetchedName(firstTxid: number, epoch: number): string {

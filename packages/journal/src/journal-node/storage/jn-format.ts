@@ -14,12 +14,13 @@ import {
   isJournalName,
   PAXOS_DIRECTORY,
   PROMISED_FILE,
+  segmentName,
   STAGING_DIRECTORY,
   VERSION_FILE,
   WRITER_FILE,
 } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { clearStaging, stagedName } from './segment-staging.ts'
+import { clearStaging } from './segment-staging.ts'
 import { encodeVersion } from './version-file.ts'
 
 /** A `current` that is a file system of its own may have these entries, and still counts as empty. */
@@ -59,7 +60,7 @@ export async function restoreDirectory(
     throw new JournalError('illegalState', `${directory.root} is formatted: nothing is restored`)
   }
   for (const segment of restored.segments) {
-    const path = `${staging}/${stagedName(segment)}`
+    const path = `${staging}/${segmentName(segment)}`
     if (!(await directory.exists(path))) throw new JournalError('io', `${path} is missing`)
   }
   await keepFound(directory)
@@ -70,7 +71,7 @@ export async function restoreDirectory(
   await directory.replace(directory.path(WRITER_FILE), encodeEpoch(writerEpoch))
   await directory.replace(directory.path(COMMITTED_FILE), encodeCommitted(committedTxid))
   for (const segment of restored.segments) {
-    const name = stagedName(segment)
+    const name = segmentName(segment)
     await directory.rename(`${staging}/${name}`, directory.path(name))
   }
   await directory.syncNames(directory.current)

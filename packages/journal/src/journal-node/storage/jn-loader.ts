@@ -25,7 +25,7 @@ import type { EditsFile } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { cleanUpLeftovers } from './left-over-segments.ts'
-import { describeFinalized, nameOf } from './segment-files.ts'
+import { toSegment, nameOf } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
 
@@ -65,8 +65,10 @@ export class JournalLoader {
     if (info === undefined) return this.#loadUnformatted()
     await disk.makeDirectory(paxos)
     for (const path of [root, current, paxos]) await this.#directory.syncNames(path)
+    const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
+    const committedTxid = decodeCommitted(committed)
     let files = await this.#segments.listAll()
-    let isChanged = await cleanUpLeftovers(this.#directory, this.#segments, files)
+    let isChanged = await cleanUpLeftovers(this.#directory, this.#segments, files, committedTxid)
     const decisions = await this.#dropFinalized(await this.#readDecisions(), files)
     for (const decision of decisions) if (await this.#finish(decision)) isChanged = true
     if (isChanged) files = await this.#segments.listAll()
@@ -76,13 +78,12 @@ export class JournalLoader {
     for (const decision of decisions) {
       for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)
     }
-    const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     return {
       info,
       ...(await this.#readEpochs(segments.length > 0)),
       segments,
       accepted,
-      committedTxid: decodeCommitted(committed),
+      committedTxid,
     }
   }
 
@@ -247,14 +248,12 @@ export class JournalLoader {
    */
   async #readSegments(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
     const newest = files.findLast(file => file.kind === 'finalized')
-    if (newest?.kind === 'finalized') await this.#segments.checkFinalized(newest)
+    if (newest?.kind === 'finalized') await this.#segments.checkFinalized(toSegment(newest))
     const segments: Segment[] = []
     for (const file of files.toReversed()) {
       try {
         const segment =
-          file.kind === 'finalized'
-            ? describeFinalized(file)
-            : await this.#segments.describeFile(file)
+          file.kind === 'finalized' ? toSegment(file) : await this.#segments.describeFile(file)
         if (segment !== undefined) segments.push(segment)
       } catch (error) {
         if (!(error instanceof JournalError) || segments.length === 0) throw error

@@ -12,6 +12,7 @@ import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
   RestoredSegment,
+  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -76,6 +77,12 @@ type DirectoryChange = Extract<
 const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
   ...(['format', 'restore', 'discard'] as const),
   ...(['preUpgrade', 'upgrade', 'finalizeUpgrade', 'rollback'] as const),
+])
+
+/** Operations that create, rename and remove no file. */
+const KEEPS_NAMES = new Set<StorageOperation['kind']>([
+  ...(['append', 'closeSegment', 'abandonSegment', 'settleSegment'] as const),
+  ...(['listDirectory', 'verifyCopy'] as const),
 ])
 
 /**
@@ -192,6 +199,7 @@ export class JNStorage {
   /** Loads the journal. Call it once, after `open`. If it rejects, the storage is closed. */
   async load(): Promise<StoredJournal> {
     try {
+      await this.outsideChanges.markDirectory()
       return await this.#loader.load()
     } catch (error) {
       await this.close()
@@ -223,7 +231,7 @@ export class JNStorage {
   async stage(segment: RestoredSegment, download: Download): Promise<string | undefined> {
     if (this.#failure !== undefined) throw new JournalError('io', this.#failure)
     if (this.#lock === undefined) await this.#makeRoot()
-    return stageDownload(this.#directory, segment, download)
+    return stageDownload(this.#directory, this.#segments, segment, download)
   }
 
   /** Removes the downloads of an earlier attempt. */
@@ -238,7 +246,8 @@ export class JNStorage {
     this.#isBusy = true
     this.#operationCount += 1
     try {
-      return await this.#carryOut(operation)
+      if (KEEPS_NAMES.has(operation.kind)) return await this.#carryOut(operation)
+      return await this.outsideChanges.asOwnChange(() => this.#carryOut(operation))
     } catch (error) {
       const mayBeGone = error instanceof DiskError && error.code === 'ENOENT'
       if (mayBeGone && !WHOLE_DIRECTORY.has(operation.kind) && (await this.#isMissing())) {
@@ -325,7 +334,15 @@ export class JNStorage {
       case 'addFinalized':
         return this.#addFinalized(operation.startTxid, operation.endTxid)
       case 'adopt':
-        return done(this.#segments.adopt(operation.startTxid, operation.endTxid))
+        return done(this.#segments.adopt(operation.segment))
+      case 'listDirectory':
+        return this.outsideChanges.list().then(listing => ({ kind: 'listed', ...listing }))
+      case 'verifyCopy':
+        return this.#verifyCopy(operation.segment)
+      case 'supersede':
+        return done(this.#segments.supersede(operation.txid))
+      case 'keepAside':
+        return done(this.#segments.keepAside(operation.segment))
       case 'canRollBack':
         return this.#canRollBack(operation)
       case 'finalizeUpgrade':
@@ -383,6 +400,7 @@ export class JNStorage {
     assert(writing !== undefined, 'a segment must be open when edits are appended')
     try {
       await writing.append(records, isSynced)
+      this.#segments.written(writing.firstTxid)
       return DONE
     } catch (error) {
       this.#writing = undefined
@@ -461,6 +479,14 @@ export class JNStorage {
   async #scanSegment(firstTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== firstTxid, 'a segment must be closed before it is scanned')
     return { kind: 'segment', segment: await this.#segments.describe(firstTxid) }
+  }
+
+  /** A bad copy does not fail the call. `DirectoryWatch` reports it, and no writer starts over it. */
+  async #verifyCopy(named: Segment): Promise<StorageOutcome> {
+    const found = await this.outsideChanges.verify(named).catch((error: unknown) => {
+      if (!(error instanceof DiskError) || error.code === 'EIO') throw error
+    })
+    return { kind: 'segment', segment: found?.ok ? found.value : undefined }
   }
 
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {

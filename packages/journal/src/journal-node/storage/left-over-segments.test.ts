@@ -82,7 +82,7 @@ const ROWS: readonly Row[] = [
     what: 'refuses two finalized copies of a segment with different last txids',
     java: 'serves the longer copy and refuses calls for this txid, but never creates such a pair',
     files: { ...finalized(4, 6), ...finalized(4, 9) },
-    served: /More than one log segment starting at txid 4: edits_.*6 and edits_.*9; compare/,
+    served: /edits_.*6 and edits_.*9 both hold txid 4/,
   },
   {
     what: 'keeps the in-progress segments that several crashed writers left',
@@ -256,7 +256,7 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
 
 test('an in-progress segment that a finalized copy replaced stays ignored after that copy is moved away', async () => {
   const world = new StorageWorld()
-  put(world, { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 12) })
+  put(world, { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 8) })
   await world.open()
   const path = `${CURRENT}/${finalizedName(4, 9)}`
   world.disk.remove(path, path, world.host)

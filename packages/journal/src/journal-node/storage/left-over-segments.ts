@@ -1,25 +1,27 @@
 /**
- * Cleans up segments that Hadoop's JournalNode leaves behind, so that no two files start at the
- * same txid. Files are only renamed here; a later purge removes them.
+ * Cleans up segments that Hadoop's JournalNode or an operator has left behind, so that no finalized
+ * file shares a txid with another. Files are only renamed here; a later purge removes them.
  */
-import { maxOf } from '@baton/runtime'
+import { maxOf, withFile } from '@baton/runtime'
+import { scanFile } from '../../edit-log/segment-scanner.ts'
 import { inProgressName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import type { SegmentFiles } from './segment-files.ts'
+import { findOverlaps } from './segment-conflicts.ts'
+import { toSegment, type SegmentFiles } from './segment-files.ts'
 
 /**
- * Cleans up the segment files that Hadoop's JournalNode left behind in a journal's directory. A
- * segment may have both an in-progress and a finalized copy. If the finalized copy is damaged, this
- * function rejects and keeps both files. Returns true if it has renamed any of `files`.
+ * Returns true if it has renamed any of `files`. If two files conflict, or the finalized copy of an
+ * in-progress segment is damaged, it rejects and keeps both.
  */
 export async function cleanUpLeftovers(
   directory: JournalDirectory,
   segments: SegmentFiles,
   files: readonly EditsFile[],
+  committedTxid: number,
 ): Promise<boolean> {
   const isRestored = await restoreStaleSegment(directory, files)
-  return (await setAsideUnfinished(directory, segments, files)) || isRestored
+  return (await setAsideUnfinished(directory, segments, files, committedTxid)) || isRestored
 }
 
 /**
@@ -48,25 +50,31 @@ async function restoreStaleSegment(
 }
 
 /**
- * Renames an in-progress segment to `*.superseded` if a finalized segment starts at the same txid.
- * Hadoop's `JournalNodeSyncer` leaves such pairs behind. The finalized copy is verified first. That
- * copy is the one to keep, because a majority finalized it. Any extra edits in the in-progress copy
- * were never committed.
+ * Renames the in-progress segments that a finalized one replaces to `*.superseded`. Hadoop's
+ * `JournalNodeSyncer` leaves such pairs behind. The finalized segment is verified first.
  */
 async function setAsideUnfinished(
   directory: JournalDirectory,
   segments: SegmentFiles,
   files: readonly EditsFile[],
+  committedTxid: number,
 ): Promise<boolean> {
-  const unfinished = new Set(
-    files.filter(({ kind }) => kind === 'inProgress').map(({ firstTxid }) => firstTxid),
-  )
-  const count = unfinished.size
-  for (const file of files) {
-    if (file.kind !== 'finalized' || !unfinished.has(file.firstTxid)) continue
-    await segments.checkFinalized(file)
-    await directory.moveAside(inProgressName(file.firstTxid), SUPERSEDED)
-    unfinished.delete(file.firstTxid)
+  const all = files
+    .filter(file => file.kind === 'finalized' || file.kind === 'inProgress')
+    .map(toSegment)
+    .sort((a, b) => a.firstTxid - b.firstTxid)
+  const finalizedTxid = all.reduce((most, { lastTxid = 0 }) => Math.max(most, lastTxid), 0)
+  for (const [at, { firstTxid, isInProgress }] of all.entries()) {
+    if (!isInProgress || firstTxid > finalizedTxid) continue
+    const path = directory.path(inProgressName(firstTxid))
+    const scan = await withFile(directory.disk, path, 'read', file => scanFile(file, firstTxid))
+    all[at] = { firstTxid, lastTxid: scan.lastTxid, isInProgress }
   }
-  return unfinished.size < count
+  const { conflicts, superseded } = await findOverlaps(directory, all, committedTxid)
+  if (conflicts[0] !== undefined) throw directory.inconsistent(conflicts[0])
+  for (const finalized of superseded.values()) await segments.checkFinalized(finalized)
+  // The oldest goes first, because a later one may be the proof that it was abandoned.
+  for (const txid of [...superseded.keys()].sort((a, b) => a - b))
+    await directory.moveAside(inProgressName(txid), SUPERSEDED)
+  return superseded.size > 0
 }

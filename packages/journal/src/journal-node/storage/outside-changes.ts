@@ -2,20 +2,21 @@
  * Finds and verifies the segment files that other programs have deleted, added or replaced. It only
  * reads, and runs beside the operations of the writer.
  */
-import { inSlices, withFile } from '@baton/runtime'
-import type { Admit, Clock, Disk, DiskFile } from '@baton/runtime'
-import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
+import { DiskError, fail, inSlices, succeed, withFile } from '@baton/runtime'
+import type { Admit, Clock, Disk, DiskFile, Result } from '@baton/runtime'
+import type { Listing, Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { parseEditsName, VERSION_FILE } from './jn-files.ts'
+import { inProgressName, parseEditsName, segmentName, VERSION_FILE } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { nameOf } from './segment-files.ts'
+import { differsFromOpen } from './segment-conflicts.ts'
+import { nameOf, toSegment } from './segment-files.ts'
 import type { FinalizedFile, SegmentFile, SegmentFiles } from './segment-files.ts'
 
 export type UnknownFile = SegmentFile & { readonly name: string }
 
 interface Differences {
-  /** The finalized segments whose files are gone. */
+  /** The segments whose files are gone. */
   readonly deleted: readonly Segment[]
   readonly unknown: readonly UnknownFile[]
 }
@@ -27,19 +28,84 @@ interface Parts {
   readonly asReader: Admit
 }
 
+/** A directory with more segments is listed for a writer only if its time of change says so. */
+const ALWAYS_LISTED_MAX = 1_000
+const NO_DIFFERENCES: Differences = { deleted: [], unknown: [] }
+
 export class OutsideChanges {
   readonly #parts: Parts
+  /** The directory's time of change when the journal last looked at it or changed it. */
+  #changedMs: number | undefined
+  /** How often another program was seen to change the directory, and how many of these are known. */
+  #changeCount = 0
+  #knownCount = 0
 
   constructor(parts: Parts) {
     this.#parts = parts
   }
 
+  get #isLarge(): boolean {
+    return this.#parts.segments.known.length > ALWAYS_LISTED_MAX
+  }
+
+  /** Takes the directory's present time of change as accounted for. Returns true if it is new. */
+  async markDirectory(): Promise<boolean> {
+    const { disk, current } = this.#parts.directory
+    const before = this.#changedMs
+    try {
+      this.#changedMs = (await disk.stat(current))?.changedMs
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#changedMs = undefined // This causes a listing, which reports the error.
+    }
+    return before === undefined || before !== this.#changedMs
+  }
+
+  /**
+   * Runs an operation of the journal, so that its changes do not cause a listing. A file that
+   * appears in the same moment is found by the periodic listing.
+   */
+  async asOwnChange<T>(operation: () => Promise<T>): Promise<T> {
+    if (!this.#isLarge) return operation()
+    if (await this.markDirectory()) this.#changeCount += 1
+    const result = await operation()
+    await this.markDirectory()
+    return result
+  }
+
+  /** Brings the list of files up to date while the writer waits. No segment may be open. */
+  async list(): Promise<Listing> {
+    const { segments, directory } = this.#parts
+    const isKnown = this.#isLarge && !(await this.#hasChanged())
+    const { deleted, unknown } = isKnown
+      ? NO_DIFFERENCES
+      : await this.compare(segments.known.map(toSegment), task => task())
+    if (deleted.length > 0) this.forget(deleted)
+    const listing = {
+      deleted: deleted.map(({ firstTxid }) => firstTxid),
+      unused: unknown.filter(file => file.name === nameOf(file)).map(toSegment),
+    }
+    const newest = segments.known.at(-1)
+    if (newest?.kind !== 'inProgress') return listing
+    const changedMs = (await directory.disk.stat(directory.path(nameOf(newest))))?.changedMs
+    if (changedMs === undefined || !segments.noteChange(newest, changedMs)) return listing
+    segments.forget(newest.firstTxid)
+    return { ...listing, overwrittenTxid: newest.firstTxid }
+  }
+
+  async #hasChanged(): Promise<boolean> {
+    if (await this.markDirectory()) this.#changeCount += 1
+    return this.#changeCount !== this.#knownCount
+  }
+
   /** Lists the directory, and compares it with `segments`, which must not change meanwhile. */
-  async compare(segments: readonly Segment[]): Promise<Differences> {
-    const { directory, clock, asReader } = this.#parts
-    const names = await asReader(() => directory.names(directory.current))
+  async compare(segments: readonly Segment[], admit = this.#parts.asReader): Promise<Differences> {
+    const { directory, clock } = this.#parts
+    if (this.#isLarge && (await admit(() => this.markDirectory()))) this.#changeCount += 1
+    const changeCount = this.#changeCount
+    const names = await admit(() => directory.names(directory.current))
     // Without VERSION, an upgrade or a format is replacing the directory.
-    if (!names.includes(VERSION_FILE)) return { deleted: [], unknown: [] }
+    if (!names.includes(VERSION_FILE)) return NO_DIFFERENCES
     const isThere = new Uint8Array(segments.length)
     const unknown: UnknownFile[] = []
     await inSlices(clock, names, name => {
@@ -49,7 +115,9 @@ export class OutsideChanges {
       if (isFileOf(segments[at], file)) isThere[at] = 1
       else unknown.push({ ...file, name })
     })
-    const deleted = segments.filter(({ isInProgress }, at) => isThere[at] === 0 && !isInProgress)
+    const deleted = segments.filter((_, at) => isThere[at] === 0)
+    if (deleted.length + unknown.length > 0) this.#changeCount += 1
+    else this.#knownCount = changeCount
     return { deleted, unknown }
   }
 
@@ -71,16 +139,21 @@ export class OutsideChanges {
     return changedMs !== undefined && segments.noteChange(file, changedMs) ? file : undefined
   }
 
-  /** Returns what is wrong with the content of a file. A good file is made durable. */
-  verify(file: FinalizedFile, signal: AbortSignal): Promise<string | undefined> {
+  /** Returns the segment in a file, or what is wrong with its content. A good file is made durable. */
+  verify(named: Segment, signal?: AbortSignal): Promise<Result<Segment>> {
     const { directory, asReader } = this.#parts
-    return withFile(directory.unwatchedDisk, directory.path(nameOf(file)), 'read', async opened => {
+    const { firstTxid, isInProgress } = named
+    const path = directory.path(segmentName(named))
+    return withFile(directory.unwatchedDisk, path, 'read', async opened => {
       const read: DiskFile['read'] = async (at, length) =>
-        signal.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
-      const { lastTxid, why = 'ends' } = await scanFile({ read }, file.firstTxid, file.lastTxid)
-      if (lastTxid < file.lastTxid) return `can be read up to txid ${lastTxid} only, then it ${why}`
+        signal?.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
+      const { lastTxid, why = 'ends' } = await scanFile({ read }, firstTxid, named.lastTxid)
+      if (lastTxid < (named.lastTxid ?? firstTxid))
+        return fail(`can be read up to txid ${lastTxid} only, then it ${why}`)
+      if (!isInProgress && (await differsFromOpen(directory, named)))
+        return fail(`has other edits than ${inProgressName(firstTxid)}`)
       await asReader(() => opened.sync())
-      return undefined
+      return succeed({ ...named, lastTxid })
     })
   }
 }

@@ -6,9 +6,17 @@ import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { dropSegment, findSegment, putSegment } from '../../core/journal-node/segment-list.ts'
 import { OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { orDoubt } from './disk-doubt.ts'
-import { EMPTY, finalizedName, inProgressName, parseEditsName, SUPERSEDED } from './jn-files.ts'
+import {
+  EMPTY,
+  finalizedName,
+  inProgressName,
+  parseEditsName,
+  segmentName,
+  SUPERSEDED,
+} from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
+import { differsFromOpen } from './segment-conflicts.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { Scan } from '../../edit-log/segment-scanner.ts'
 
@@ -90,6 +98,7 @@ export class SegmentFiles {
 
   /** Takes the segments with these first txids out of use, because their files were deleted. */
   dropDeleted(firstTxids: ReadonlySet<number>): void {
+    for (const txid of firstTxids) this.forget(txid)
     this.#files = this.#files.filter(({ firstTxid }) => !firstTxids.has(firstTxid))
   }
 
@@ -103,6 +112,16 @@ export class SegmentFiles {
   /** The segment files that are in use, in the order of their first txids. */
   get known(): readonly SegmentFile[] {
     return this.#files
+  }
+
+  has(firstTxid: number): boolean {
+    return findSegment(this.#files, firstTxid) !== undefined
+  }
+
+  /** Records that the journal itself has just written to a segment. */
+  written(firstTxid: number): void {
+    const file = findSegment(this.#files, firstTxid)
+    if (file !== undefined) this.#changedMs.set(file, this.#clock.wallTime() + 1)
   }
 
   remember(firstTxid: number, scan: Scan): void {
@@ -179,7 +198,7 @@ export class SegmentFiles {
   }
 
   async describeFile(file: SegmentFile): Promise<Segment | undefined> {
-    if (file.kind === 'finalized') return describeFinalized(file)
+    if (file.kind === 'finalized') return toSegment(file)
     const { firstTxid } = file
     const { lastTxid, isHeadDamaged, why } = await this.scan(firstTxid)
     if (isHeadDamaged) {
@@ -211,9 +230,9 @@ export class SegmentFiles {
    * Reads a finalized segment and verifies that it holds every txn that its file name states.
    * Hadoop makes no such check.
    */
-  async checkFinalized(file: FinalizedFile): Promise<void> {
-    const { firstTxid, lastTxid } = file
-    const name = nameOf(file)
+  async checkFinalized(segment: Segment): Promise<void> {
+    const { firstTxid, lastTxid } = segment
+    const name = segmentName(segment)
     const path = this.#directory.path(name)
     const scan = await this.#scanDurably(path, firstTxid, lastTxid)
     if (scan.lastTxid === lastTxid) return
@@ -265,17 +284,33 @@ export class SegmentFiles {
     await directory.syncNames(directory.current)
   }
 
-  /** Begins to use a finalized file that an operator has copied in, and that has been verified. */
-  async adopt(firstTxid: number, lastTxid: number): Promise<void> {
+  /** Begins to use a file that an operator has copied in, and that has been verified. */
+  async adopt(segment: Segment): Promise<void> {
     const directory = this.#directory
-    const path = directory.path(finalizedName(firstTxid, lastTxid))
+    const { firstTxid } = segment
+    const path = directory.path(segmentName(segment))
     if (!(await directory.exists(path))) throw new JournalError('io', `${path} is missing`)
     await directory.syncNames(directory.current)
-    if ((await this.find(firstTxid))?.kind === 'inProgress') {
-      await directory.moveAside(inProgressName(firstTxid), SUPERSEDED)
+    if (!segment.isInProgress && this.has(firstTxid)) {
+      // A recovery may have replaced the in-progress segment since the verification.
+      if (await differsFromOpen(directory, segment))
+        throw new JournalError('io', `${path} has other edits than ${inProgressName(firstTxid)}`)
+      await this.supersede(firstTxid)
     }
-    this.forget(firstTxid)
-    this.added({ kind: 'finalized', firstTxid, lastTxid })
+    this.added(toFile(segment))
+  }
+
+  async supersede(firstTxid: number): Promise<void> {
+    if ((await this.find(firstTxid))?.kind === 'inProgress')
+      await this.#directory.moveAside(inProgressName(firstTxid), SUPERSEDED)
+    this.removed(firstTxid)
+  }
+
+  async keepAside(segment: Segment): Promise<void> {
+    const name = segmentName(segment)
+    await this.#directory.keepAside(name)
+    const used = findSegment(this.#files, segment.firstTxid)
+    if (used !== undefined && nameOf(used) === name) this.removed(segment.firstTxid)
   }
 
   /** Frees the name of a new segment. An unknown file with edits is an operator's, and is kept. */
@@ -284,7 +319,7 @@ export class SegmentFiles {
     const name = inProgressName(firstTxid)
     const path = directory.path(name)
     if (!(await directory.exists(path))) return
-    if (findSegment(this.#files, firstTxid) === undefined) {
+    if (!this.has(firstTxid)) {
       const { lastTxid } = await this.#with(path, 'read', file => scanFile(file, firstTxid))
       if (lastTxid > firstTxid) return directory.keepAside(name)
     }
@@ -326,8 +361,20 @@ async function sizeOf(file: DiskFile): Promise<number> {
   }
 }
 
-export function describeFinalized({ firstTxid, lastTxid }: FinalizedFile): Segment {
-  return { firstTxid, lastTxid, isInProgress: false }
+/** Returns what the name of a file says about its segment. */
+export function toSegment(file: SegmentFile): Segment {
+  const isInProgress = file.kind === 'inProgress'
+  return {
+    firstTxid: file.firstTxid,
+    lastTxid: isInProgress ? undefined : file.lastTxid,
+    isInProgress,
+  }
+}
+
+function toFile({ firstTxid, lastTxid = firstTxid, isInProgress }: Segment): SegmentFile {
+  return isInProgress
+    ? { kind: 'inProgress', firstTxid }
+    : { kind: 'finalized', firstTxid, lastTxid }
 }
 
 export function nameOf(file: SegmentFile): string {

@@ -6,17 +6,13 @@
 import { DiskError, withFile } from '@baton/runtime'
 import type { RestoredSegment } from '../../core/journal-node/inputs-and-effects.ts'
 import { SegmentScanner } from '../../edit-log/segment-scanner.ts'
-import { finalizedName, inProgressName, parseEditsName } from './jn-files.ts'
+import { parseEditsName, segmentName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { clearTail } from './segment-files.ts'
+import { differsFromOpen } from './segment-conflicts.ts'
+import { clearTail, type SegmentFiles } from './segment-files.ts'
 
 /** Passes the bytes of a segment to `append`, and resolves at their end. */
 export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise<void>
-
-/** The name of a segment in `edits.sync`, which is the name that it will have in `current`. */
-export function stagedName({ firstTxid, lastTxid, isInProgress }: RestoredSegment): string {
-  return isInProgress ? inProgressName(firstTxid) : finalizedName(firstTxid, lastTxid)
-}
 
 /**
  * Downloads and syncs a segment. An in-progress segment may reach beyond its `lastTxid`. If the copy
@@ -24,17 +20,19 @@ export function stagedName({ firstTxid, lastTxid, isInProgress }: RestoredSegmen
  */
 export async function stageDownload(
   directory: JournalDirectory,
+  segments: SegmentFiles,
   segment: RestoredSegment,
   download: Download,
 ): Promise<string | undefined> {
   const { firstTxid, lastTxid, isInProgress } = segment
   await directory.refuseBrokenLink()
+  const isInUse = segments.has(firstTxid)
   const staging = await directory.staging()
   await directory.disk.makeDirectory(staging)
-  const path = `${staging}/${stagedName(segment)}`
+  const path = `${staging}/${segmentName(segment)}`
   // The sync of an earlier attempt may have failed, so its file is not used again.
   await directory.removeIfThere(path)
-  const damage = await withFile(directory.unwatchedDisk, path, 'create', async file => {
+  let damage = await withFile(directory.unwatchedDisk, path, 'create', async file => {
     const scanner = new SegmentScanner(firstTxid, isInProgress ? undefined : lastTxid)
     await download(bytes => {
       scanner.push(bytes)
@@ -48,6 +46,13 @@ export async function stageDownload(
     else await clearTail(file, scan)
     return undefined
   })
+  if (
+    damage === undefined &&
+    !isInProgress &&
+    isInUse &&
+    (await differsFromOpen(directory, segment, staging))
+  )
+    damage = 'its copy has other edits than the in-progress segment here; move the wrong file away'
   if (damage !== undefined) await directory.remove(path)
   return damage
 }

@@ -17,6 +17,7 @@ import {
   WRITER_FILE,
 } from './jn-files.ts'
 import { JournalDirectory } from './journal-directory.ts'
+import { findOverlaps } from './segment-conflicts.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 
 export interface VerifiedSegment {
@@ -76,7 +77,9 @@ class Verifier {
     const committed = decodeCommitted(bytes)
     for (const name of await this.#directory.names(current)) await this.#readSegment(name)
     this.#segments.sort((a, b) => a.firstTxid - b.firstTxid)
-    this.#checkOrder()
+    const { conflicts } = await findOverlaps(this.#directory, this.#segments, committed)
+    for (const conflict of conflicts) this.#problems.push(conflict)
+    this.#checkGaps()
     if (committed !== INVALID_TXID) this.#checkEnd(committed)
     await this.#readDecisions()
     return {
@@ -132,23 +135,14 @@ class Verifier {
     }
   }
 
-  /**
-   * Checks that consecutive segments have no gaps or overlaps between them. An in-progress segment
-   * that an old writer abandoned is allowed to overlap other segments.
-   */
-  #checkOrder(): void {
+  #checkGaps(): void {
     const finalized = new Set(
       this.#segments.filter(({ isInProgress }) => !isInProgress).map(({ firstTxid }) => firstTxid),
     )
     let before: VerifiedSegment | undefined
     for (const segment of this.#segments) {
       if (segment.isInProgress && finalized.has(segment.firstTxid)) continue
-      const overlaps = before !== undefined && segment.firstTxid <= before.lastTxid
-      if (before !== undefined && overlaps && !before.isInProgress) {
-        this.#problems.push(
-          `${before.name} and ${segment.name} both hold txid ${segment.firstTxid}`,
-        )
-      } else if (before !== undefined && segment.firstTxid > before.lastTxid + 1) {
+      if (before !== undefined && segment.firstTxid > before.lastTxid + 1) {
         const gap = `${before.lastTxid + 1}-${segment.firstTxid - 1}`
         this.#problems.push(`txids ${gap} are missing between ${before.name} and ${segment.name}`)
       }

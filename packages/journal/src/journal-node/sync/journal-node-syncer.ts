@@ -9,7 +9,7 @@ import { DiskError, formatAddress, inSlices, sleep, within } from '@baton/runtim
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { segmentAt } from '../../core/journal-node/journal-state.ts'
-import { overlapping } from '../../core/journal-node/segment-fit.ts'
+import { fitsFromPeer } from '../../core/journal-node/segment-fit.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
@@ -162,8 +162,7 @@ export class JournalNodeSyncer {
     const { state } = this.#options.journal
     if (endTxId < state.minTxidToKeep || endTxId > state.committedTxid) return false
     if (segmentAt(state, startTxId)?.isInProgress === false) return false
-    // A wrong file that was copied to one JournalNode must not spread.
-    return overlapping(state, { startTxId, endTxId }).every(({ isInProgress }) => isInProgress)
+    return fitsFromPeer(state, { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false })
   }
 
   /** Downloads and installs a segment. Returns what is wrong with the peer's copy, if anything. */
