@@ -281,7 +281,7 @@ describe('damaged files', () => {
       'two segments with the same first txid',
       path => cpSync(path(FINALIZED), path(FINALIZED.replace(/5$/, '4'))),
       INCONSISTENT,
-      /More than one log segment starting at txid 1/,
+      /both hold txid 1/,
     ],
   ])(
     'the JournalNode refuses to serve a journal with %s, and leaves its files unchanged',

@@ -26,7 +26,7 @@ test('an epoch is promised only once, and locks out older writers', () => {
   for (const call of [writer(3).prepare(5), writer(3).accept(5, 8)]) {
     expect(world.call(call)).toEqual(refusal('io', 'less than the last promised epoch 4'))
   }
-  expect(world.kinds).toEqual(['savePromisedEpoch'])
+  expect(world.kinds).toEqual(['savePromisedEpoch', 'listDirectory'])
 })
 
 test.each([

@@ -6,7 +6,7 @@
  * txid.
  */
 import { DiskError, withFile } from '@baton/runtime'
-import type { Cancel, Clock, Disk, Logger } from '@baton/runtime'
+import type { Admit, Cancel, Clock, Disk, Logger } from '@baton/runtime'
 import { encodeCommitted } from './jn-files.ts'
 
 /**
@@ -20,12 +20,20 @@ export class CommittedTxidFile {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #path: string
+  readonly #asOwnChange: Admit
   #wanted: number | undefined
   #cancel: Cancel | undefined
   #writing: Promise<void> | undefined
   #isFailing = false
 
-  constructor(options: { disk: Disk; clock: Clock; logger: Logger; path: string }) {
+  constructor(options: {
+    disk: Disk
+    clock: Clock
+    logger: Logger
+    path: string
+    asOwnChange: Admit
+  }) {
+    this.#asOwnChange = options.asOwnChange
     this.#disk = options.disk
     this.#clock = options.clock
     this.#logger = options.logger
@@ -62,7 +70,7 @@ export class CommittedTxidFile {
     const txid = this.#wanted
     this.#wanted = undefined
     try {
-      if (txid !== undefined) await this.#put(encodeCommitted(txid))
+      if (txid !== undefined) await this.#asOwnChange(() => this.#put(encodeCommitted(txid)))
       this.#isFailing = false
     } catch (error) {
       if (!(error instanceof DiskError)) throw error

@@ -79,8 +79,12 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
   ...(['preUpgrade', 'upgrade', 'finalizeUpgrade', 'rollback'] as const),
 ])
 
-/** Operations that create, rename and remove no file. */
-const KEEPS_NAMES = new Set<StorageOperation['kind']>([
+/**
+ * The operations that do not run in `asOwnChange`. They change no name, or they wait for the write of
+ * `committed-txid`, which needs a turn of its own.
+ */
+const UNTRACKED = new Set<StorageOperation['kind']>([
+  ...WHOLE_DIRECTORY,
   ...(['append', 'closeSegment', 'abandonSegment', 'settleSegment'] as const),
   ...(['listDirectory', 'verifyCopy'] as const),
 ])
@@ -129,7 +133,13 @@ export class JNStorage {
     this.#doubt = new DoubtMarker(this.#directory)
     this.#loader = new JournalLoader(this.#directory, this.#segments, isRollback)
     const path = this.#directory.path(COMMITTED_FILE)
-    this.#committed = new CommittedTxidFile({ disk, clock, logger, path })
+    this.#committed = new CommittedTxidFile({
+      disk,
+      clock,
+      logger,
+      path,
+      asOwnChange: write => this.outsideChanges.asOwnChange(write),
+    })
   }
 
   /**
@@ -246,7 +256,7 @@ export class JNStorage {
     this.#isBusy = true
     this.#operationCount += 1
     try {
-      if (KEEPS_NAMES.has(operation.kind)) return await this.#carryOut(operation)
+      if (UNTRACKED.has(operation.kind)) return await this.#carryOut(operation)
       return await this.outsideChanges.asOwnChange(() => this.#carryOut(operation))
     } catch (error) {
       const mayBeGone = error instanceof DiskError && error.code === 'ENOENT'

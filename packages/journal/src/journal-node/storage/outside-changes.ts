@@ -2,7 +2,7 @@
  * Finds and verifies the segment files that other programs have deleted, added or replaced. It only
  * reads, and runs beside the operations of the writer.
  */
-import { DiskError, fail, inSlices, succeed, withFile } from '@baton/runtime'
+import { DiskError, fail, inSlices, oneByOne, succeed, withFile } from '@baton/runtime'
 import type { Admit, Clock, Disk, DiskFile, Result } from '@baton/runtime'
 import type { Listing, Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
@@ -39,6 +39,7 @@ export class OutsideChanges {
   /** How often another program was seen to change the directory, and how many of these are known. */
   #changeCount = 0
   #knownCount = 0
+  readonly #inTurn = oneByOne()
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -65,12 +66,18 @@ export class OutsideChanges {
    * Runs an operation of the journal, so that its changes do not cause a listing. A file that
    * appears in the same moment is found by the periodic listing.
    */
-  async asOwnChange<T>(operation: () => Promise<T>): Promise<T> {
+  asOwnChange<T>(operation: () => Promise<T>): Promise<T> {
     if (!this.#isLarge) return operation()
+    return this.#inTurn(async () => {
+      await this.#noticeChange()
+      const result = await operation()
+      await this.markDirectory()
+      return result
+    })
+  }
+
+  async #noticeChange(): Promise<void> {
     if (await this.markDirectory()) this.#changeCount += 1
-    const result = await operation()
-    await this.markDirectory()
-    return result
   }
 
   /** Brings the list of files up to date while the writer waits. No segment may be open. */
@@ -94,14 +101,14 @@ export class OutsideChanges {
   }
 
   async #hasChanged(): Promise<boolean> {
-    if (await this.markDirectory()) this.#changeCount += 1
+    await this.#inTurn(() => this.#noticeChange())
     return this.#changeCount !== this.#knownCount
   }
 
   /** Lists the directory, and compares it with `segments`, which must not change meanwhile. */
   async compare(segments: readonly Segment[], admit = this.#parts.asReader): Promise<Differences> {
     const { directory, clock } = this.#parts
-    if (this.#isLarge && (await admit(() => this.markDirectory()))) this.#changeCount += 1
+    if (this.#isLarge) await this.#inTurn(() => this.#noticeChange())
     const changeCount = this.#changeCount
     const names = await admit(() => directory.names(directory.current))
     // Without VERSION, an upgrade or a format is replacing the directory.

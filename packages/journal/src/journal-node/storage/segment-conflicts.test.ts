@@ -102,6 +102,8 @@ test('a writer waits for the listing of a large directory only after somebody el
     if (kind === 'rename') changedMs += 1
   }
   const list = async () => {
+    storage.saveCommitted(1_001)
+    await world.sim.runFor(1_000)
     const { unused } = await world.perform(
       storage,
       { kind: 'savePromisedEpoch', epoch: 2 },
