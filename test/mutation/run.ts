@@ -28,7 +28,7 @@ const command = new Command('npm run test:mutation --')
   .argument('[what...]', 'areas of the list in packages/README.md, files, or FILE:FROM-TO')
   .option('--since <commit>', 'change the lines of source that differ from this commit')
   .option('--tests <files...>', 'run these test files instead of the nearest ones')
-  .option('--resume', 'skip the changes that the tests have noticed in earlier runs')
+  .option('--resume', 'skip the changes that an unchanged test file has noticed before')
   .option('--workers <count>', 'the number of processes', Number, availableParallelism())
   .addHelpText('after', HELP)
   .parse()
@@ -72,7 +72,7 @@ function isNoticed({ status, statusReason = '' }: Result): boolean {
   return status === 'Killed' || (status === 'Timeout' && statusReason.startsWith('Hit limit'))
 }
 
-/** Stryker knows a test only by its name, so it would not try a missed change on an improved test. */
+/** Stryker would otherwise not repeat a run that was too slow, or whose test has a better helper. */
 function keepOnlyNoticed(path: string): void {
   if (!existsSync(path)) return
   const report = JSON.parse(readFileSync(path, 'utf8'))

@@ -115,9 +115,13 @@ export class DrivenKeeper {
   }
 
   /** The NameNode reports its state, or the query fails. */
-  answers(state) {
+  answers(state, { id } = this.last('call')) {
     const outcome = { ok: state !== undefined, state }
-    return this.#give({ kind: 'called', id: this.last('call').id, outcome })
+    return this.#give({ kind: 'called', id, outcome })
+  }
+
+  hasUnsyncedEdits() {
+    return this.#give({ kind: 'editsSampled', askedMs: this.#now, hasUnsyncedEdits: true })
   }
 
   isIdle() {

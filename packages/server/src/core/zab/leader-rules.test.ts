@@ -60,7 +60,7 @@ test.each([
 test('a leader that has stepped down does nothing more', () => {
   const leader = leaderIn('waitingForEpochAcks')
   leader.from(2, ackEpoch(4, LAST + 1))
-  expect(leader.from(2, ackEpoch(4, LAST))).toEqual([])
+  expect(leader.from(2, packet(PacketType.request))).toEqual([])
   expect(leader.core.wakeAt).toBe(Infinity)
 })
 

@@ -80,7 +80,7 @@ function run(changes) {
       kind,
       id: (id += 1),
       node: w.node,
-      limitMs: 5000,
+      limitMs: w.limitMs ?? 5000,
       breadcrumbZxid: w.zxid,
     }))
   const end = ([ms, ok]) => later('method', ms, () => ({ kind: 'methodEnded', verdict: { ok } }))
@@ -105,7 +105,7 @@ function run(changes) {
     recordStepDown: () => note('stepped down'),
     fenced: result => {
       expect(result.id).toBe(id)
-      if (!result.ok && id % 2 === 1) order('runFencing', 0)
+      if (!result.ok && id % 2 === 1) order('runFencing', w.lockCheckMs ?? 0)
       else endAttempt(result.ok ? 'fenced' : 'failed')
     },
   }
@@ -129,7 +129,7 @@ function run(changes) {
   }
   const events = effects.flatMap(({ event }) => event ?? [])
   const results = effects.filter(({ kind }) => kind === 'fenced')
-  return { actions: actions.join(', '), events, results, busy }
+  return { actions: actions.join(', '), effects, events, results, busy }
 }
 
 const check = (_title, changes, actions) => expect(run(changes).actions).toBe(actions)
@@ -532,3 +532,160 @@ test.each([
     ])
   },
 )
+
+const WITHDRAWN = { lease: { kind: 'none', reason: 'it was withdrawn' } }
+const SLOW_STEP_DOWN = { limitMs: 20_000, answers: { stepDown: [9000, { ok: false }] } }
+/** While the stopped method exits, a check of the host begins that takes five seconds. */
+const returnsAs = host => ({
+  exitMs: 2000,
+  at: { 500: { answers: { oldHost: [5000, { ...host, atMs: 5500 }] } } },
+})
+
+test.each([
+  [
+    'a lease that is withdrawn during the request to step down does not count',
+    { ...HUNG, at: { 3000: WITHDRAWN } },
+    '5 sshfence, 35 failed',
+  ],
+  [
+    'JournalNodes that are lost during that request hold the methods back',
+    { ...DENIED, at: { 100: { journal: fail('down') } } },
+    '40 sshfence(denied), 46 failed',
+  ],
+  [
+    'that request is given up when the lease of a silent host has run out',
+    { ...SLOW_STEP_DOWN, probeAgesMs: [1000] },
+    '4 sshfence, 4 epoch, 8 stop, 8 fenced',
+  ],
+  [
+    'that request gets its time if the age of the lease is unknown',
+    { ...SLOW_STEP_DOWN, probeAgesMs: [undefined] },
+    '9 sshfence, 9 epoch, 14 stop, 14 fenced',
+  ],
+  [
+    'a NameNode that the request has missed keeps its epoch if its port accepts',
+    { ...HUNG, ...DENIED, answers: { stepDown: [1000, { ok: false, isUnreachable: true }] } },
+    '1 sshfence(denied), 7 failed',
+  ],
+  [
+    'no epoch is raised against a NameNode that has become a standby',
+    { host: OPEN, methods: ['shell(power)'], at: { 6000: { state: 'standby', host: FROZEN } } },
+    '5 shell(power), 7 fenced',
+  ],
+  [
+    'no power switch follows a stopped method unless the host is still seen silent',
+    { ...BOTH, ...returnsAs(OPEN) },
+    '0 sshfence, 0 epoch, 0 stop, 5 failed',
+  ],
+  [
+    'a stopped method does not count as one that has failed',
+    returnsAs(OPEN),
+    '0 sshfence, 0 epoch, 0 stop, 5 failed',
+  ],
+  [
+    'a slow check of the host is awaited after a stopped method',
+    returnsAs(FROZEN),
+    '0 sshfence, 0 epoch, 0 stop, 5 fenced',
+  ],
+  [
+    'no attempt holds back on a host that has always answered',
+    {
+      ...UNREADY,
+      ...DENIED,
+      host: OPEN,
+      attemptCount: 2,
+      at: { 6000: { state: 'standby' }, 7000: { state: undefined } },
+    },
+    '5 sshfence(denied), 6 stop, 6 failed, 11 sshfence(denied), 17 failed',
+  ],
+  [
+    'nothing runs if the check of the lock fails',
+    { lockCheckMs: 3000, lockLostMs: 2000 },
+    '2 lock lost',
+  ],
+  [
+    'nothing runs if the lock is lost while the NameNode is asked again',
+    { host: OPEN, lockCheckMs: 1000, lockLostMs: 6200 },
+    '6 lock lost',
+  ],
+])('%s', check)
+
+test('a host that returns together with the name servers is spared, at whichever moment', () => {
+  for (let atMs = 2000; atMs < 2400; atMs += 20) {
+    expect(run({ ...LOST_NAME, at: { [atMs]: { host: FROZEN, answers: {} } } }).actions).toBe(
+      '2 failed',
+    )
+  }
+})
+
+test.each([
+  ['a silent host is fenced after a single check', { methods: [] }, 240],
+  ['a frozen NameNode is fenced at the moment at which its lease expires', HUNG, 10_000],
+])('%s', (_, changes, endMs) => {
+  expect(run(changes).busy.at(-1)).toBe(endMs)
+})
+
+const requestsOf = changes =>
+  run(changes).effects.flatMap(({ kind, request }) => (kind === 'send' ? request : []))
+
+test('without a lease, only the NameNode is polled on a host that answers', () => {
+  const others = requestsOf({ ...NO_LEASE, ...DENIED, host: OPEN }).filter(
+    one => one !== 'oldState',
+  )
+  expect(others).toEqual(['stepDown', 'oldHost', 'lease', 'plan', 'lease'])
+})
+
+test('once the successor has asked for the epoch, it watches only the old host', () => {
+  const requests = requestsOf({ ...HUNG, syncMs: 2000 })
+  const later = requests.slice(requests.indexOf('raiseEpoch') + 1)
+  expect(new Set(later)).toEqual(new Set(['oldHost', 'oldState']))
+})
+
+test.each([
+  ['lease: it was withdrawn', 'error', { ...DENIED, ...WITHDRAWN }],
+  [
+    'the NameNode answers again, so',
+    'info',
+    { ...NO_LEASE, exitMs: 2000, at: { 3000: { host: OPEN }, 4000: { host: SILENT } } },
+  ],
+])('the election and the log learn why an attempt has failed: %s', (why, level, changes) => {
+  const { results, effects } = run(changes)
+  const text = expect.stringContaining(why)
+  expect(results.at(-1)).toMatchObject({ ok: false, text })
+  expect(effects.findLast(({ kind }) => kind === 'log')).toMatchObject({ level, text })
+})
+
+test.each([
+  [WITHDRAWN, [{ level: 'info', text: 'The lease is not awaited: it was withdrawn' }]],
+  [NO_LEASE, []],
+])('the log says why a script counts alone, unless the lease is off: %j', (changes, lines) => {
+  const { effects } = run({ methods: ['shell(true)'], ...changes })
+  expect(effects.filter(({ text }) => text?.includes('not awaited'))).toMatchObject(lines)
+})
+
+test.each([
+  ['the lease had already fenced', {}],
+  ['the failover was called off', { ...HUNG, lockLostMs: 7000 }],
+])('the events say that a method was canceled because %s', (why, changes) => {
+  const canceled = run(changes).events.filter(({ attempt }) => attempt?.isCanceled)
+  expect([...new Set(canceled.map(({ attempt }) => attempt.cause))]).toEqual([
+    expect.stringContaining(why),
+  ])
+})
+
+test.each([
+  [
+    'an epoch that keeps failing',
+    { ...HUNG, methods: ['shell(true)'], raiseEpoch: fail('denied') },
+    [39_000],
+  ],
+  [
+    'a script whose lease stops counting',
+    { methods: ['shell(hang)'], after10s: { host: OPEN }, at: { 35_000: { host: FROZEN } } },
+    [29_000, 270_000],
+  ],
+])('each deadline of %s is reported once', (_, changes, leftMs) => {
+  expect(
+    run(changes).events.flatMap(({ fencingStep: step }) => (step ? [step.leftMs] : [])),
+  ).toEqual(leftMs)
+})

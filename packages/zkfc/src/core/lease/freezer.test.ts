@@ -72,6 +72,14 @@ describe('signals', () => {
     }
   })
 
+  test('a running NameNode is only probed, and no confirmation continues it', () => {
+    const freezer = new Driven().stopped().sees()
+    freezer.thaw('')
+    freezer.at(11_000).inspect()
+    expect(freezer.effects).toEqual([{ kind: 'signal', signal: 'probe', identity }])
+    expect(freezer.onConfirmed(11_000)).toBe(false)
+  })
+
   test('a freeze that ends before it has taken effect is not reported', () => {
     const freezer = new Driven()
     freezer.freeze()
@@ -145,7 +153,7 @@ describe('continuing', () => {
   test('nothing that was seen in one freeze counts in the next', () => {
     const freezer = new Driven().stopped().sees({ busyCount: 3 })
     freezer.thaw('')
-    expect(freezer.sees({ busyCount: 3 }).onConfirmed(10_000)).toBe(false)
+    freezer.sees({ busyCount: 3 })
     expect(freezer.at(20_000).stopped().onConfirmed(20_000)).toBe(false)
     expect(freezer.killedMs()).toBeUndefined()
   })

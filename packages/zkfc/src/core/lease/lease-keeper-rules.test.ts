@@ -43,11 +43,13 @@ describe('offering the lease', () => {
   ])('if %s cannot be written, the keeper says so, and starts again after 5 s', (_, fail) => {
     const keeper = fail().forget().until(5000)
     expect([keeper.report.problem, keeper.times('askEpochs')]).toEqual(['no access', [5000]])
-    expect(keeper.epochs(5).recorded().times('offer')).toEqual([5000])
+    expect(keeper.epochs(5).times('recordLease')).toEqual([5000])
+    expect(keeper.recorded().times('offer')).toEqual([5000])
   })
 
   test('a refused renewal is reported once, and the earlier lease is still kept', () => {
     const keeper = leased().forget().until(1500).written(REFUSED).until(2500).written(REFUSED)
+    keeper.until(3500).written(UNKNOWN)
     expect([keeper.times('problem'), keeper.times('withdraw')]).toEqual([[1500], []])
     expect(keeper.frozenMs()).toBe(3500)
   })
@@ -195,13 +197,23 @@ describe('a restarted controller', () => {
     expect(restored().epochs(5).until(3000).answers(undefined).frozenMs()).toBe(3500)
   })
 
+  test('an answer from before a stall is requested again, and a current one is not', () => {
+    expect(restored().until(100).answers('active').times('call')).toEqual([0])
+    const keeper = restored()
+    const query = keeper.last('call')
+    expect(keeper.stalls(1500).answers('active', query).times('call')).toEqual([0, 1500])
+    expect(keeper.until(1600).answers('active').times('call')).toEqual([0, 1500, 1600])
+    expect(keeper.frozenMs()).toBe(3500)
+  })
+
   test('its lease counts as run out until it is confirmed', () => {
     expect([restored().hasRunOut, restored().epochs(5).hasRunOut]).toEqual([true, false])
   })
 
   test("the earlier run's shorter lease time holds until the znode has been written", () => {
     expect(restored({ leaseMs: 2000 }).epochs(5).frozenMs()).toBe(1750)
-    expect(restored({ leaseMs: 2000 }).written(OWN).frozenMs()).toBe(3500)
+    const renewed = restored({ leaseMs: 2000 }).written(OWN)
+    expect([renewed.frozenMs(), renewed.times('recordLease')]).toEqual([3500, [0]])
   })
 
   test.each([
@@ -273,6 +285,28 @@ describe('a frozen NameNode', () => {
     expect(frozen(lockless().until(atMs).reports('active')).epochs(6).fate).toBe(fate)
   })
 
+  test('a breadcrumb of another controller does not become ours by renewing the lease', () => {
+    const keeper = lockless().until(1500).written(FOREIGN).until(6500).isIdle()
+    expect(keeper.written(FOREIGN).fate).toBe('frozen')
+  })
+
+  test('its lease has run out for as long as it is frozen, even after a confirmation', () => {
+    const keeper = lockless().until(3000).reports('active').until(3500).epochs(5)
+    expect([keeper.fate, keeper.hasRunOut]).toEqual(['frozen', true])
+    expect(keeper.until(4500).epochs(6).fate).toBe('killed')
+  })
+
+  test('it is killed for a newer epoch if the baseline is from after its activation', () => {
+    const keeper = lockless().until(1000).epochs(5).until(4000).reports('active').until(4500)
+    expect(keeper.epochs(6).fate).toBe('killed')
+  })
+
+  test('the lease file says that it was frozen in a write, until it continues', () => {
+    const keeper = frozen(lockless().hasUnsyncedEdits())
+    expect(keeper.last('recordLease').record.frozenInWriteAt).toBe(3500)
+    expect(keeper.epochs(5).last('recordLease').record.frozenInWriteAt).toBeUndefined()
+  })
+
   test('its answer before an earlier freeze is no reason to kill it', () => {
     const keeper = frozen(lockless().until(3000).reports('active')).epochs(5)
     expect(keeper.until(4500).epochs(5).until(8000).epochs(6).fate).toBe('frozen')
@@ -304,6 +338,13 @@ describe('a frozen NameNode', () => {
 describe('the end of the lease', () => {
   test.each([
     ['the NameNode has stepped down', () => leased().reports('standby')],
+    [
+      'its step-down is on record',
+      () =>
+        lockless()
+          .until(1500)
+          .written({ ...UNKNOWN, stepDownZxid: OWN_ZXID + 1 }),
+    ],
     ['its process has exited', () => leased().signalled('probe', 'gone')],
     ['the lock is lost before it was offered', () => holding().role({ holdsRole: false })],
     ['it is withdrawn', () => leased().role({ isWithdrawing: true }).written(OWN)],
@@ -325,7 +366,7 @@ describe('the end of the lease', () => {
   })
 
   test('the lease is withdrawn at once if the NameNode cannot be frozen', () => {
-    const keeper = frozen().forget().signalled('stop', 'refused')
+    const keeper = frozen().forget().signalled('stop', 'done').signalled('stop', 'refused')
     expect(keeper.done).toEqual(['problem', 'withdraw'])
   })
 
@@ -334,6 +375,12 @@ describe('the end of the lease', () => {
     keeper.reports('standby').until(9000)
     expect([keeper.fate, keeper.hasRunOut]).toEqual(['running', false])
     expect(keeper.reports('active').fate).toBe('frozen')
+  })
+
+  test('the lease of that standby ends if it has not become active within a minute', () => {
+    const keeper = lockless().activates().isAnswered({ ok: false, how: 'noAnswer' })
+    keeper.reports('standby').until(60_000).reports('standby')
+    expect(keeper.last('recordLease').record).toBeUndefined()
   })
 
   test('a standby that is about to be activated keeps its lease', () => {

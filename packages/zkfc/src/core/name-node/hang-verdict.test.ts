@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { judgeSilence } from './hang-verdict.ts'
+import { isComputing, isStuck, judgeSilence } from './hang-verdict.ts'
 import type { HangVerdict, NameNodeSample } from './hang-verdict.ts'
 
 const LIMIT_MS = 12_000
@@ -86,6 +86,31 @@ describe('process samples that prove no hang', () => {
       'idle',
     ],
     ['waits for a disk again and again', at => ({ diskWaits: [`7/${at}`] }), 'idle'],
+    [
+      'has finished one long wait for a disk',
+      at => ({ diskWaits: [at < 9 ? '7/1' : '7/2'] }),
+      'idle',
+    ],
+    [
+      'waits for a slow disk beside an unused one',
+      at => ({
+        ...stuck(at),
+        disks: [
+          { ...DISK, waitingCount: 0 },
+          { ...DISK, name: 'b', finishedCount: 4 + at },
+        ],
+      }),
+      'idle',
+    ],
+    [
+      'waits for a disk whose statistics vanish',
+      at => ({ ...stuck(at), disks: at < 5 ? [DISK] : [] }),
+      'idle',
+    ],
+    ['has no deadlock in any thread dump', at => dump(at), 'idle'],
+    ['has read much, but now reads little', at => ({ readBytes: 1e9 + at * 4096 }), 'idle'],
+    ['uses a twentieth of a CPU', at => ({ cpuMs: at * 50 }), 'busy'],
+    ['reads a megabyte per second', at => ({ readBytes: at * 1e6 }), 'busy'],
     ['has a dead disk for which no thread waits', () => ({}), 'idle'],
     ['has no disk with I/O statistics', at => ({ ...stuck(at), disks: [] }), 'idle'],
     [
@@ -108,4 +133,35 @@ test('a NameNode does not count as hung if samples of its process are missing', 
   expect(judged(20, stopped, at => at < 6)).toEqual({ kind: 'unknown' })
   expect(judged(20, stopped, () => false)).toEqual({ kind: 'unknown' })
   expect(judged(20, stopped, at => at > 10).kind).toBe('idle')
+})
+
+test('samples may be three seconds apart or old, but a single one shows nothing', () => {
+  expect(judged(12, stopped, at => at % 3 === 0).kind).toBe('hung')
+  expect(judged(8, stopped, at => at <= 5).kind).toBe('idle')
+  expect(judged(1, stopped)).toEqual({ kind: 'unknown' })
+})
+
+test('a disk that has had a request only for a moment is not taken for dead', () => {
+  expect(judged(12, at => (at < 12 ? frozen(at) : stuck(at)))).toHaveProperty('heldSinceMs', 0)
+})
+
+const everySecond = changes =>
+  changes.map((change, at) => ({ ...IDLE, atMs: at * 1000, ...change }))
+
+test.each([
+  [[], false],
+  [[9000, 9499], false],
+  [[9000, 9500], true],
+])('the CPU times %j, a second apart, may explain stuck requests: %s', (times, explains) => {
+  expect(isComputing(everySecond(times.map(cpuMs => ({ cpuMs }))))).toBe(explains)
+})
+
+test.each([
+  [[{ txid: 7 }, {}, { txid: 7 }], true],
+  [[{}, {}, { handlerWaits: undefined }, {}], true],
+  [[{ txid: 7 }, {}, { txid: 8 }], false],
+  [[{}, {}, { handlerWaits: ['8/3'] }], false],
+  [[{}, {}], false],
+])('three samples of one wait and no new edit show stuck requests: %j is %s', (changes, shows) => {
+  expect(isStuck(everySecond(changes))).toBe(shows)
 })
