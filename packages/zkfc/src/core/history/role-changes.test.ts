@@ -619,3 +619,17 @@ test('the running method and its deadline explain a wait, also after a failed at
   ]
   expect(whyNot(buildEvents(rows))[0].reason).toContain('shell(ipmi) (until 00:00:43 UTC')
 })
+
+test.each([
+  [5000, 'nn1 reported standby by itself'],
+  [5100, 'nn1 was asked to step down, and did'],
+])('a standby that its controller notices at %i ms is explained by: %s', (noticedAt, why) => {
+  const rows = [
+    ...NN1_ACTIVE,
+    ...NN2_TAKES_OVER.with(1, [5022, 'nn2', 'breadcrumbRead', { own: false, names: NN1 }]),
+    [5030, 'nn2', 'gracefulFenceStarted', { target: NN1 }],
+    [5050, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: true }],
+    [noticedAt, 'nn1', 'stateMismatch', { reported: 'standby' }],
+  ].sort(([one], [other]) => one - other)
+  expect(roleChanges(buildEvents(rows), NODES).at(-1).why).toContain(why)
+})

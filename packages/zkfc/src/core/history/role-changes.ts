@@ -516,7 +516,9 @@ function describeCause(
     return `${from} ${word}${because(health.cause)}`
   }
   const mismatch = find(events, 'stateMismatch', from)
-  if (mismatch !== undefined) return `${from} reported ${mismatch.reported} by itself`
+  const askedAt = find(events, 'gracefulFenceStarted')?.at ?? Infinity
+  if (mismatch !== undefined && mismatch.at <= askedAt)
+    return `${from} reported ${mismatch.reported} by itself`
   const lost = find(events, 'lockLost', from)
   if (lost !== undefined) return `the controller of ${from} lost the lock${because(lost.cause)}`
   return lockFree(events, from, to)
