@@ -94,6 +94,7 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   status: (s, limitMs) => fetchStatus(s, s.local, limitMs),
   isResponsive: answersRequests,
   protection: fetchProtection,
+  safeMode: strictly((s, limitMs) => fetchSafeModeByRpc(s.ipc, s.local.address, limitMs)),
   checkpoint: s => fetchCheckpoint(webOf(s), s.checkpointPeriodMs, s.runtime.clock),
   tailer: (s, ms) =>
     fetchTailerSample(

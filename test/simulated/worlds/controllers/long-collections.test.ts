@@ -23,10 +23,10 @@ async function collect({ before, during, onResigning }) {
   const { process } = cluster.nameNodes.get('nn1')
   await before?.()
   collectGarbage(cluster, 'nn1', 7000)
-  // A successor may answer from a check that it has begun 0.4 s before the question.
-  await cluster.sim.runFor(6500)
+  // The check of the successor may be 2.5 s old when the collection ends.
+  await cluster.sim.runFor(4500)
   await during?.()
-  await cluster.sim.runFor(8000)
+  await cluster.sim.runFor(10_000)
   const hasResigned = events.some(event => event.standstillMs)
   return { events, hasResigned, isAlive: process.alive, active: cluster.activeNameNodes() }
 }
@@ -39,7 +39,7 @@ test('the history names the collection as the cause, and counts it as outage', a
 })
 
 test.each(['nameNodeDown', 'controllerDown', 'cutFromTwoJournalNodes', 'safeMode', 'allPaused'])(
-  'the NameNode keeps its role after a hindrance at the last moment: %s',
+  'the NameNode keeps its role after a hindrance during the collection: %s',
   async name => {
     const outcome = await collect({ during: () => HINDRANCES[name](cluster, 'nn2', 'nn1') })
     expect(outcome).toMatchObject({ hasResigned: false, isAlive: true, active: ['nn1'] })
@@ -47,7 +47,9 @@ test.each(['nameNodeDown', 'controllerDown', 'cutFromTwoJournalNodes', 'safeMode
 )
 
 test('a NameNode in safe mode keeps its role', async () => {
-  const outcome = await collect({ before: () => HINDRANCES.safeMode(cluster, 'nn1') })
+  // The stand-in tells its safe mode only on its web port, which is surveyed every 10 s.
+  const before = () => HINDRANCES.safeMode(cluster, 'nn1').then(() => cluster.sim.runFor(11_000))
+  const outcome = await collect({ before })
   expect(outcome).toMatchObject({ hasResigned: false, isAlive: true, active: ['nn1'] })
 })
 

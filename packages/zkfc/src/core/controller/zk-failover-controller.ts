@@ -261,6 +261,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#onHealthNews(this.health.step(input, this.#hangFacts))
       case 'processSampled': {
         const { sample, facts } = input
+        if (facts !== undefined) this.#standstill.remember(facts)
         const judged = sample &&
           facts && {
             sample: { ...sample, hasSuccessor: this.successors.isAnyReady(facts, 'kill') },

@@ -415,8 +415,9 @@ export class ProgressWatch {
     s.sampleDueMs = now + (sinceMs === Infinity ? ROUTINE_INTERVAL_MS : SAMPLE_INTERVAL_MS)
     if (verdictMs > now) s.sampleDueMs = Math.min(s.sampleDueMs, verdictMs)
     if (s.sampleId !== 0) return
-    const isThorough =
-      now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= THOROUGH_INTERVAL_MS
+    // A long standstill may end at any moment, and the step-down then needs a recent check.
+    const intervalMs = this.standstillMs > this.#settings.healthTimeoutMs ? 0 : THOROUGH_INTERVAL_MS
+    const isThorough = now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= intervalMs
     if (isThorough) s.lastThoroughMs = now
     s.sampleId = this.#context.nextId()
     const withTxid = now - sinceMs >= THOROUGH_AFTER_MS

@@ -18,6 +18,8 @@ export interface Facts {
   readonly isResponsive?: boolean
   /** The safe mode of our NameNode with its hidden causes, and whether it has any DataNodes. */
   readonly protection?: ServingFacts
+  /** The safe mode of our NameNode without its cause. It takes one call, and needs no web port. */
+  readonly safeMode?: string
   /** How our standby loads edits. */
   readonly tailer?: TailerSample
   readonly checkpoint?: Checkpoint

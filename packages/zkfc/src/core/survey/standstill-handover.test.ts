@@ -7,19 +7,25 @@ function open({ endedMs = 50_000, canFailOver = true, busyLimitMs = 300_000, ...
   const done = []
   const note = what => void done.push(what)
   const settings = { healthTimeoutMs: 45_000, gracefulFenceTimeoutMs: 5000, busyLimitMs }
+  const context = { now: given.checkedMs ?? 0, event: note }
   const handover = new StandstillHandover(settings, {
-    context: { now: 20_000, event: note },
+    context,
     watch: { takeEndedStandstillMs: () => endedMs, standstillMs, transitionAt: () => transition },
     surveys: { ask: (purpose, wanted) => note(`${purpose}: ${Object.keys(wanted)}`) },
-    successors: { isAnyReady: (_, purpose) => isReady && purpose === 'stop' },
+    successors: { isAnyReady: ({ firstPeers }, purpose) => firstPeers[0] && purpose === 'stop' },
     cedes: { isResigning, resign: () => note('resign'), stopWaiting: note },
   })
+  handover.remember({ firstPeers: [isReady] })
+  context.now = 20_000
   handover.advance(canFailOver)
   return { handover, done }
 }
 
 test.each([
-  [{ endedMs: 45_001 }, ['standstill: firstPeers,protection']],
+  [{ endedMs: 45_001 }, ['standstill: safeMode,firstPeers']],
+  [{ checkedMs: 17_500 }, ['standstill: safeMode']],
+  [{ checkedMs: 17_499 }, ['standstill: safeMode,firstPeers']],
+  [{ checkedMs: 17_500, isReady: false }, ['standstill: safeMode,firstPeers']],
   [{ endedMs: 45_000 }, []],
   [{ canFailOver: false }, []],
   [{ isResigning: true }, []],
@@ -49,7 +55,7 @@ test.each([
   ['no successor is ready', { isReady: false }, stays('no other NameNode can take over')],
   ['safe mode has begun', { earlier: OFF, protection: ON }, stays('it is in safe mode')],
   ['safe mode was on when last seen', { earlier: ON, protection: {} }, stays('it is in safe mode')],
-  ['a standby would delete blocks', { earlier: OFF, protection: ALONE }, stays('nn3 holds 7')],
+  ['a standby would delete blocks', { earlier: ALONE, protection: OFF }, stays('nn3 holds 7')],
   ['the role is changing already', { mayResign: false }, []],
   ['the facts are old', { askedMs: 9999 }, []],
 ])('the decision after a standstill if %s', (_, given, expected) => {
@@ -57,7 +63,7 @@ test.each([
   const { handover, done } = open(given)
   for (const own of [earlier, {}]) handover.remember({ nameNodes: { own, others: OTHERS } })
   handover.remember({})
-  handover.onSurveyed({ facts: { protection }, askedMs }, mayResign)
+  handover.onSurveyed({ facts: { ...protection }, askedMs }, mayResign)
   expect(done.slice(1)).toEqual(expected)
 })
 

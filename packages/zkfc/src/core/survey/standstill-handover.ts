@@ -5,7 +5,6 @@ import { findSafeModeRisk } from '../readiness/safe-mode-guard.ts'
 import { TAKEOVER_ANSWER_MS } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { QUERY_MS } from './facts.ts'
 import type { Facts, Surveyed } from './facts.ts'
 import type { Successors } from './successors.ts'
 import type { Surveys } from './surveys.ts'
@@ -14,10 +13,13 @@ import type { Surveys } from './surveys.ts'
  * Gives the active role away once the NameNode answers again after its JVM stood still for longer
  * than the health timeout. Another such collection is likely, and would get the NameNode killed.
  *
+ * The JVM may run for only a second or two, in which its web port works off a backlog. So the successor
+ * is checked during the standstill, and only one call, for the safe mode, precedes the step-down.
+ *
  * This is safe, and ends no worse than with Hadoop, for these reasons:
  *
- * 1. Hadoop's controller gives up the role after every such silence. Ours does so only if a new survey
- *    shows that a successor can take over, and that safe mode protects nothing.
+ * 1. Hadoop's controller gives up the role after every such silence. Ours does so only if new facts
+ *    show that a successor can take over, and that safe mode protects nothing.
  * 2. The step-down is that of a switchover. The controller keeps the lock and the lease meanwhile, and
  *    deletes the breadcrumb only after the NameNode has confirmed standby. It sends no signal.
  * 3. If the successor fails after all, this controller rejoins the election when its cede period ends.
@@ -28,6 +30,8 @@ import type { Surveys } from './surveys.ts'
 
 /** A survey takes less, unless the controller has stalled. */
 const FACTS_AGE_MS_MAX = 10_000
+const PEERS_AGE_MS_MAX = 2500
+const SAFE_MODE_MS = 1000
 
 interface Parts {
   readonly context: StepContext
@@ -43,19 +47,22 @@ export class StandstillHandover {
   #standstillMs = 0
   /** The last survey that our NameNode has answered. It may stand still again during the next one. */
   #known: Facts['nameNodes']
+  #peers: { readonly facts: Facts; readonly atMs: number } = { facts: {}, atMs: -Infinity }
 
   constructor(settings: FailoverSettings, parts: Parts) {
     this.#settings = settings
     this.#parts = parts
   }
 
-  remember({ nameNodes }: Facts): void {
+  remember(facts: Facts): void {
+    const { nameNodes, firstPeers } = facts
+    if (firstPeers !== undefined) this.#peers = { facts, atMs: this.#parts.context.now }
     if (nameNodes?.own.safeMode !== undefined) this.#known = nameNodes
   }
 
   /** Is called after every input. `canFailOver` is false during a pause, or without the role. */
   advance(canFailOver: boolean): void {
-    const { watch, surveys, cedes } = this.#parts
+    const { context, watch, surveys, cedes } = this.#parts
     const endedMs = watch.takeEndedStandstillMs()
     if (!canFailOver) return
     if (cedes.isResigning) {
@@ -63,7 +70,9 @@ export class StandstillHandover {
       if (why !== undefined) cedes.stopWaiting(why)
     } else if (endedMs > this.#settings.healthTimeoutMs) {
       this.#standstillMs = Math.round(endedMs)
-      surveys.ask('standstill', { firstPeers: TAKEOVER_ANSWER_MS, protection: QUERY_MS })
+      const isChecked = context.now - this.#peers.atMs <= PEERS_AGE_MS_MAX && this.#hasSuccessor()
+      const peers = !isChecked && { firstPeers: TAKEOVER_ANSWER_MS }
+      surveys.ask('standstill', { safeMode: SAFE_MODE_MS, ...peers })
     }
   }
 
@@ -82,12 +91,18 @@ export class StandstillHandover {
     cedes.resign()
   }
 
+  #hasSuccessor(): boolean {
+    return this.#parts.successors.isAnyReady(this.#peers.facts, 'stop')
+  }
+
   #whyKeepRole(facts: Facts): string | undefined {
-    if (!this.#parts.successors.isAnyReady(facts, 'stop')) return 'no other NameNode can take over'
-    const own = facts.protection?.safeMode === undefined ? this.#known?.own : facts.protection
-    if (own === undefined) return undefined
-    if (own.safeMode !== '') return 'it is in safe mode'
-    return this.#known?.others.map(other => findSafeModeRisk(own, other)?.text).find(Boolean)
+    if (!this.#hasSuccessor()) return 'no other NameNode can take over'
+    const known = this.#known
+    const safeMode = facts.safeMode ?? known?.own.safeMode
+    if (safeMode) return 'it is in safe mode'
+    return known?.others
+      .map(other => findSafeModeRisk({ ...known.own, safeMode }, other)?.text)
+      .find(Boolean)
   }
 
   #whyStopWaiting(): string | undefined {
