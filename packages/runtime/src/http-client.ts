@@ -49,6 +49,8 @@ export interface HttpQuestion {
   readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   /** The request body, which is sent as JSON. */
   readonly json?: object
+  /** The media type of the answer. By default, any type is accepted. */
+  readonly accept?: string
   /**
    * The timeouts of the request, of which at least one must be set. `withinMs` limits the duration
    * of the whole request. `silenceMs` limits how long the client waits without receiving any data.
@@ -236,7 +238,7 @@ function basicLogin({ username, password }: URL): WebTicket {
 function requestBytes(
   address: Address,
   target: string,
-  { method = 'GET', json }: HttpQuestion,
+  { method = 'GET', json, accept = '*/*' }: HttpQuestion,
   { authorization, userName }: WebTicket,
 ): Uint8Array {
   const separator = target.includes('?') ? '&' : '?'
@@ -247,7 +249,7 @@ function requestBytes(
     `${method} ${target}${name} HTTP/1.1`,
     `Host: ${formatAddress(address)}`,
     ...(authorization === undefined ? [] : [`Authorization: ${authorization}`]),
-    'Accept: */*',
+    `Accept: ${accept}`,
     ...(json === undefined ? [] : ['Content-Type: application/json']),
     ...(method === 'GET' || method === 'HEAD' ? [] : [`Content-Length: ${body.length}`]),
     'Connection: close',

@@ -16,6 +16,10 @@ export function switchoverCommand(): BatonCommand {
       '--force',
       'move the role even if that ends the protection of safe mode, which can delete blocks',
     )
+    .option(
+      '--allow-differences',
+      'move the role even if the target lacks a protection or DataNodes of the active NameNode',
+    )
     .option('--at <time>', 'wait until this time, in UTC')
     .addOption(jsonOption())
     .examples(

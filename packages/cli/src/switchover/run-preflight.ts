@@ -6,6 +6,7 @@ import {
   preflight,
   refused,
   withBusyChecks,
+  withComparison,
   withStepDownCheck,
   type NoSwitchover,
   type Preflight,
@@ -26,41 +27,49 @@ export interface PreflightResult {
   readonly events: readonly ControllerEvent[]
 }
 
-/**
- * Runs the checks that must pass before a switchover (a planned failover). With `isForced`, the
- * switchover may end the protection of safe mode.
- */
+export interface Overrides {
+  /** The switchover may end the protection of safe mode. */
+  readonly force?: true
+  /** The target may lack a protection or DataNodes of the active NameNode. */
+  readonly allowDifferences?: true
+}
+
+/** Runs the checks that must pass before a switchover (a planned failover). */
 export async function runPreflight(
   tools: Tools,
   to: string | undefined,
-  isForced = false,
+  overrides: Overrides = {},
 ): Promise<PreflightResult> {
-  const result = await checkRepeatedly(tools, to, isForced)
+  const result = await checkRepeatedly(tools, to, overrides)
   const { plan } = result
-  if (isForced || 'obstacle' in plan || !plan.isReady || !plan.from.isInSafeMode) return result
+  if (overrides.force || 'obstacle' in plan || !plan.isReady || !plan.from.isInSafeMode)
+    return result
   tools.io.stderr(
     `${plan.from.id} is in safe mode, so the checks are repeated in ${PENDING_COUNT_AGE_MS_MAX / 1000} s, when ${plan.to.id} has updated its metrics\n`,
   )
   await sleep(PENDING_COUNT_AGE_MS_MAX)
-  return checkRepeatedly(tools, plan.to.id, isForced)
+  return checkRepeatedly(tools, plan.to.id, overrides)
 }
 
 /** If a check fails, all checks are repeated, for at most three attempts in total. */
 async function checkRepeatedly(
   tools: Tools,
   to: string | undefined,
-  isForced: boolean,
+  { force, allowDifferences }: Overrides,
 ): Promise<PreflightResult> {
   let answeredIds: readonly string[] | undefined
   for (let attempt = 1; ; attempt++) {
     const [status, events] = await Promise.all([tools.watch.poll(), fetchAllEvents(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
-    const first = preflight(status, to, pauses, isForced)
+    const first = preflight(status, to, pauses, force)
     const isSaving = 'obstacle' in first ? undefined : await tools.watch.askIsSaving(first.from.id)
     const found =
       'obstacle' in first
         ? first
-        : withStepDownCheck(withBusyChecks(first, answeredIds ?? []), isSaving)
+        : withStepDownCheck(
+            withBusyChecks(withComparison(first, allowDifferences === true), answeredIds ?? []),
+            isSaving,
+          )
     const refusal = 'obstacle' in found ? undefined : await probeAccess(tools, found.to.id)
     const plan = 'obstacle' in found || !refusal ? found : refused(found, refusal)
     const isReady = 'isReady' in plan && plan.isReady

@@ -13,18 +13,17 @@ import { linesText, printJson } from '../shared/io/print.ts'
 import { render, renderJudgement } from '../status/render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { expectedOutage, outageText, type ExpectedOutage } from './expected-outage.ts'
-import { runPreflight } from './run-preflight.ts'
-import { preflight, type Preflight } from '@baton/diagnosis/switchover'
+import { runPreflight, type Overrides } from './run-preflight.ts'
+import { isSerious, preflight, type Preflight } from '@baton/diagnosis/switchover'
 import { renderPreflight } from './render-preflight.ts'
 import { moveRole } from './move-role.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from './tools.ts'
 
-interface Options {
+interface Options extends Overrides {
   readonly ns?: string
   readonly to?: string
   readonly reason?: string
   readonly dryRun?: true
-  readonly force?: true
   readonly at?: string
   readonly json?: true
 }
@@ -92,10 +91,10 @@ class Switchover {
 
   async run(atMs: number | undefined): Promise<number> {
     const { io, conf, nameservice, runtime } = this.#tools
-    const { to, force } = this.#options
+    const { to } = this.#options
     if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#explainNoControllers()
     if (atMs !== undefined) {
-      const { plan } = await runPreflight(this.#tools, to, force)
+      const { plan } = await runPreflight(this.#tools, to, this.#options)
       const text =
         'obstacle' in plan ? [plan.obstacle] : renderPreflight(nameservice, plan, detectPage(io))
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
@@ -120,7 +119,11 @@ class Switchover {
     io.stderr(
       `${nameservice} has no failover controllers (dfs.ha.automatic-failover.enabled is not true)\n`,
     )
-    const isReady = 'to' in plan && status.verdict.outcome === 'ready' && !plan.to.safeModeRisk
+    const isReady =
+      'to' in plan &&
+      status.verdict.outcome === 'ready' &&
+      !plan.to.safeModeRisk &&
+      (this.#options.allowDifferences || !plan.to.differences?.some(isSerious))
     const lines = isReady
       ? [
           this.#tools.completeCommands(
@@ -146,8 +149,8 @@ class Switchover {
 
   async #moveNow(): Promise<number> {
     const { io, conf, nameservice } = this.#tools
-    const { to, json, dryRun, force } = this.#options
-    const { status, plan: found, events } = await runPreflight(this.#tools, to, force)
+    const { to, json, dryRun } = this.#options
+    const { status, plan: found, events } = await runPreflight(this.#tools, to, this.#options)
     if (to !== undefined && isActive(status, to)) {
       if (json) printJson(io, { nameservice, isDone: true, active: to })
       else io.stdout(`${to} is active already: there is nothing to do\n`)

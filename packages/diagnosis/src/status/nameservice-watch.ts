@@ -59,6 +59,7 @@ import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { groupByHost } from './shared-hosts.ts'
+import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
 import { ADVICE_WITHOUT_HA } from '../core/status/conversion.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
@@ -110,6 +111,7 @@ export class NameserviceWatch {
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
+  readonly #comparison: StandbyComparison
   readonly #namespace: () => ReturnType<typeof askNamespace>
   #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
@@ -135,6 +137,7 @@ export class NameserviceWatch {
     this.#tools = { client, clock: runtime.clock, web, lastAnswers: new LastAnswers(runtime.clock) }
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
+    this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     const addresses = targets.map(({ address }) => address)
     this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
       askNamespace(client, addresses),
@@ -200,7 +203,7 @@ export class NameserviceWatch {
     const { lastAnswers } = this.#tools
     const askedNameNodes = this.#askNameNodes()
     const [nameNodes, coordination, journalNodes] = await Promise.all([
-      askedNameNodes,
+      askedNameNodes.then(nodes => this.#comparison.addTo(nodes)),
       this.#askCoordination(),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
       // the previous answer may be used in place of a slow one.

@@ -60,11 +60,11 @@ export async function fetchDataNodeContact(
     if (staleCount === undefined) return undefined
     if (staleCount <= liveCount / 2) return { liveCount, heardCount: liveCount - staleCount }
   }
-  const live = liveCount === 0 ? [] : await fetchList(web, 'LiveNodes')
+  const live = liveCount === 0 ? [] : await fetchDataNodeList(web, 'LiveNodes')
   if (live === undefined) return undefined
   const heardNames = live.filter(one => one.silentMs <= staleIntervalMs).map(({ name }) => name)
   const contact = { liveCount: live.length, heardCount: heardNames.length, heardNames }
-  const dead = heardNames.length === 0 ? await fetchList(web, 'DeadNodes') : undefined
+  const dead = heardNames.length === 0 ? await fetchDataNodeList(web, 'DeadNodes') : undefined
   if (dead === undefined) return contact
   return {
     ...contact,
@@ -87,13 +87,13 @@ function findLost(
   return together.length > needed.length / 2 ? together : needed
 }
 
-interface ListedDataNode {
+export interface ListedDataNode {
   readonly name: string
   readonly silentMs: number
   readonly isRetired: boolean
 }
 
-async function fetchList(
+export async function fetchDataNodeList(
   web: WebEndpoint,
   attribute: 'LiveNodes' | 'DeadNodes',
 ): Promise<readonly ListedDataNode[] | undefined> {

@@ -1,5 +1,7 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
+import { isSerious } from '../comparison/differences.ts'
+import { explainDifference } from '../comparison/findings.ts'
 import { controllerName, hostOf } from '../status/answers.ts'
 import type { Finding as StatusFinding } from '../status/rules/rule.ts'
 import { findUnusableJournalNodes } from '../status/unusable-members.ts'
@@ -66,6 +68,29 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'without-ha',
     severity: 'warning',
     find: running => repeatStatusFindings(running, 'without-ha'),
+  },
+  {
+    name: 'standby-differs',
+    severity: 'error',
+    find: running => repeatStatusFindings(running, 'standby-differs'),
+  },
+  {
+    name: 'standby-comparison',
+    severity: 'notice',
+    find: ({ statuses }) =>
+      statuses
+        .flatMap(({ nameNodes }) => nameNodes)
+        .flatMap(({ id, differences = [] }) =>
+          differences
+            .filter(one => !isSerious(one))
+            .map(one =>
+              repeat({
+                rule: 'standby-comparison',
+                severity: 'notice',
+                ...explainDifference(id, one),
+              }),
+            ),
+        ),
   },
   {
     name: 'no-answer',

@@ -2,6 +2,7 @@
 import type { Checkpoint, DataNodeContact, ObservedStatus, WebRefusal } from '@baton/hadoop'
 import type { Address, SlowLookup, Software } from '@baton/runtime'
 import type { ControllerReport, Pause, TakeoverVerdict } from '@baton/zkfc'
+import type { Difference } from '../comparison/differences.ts'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -164,6 +165,8 @@ export interface NameNodeFacts {
   readonly safeMode: Answer<string>
   /** The NameNode's contact with the DataNodes. Undefined if its web port does not report it. */
   readonly dataNodes?: DataNodeContact | undefined
+  /** How a standby differs from the active NameNode. */
+  readonly differences?: readonly Difference[]
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */
   readonly pendingReportCount?: number | undefined
   /** Undefined unless the NameNode is active and its web port reports it. */

@@ -10,6 +10,7 @@ import type {
   SafeModeRisk,
   TakeoverVerdict,
 } from '@baton/zkfc'
+import type { Difference } from '../comparison/differences.ts'
 import { listRecentActions } from './actions.ts'
 import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import {
@@ -81,6 +82,8 @@ export interface NameNodeStatus extends Silence {
   readonly takeover: TakeoverVerdict | null
   /** The protection of safe mode that would end if this standby took over. Null if none would. */
   readonly safeModeRisk: SafeModeRisk | null
+  /** How this standby differs from the active NameNode. Absent if they were not compared. */
+  readonly differences?: readonly Difference[]
   /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
   readonly dataNodeCount: number | null
   /** The number of DataNodes that have fallen silent, but that the NameNode has not declared dead. */
@@ -223,6 +226,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     obstacle,
     takeover: takeoverBy(node, view) ?? null,
     safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
+    ...(node.differences && { differences: node.differences }),
     dataNodeCount: dataNodes?.heardCount ?? null,
     staleDataNodeCount: dataNodes ? dataNodes.liveCount - dataNodes.heardCount : null,
     isHealthy: isNone(health),

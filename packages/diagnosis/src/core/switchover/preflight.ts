@@ -1,6 +1,7 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
+import { isSerious } from '../comparison/differences.ts'
 import { FENCES_NOTHING } from '../status/fencing-words.ts'
 
 export interface Check {
@@ -206,7 +207,10 @@ function chooseStandby(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | u
   const behind = (node: NameNodeStatus): number => node.behindTxns ?? Infinity
   const standbys = nameNodes.filter(({ state }) => state === 'standby')
   const fit = standbys.filter(({ takeover }) => takeover?.obstacles.length === 0)
-  const [best] = [...(fit.length > 0 ? fit : standbys)].sort((a, b) => behind(a) - behind(b))
+  const alike = fit.filter(({ differences }) => !differences?.some(isSerious))
+  const [best] = ([alike, fit].find(list => list.length > 0) ?? standbys).toSorted(
+    (a, b) => behind(a) - behind(b),
+  )
   return best ?? nameNodes.find(({ state }) => state === null)
 }
 

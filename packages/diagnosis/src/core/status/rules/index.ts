@@ -2,6 +2,7 @@
 import { CHECKPOINT_RULES } from './checkpoints.ts'
 import { CONTROLLER_RULES } from './controllers.ts'
 import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordination.ts'
+import { DIFFERENCE_RULE } from './differences.ts'
 import { FENCING_RULES } from './fencing.ts'
 import { FOREIGN_ELECTION_RULE } from './foreign-election.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
@@ -33,6 +34,7 @@ export const RULES: readonly Rule[] = [
   ...ACTIVE_SERVICE_RULES,
   ...COORDINATION_SERVER_RULES,
   ...JOURNAL_NODE_RULES,
+  DIFFERENCE_RULE,
   ...CHECKPOINT_RULES,
   ...NOTICE_RULES,
 ]

@@ -1,0 +1,3 @@
+export { isSerious } from '../comparison/differences.ts'
+export * from './preflight.ts'
+export * from './same-service.ts'

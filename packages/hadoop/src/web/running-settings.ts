@@ -1,0 +1,79 @@
+/** Reads the settings with which a NameNode runs. None of these requests needs its namespace lock. */
+import { askHttp, fail, HttpError, succeed, type Result } from '@baton/runtime'
+import { readBean, type WebEndpoint } from './jmx.ts'
+
+export interface RunningKey {
+  /** The value with its variables substituted. It may be a secret. */
+  readonly value: string
+  /** True if the value comes from one of the files in Hadoop's jars. */
+  readonly isDefault: boolean
+}
+
+export interface RunningJvm {
+  /** The JVM's flags, which may contain secrets. */
+  readonly flags: readonly string[]
+  readonly heapBytes: number
+  readonly uptimeMs: number
+}
+
+export interface RunningSettings {
+  readonly keys: Result<ReadonlyMap<string, RunningKey>>
+  readonly jvm: Result<RunningJvm>
+}
+
+const WITHIN_MS = 2_000
+const BYTES_MAX = 8 * 1024 * 1024
+const RUNTIME = 'java.lang:type=Runtime'
+const JVM_QUERIES = [
+  { name: RUNTIME, attribute: 'InputArguments' },
+  { name: RUNTIME, attribute: 'Uptime' },
+  { name: 'java.lang:type=Memory', attribute: 'HeapMemoryUsage' },
+]
+
+export async function fetchRunningSettings(web: WebEndpoint): Promise<RunningSettings> {
+  const [keys, jvm] = await Promise.all([fetchKeys(web), fetchJvm(web)])
+  return { keys, jvm }
+}
+
+/** Hadoop's `ConfServlet` substitutes variables only in JSON. Before 2.8, the query selects that. */
+async function fetchKeys({ access, url }: WebEndpoint): Promise<RunningSettings['keys']> {
+  try {
+    const question = {
+      withinMs: WITHIN_MS,
+      bytesMax: BYTES_MAX,
+      accept: 'application/json',
+    }
+    const { status, text } = await askHttp(access, `${url}/conf?format=json`, question)
+    if (status !== 200) return fail(`HTTP status ${status}`)
+    const properties: unknown = JSON.parse(text)?.properties
+    if (!Array.isArray(properties)) return fail('the answer has no properties')
+    return succeed(
+      new Map(
+        properties.map(one => [
+          String(one?.key),
+          {
+            value: String(one?.value ?? '').trim(),
+            isDefault: /-default\.xml$/.test(one?.resource),
+          },
+        ]),
+      ),
+    )
+  } catch (error) {
+    // The message of a SyntaxError quotes the answer, which may contain a secret.
+    if (error instanceof SyntaxError) return fail('the answer is not JSON')
+    if (error instanceof HttpError) return fail(error.message)
+    throw error
+  }
+}
+
+async function fetchJvm(web: WebEndpoint): Promise<RunningSettings['jvm']> {
+  const answers = await Promise.all(JVM_QUERIES.map(query => readBean(web, query, WITHIN_MS)))
+  const failure = answers.find(one => one.failure)?.failure
+  if (failure !== undefined) return fail(failure.detail)
+  const [flags, uptimeMs, heap] = JVM_QUERIES.map(
+    ({ attribute }, at) => answers[at]?.bean?.[attribute],
+  )
+  if (!Array.isArray(flags)) return fail('the answer has no flags')
+  const heapBytes = Number((heap as { readonly max?: unknown } | undefined)?.max)
+  return succeed({ flags: flags.map(String), heapBytes, uptimeMs: Number(uptimeMs) })
+}
