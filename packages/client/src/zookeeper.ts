@@ -5,6 +5,8 @@ import { ClientCnxn } from './core/client-cnxn.ts'
 import { PING_MS_MAX } from './core/liveness.ts'
 import { parseConnectString } from './connect-string.ts'
 import type { CreateMode, CreateModeName } from './core/create-mode.ts'
+import { withParents } from './create-parents.ts'
+import { toData, withDefaults } from './core/defaults.ts'
 import { deleteRecursive, type DeleteRecursiveOptions } from './delete-recursive.ts'
 import type { Cancel, TlsOptions, TlsSource } from '@baton/runtime'
 import { streamEvents } from './events.ts'
@@ -39,9 +41,10 @@ import { Chroot } from './core/paths.ts'
 import type { BeginSaslLogin } from './sasl.ts'
 import { SessionDriver } from './session-driver.ts'
 import type { ClientRuntime } from './session-driver.ts'
+import { Transaction } from './transaction.ts'
 import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { withTls } from './with-tls.ts'
-import { ZooKeeperError } from './core/zookeeper-error.ts'
+import { throwAtCaller, ZooKeeperError } from './core/zookeeper-error.ts'
 
 export interface SessionOptions {
   /**
@@ -64,6 +67,11 @@ export interface SessionOptions {
   readonly readOnly?: boolean
   /** Credentials that are sent on every connection before any request. */
   readonly auth?: readonly AuthInfo[]
+  /**
+   * The ACL of every znode that is created without one, also by recipes. The default is
+   * world:anyone with all permissions.
+   */
+  readonly defaultAcl?: readonly ACL[]
   /** A SASL login that runs first on every connection. If it fails, the state is `authFailed`. */
   readonly sasl?: BeginSaslLogin
   /**
@@ -107,6 +115,11 @@ export interface ZooKeeperOptions extends SessionOptions {
    * servers in random order.
    */
   readonly connectString: string
+  /**
+   * If true, the stack of an error lists the functions that await the failed call. Every call then
+   * settles one microtask later.
+   */
+  readonly tracesCallers?: boolean
 }
 
 export interface ReadOptions extends CallOptions {
@@ -120,7 +133,12 @@ export interface WriteOptions extends CallOptions {
   readonly version?: number | undefined
 }
 
-type CreateArgument = CreateMode | CreateModeName | (CreateOptions & CallOptions)
+export interface CreateCallOptions extends CreateOptions, CallOptions {
+  /** If true, missing parents are created: persistent, empty, and with the client's default ACL. */
+  readonly parents?: boolean | undefined
+}
+
+type CreateArgument = CreateMode | CreateModeName | CreateCallOptions
 
 export const SESSION_OPTIONS: OptionNames<SessionOptions> = {
   sessionTimeoutMs: true,
@@ -128,6 +146,7 @@ export const SESSION_OPTIONS: OptionNames<SessionOptions> = {
   renewSession: true,
   readOnly: true,
   auth: true,
+  defaultAcl: true,
   sasl: true,
   connectTimeoutMs: true,
   pingIntervalMs: true,
@@ -143,6 +162,7 @@ const ZOOKEEPER_OPTIONS: OptionNames<ZooKeeperOptions> = {
   ...SESSION_OPTIONS,
   connectString: true,
   runtime: true,
+  tracesCallers: true,
 }
 
 const SESSION_TIMEOUT_MS = 10_000
@@ -164,6 +184,9 @@ export class ZooKeeper {
   readonly #core: ClientCnxn
   readonly #driver: SessionDriver
   readonly #chroot: string
+  readonly #defaultAcl: readonly ACL[] | undefined
+  readonly #tracesCallers: boolean
+  readonly #beforeClose: (() => void)[] = []
   readonly #listeners = new Set<(state: SessionState) => void>()
 
   constructor(options: ZooKeeperOptions) {
@@ -176,6 +199,8 @@ export class ZooKeeper {
     const share = Math.min(10_000, Math.max(500, sessionTimeoutMs / servers.length))
     this.runtime = withTls(options.runtime, options.tls)
     this.#chroot = chroot
+    this.#defaultAcl = checkDefaultAcl(options.defaultAcl)
+    this.#tracesCallers = options.tracesCallers ?? false
     this.#core = new ClientCnxn({
       servers,
       sessionTimeoutMs,
@@ -226,6 +251,11 @@ export class ZooKeeper {
     const own = (state: SessionState): void => listener(state)
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
+  }
+
+  /** @internal Calls `run` inside `close`, before the servers are asked to end the session. */
+  beforeClose(run: () => void): void {
+    this.#beforeClose.push(run)
   }
 
   /** True if the client is closing or in a final state, so that no call can succeed. */
@@ -310,7 +340,11 @@ export class ZooKeeper {
 
   /** Submits an operation with a callback. The promise-based methods below are built on this. */
   submit<K extends Kind>(operation: OperationOf<K>, reply: Reply<Results[K]>): void {
-    this.#driver.fromUser({ kind: 'submit', operation, reply: reply as Reply<unknown> })
+    this.#driver.fromUser({
+      kind: 'submit',
+      operation: withDefaults(operation, this.#defaultAcl),
+      reply: reply as Reply<unknown>,
+    })
   }
 
   #ask<K extends Kind>(operation: OperationOf<K>, options?: CallOptions): Promise<Results[K]> {
@@ -323,14 +357,29 @@ export class ZooKeeper {
    * Creates a znode. A mode may be passed instead of the options: `create('/a', data,
    * 'ephemeral')`.
    */
-  create(path: string, data: Data, options?: CreateArgument): Promise<string> {
-    const call = creating(options)
-    return this.#ask<'create'>({ kind: 'create', path, data, ...call }, call)
+  create(path: string, data: Data | string, options?: CreateArgument): Promise<string> {
+    return this.#create('create', path, toData(data), creating(options))
   }
 
-  create2(path: string, data: Data, options?: CreateArgument): Promise<Results['create2']> {
-    const call = creating(options)
-    return this.#ask<'create2'>({ kind: 'create2', path, data, ...call }, call)
+  create2(
+    path: string,
+    data: Data | string,
+    options?: CreateArgument,
+  ): Promise<Results['create2']> {
+    return this.#create('create2', path, toData(data), creating(options))
+  }
+
+  #create<K extends 'create' | 'create2'>(
+    kind: K,
+    path: string,
+    data: Data,
+    call: CreateCallOptions,
+  ): Promise<Results[K]> {
+    const operation = { kind, path, data, ...call } as OperationOf<K>
+    if (call.parents !== true) return this.#ask(operation, call)
+    return withParents(this, path, call, remaining =>
+      this.#ask(operation, { ...call, ...remaining }),
+    )
   }
 
   delete(path: string, options?: number | WriteOptions): Promise<void> {
@@ -353,10 +402,15 @@ export class ZooKeeper {
     return this.#ask<'getData'>({ kind: 'getData', path, watch: call.watch }, call)
   }
 
-  setData(path: string, data: Data, options?: number | WriteOptions): Promise<Stat> {
+  /** Reads a znode's data as UTF-8 text. A znode without data gives ''. */
+  async getText(path: string, options?: Watch | ReadOptions): Promise<string> {
+    return String((await this.getData(path, options)).data ?? '')
+  }
+
+  setData(path: string, data: Data | string, options?: number | WriteOptions): Promise<Stat> {
     const call = writing(options)
     const { version = -1 } = call
-    return this.#ask<'setData'>({ kind: 'setData', path, data, version }, call)
+    return this.#ask<'setData'>({ kind: 'setData', path, data: toData(data), version }, call)
   }
 
   getACL(path: string, options?: CallOptions): Promise<Results['getACL']> {
@@ -391,6 +445,11 @@ export class ZooKeeper {
     return this.#ask<'multi'>({ kind: 'multi', ops }, options)
   }
 
+  /** Begins a multi with named operations: `zk.transaction().check('/a', 3).delete('/b').commit()`. */
+  transaction(): Transaction {
+    return new Transaction(this)
+  }
+
   /** Runs several reads in one request. Each has its own result or error. */
   multiRead(
     ops: readonly MultiReadOp[],
@@ -416,6 +475,17 @@ export class ZooKeeper {
    */
   unwatch(path: string, watch: Watch): void {
     this.#driver.fromUser({ kind: 'unwatch', path, watch })
+  }
+
+  /**
+   * @internal Frees the one-time watches that the server still keeps on a path after `unwatch`.
+   * Never rejects: after an error, the server has no such watch or keeps a harmless one. Requires
+   * ZooKeeper 3.5 or later.
+   */
+  pruneWatches(path: string): Promise<void> {
+    return new Promise(resolve => {
+      this.#driver.fromUser({ kind: 'pruneWatches', path, reply: () => resolve() })
+    })
   }
 
   /**
@@ -498,6 +568,7 @@ export class ZooKeeper {
    * `timeoutMs` passes first, the client stops trying and the session expires on the servers.
    */
   close(options?: CallOptions): Promise<void> {
+    for (const run of this.#beforeClose.splice(0)) run()
     const closed = this.#promise<undefined>(reply =>
       this.#driver.fromUser({ kind: 'close', reply }),
     )
@@ -523,7 +594,7 @@ export class ZooKeeper {
   }
 
   #promise<T>(run: (reply: Reply<T>) => void, options?: CallOptions): Promise<T> {
-    return new Promise((resolve, reject) => {
+    const answered = new Promise<T>((resolve, reject) => {
       let release: Cancel = () => {}
       const reply: Reply<T> = (error, value) => {
         release()
@@ -537,6 +608,7 @@ export class ZooKeeper {
         this.#driver.fromUser({ kind: 'giveUp', reply: reply as Reply<unknown>, why }),
       )
     })
+    return this.#tracesCallers ? answered.catch(throwAtCaller) : answered
   }
 
   #onGiveUp(
@@ -572,7 +644,7 @@ function refused(detail: string, operation: string, path?: string): Promise<neve
   return Promise.reject(new ZooKeeperError(ErrorCode.badArguments, { operation, path, detail }))
 }
 
-function creating(options: CreateArgument | undefined): CreateOptions & CallOptions {
+function creating(options: CreateArgument | undefined): CreateCallOptions {
   const isMode = typeof options === 'string' || typeof options === 'number'
   return isMode ? { mode: options } : (options ?? NO_OPTIONS)
 }
@@ -583,6 +655,15 @@ function reading(options: Watch | ReadOptions | undefined): ReadOptions {
 
 function writing(options: number | WriteOptions | undefined): WriteOptions {
   return typeof options === 'number' ? { version: options } : (options ?? NO_OPTIONS)
+}
+
+function checkDefaultAcl(acl: readonly ACL[] | undefined): readonly ACL[] | undefined {
+  const isEntry = (entry?: Partial<ACL>): boolean =>
+    typeof entry?.perms === 'number' && typeof entry.id?.scheme === 'string'
+  if (acl === undefined || (Array.isArray(acl) && acl.length > 0 && acl.every(isEntry))) return acl
+  throw new RangeError(
+    'defaultAcl is not valid; expected a list of { perms, id: { scheme, id } }, such as CREATOR_ALL_ACL',
+  )
 }
 
 function positive(name: string, value: number): number {

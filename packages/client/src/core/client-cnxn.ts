@@ -135,6 +135,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     submit: input => this.#onSubmit(input),
     giveUp: input => this.conversation.giveUp(input.reply, input.why, this.#link()),
     unwatch: input => this.#onUnwatch(input),
+    pruneWatches: input => this.#onPruneWatches(input),
     ping: input => this.#onPing(input.reply),
     addAuth: input => this.#onAddAuth(input),
     servers: input => this.#onServers(input.servers),
@@ -558,6 +559,15 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   #onUnwatch({ path, watch }: InputOf<'unwatch'>): void {
     this.conversation.unwatch(path, watch, this.#link(), this.#phase === 'live')
+  }
+
+  #onPruneWatches({ path, reply }: InputOf<'pruneWatches'>): void {
+    this.conversation.pruneWatches(
+      path,
+      reply,
+      this.#link(),
+      this.#phase === 'live' && !this.isOver,
+    )
   }
 
   #onPing(reply: Reply<undefined>): void {

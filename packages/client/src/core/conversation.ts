@@ -223,6 +223,26 @@ export class Conversation {
   }
 
   /**
+   * Removes the server's watches on a path, unless this client has a watch there or has requested
+   * one. The request is never queued, because a server forgets its watches with the connection.
+   */
+  pruneWatches(path: string, reply: Reply<unknown>, link: Link, live: boolean): void {
+    const { chroot } = this.#options
+    const at = chroot.toServer(path)
+    const setsWatch = (sent: Packet): boolean =>
+      typeof sent.operation !== 'string' &&
+      sent.reply !== undefined &&
+      findWatchRegistration(sent.operation, ErrorCode.ok, chroot)?.path === at
+    const operation = { kind: 'removeWatches', path, type: 'any' } as const
+    const isNeeded =
+      this.watches.has(WatcherType.any, at) || this.#queue.findSent(setsWatch) !== undefined
+    if (!live || isNeeded || findOperationProblem(operation) !== undefined) {
+      return answer(reply, undefined, link)
+    }
+    this.#send(this.#buildPacket(operation, reply), link)
+  }
+
+  /**
    * Sends a ping. Without a connection the ping is not queued but fails at once, because its
    * purpose is to test the current connection.
    */

@@ -63,6 +63,7 @@ export type Input =
     }
   | { readonly kind: 'giveUp'; readonly reply: Reply<unknown>; readonly why: GiveUp }
   | { readonly kind: 'unwatch'; readonly path: string; readonly watch: Watch }
+  | { readonly kind: 'pruneWatches'; readonly path: string; readonly reply: Reply<unknown> }
   | { readonly kind: 'ping'; readonly reply: Reply<undefined> }
   | { readonly kind: 'addAuth'; readonly auth: AuthInfo; readonly reply: Reply<undefined> }
   | { readonly kind: 'servers'; readonly servers: readonly Address[] }

@@ -143,12 +143,12 @@ function listed(servers: readonly (number | string)[] | undefined): Uint8Array |
 
 const WRITE_OPTIONS = { version: true }
 const READ_OPTIONS = { watch: true }
-const CREATE_OPTIONS: OptionNames<CreateOptions> = { acl: true, mode: true, ttlMs: true }
+export const CREATE_OPTIONS: OptionNames<CreateOptions> = { acl: true, mode: true, ttlMs: true }
 
 const rows: { readonly [K in Kind]: Row<K> } = {
   create: {
     opCode: createOpCode,
-    options: CREATE_OPTIONS,
+    options: { ...CREATE_OPTIONS, parents: true },
     problem: createProblem,
     write: writeCreate,
     // The reply for a container or TTL znode also contains a Stat. `create` returns only the path.
@@ -156,7 +156,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
   },
   create2: {
     opCode: createOpCode,
-    options: CREATE_OPTIONS,
+    options: { ...CREATE_OPTIONS, parents: true },
     problem: createProblem,
     write: writeCreate,
     read(reader, _op, chroot) {

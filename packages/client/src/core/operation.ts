@@ -12,6 +12,9 @@ export interface CallOptions {
 
 export type Data = Uint8Array | null
 
+/** Data that was read from a znode. It is a `Buffer`, so `toString` accepts an encoding. */
+export type ReadData = (Uint8Array & { toString(encoding?: BufferEncoding): string }) | null
+
 /**
  * An operation that the client can send to a server. Its paths are relative to the chroot. A
  * `version` of -1, which is the default, matches any version of the znode.
@@ -59,7 +62,7 @@ interface CreateOperation<K extends string> extends CreateOptions {
 }
 
 export interface CreateOptions {
-  /** The ACL of the new znode. The default is world:anyone with all permissions. */
+  /** The ACL of the new znode. The default is the client's `defaultAcl`. */
   readonly acl?: readonly ACL[]
   /** A mode or its name, such as `'ephemeral'` or `'EPHEMERAL'`. The default is persistent. */
   readonly mode?: CreateMode | CreateModeName
@@ -104,7 +107,7 @@ export interface Results {
    * znode fires when the znode is created.
    */
   readonly exists: Stat | undefined
-  readonly getData: { readonly data: Data; readonly stat: Stat }
+  readonly getData: { readonly data: ReadData; readonly stat: Stat }
   readonly getChildren: { readonly children: readonly string[]; readonly stat: Stat }
   readonly setData: Stat
   readonly getACL: { readonly acl: readonly ACL[]; readonly stat: Stat }
@@ -117,8 +120,8 @@ export interface Results {
   readonly getEphemerals: readonly string[]
   readonly getAllChildrenNumber: number
   readonly whoAmI: readonly ClientInfo[]
-  readonly getConfig: { readonly data: Data; readonly stat: Stat }
-  readonly reconfig: { readonly data: Data; readonly stat: Stat }
+  readonly getConfig: { readonly data: ReadData; readonly stat: Stat }
+  readonly reconfig: { readonly data: ReadData; readonly stat: Stat }
 }
 
 export type Kind = Operation['kind']

@@ -11,17 +11,17 @@ export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs:
 
 /** Returns the reason why the options are invalid, or undefined if they are valid. */
 export function optionsProblem(options: unknown, known: object): string | undefined {
-  const names = Object.keys(known).join(', ')
+  const names = (): string => Object.keys(known).join(', ')
   if (options === undefined || options === null) return undefined
   if (typeof options !== 'object' || Array.isArray(options)) {
     const found = Array.isArray(options) ? 'a list' : `a ${typeof options}`
-    return `expected an object with options (${names}), but got ${found}`
+    return `expected an object with options (${names()}), but got ${found}`
   }
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   const unknown = given.find(([name]) => !Object.hasOwn(known, name))
   return unknown === undefined
     ? undefined
-    : `there is no option "${unknown[0]}"; expected one of: ${names}`
+    : `there is no option "${unknown[0]}"; expected one of: ${names()}`
 }
 
 /** Validates the options of a constructor. Throws a `RangeError` if they are invalid. */

@@ -95,6 +95,16 @@ export function isCode(error: unknown, ...names: readonly ErrorName[]): boolean 
   return error instanceof ZooKeeperError && names.includes(error.codeName)
 }
 
+/**
+ * Throws `error` with the current stack. An error is created where a reply or a timer is handled,
+ * far from the caller. In a handler of a promise, V8 lists the functions that await that promise,
+ * so a call that succeeds needs to record no stack.
+ */
+export function throwAtCaller(error: unknown): never {
+  if (error instanceof ZooKeeperError) Error.captureStackTrace(error, throwAtCaller)
+  throw error
+}
+
 function formatMessage(code: number, context: ErrorContext): string {
   const known = knownErrorName(code)
   const text = context.detail ?? (known === undefined ? undefined : texts[known])

@@ -1,7 +1,7 @@
 /** The client for Node programs. This file defines the exports of `baton-ha/client`. */
 import { readFile, silentLogger } from '@baton/runtime'
 import type { Logger, TlsSource } from '@baton/runtime'
-import { createNodeRuntime } from '@baton/runtime/node'
+import { nodeClock as clock, NodeDisk, NodeNetwork, nodeRandom } from '@baton/runtime/node'
 import { TlsStores } from '@baton/security'
 import type { TlsSettings } from '@baton/security'
 import { checkOptions } from '../core/options.ts'
@@ -12,6 +12,7 @@ export {
   CREATOR_ALL_ACL,
   ErrorCode,
   EventType,
+  OpCode,
   OPEN_ACL_UNSAFE,
   Perms,
   READ_ACL_UNSAFE,
@@ -30,7 +31,8 @@ export type { BeginSaslLogin, KerberosLoginOptions } from '../sasl.ts'
 export { AbortError, MultiError, ZooKeeperError } from '../core/zookeeper-error.ts'
 /** The type of client that the recipes, such as locks and leader election, accept. */
 export type { ZooKeeper as ZooKeeperSession } from '../zookeeper.ts'
-export type { ReadOptions, SessionOptions, WriteOptions } from '../zookeeper.ts'
+export type { Transaction, TransactionResult } from '../transaction.ts'
+export type { CreateCallOptions, ReadOptions, SessionOptions, WriteOptions } from '../zookeeper.ts'
 
 /** The options that follow the connect string in the constructor. */
 export interface ConnectOptions extends SessionOptions {
@@ -67,7 +69,9 @@ export class ZooKeeper extends Session {
       typeof connect === 'string'
         ? { renewSession: true, connectString: connect, ...more }
         : { ...connect, ...more }
-    super({ ...options, runtime: createNodeRuntime({ logger: logger ?? WARNINGS }) })
+    const log = { logger: logger ?? WARNINGS }
+    const runtime = { ...log, clock, random: nodeRandom, network: new NodeNetwork(log) }
+    super({ ...options, runtime, tracesCallers: true })
   }
 }
 
@@ -81,7 +85,7 @@ export async function openKeyStores(
   settings: TlsSettings,
   logger: Logger = WARNINGS,
 ): Promise<TlsSource> {
-  const { disk, clock } = createNodeRuntime()
+  const disk = new NodeDisk()
   const read = (path: string) => readFile(disk, path, STORE_BYTES_MAX)
   return (await TlsStores.open(settings, { read, clock, logger })).current
 }
