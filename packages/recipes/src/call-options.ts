@@ -2,7 +2,7 @@
  * Applies a caller's `signal` and `timeoutMs` to a recipe call that consists of several requests.
  */
 import { AbortError, CALL_OPTIONS, ErrorCode, onAbort, optionsProblem } from '@baton/client'
-import { ZooKeeperError } from '@baton/client'
+import { throwAtCaller, ZooKeeperError } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 
 export interface Subject {
@@ -51,13 +51,53 @@ export async function withCallOptions<T>(
     ends.signal.throwIfAborted()
     return await work(ends.signal)
   } catch (error) {
-    if (!ends.signal.aborted) throw error
+    if (!ends.signal.aborted) return throwAtCaller(error)
     const isUnanswered = error instanceof ZooKeeperError && error.mayHaveHappened
-    throw subject.isWrite === true && isUnanswered ? unanswered : ends.signal.reason
+    return throwAtCaller(subject.isWrite === true && isUnanswered ? unanswered : ends.signal.reason)
   } finally {
     forget()
     cancel()
   }
+}
+
+/** How long an attempt with `timeoutMs: 0` waits for the answers of a server. */
+const TRY_MS = 5_000
+
+/**
+ * Like `withCallOptions`, for acquiring a lock. With `timeoutMs: 0`, `work` has time to ask the
+ * server, but `mayWait` is false: it must throw `notFree` instead of waiting for a holder.
+ */
+export function withLockOptions<T>(
+  zk: ZooKeeper,
+  path: string,
+  options: CallOptions,
+  work: (signal: AbortSignal, mayWait: boolean) => Promise<T>,
+): Promise<T> {
+  const isTry = options.timeoutMs === 0 && zk.state !== 'disconnected'
+  const limits = isTry ? { ...options, timeoutMs: TRY_MS } : options
+  return withCallOptions(zk, { operation: 'acquire', path }, limits, signal => work(signal, !isTry))
+}
+
+export function notFree(path: string): ZooKeeperError {
+  const detail = 'the lock is not free, and timeoutMs is 0'
+  return new ZooKeeperError(ErrorCode.requestTimeout, { operation: 'acquire', path, detail })
+}
+
+/** Like `withCallOptions`, for a write that `view` must show when the call resolves. */
+export function writeAndSee<T>(
+  zk: ZooKeeper,
+  { view, ...subject }: Subject & { readonly view: { catchUp(): Promise<unknown> } },
+  options: CallOptions,
+  write: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return withCallOptions(zk, { ...subject, isWrite: true }, options, async signal => {
+    const result = await write(signal)
+    // The watch event of a change precedes the reply to the write, so the view knows of it.
+    await orAbort(signal, view.catchUp()).catch((cause: unknown) => {
+      throw new ZooKeeperError(ErrorCode.requestTimeout, { cause, isUnanswered: true })
+    })
+    return result
+  })
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Waits for a znode to change, without missing a change and without leaking a watch. */
 import { onAbort } from '@baton/client'
-import type { ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
+import type { ReadOptions, Watch, WatchedEvent, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
 import { keepTrying } from './keep-trying.ts'
 
@@ -26,7 +26,11 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
   const { path, signal, read, isDone } = waiting
   let wake = (_event?: WatchedEvent): void => {}
   const change = new Promise<WatchedEvent | undefined>(resolve => (wake = resolve))
-  const watch = (event: WatchedEvent): void => wake(event)
+  let hasFired = false
+  const watch = (event: WatchedEvent): void => {
+    hasFired = true
+    wake(event)
+  }
   const forget = onAbort(signal, () => wake())
   const stop: Cancel = zk.onState(state => {
     if (state !== 'connected' && state !== 'disconnected') wake()
@@ -39,7 +43,22 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
   } finally {
     stop()
     forget()
-    zk.unwatch(path, watch)
+    if (!hasFired) void stopWatching(zk, [path], watch)
+  }
+}
+
+/** Limits concurrent requests, so that closing a large cache cannot fill the client's queue. */
+const PRUNES_MAX = 64
+
+/** Removes a watch from the client at once, and then from the server. Never rejects. */
+export async function stopWatching(
+  zk: ZooKeeper,
+  paths: readonly string[],
+  watch: Watch,
+): Promise<void> {
+  for (const path of paths) zk.unwatch(path, watch)
+  for (let at = 0; at < paths.length; at += PRUNES_MAX) {
+    await Promise.all(paths.slice(at, at + PRUNES_MAX).map(path => zk.pruneWatches(path)))
   }
 }
 

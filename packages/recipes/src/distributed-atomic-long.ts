@@ -5,11 +5,11 @@
  * cannot find out whether the change was applied, the call rejects with an error whose
  * `mayHaveHappened` property is true.
  */
-import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
-import { createWithParents } from './own-znode.ts'
+import { ifThere } from './keep-trying.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
+import { pause } from './pause.ts'
+import { writeIfAt } from './writes.ts'
 
 export interface Counted {
   readonly before: bigint
@@ -25,9 +25,14 @@ interface Present {
   readonly version: number | undefined
 }
 
+/** After a conflict, a change waits for a random time below a limit that doubles in this range. */
+const BACKOFF_MS = { first: 8, max: 512 }
+
 export class DistributedAtomicLong {
   readonly #zk: ZooKeeper
   readonly #path: string
+  /** Resolves when all changes that were requested through this object have ended. */
+  #idle = Promise.resolve()
 
   constructor(zk: ZooKeeper, path: string) {
     this.#zk = zk
@@ -84,62 +89,35 @@ export class DistributedAtomicLong {
   }
 
   /**
-   * Replaces the counter's value with `next(value)`, and retries if another client wrote first. If
-   * `next` returns undefined, the counter stays unchanged.
+   * Replaces the counter's value with `next(value)`, unless that is undefined. The changes of one
+   * object take turns, because concurrent ones would only defeat each other.
    */
   #change(
     next: (value: bigint) => bigint | undefined,
     options: CallOptions,
   ): Promise<Counted | undefined> {
     const subject = { operation: 'change', path: this.#path, isWrite: true }
-    return withCallOptions(this.#zk, subject, options, async signal => {
-      for (;;) {
-        const present = await this.#read(signal)
-        const after = next(present.value)
-        if (after === undefined) return undefined
-        if (await this.#write(after, present.version, signal))
-          return { before: present.value, after }
-        signal.throwIfAborted()
-      }
+    return withCallOptions(this.#zk, subject, options, signal => {
+      const changed = orAbort(signal, this.#idle).then(() => this.#apply(next, signal))
+      this.#idle = Promise.allSettled([this.#idle, changed]).then(() => {})
+      return changed
     })
   }
 
-  /**
-   * Writes `value` if the znode still has `version`. Returns false if the write was certainly not
-   * applied, for example because another client wrote first. The caller can then safely retry.
-   */
-  async #write(value: bigint, version: number | undefined, signal: AbortSignal): Promise<boolean> {
-    const data = Buffer.alloc(8)
-    data.writeBigInt64BE(value)
-    try {
-      if (version === undefined) {
-        await createWithParents(this.#zk, this.#path, data, CreateMode.persistent, { signal })
-      } else {
-        await this.#zk.setData(this.#path, data, { version, signal })
-      }
-      return true
-    } catch (error) {
-      // These errors mean that another client created, changed or deleted the znode after this
-      // client read it. The write was not applied, so the caller can retry.
-      const isOvertaken =
-        version === undefined ? isCode(error, 'nodeExists') : isCode(error, 'badVersion', 'noNode')
-      if (isOvertaken) return false
-      if (!isOutage(this.#zk, error)) throw error
-      if (!error.mayHaveHappened) return false
-      // The reply was lost. If the znode's version is unchanged, the write was not applied. If the
-      // version has changed or cannot be read, the outcome is unknown, so throw the original error.
-      if (await this.#isStillAt(version, signal).catch(() => false)) return false
-      throw error
+  async #apply(
+    next: (value: bigint) => bigint | undefined,
+    signal: AbortSignal,
+  ): Promise<Counted | undefined> {
+    const [zk, path] = [this.#zk, this.#path]
+    for (let limitMs = BACKOFF_MS.first; ; limitMs = Math.min(2 * limitMs, BACKOFF_MS.max)) {
+      const { value: before, version } = await this.#read(signal)
+      const after = next(before)
+      if (after === undefined) return undefined
+      const data = Buffer.alloc(8)
+      data.writeBigInt64BE(after)
+      if (await writeIfAt(zk, version, { path, data, signal })) return { before, after }
+      await pause(zk, zk.runtime.random.int(limitMs), signal)
+      signal.throwIfAborted()
     }
-  }
-
-  /**
-   * True if the znode still has `version` after a sync with the leader. The caller uses this check
-   * after the reply to a write was lost: an unchanged version proves that the write has not been
-   * applied and never will be.
-   */
-  async #isStillAt(version: number | undefined, signal: AbortSignal): Promise<boolean> {
-    await keepTrying(this.#zk, () => this.#zk.sync(this.#path, { signal }))
-    return (await this.#read(signal)).version === version
   }
 }

@@ -7,24 +7,28 @@
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
+import { withCallOptions, writeAndSee } from './call-options.ts'
 import { join } from './own-znode.ts'
-import { PathChildrenCache } from './path-children-cache.ts'
 import { PersistentNode } from './persistent-node.ts'
 import { Listeners } from './report.ts'
 import type { Listener } from './report.ts'
+import { TreeCache } from './tree-cache.ts'
 
 export type Members = ReadonlyMap<string, Data>
 
 export interface GroupMemberOptions {
   /** Data that the other members see together with this member's ID. */
-  readonly data?: Data
+  readonly data?: Data | string
   readonly onChange?: Listener<[Members]>
 }
 
 export class GroupMember {
   readonly id: string
+  readonly #zk: ZooKeeper
+  readonly #path: string
   readonly #node: PersistentNode
-  readonly #cache: PathChildrenCache
+  readonly #cache: TreeCache
+  readonly #errors: Listeners<[Error]>
   readonly #listeners: Listeners<[Members]>
 
   /**
@@ -38,21 +42,28 @@ export class GroupMember {
       throw new RangeError(`the id "${id}" of a group member must not contain a slash`)
     checkOptions(`GroupMember ${path}`, options, { data: true, onChange: true })
     this.id = id
+    this.#zk = zk
+    this.#path = path
     this.#node = new PersistentNode(zk, join(path, id), options.data ?? null)
     this.#listeners = new Listeners(zk, `GroupMember ${path}`, options.onChange)
-    this.#cache = new PathChildrenCache(zk, path)
+    this.#cache = new TreeCache(zk, path, { depthMax: 1 })
     this.#cache.onSettled(() => this.#listeners.tell(this.members))
+    this.#errors = new Listeners(zk, `GroupMember ${path}`)
+    for (const part of [this.#node, this.#cache]) part.onError(error => this.#errors.tell(error))
   }
 
   /** Joins the group. Resolves when this member is registered and the member list has been read. */
-  async start(options: CallOptions = {}): Promise<void> {
-    await this.#node.start(options)
-    await this.#cache.start()
+  start(options: CallOptions = {}): Promise<void> {
+    const subject = { operation: 'start', path: this.#node.path }
+    return withCallOptions(this.#zk, subject, options, async signal => {
+      await this.#node.start({ signal }).finally(() => this.#cache.begin())
+      await this.#cache.settled({ signal })
+    })
   }
 
   /** Maps the ID of each current member to its data. */
   get members(): Members {
-    return new Map([...this.#cache.children].map(([id, { data }]) => [id, data]))
+    return new Map([...this.#cache.childrenOf(this.#path)].map(([id, { data }]) => [id, data]))
   }
 
   /**
@@ -63,13 +74,20 @@ export class GroupMember {
     return this.#listeners.add(listener)
   }
 
-  setData(data: Data, options?: CallOptions): Promise<void> {
-    return this.#node.setData(data, options)
+  setData(data: Data | string, options: CallOptions = {}): Promise<void> {
+    const subject = { operation: 'setData', path: this.#node.path, view: this.#cache }
+    return writeAndSee(this.#zk, subject, options, signal => this.#node.setData(data, { signal }))
+  }
+
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#errors.add(listener)
   }
 
   /** Leaves the group. */
   async close(): Promise<void> {
     this.#cache.close()
+    this.#listeners.clear()
     await this.#node.close()
   }
 }

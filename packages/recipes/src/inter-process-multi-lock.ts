@@ -5,9 +5,10 @@
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { InterProcessMutex } from './inter-process-mutex.ts'
+import { runAndRelease } from './lease.ts'
 import type { Lease } from './lease.ts'
 import type { InterProcessLock } from './lock.ts'
-import { withCallOptions } from './call-options.ts'
+import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
 
 export class InterProcessMultiLock {
@@ -27,11 +28,16 @@ export class InterProcessMultiLock {
 
   async acquire(options: CallOptions = {}): Promise<MultiLease> {
     const leases: Lease[] = []
-    const subject = { operation: 'acquire', path: `${this.#locks.length} locks` }
     try {
-      await withCallOptions(this.#zk, subject, options, async signal => {
-        for (const lock of this.#locks) leases.push(await lock.acquire({ signal }))
-      })
+      await withLockOptions(
+        this.#zk,
+        `${this.#locks.length} locks`,
+        options,
+        async (signal, mayWait) => {
+          const each = mayWait ? { signal } : { signal, timeoutMs: 0 }
+          for (const lock of this.#locks) leases.push(await lock.acquire(each))
+        },
+      )
     } catch (error) {
       for (const lease of leases) releaseInBackground(this.#zk, lease)
       throw error
@@ -40,12 +46,7 @@ export class InterProcessMultiLock {
   }
 
   async run<T>(work: (lease: MultiLease) => Promise<T> | T, options?: CallOptions): Promise<T> {
-    const lease = await this.acquire(options)
-    try {
-      return await work(lease)
-    } finally {
-      await lease.release()
-    }
+    return runAndRelease(await this.acquire(options), work)
   }
 }
 

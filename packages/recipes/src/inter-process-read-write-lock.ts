@@ -8,6 +8,7 @@
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { CreateMode } from '@baton/client'
+import { withLockOptions } from './call-options.ts'
 import type { Lease } from './lease.ts'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
@@ -55,7 +56,9 @@ class ReadLock extends QueueLock {
     const writer = this.#writeLock.outer
     if (writer === undefined || this.outer !== undefined) return super.acquire(options)
     writer.assertHeld()
-    const number = await samePlaceAs(this.#zk, writer.path, WRITE, options)
+    const number = await withLockOptions(this.#zk, this.queue.directory, options, signal =>
+      samePlaceAs(this.#zk, writer.path, WRITE, { signal }),
+    )
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
     const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
     try {

@@ -9,13 +9,16 @@ import { orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { InterProcessMutex } from './inter-process-mutex.ts'
-import { Hold, Lease } from './lease.ts'
+import { Hold, Lease, runAndRelease } from './lease.ts'
 import { dataOf } from './lock.ts'
 import type { InterProcessLock, LockOptions } from './lock.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
-import { orAbort, withCallOptions } from './call-options.ts'
+import { notFree, orAbort, withLockOptions } from './call-options.ts'
+import { listInOrder } from './sequence-order.ts'
 import { deleteInBackground, isOfThisSession, releaseInBackground } from './wait-queue.ts'
+
+const LEASE = 'lease-'
 
 export class InterProcessSemaphoreV2 implements InterProcessLock {
   readonly #zk: ZooKeeper
@@ -40,37 +43,58 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   }
 
   acquire(options: CallOptions = {}): Promise<Lease> {
-    const subject = { operation: 'acquire', path: this.#path }
-    return withCallOptions(this.#zk, subject, options, async signal => {
+    return withLockOptions(this.#zk, this.#path, options, async (signal, mayWait) => {
       for (;;) {
-        const first = await this.#mutex.acquire({ signal })
-        try {
-          const lease = await this.#take(first, signal)
-          if (lease !== undefined) return lease
-        } finally {
-          releaseInBackground(this.#zk, first)
-        }
+        const lease = await (mayWait ? this.#takeInTurn(signal) : this.#takeIfFree(signal))
+        if (lease !== undefined) return lease
       }
     })
   }
 
+  /** Acquires a lease, runs `work`, and releases the lease. A nested call needs a second lease. */
+  async run<T>(work: (lease: Lease) => Promise<T> | T, options?: CallOptions): Promise<T> {
+    return runAndRelease(await this.acquire(options), work)
+  }
+
   /**
-   * Creates a lease znode and waits until the semaphore has room for it. The caller must hold the
-   * semaphore's mutex. Otherwise two waiters could each count the other's znode as a holder, and
-   * both would wait forever. Returns undefined if the session expired, because the caller has then
-   * lost the mutex too.
+   * Waits for room while it holds the semaphore's mutex. Otherwise two waiters could each count the
+   * other's znode as a holder, and both would wait forever.
    */
-  async #take(first: Lease, signal: AbortSignal): Promise<Lease | undefined> {
+  async #takeInTurn(signal: AbortSignal): Promise<Lease | undefined> {
+    const first = await this.#mutex.acquire({ signal })
+    try {
+      return await this.#take(signal, async (directory, own) => {
+        return !first.signal.aborted && this.#waitForRoom(directory, own, signal)
+      })
+    } finally {
+      releaseInBackground(this.#zk, first)
+    }
+  }
+
+  /**
+   * Does without the mutex, which may be busy although there is room. That is safe, because on both
+   * paths a client enters only if fewer than `leasesMax` znodes are older than its own.
+   */
+  #takeIfFree(signal: AbortSignal): Promise<Lease | undefined> {
+    return this.#take(signal, async (directory, own) => {
+      const names = await listInOrder(this.#zk, { directory, markers: [LEASE] }, { signal })
+      if (names.indexOf(own.name) >= this.#leasesMax) throw notFree(this.#path)
+      return names.includes(own.name) && isOfThisSession(this.#zk, own)
+    })
+  }
+
+  /** Creates a lease znode. Returns undefined if `admits` finds that it or its session is lost. */
+  async #take(
+    signal: AbortSignal,
+    admits: (directory: string, own: OwnZnode) => Promise<boolean>,
+  ): Promise<Lease | undefined> {
     const zk = this.#zk
     const directory = join(this.#path, 'leases')
-    const request = { directory, name: 'lease-', data: this.#data }
+    const request = { directory, name: LEASE, data: this.#data }
     const leave = (own: OwnZnode): void => deleteInBackground(zk, own)
     const own = await orAbort(signal, createOwn(zk, request), leave)
     try {
-      const isFirst = !first.signal.aborted
-      if (isFirst && (await this.#waitForRoom(directory, own, signal))) {
-        return new Lease(new Hold(zk, own))
-      }
+      if (await admits(directory, own)) return new Lease(new Hold(zk, own))
       leave(own)
       return undefined
     } catch (error) {

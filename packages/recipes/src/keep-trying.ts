@@ -2,8 +2,20 @@
  * Retries requests after a lost connection or session. No delay is needed here, because the client
  * waits for a server and paces its own reconnects.
  */
-import { isCode, orAbsent } from '@baton/client'
-import type { CallOptions, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { AbortError, isCode, orAbsent, ZooKeeperError } from '@baton/client'
+import type { CallOptions, ZooKeeper } from '@baton/client'
+
+/** How long background work waits after an error that is not an outage, such as `noAuth`. */
+export const RETRY_MS = 2_000
+
+/**
+ * True if the same request is worth repeating later, because somebody can remove the error's cause.
+ * A request that is too long is not repeated, because it may break the connection each time.
+ */
+export function mayPass(zk: ZooKeeper, error: unknown): boolean {
+  if (zk.isOver || !(error instanceof ZooKeeperError)) return false
+  return !isCode(error, 'badArguments', 'marshallingError')
+}
 
 /** True if the error is a lost connection or session from which the client will recover. */
 export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError {
@@ -16,11 +28,14 @@ export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError
  * this function only for reads and for writes that are safe to repeat.
  */
 export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T> {
-  for (;;) {
+  for (let wasSent = false; ;) {
     try {
       return await ask()
     } catch (error) {
+      // An earlier attempt may have taken effect, even if the aborted one was never sent.
+      if (wasSent && error instanceof AbortError) Object.assign(error, { mayHaveHappened: true })
       if (!isOutage(zk, error)) throw error
+      wasSent ||= error.mayHaveHappened
     }
   }
 }

@@ -14,10 +14,11 @@ import { ifThere } from './keep-trying.ts'
 import { listInOrder } from './sequence-order.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
-import { untilAnyAborts, orAbort, withCallOptions } from './call-options.ts'
+import { untilAnyAborts, withCallOptions } from './call-options.ts'
 import { Listeners } from './report.ts'
+import type { Listener } from './report.ts'
 import { Task } from './task.ts'
-import { acquireInQueue, fifoQueue } from './wait-queue.ts'
+import { acquireInQueue, checkReadable, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LeaderLatchOptions {
@@ -52,7 +53,8 @@ export class LeaderLatch {
 
   /** Joins the election, and rejoins after each loss of the leadership until `close` is called. */
   start(): this {
-    this.#task.start(async signal => {
+    this.#task.start(async (signal, isRetry) => {
+      if (isRetry) await checkReadable(this.#zk, this.#queue, signal)
       while (!signal.aborted) await this.#leadOnce(signal)
     })
     return this
@@ -64,15 +66,13 @@ export class LeaderLatch {
 
   /**
    * Resolves with the lease when this latch becomes the leader. Rejects if the latch is closed or
-   * stops with an error before that.
+   * meets an error before that. After an error, the latch keeps trying until it is closed.
    */
   untilLeader(options: CallOptions = {}): Promise<Lease> {
     const subject = { operation: 'untilLeader', path: this.#queue.directory }
     return withCallOptions(this.#zk, subject, options, signal => {
       if (this.#lease?.isHeld === true) return Promise.resolve(this.#lease)
-      let forget = (): void => {}
-      const led = new Promise<Lease>(resolve => (forget = this.#isLeader.add(resolve)))
-      return orAbort(this.#task.failure, orAbort(signal, led)).finally(forget)
+      return this.#task.next(this.#isLeader, signal)
     })
   }
 
@@ -81,13 +81,20 @@ export class LeaderLatch {
     return fetchParticipants(this.#zk, this.#queue, options)
   }
 
-  /** Leaves the election, and gives up the leadership if this latch has it. */
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#task.errors.add(listener)
+  }
+
+  /** Leaves the election. If this latch is the leader, it first aborts the signal of its lease. */
   async close(): Promise<void> {
+    this.#lease?.requestRelease()
     await this.#task.close()
   }
 
   async #leadOnce(signal: AbortSignal): Promise<void> {
     const lease = await acquireInQueue(this.#zk, this.#queue, signal)
+    if (signal.aborted) return lease.release()
     this.#lease = lease
     this.#isLeader.tell(lease)
     await untilAnyAborts(signal, lease.signal)

@@ -10,10 +10,12 @@ import type { CallOptions, ZooKeeper } from '@baton/client'
 import { fetchParticipants } from './leader-latch.ts'
 import type { Participant } from './leader-latch.ts'
 import type { Lease } from './lease.ts'
-import { untilAnyAborts } from './call-options.ts'
+import { pause } from './pause.ts'
 import { report } from './report.ts'
+import type { Listener } from './report.ts'
+import { leaseInScope, runInScope } from './scope.ts'
 import { Task } from './task.ts'
-import { acquireInQueue, fifoQueue } from './wait-queue.ts'
+import { acquireInQueue, checkReadable, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LeaderSelectorOptions {
@@ -40,6 +42,7 @@ export class LeaderSelector {
   readonly #takeLeadership: (lease: Lease) => Promise<unknown>
   readonly #autoRequeue: boolean
   #lease: Lease | undefined
+  #hasLed = false
 
   constructor(
     zk: ZooKeeper,
@@ -58,9 +61,9 @@ export class LeaderSelector {
   }
 
   start(): this {
-    this.#task.start(async signal => {
-      do await this.#leadOnce(signal)
-      while (this.#autoRequeue && !signal.aborted)
+    this.#task.start(async (signal, isRetry) => {
+      if (isRetry) await checkReadable(this.#zk, this.#queue, signal)
+      while (!signal.aborted && (this.#autoRequeue || !this.#hasLed)) await this.#leadOnce(signal)
     })
     return this
   }
@@ -73,34 +76,38 @@ export class LeaderSelector {
     return fetchParticipants(this.#zk, this.#queue, options)
   }
 
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#task.errors.add(listener)
+  }
+
   /**
    * Leaves the election. If this selector is the leader, it aborts the signal of its lease and
-   * waits for the leader's function to return.
+   * waits for the leader's function to return, unless that function is the caller.
    */
   async close(): Promise<void> {
     this.#lease?.requestRelease()
-    await this.#task.close()
+    const closed = this.#task.close()
+    if (this.#lease === undefined || leaseInScope(this) !== this.#lease) await closed
   }
 
   async #leadOnce(signal: AbortSignal): Promise<void> {
     const lease = await acquireInQueue(this.#zk, this.#queue, signal)
+    if (signal.aborted) return lease.release()
+    this.#hasLed = true
     this.#lease = lease
     let hasFailed = false
     try {
-      await this.#takeLeadership(lease)
+      await runInScope(this, lease, () => this.#takeLeadership(lease))
     } catch (error) {
       hasFailed = !lease.signal.aborted
-      if (hasFailed) report(this.#zk, this.#name, error)
+      if (hasFailed) {
+        report(this.#zk, this.#name, error)
+        this.#task.errors.tell(error as Error)
+      }
     }
     this.#lease = undefined
     await lease.release()
-    if (hasFailed) await this.#pause(signal)
-  }
-
-  async #pause(signal: AbortSignal): Promise<void> {
-    const isOver = new AbortController()
-    const cancel = this.#zk.runtime.clock.after(PAUSE_MS, () => isOver.abort())
-    await untilAnyAborts(signal, isOver.signal)
-    cancel()
+    if (hasFailed) await pause(this.#zk, PAUSE_MS, signal)
   }
 }

@@ -12,7 +12,9 @@
 import { EventType } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
-import { keepTrying, remove } from './keep-trying.ts'
+import { stopWatching } from './changes.ts'
+import { keepTrying, mayPass, remove, RETRY_MS } from './keep-trying.ts'
+import { pause } from './pause.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { report } from './report.ts'
 import { SessionGuard } from './session-guard.ts'
@@ -122,7 +124,13 @@ export class Hold {
     const onFailure = (error: unknown): void => {
       if (!this.#hasEnded && !this.#zk.isOver) report(this.#zk, `watching ${path}`, error)
     }
-    read.then(stat => (stat === undefined ? this.#onDeleted() : undefined), onFailure)
+    read.then(stat => (stat === undefined ? this.#onAbsent() : undefined), onFailure)
+  }
+
+  #onAbsent(): void {
+    // The read has set a watch for the creation of the znode, which would never fire.
+    void stopWatching(this.#zk, [this.own.path], this.#watch)
+    this.#onDeleted()
   }
 
   #onDeleted(): void {
@@ -140,7 +148,35 @@ export class Hold {
     this.#hasEnded = true
     this.#stop()
     this.#zk.unwatch(this.own.path, this.#watch)
-    await removeOwn(this.#zk, this.own.path)
+    await removeUnique(this.#zk, this.own.path)
+  }
+}
+
+/** Runs `work`, and releases the lease even if `work` throws. */
+export async function runAndRelease<L extends Pick<Lease, 'release'>, T>(
+  lease: L,
+  work: (lease: L) => Promise<T> | T,
+): Promise<T> {
+  try {
+    return await work(lease)
+  } finally {
+    await lease.release()
+  }
+}
+
+/**
+ * Like `removeOwn`, for a znode whose name is never used again. If the server refuses the deletion,
+ * it is also repeated in the background, because the znode blocks all waiters behind it.
+ */
+export async function removeUnique(zk: ZooKeeper, path: string): Promise<void> {
+  const retry = async (error: unknown): Promise<void> => {
+    if (mayPass(zk, error) && (await pause(zk, RETRY_MS))) void remove(zk, path).catch(retry)
+  }
+  try {
+    await removeOwn(zk, path)
+  } catch (error) {
+    void retry(error)
+    throw error
   }
 }
 

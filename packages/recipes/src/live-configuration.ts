@@ -5,14 +5,13 @@
  * and the last valid value is kept. The property has the value of the `initial` option until a
  * valid value has been read, and while the znode does not exist.
  */
-import { checkOptions, CreateMode } from '@baton/client'
+import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { ifThere } from './keep-trying.ts'
-import { NodeCache } from './node-cache.ts'
-import { createIfAbsent } from './own-znode.ts'
-import { withCallOptions } from './call-options.ts'
+import { writeAndSee } from './call-options.ts'
 import { Listeners, report } from './report.ts'
 import type { Listener } from './report.ts'
+import { TreeCache } from './tree-cache.ts'
+import { overwrite } from './writes.ts'
 
 export interface LiveConfigurationOptions<T> {
   readonly initial: T
@@ -28,7 +27,7 @@ export class LiveConfiguration<T> {
   readonly #path: string
   readonly #initial: T
   readonly #parse: (json: unknown) => T
-  readonly #cache: NodeCache
+  readonly #cache: TreeCache
   readonly #listeners: Listeners<[T]>
   readonly #onBad: Listeners<[unknown]>
   #value: T
@@ -43,12 +42,13 @@ export class LiveConfiguration<T> {
     this.#parse = options.parse ?? (json => json as T)
     this.#listeners = new Listeners(zk, name, options.onChange)
     this.#onBad = new Listeners(zk, name, options.onBad)
-    this.#cache = new NodeCache(zk, path, node => this.#read(node?.data))
+    this.#cache = new TreeCache(zk, path, { depthMax: 0 })
+    this.#cache.onChange(() => this.#read(this.#cache.get(path)?.data))
   }
 
   /**
    * Starts watching the configuration's znode. Resolves when the znode has been read for the first
-   * time, or has been found not to exist.
+   * time, or has been found not to exist. Rejects if it cannot be read, and keeps trying.
    */
   start(options?: CallOptions): Promise<void> {
     return this.#cache.start(options)
@@ -73,22 +73,19 @@ export class LiveConfiguration<T> {
   async set(value: T, options: CallOptions = {}): Promise<void> {
     const data = Buffer.from(`${JSON.stringify(value, undefined, 2)}\n`)
     this.#parse(JSON.parse(String(data)))
-    const subject = { operation: 'set', path: this.#path, isWrite: true }
-    await withCallOptions(this.#zk, subject, options, signal => this.#write(data, signal))
+    const [zk, path] = [this.#zk, this.#path]
+    const subject = { operation: 'set', path, view: this.#cache }
+    await writeAndSee(zk, subject, options, signal => overwrite(zk, { path, data, signal }))
+  }
+
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#cache.onError(listener)
   }
 
   close(): void {
     this.#cache.close()
-  }
-
-  async #write(data: Data, signal: AbortSignal): Promise<void> {
-    const zk = this.#zk
-    const path = this.#path
-    for (;;) {
-      const set = await ifThere(zk, () => zk.setData(path, data, { signal }))
-      if (set !== undefined) return
-      if (await createIfAbsent(zk, path, data, CreateMode.persistent, { signal })) return
-    }
+    this.#listeners.clear()
   }
 
   /**

@@ -1,15 +1,16 @@
 /** The code shared by all locks whose waiters form a queue of znodes. */
-import { AsyncLocalStorage } from 'node:async_hooks'
-import { checkOptions } from '@baton/client'
+import { checkOptions, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
+import { runAndRelease } from './lease.ts'
 import type { Lease } from './lease.ts'
-import { withCallOptions } from './call-options.ts'
+import { withLockOptions } from './call-options.ts'
+import { leaseInScope, runInScope } from './scope.ts'
 import { acquireInQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LockOptions {
   /** Data to store in the holder's znode, so that operators can see who holds the lock. */
-  readonly data?: Data
+  readonly data?: Data | string
 }
 
 /**
@@ -18,13 +19,14 @@ export interface LockOptions {
  */
 export function dataOf(subject: string, options: LockOptions | undefined): Data {
   checkOptions(subject, options, { data: true })
-  return options?.data ?? null
+  return toData(options?.data ?? null)
 }
 
 export interface InterProcessLock {
   /**
    * Waits for the lock and returns its lease. If the timeout expires or the signal aborts, the call
    * rejects with an error whose code is `requestTimeout`. After an abort, it is an `AbortError`.
+   * With `timeoutMs: 0`, the call takes a free lock and does not wait for one that is held.
    */
   acquire(options?: CallOptions): Promise<Lease>
 }
@@ -34,7 +36,6 @@ export class QueueLock implements InterProcessLock {
   protected readonly zk: ZooKeeper
   /** @internal */
   protected readonly queue: WaitQueue
-  readonly #inside = new AsyncLocalStorage<Lease>()
 
   /** @internal */
   constructor(zk: ZooKeeper, queue: WaitQueue) {
@@ -47,7 +48,7 @@ export class QueueLock implements InterProcessLock {
    * `run` call. Returns undefined outside `run`, or if that lease has been released.
    */
   get outer(): Lease | undefined {
-    const lease = this.#inside.getStore()
+    const lease = leaseInScope(this)
     return lease?.isReleased === false ? lease : undefined
   }
 
@@ -62,21 +63,18 @@ export class QueueLock implements InterProcessLock {
     return outer === undefined ? this.enqueue(this.queue, options) : outer.share()
   }
 
-  /** Acquires the lock, runs `work`, and releases the lock even if `work` throws. */
+  /**
+   * Acquires the lock, runs `work`, and releases the lock even if `work` throws. Calls inside `work`
+   * share its lock, so they do not exclude each other if they run in parallel.
+   */
   async run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    const lease = await this.acquire(options)
-    try {
-      return await this.#inside.run(lease, () => work(lease))
-    } finally {
-      await lease.release()
-    }
+    return runAndRelease(await this.acquire(options), lease => runInScope(this, lease, work))
   }
 
   /** @internal */
   protected enqueue(queue: WaitQueue, options: CallOptions): Promise<Lease> {
-    const subject = { operation: 'acquire', path: queue.directory }
-    return withCallOptions(this.zk, subject, options, signal =>
-      acquireInQueue(this.zk, queue, signal),
+    return withLockOptions(this.zk, queue.directory, options, (signal, mayWait) =>
+      acquireInQueue(this.zk, { ...queue, mayWait }, signal),
     )
   }
 }

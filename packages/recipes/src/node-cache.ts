@@ -41,6 +41,11 @@ export class NodeCache {
     return this.#tree.onChange(({ type, node }) => listener(type === 'deleted' ? undefined : node))
   }
 
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#tree.onError(listener)
+  }
+
   close(): void {
     this.#tree.close()
   }

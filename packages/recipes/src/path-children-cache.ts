@@ -44,11 +44,16 @@ export class PathChildrenCache {
   }
 
   /**
-   * Registers a listener that is called once after a series of changes, when the cache has no more
-   * znodes to read. Returns a function that removes the listener.
+   * Registers a listener that is called once for all changes that the cache has read together.
+   * Returns a function that removes the listener.
    */
   onSettled(listener: Listener<[]>): () => void {
     return this.#tree.onSettled(listener)
+  }
+
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#tree.onError(listener)
   }
 
   close(): void {

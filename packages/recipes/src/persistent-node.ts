@@ -5,15 +5,16 @@
  * The znode can be absent for a moment before it is recreated. If another program uses the same
  * path, both programs share one znode.
  */
-import { checkOptions, CreateMode, isCode } from '@baton/client'
+import { checkOptions, CreateMode, isCode, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForAbsence } from './changes.ts'
 import { ifThere, isOutage } from './keep-trying.ts'
 import { removeOwn } from './lease.ts'
 import { createWithParents, NO_DATA } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
+import { Listeners, report } from './report.ts'
+import type { Listener } from './report.ts'
 import { Task } from './task.ts'
-import { deleteInBackground } from './wait-queue.ts'
 
 export interface PersistentNodeOptions {
   /**
@@ -31,34 +32,41 @@ export class PersistentNode {
   readonly #zk: ZooKeeper
   readonly #mode: NonNullable<PersistentNodeOptions['mode']>
   readonly #task: Task
+  readonly #made: Listeners<[undefined]>
+  #madeCount = 0
   #data: Data
   #isThere = false
-  #onThere: (() => void)[] = []
+  /** True if this object has made the znode, and `close` has not deleted it yet. */
+  #mustRemove = false
 
-  constructor(zk: ZooKeeper, path: string, data: Data, options: PersistentNodeOptions = {}) {
+  constructor(
+    zk: ZooKeeper,
+    path: string,
+    data: Data | string,
+    options: PersistentNodeOptions = {},
+  ) {
     checkOptions(`PersistentNode ${path}`, options, { mode: true })
     this.path = path
     this.#zk = zk
-    this.#data = data ?? NO_DATA
+    this.#data = toData(data ?? NO_DATA)
     this.#mode = options.mode ?? CreateMode.ephemeral
     this.#task = new Task(zk, `PersistentNode ${path}`)
+    this.#made = new Listeners(zk, `PersistentNode ${path}`)
   }
 
   /**
    * Starts maintaining the znode. Resolves once the znode exists, and rejects if it cannot be
-   * created.
+   * created. After a rejection, this object keeps trying until it is closed.
    */
   start(options: CallOptions = {}): Promise<void> {
-    this.#task.start(signal => this.#keep(signal))
+    if (!this.#task.hasStarted) this.#task.start(signal => this.#keep(signal))
     return this.untilThere(options)
   }
 
   untilThere(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'untilThere', path: this.path }
     return withCallOptions(this.#zk, subject, options, signal => {
-      if (this.#isThere) return Promise.resolve()
-      const there = new Promise<void>(resolve => this.#onThere.push(resolve))
-      return orAbort(this.#task.failure, orAbort(signal, there))
+      return this.#isThere ? Promise.resolve() : this.#task.next(this.#made, signal)
     })
   }
 
@@ -67,30 +75,62 @@ export class PersistentNode {
   }
 
   /** Writes new data, which is also used whenever the znode is recreated. */
-  async setData(data: Data, options: CallOptions = {}): Promise<void> {
-    const given = data ?? NO_DATA
+  async setData(data: Data | string, options: CallOptions = {}): Promise<void> {
+    const [zk, before, given] = [this.#zk, this.#data, toData(data ?? NO_DATA)]
     this.#data = given
     const subject = { operation: 'setData', path: this.path, isWrite: true }
-    await withCallOptions(this.#zk, subject, options, signal => {
-      // If the znode is absent, the background task is about to create it with the new data.
-      return ifThere(this.#zk, () => this.#zk.setData(this.path, given, { signal }))
+    try {
+      await withCallOptions(zk, subject, options, signal => this.#write(signal))
+    } catch (error) {
+      // The znode could never be created again with such data.
+      const isInvalid = isCode(error, 'badArguments', 'marshallingError')
+      if (isInvalid && this.#data === given) this.#data = before
+      throw error
+    }
+  }
+
+  async #write(signal: AbortSignal): Promise<void> {
+    const [zk, data, madeCount] = [this.#zk, this.#data, this.#madeCount]
+    if ((await ifThere(zk, () => zk.setData(this.path, data, { signal }))) !== undefined) return
+    if (!this.#task.hasStarted || this.isClosed || this.#madeCount > madeCount) return
+    // The znode is absent, and the background task is about to create it with the new data.
+    await this.#task.next(this.#made, signal).catch((error: unknown) => {
+      if (!this.isClosed) throw error
     })
   }
 
-  /** Stops recreating the znode, and deletes it. */
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#task.errors.add(listener)
+  }
+
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#task.isClosed
+  }
+
+  /** Stops recreating the znode, and deletes it. If the deletion is refused, call it again later. */
   async close(): Promise<void> {
     await this.#task.close()
-    if (!this.#isThere) return
     this.#isThere = false
-    await removeOwn(this.#zk, this.path)
+    if (this.#mustRemove) await removeOwn(this.#zk, this.path)
+    this.#mustRemove = false
   }
 
   async #keep(signal: AbortSignal): Promise<void> {
+    const [zk, path] = [this.#zk, this.path]
+    const removeLate = (): void => {
+      removeOwn(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
+    }
     while (!signal.aborted) {
-      await orAbort(signal, this.#make(), () => deleteInBackground(this.#zk, this))
+      // If only the watching has failed, writing the znode again would wake all its readers.
+      if (!this.#isThere) await orAbort(signal, this.#make(), removeLate)
       this.#isThere = true
-      for (const resolve of this.#onThere.splice(0)) resolve()
-      while (!(await waitForAbsence(this.#zk, this.path, signal)));
+      this.#mustRemove = true
+      this.#madeCount += 1
+      this.#made.tell(undefined)
+      while (!(await waitForAbsence(zk, path, signal)));
+      this.#isThere = false
     }
   }
 

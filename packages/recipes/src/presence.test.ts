@@ -125,7 +125,7 @@ test("a group's member list drops members that leave or die", async () => {
 test('GroupMember and LeaderLatch report invalid data, IDs and paths instead of waiting forever', async () => {
   const world = new World()
   world.run('a', async zk => {
-    const member = new GroupMember(zk, '/group', 'a', { data: 'text' })
+    const member = new GroupMember(zk, '/group', 'a', { data: 7 })
     await expect(member.start()).rejects.toThrow("Buffer.from('text')")
     expect(() => new GroupMember(zk, '/group', 'host/1')).toThrow('must not contain a slash')
     const latch = new LeaderLatch(zk, 'no/path').start()

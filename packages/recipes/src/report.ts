@@ -29,7 +29,10 @@ export class Listeners<T extends readonly unknown[]> {
   }
 
   tell(...args: T): void {
-    for (const { run } of [...this.#all]) {
+    for (const entry of [...this.#all]) {
+      // An earlier listener may have removed this one, or closed the recipe.
+      if (!this.#all.has(entry)) continue
+      const { run } = entry
       // Call the listener inside a promise, so that one `catch` handles both an exception that it
       // throws and the rejection of a promise that it returns.
       new Promise(resolve => resolve(run(...args))).catch((error: unknown) => {

@@ -5,109 +5,82 @@
  * An instance is listed while its program runs, and is registered again after any outage. A listed
  * instance may not respond, because a dead instance stays listed until its session expires.
  */
-import { optionsProblem } from '@baton/client'
-import type { CallOptions, Data, ZooKeeper } from '@baton/client'
+import type { CallOptions, ZooKeeper } from '@baton/client'
+import { writeAndSee } from './call-options.ts'
 import { childrenOf } from './keep-trying.ts'
-import { join, uuid } from './own-znode.ts'
-import { PathChildrenCache } from './path-children-cache.ts'
+import { join, parentOf, uuid } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
 import { Listeners, report } from './report.ts'
 import type { Listener } from './report.ts'
-
-export interface ServiceInstance<T = unknown> {
-  /** The name of the service, which all of its instances share. */
-  readonly name: string
-  /** The unique ID of this instance. Default: a random UUID. */
-  readonly id?: string
-  readonly address?: string | null
-  readonly port?: number | null
-  readonly sslPort?: number | null
-  /**
-   * Application data for the instance, which can be any JSON value. A Java program reads a JSON
-   * object as a Map, or as the class that the object's `'@class'` property names.
-   */
-  readonly payload?: T | null
-}
-
-export interface FoundInstance<T = unknown> extends ServiceInstance<T> {
-  readonly id: string
-  /** The time at which the instance was registered, in milliseconds since 1970. */
-  readonly registrationTimeUTC?: number
-  /** False if a Java program has registered the instance but disabled it for now. */
-  readonly enabled?: boolean
-}
-
-/**
- * The fields that `register` accepts. They include the fields that only Curator sets, so that an
- * instance that was found by a lookup can be passed to `register` unchanged.
- */
-const INSTANCE = {
-  name: true,
-  id: true,
-  address: true,
-  port: true,
-  sslPort: true,
-  payload: true,
-  registrationTimeUTC: true,
-  enabled: true,
-  serviceType: true,
-  uriSpec: true,
-}
+import { decodeInstance, encodeInstance } from './service-instance.ts'
+import type { FoundInstance, ServiceInstance } from './service-instance.ts'
+import { TreeCache } from './tree-cache.ts'
+import type { ChildData } from './tree-cache.ts'
 
 export class ServiceDiscovery<T = unknown> {
   readonly #zk: ZooKeeper
   readonly #path: string
-  readonly #own = new Map<string, PersistentNode>()
+  readonly #own = new Map<string, { readonly node: PersistentNode; readonly mode: string }>()
+  /** The caches behind the open results of `find`, each with the path of its service. */
+  readonly #views = new Map<TreeCache, string>()
+  readonly #errors: Listeners<[Error]>
 
   constructor(zk: ZooKeeper, path: string) {
     this.#zk = zk
     this.#path = path
+    this.#errors = new Listeners(zk, `ServiceDiscovery ${path}`)
   }
 
   /**
    * Registers an instance, or updates it if its ID is already registered. Resolves with the ID once
-   * other programs can find the instance.
+   * other programs can find the instance, and the results of this object's `find` list it.
    */
   async register(instance: ServiceInstance<T>, options: CallOptions = {}): Promise<string> {
-    const problem = optionsProblem(instance, INSTANCE)
-    if (problem !== undefined) throw new RangeError(`the instance of ${instance.name}: ${problem}`)
-    const { name, id = uuid(this.#zk), address = null, port = null, sslPort = null } = instance
-    const written = {
-      name,
-      id,
-      address,
-      port,
-      sslPort,
-      payload: typed(instance.payload ?? null),
-      registrationTimeUTC: this.#zk.runtime.clock.wallTime(),
-      serviceType: 'DYNAMIC',
-      uriSpec: null,
-    }
-    const data = Buffer.from(JSON.stringify(written))
+    const zk = this.#zk
+    const { name, id = uuid(zk) } = instance
+    const { data, mode } = encodeInstance({ ...instance, id }, zk.runtime.clock.wallTime())
     const path = join(join(this.#path, name), id)
+    const subject = { operation: 'register', path, view: { catchUp: () => this.#catchUp(path) } }
     const known = this.#own.get(path)
-    if (known !== undefined) {
-      await known.setData(data, options)
+    if (known !== undefined && !known.node.isClosed) {
+      if (known.mode !== mode) {
+        throw new RangeError(`${path} is registered with another serviceType; unregister it first`)
+      }
+      await writeAndSee(zk, subject, options, signal => known.node.setData(data, { signal }))
       return id
     }
-    const node = new PersistentNode(this.#zk, path, data)
-    this.#own.set(path, node)
+    const node = new PersistentNode(zk, path, data, { mode })
+    node.onError(error => this.#errors.tell(error))
+    this.#own.set(path, { node, mode })
     try {
-      await node.start(options)
+      await writeAndSee(zk, subject, options, signal => node.start({ signal }))
     } catch (error) {
-      // Remove the failed registration from this object, so that the next `register` call for the
-      // same instance starts from the beginning.
-      this.#own.delete(path)
-      await node.close()
+      // The caller may not know the ID, and then could never unregister the instance.
+      this.#remove(node).catch((failure: unknown) => report(zk, `deleting ${path}`, failure))
       throw error
     }
     return id
   }
 
   async unregister({ name, id }: { readonly name: string; readonly id: string }): Promise<void> {
-    const path = join(join(this.#path, name), id)
-    await this.#own.get(path)?.close()
-    this.#own.delete(path)
+    const known = this.#own.get(join(join(this.#path, name), id))
+    if (known !== undefined) await this.#remove(known.node)
+  }
+
+  async #remove(node: PersistentNode): Promise<void> {
+    await node.close()
+    if (this.#own.get(node.path)?.node === node) this.#own.delete(node.path)
+    // A program must be able to end during an outage, so wait for the views only while connected.
+    if (this.#zk.state !== 'connected') return
+    let forget = (): void => {}
+    const disconnected = new Promise(resolve => (forget = this.#zk.onState(resolve)))
+    await Promise.race([this.#catchUp(node.path), disconnected]).finally(forget)
+  }
+
+  /** Brings the views up to date that list the instance at `path`. */
+  #catchUp(path: string): Promise<unknown> {
+    const views = [...this.#views].filter(([, service]) => service === parentOf(path))
+    return Promise.all(views.map(([tree]) => tree.catchUp()))
   }
 
   /** Lists the names of the services that are or were registered. */
@@ -124,9 +97,14 @@ export class ServiceDiscovery<T = unknown> {
     onChange?: Listener<[readonly FoundInstance<T>[]]>,
     options?: CallOptions,
   ): Promise<ServiceCache<T>> {
-    const cache = new ServiceCache<T>(this.#zk, join(this.#path, name), onChange)
+    const path = join(this.#path, name)
+    const tree = new TreeCache(this.#zk, path, { depthMax: 1 })
+    const onClose = (): void => void this.#views.delete(tree)
+    const cache = new ServiceCache<T>(this.#zk, { path, tree, onClose }, onChange)
+    tree.onError(error => this.#errors.tell(error))
+    this.#views.set(tree, path)
     try {
-      await cache.start(options)
+      await tree.start(options)
       return cache
     } catch (error) {
       cache.close()
@@ -134,35 +112,48 @@ export class ServiceDiscovery<T = unknown> {
     }
   }
 
-  /** Unregisters all instances that were registered through this object. */
-  async close(): Promise<void> {
-    const nodes = [...this.#own.values()]
-    this.#own.clear()
-    await Promise.all(nodes.map(node => node.close()))
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#errors.add(listener)
   }
+
+  /**
+   * Unregisters all instances that were registered through this object. The results of `find` stay
+   * up to date until their own `close`, so that a program can finish its work with them.
+   */
+  async close(): Promise<void> {
+    await Promise.all([...this.#own.values()].map(({ node }) => this.#remove(node)))
+  }
+}
+
+interface Source {
+  readonly path: string
+  readonly tree: TreeCache
+  onClose(): void
 }
 
 /** The current instances of one service, kept up to date in memory. */
 export class ServiceCache<T = unknown> {
   readonly #zk: ZooKeeper
-  readonly #cache: PathChildrenCache
+  readonly #source: Source
+  readonly #parsed = new WeakMap<ChildData, readonly FoundInstance<T>[]>()
   #nextAt = 0
   #instances: readonly FoundInstance<T>[] = []
 
   /** @internal */
-  constructor(zk: ZooKeeper, path: string, onChange?: Listener<[readonly FoundInstance<T>[]]>) {
+  constructor(zk: ZooKeeper, source: Source, onChange?: Listener<[readonly FoundInstance<T>[]]>) {
+    const { path, tree } = source
     this.#zk = zk
+    this.#source = source
     const listeners = new Listeners(zk, `ServiceCache ${path}`, onChange)
-    this.#cache = new PathChildrenCache(zk, path)
-    this.#cache.onSettled(() => {
-      this.#instances = this.#readAll()
+    tree.onSettled(() => {
+      this.#instances = [...tree.childrenOf(path).values()].flatMap(node => {
+        const parsed = this.#parsed.get(node) ?? this.#parse(node)
+        this.#parsed.set(node, parsed)
+        return parsed
+      })
       listeners.tell(this.#instances)
     })
-  }
-
-  /** @internal */
-  start(options?: CallOptions): Promise<void> {
-    return this.#cache.start(options)
   }
 
   get instances(): readonly FoundInstance<T>[] {
@@ -176,44 +167,17 @@ export class ServiceCache<T = unknown> {
   }
 
   close(): void {
-    this.#cache.close()
+    this.#source.tree.close()
+    this.#source.onClose()
   }
 
-  #readAll(): readonly FoundInstance<T>[] {
-    const found = [...this.#cache.children.values()].map(({ path, data }) => this.#read(path, data))
-    return found.filter(instance => instance !== undefined)
-  }
-
-  /**
-   * Parses the JSON data in the znode of one service instance. If the data is invalid, the method
-   * logs the error and returns undefined, so that the other instances can still be listed.
-   */
-  #read(path: string, data: Data): FoundInstance<T> | undefined {
+  /** Logs invalid data and returns no instance for it, so that the others can still be listed. */
+  #parse({ path, data }: ChildData): readonly FoundInstance<T>[] {
     try {
-      const found = JSON.parse(String(data ?? '')) as FoundInstance<T>
-      return { ...found, payload: untyped(found.payload) as T }
+      return [decodeInstance(data)]
     } catch (error) {
       report(this.#zk, `reading the service instance ${path}`, error)
-      return undefined
+      return []
     }
   }
-}
-
-/**
- * If the payload of a service instance is an array, wraps it together with a Java class name, as
- * Curator's JSON format requires. Without the class name, a Java program fails to parse this
- * instance, and its whole lookup of the service fails.
- */
-function typed(payload: unknown): unknown {
-  return Array.isArray(payload) ? ['java.util.ArrayList', payload] : payload
-}
-
-function untyped(payload: unknown): unknown {
-  const isTyped = Array.isArray(payload) && payload.length === 2 && isJavaClass(payload[0])
-  return isTyped ? (payload[1] as unknown) : payload
-}
-
-/** True for a Java class name such as `java.lang.Long`, `[I` or `[Ljava.lang.String;`. */
-function isJavaClass(name: unknown): boolean {
-  return typeof name === 'string' && /^(\[+([A-Z]|L.+;)|[\w$]+(\.[\w$]+)+)$/.test(name)
 }

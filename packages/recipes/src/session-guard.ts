@@ -28,6 +28,8 @@ export class SessionGuard {
   private constructor(zk: ZooKeeper) {
     this.#zk = zk
     zk.onState(state => this.#onState(state))
+    // A successor can learn of the session's end before this client gets the server's reply.
+    zk.beforeClose(() => this.#lose())
   }
 
   /**
@@ -57,7 +59,7 @@ export class SessionGuard {
     if (this.#losses.size === 0) return
     // A read-only server has no quorum, so it cannot know whether the session is still valid.
     const isUncertain = state === 'disconnected' || this.#zk.isReadOnly
-    if (state === 'connected' && !isUncertain) return
+    if (state === 'connected' && !isUncertain && !this.#zk.isOver) return
     const { clock } = this.#zk.runtime
     if (!isUncertain || !this.isAlive) return this.#lose()
     this.#cancel = clock.after(this.#aliveUntil - clock.now(), () => this.#lose())

@@ -55,6 +55,11 @@ export class SharedCount {
     return this.#value.onChange(value => listener(decodeCount(value)))
   }
 
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#value.onError(listener)
+  }
+
   close(): void {
     this.#value.close()
   }

@@ -4,13 +4,14 @@
  * Every program sees the latest value shortly after it was set. `trySetValue` is a compare-and-set:
  * it writes only if the value has not changed since the caller read it.
  */
-import { CreateMode, isCode } from '@baton/client'
+import { CreateMode, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { withCallOptions } from './call-options.ts'
-import { NodeCache } from './node-cache.ts'
-import { createIfAbsent, createWithParents, NO_DATA } from './own-znode.ts'
+import { withCallOptions, writeAndSee } from './call-options.ts'
+import { createIfAbsent, NO_DATA } from './own-znode.ts'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
+import { TreeCache } from './tree-cache.ts'
+import { overwrite, writeIfAt } from './writes.ts'
 
 export interface VersionedValue<T> {
   readonly value: T
@@ -24,14 +25,14 @@ export class SharedValue {
   readonly #zk: ZooKeeper
   readonly #path: string
   readonly #seed: Data
-  readonly #cache: NodeCache
+  readonly #cache: TreeCache
 
   /** `seed` is the initial value, which `start` writes if the znode does not exist. */
-  constructor(zk: ZooKeeper, path: string, seed: Data, onChange?: Listener<[Data]>) {
+  constructor(zk: ZooKeeper, path: string, seed: Data | string, onChange?: Listener<[Data]>) {
     this.#zk = zk
     this.#path = path
-    this.#seed = seed
-    this.#cache = new NodeCache(zk, path)
+    this.#seed = toData(seed)
+    this.#cache = new TreeCache(zk, path, { depthMax: 0 })
     if (onChange !== undefined) this.onChange(onChange)
   }
 
@@ -39,8 +40,12 @@ export class SharedValue {
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.#path, isWrite: true }
     return withCallOptions(this.#zk, subject, options, async signal => {
-      await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
-      await this.#cache.start({ signal })
+      try {
+        await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
+      } finally {
+        this.#cache.begin()
+      }
+      await this.#cache.settled({ signal })
     })
   }
 
@@ -50,15 +55,17 @@ export class SharedValue {
 
   /** The value together with the version of its znode. Pass this object to `trySetValue`. */
   get versioned(): VersionedValue<Data> {
-    const { node } = this.#cache
+    const node = this.#cache.get(this.#path)
     return {
       value: node === undefined ? this.#seed : node.data,
       version: node?.stat.version ?? ABSENT,
     }
   }
 
-  async setValue(value: Data, options: CallOptions = {}): Promise<void> {
-    await this.#zk.setData(this.#path, value ?? NO_DATA, options)
+  setValue(value: Data | string, options: CallOptions = {}): Promise<void> {
+    const [zk, path, data] = [this.#zk, this.#path, toData(value ?? NO_DATA)]
+    const subject = { operation: 'setValue', path, view: this.#cache }
+    return writeAndSee(zk, subject, options, signal => overwrite(zk, { path, data, signal }))
   }
 
   /**
@@ -67,21 +74,16 @@ export class SharedValue {
    */
   async trySetValue(
     seen: VersionedValue<unknown>,
-    value: Data,
+    value: Data | string,
     options: CallOptions = {},
   ): Promise<boolean> {
-    const [zk, path, { version }] = [this.#zk, this.#path, seen]
-    try {
-      // The znode did not exist when the caller read the value, so create it. Do not call `setData`
-      // with the version `ABSENT`: its value is -1, which ZooKeeper takes to mean any version.
-      if (version === ABSENT) {
-        await createWithParents(zk, path, value, CreateMode.persistent, options)
-      } else await zk.setData(path, value ?? NO_DATA, { ...options, version })
-      return true
-    } catch (error) {
-      if (isCode(error, 'badVersion', 'nodeExists', 'noNode')) return false
-      throw error
-    }
+    const [zk, path, data] = [this.#zk, this.#path, toData(value ?? NO_DATA)]
+    // `ABSENT` is -1, which ZooKeeper would take to mean any version.
+    const version = seen.version === ABSENT ? undefined : seen.version
+    const subject = { operation: 'trySetValue', path, view: this.#cache }
+    return writeAndSee(zk, subject, options, signal =>
+      writeIfAt(zk, version, { path, data, signal }),
+    )
   }
 
   /**
@@ -91,6 +93,11 @@ export class SharedValue {
   onChange(listener: Listener<[Data]>): () => void {
     checkListener(listener)
     return this.#cache.onChange(() => listener(this.value))
+  }
+
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#cache.onError(listener)
   }
 
   close(): void {

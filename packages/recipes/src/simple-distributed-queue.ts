@@ -7,7 +7,7 @@
  * `mayHaveHappened` property is true. To find the oldest item, a consumer lists all items, so the
  * queue should hold at most a few thousand.
  */
-import { CreateMode, orAbsent } from '@baton/client'
+import { CreateMode, orAbsent, toData } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
@@ -26,13 +26,13 @@ export class SimpleDistributedQueue {
     this.#path = path
   }
 
-  offer(data: Data, options: CallOptions = {}): Promise<void> {
+  offer(data: Data | string, options: CallOptions = {}): Promise<void> {
     return this.#withOptions('offer', options, async signal => {
       for (;;) {
         try {
           const path = join(this.#path, await this.#nextPrefix(signal))
           const mode = CreateMode.persistentSequential
-          await createWithParents(this.#zk, path, data, mode, { signal })
+          await createWithParents(this.#zk, path, toData(data), mode, { signal })
           return
         } catch (error) {
           if (!isOutage(this.#zk, error) || error.mayHaveHappened) throw error

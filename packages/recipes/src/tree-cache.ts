@@ -10,16 +10,19 @@
  * fires, its znode is read again. Several events for the same znode are combined into one read.
  */
 import { checkOptions, isCode } from '@baton/client'
-import type { CallOptions, Data, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
+import type { CallOptions, ReadData, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
 import { orAbort, withCallOptions } from './call-options.ts'
-import { ifThere, keepTrying } from './keep-trying.ts'
+import { stopWatching } from './changes.ts'
+import { ifThere, keepTrying, mayPass, RETRY_MS } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
+import { pause } from './pause.ts'
+import { ReadRounds, READS_MAX } from './read-rounds.ts'
 import { Listeners, report, wasClosed } from './report.ts'
 import type { Listener } from './report.ts'
 
 export interface ChildData {
   readonly path: string
-  readonly data: Data
+  readonly data: ReadData
   readonly stat: Stat
 }
 
@@ -42,11 +45,8 @@ interface Entry {
   readonly children: Set<string>
 }
 
-/**
- * The maximum number of znodes that the cache reads at the same time. Without a limit, a large tree
- * would fill the client's request queue.
- */
-const READS_MAX = 256
+/** The cache checks the ACL of its root after this many pauses of `RETRY_MS`. */
+const PAUSES_PER_ACL_CHECK = 5
 
 export class TreeCache {
   readonly #zk: ZooKeeper
@@ -54,22 +54,20 @@ export class TreeCache {
   readonly #depthMax: number
   readonly #listeners: Listeners<[CacheEvent]>
   readonly #settledListeners: Listeners<[]>
+  readonly #errors: Listeners<[Error]>
   /** True if a change was reported since the `onSettled` listeners were last called. */
   #hasChanges = false
   readonly #entries = new Map<string, Entry>()
-  readonly #stale = new Set<string>()
-  readonly #reading = new Set<string>()
+  readonly #rounds = new ReadRounds({
+    read: (path, wasStale) =>
+      this.#read(path, wasStale).catch(error => this.#onFailure(path, error)),
+    onRoundEnd: () => this.#tellSettled(),
+  })
+  /** The paths on which this cache may have a watch. */
+  readonly #watched = new Set<string>()
   readonly #ends = new AbortController()
-  #waiting: { readonly resolve: () => void; readonly reject: (error: unknown) => void }[] = []
-  /**
-   * The error that stopped the cache. It is set when the client has ended and will not reconnect.
-   */
-  #failure: unknown
-  /**
-   * Maps the path of each znode that could not be read to the error. The cache tries to read such a
-   * znode again when it next changes.
-   */
-  readonly #unread = new Map<string, unknown>()
+  /** The error of each znode that could not be read, with the oldest attempt first. */
+  readonly #unread = new Map<string, Error>()
   #hasStarted = false
 
   constructor(zk: ZooKeeper, path: string, options: TreeCacheOptions = {}) {
@@ -80,6 +78,7 @@ export class TreeCache {
     this.#depthMax = depthMax ?? Number.POSITIVE_INFINITY
     this.#listeners = new Listeners(zk, this.#name, onChange)
     this.#settledListeners = new Listeners(zk, this.#name)
+    this.#errors = new Listeners(zk, this.#name)
   }
 
   get #name(): string {
@@ -88,29 +87,35 @@ export class TreeCache {
 
   /**
    * Starts the cache. Resolves when the whole tree has been read and reported to the listeners.
-   * Rejects if a znode cannot be read, for example if its child list exceeds the client's
-   * `responseBytesMax`. If the `signal` option aborts or `timeoutMs` expires, the promise rejects,
-   * but the cache keeps reading until it is closed.
+   * Rejects if a znode cannot be read, except that a descendant whose ACL forbids reading is only
+   * left out. After a rejection, the cache keeps trying until it is closed.
    */
   start(options?: CallOptions): Promise<void> {
-    if (this.#hasStarted) throw new Error(`${this.#name} was already started`)
-    this.#hasStarted = true
-    this.#mark(this.#root)
+    this.begin()
     return this.settled(options)
   }
 
-  /** Resolves when the cache reflects every watch event that the client has received. */
-  settled(options?: CallOptions): Promise<void> {
-    if (options === undefined) return this.#whenSettled()
-    const subject = { operation: 'read into the cache', path: this.#root }
-    return withCallOptions(this.#zk, subject, options, ends => orAbort(ends, this.#whenSettled()))
+  /** @internal Starts the cache, unless it runs already, and does not wait for it. */
+  begin(): void {
+    if (this.#hasStarted) return
+    this.#hasStarted = true
+    this.#rounds.markStale(this.#root)
+    void this.#recover()
   }
 
-  #whenSettled(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject })
-      if (this.#isSettled || this.#failure !== undefined) this.#answerWaiting()
+  /** Resolves when the cache reflects every watch event that the client has received so far. */
+  settled(options: CallOptions = {}): Promise<void> {
+    const subject = { operation: 'read into the cache', path: this.#root }
+    return withCallOptions(this.#zk, subject, options, async signal => {
+      await orAbort(signal, this.catchUp())
+      for (const [path, error] of this.#unread) if (!this.#isLeftOut(path, error)) throw error
     })
+  }
+
+  /** @internal Like `settled`, but never rejects. */
+  catchUp(): Promise<void> {
+    this.#retryUnread()
+    return this.#rounds.caughtUp
   }
 
   get(path: string): ChildData | undefined {
@@ -141,11 +146,16 @@ export class TreeCache {
   }
 
   /**
-   * Registers a listener that is called once after a series of changes, when the cache has no more
-   * znodes to read. Returns a function that removes the listener.
+   * Registers a listener that is called once for all changes that the cache has read together.
+   * Returns a function that removes the listener.
    */
   onSettled(listener: Listener<[]>): () => void {
     return this.#settledListeners.add(listener)
+  }
+
+  /** Registers a listener for errors in the background. Returns a function that removes it. */
+  onError(listener: Listener<[Error]>): () => void {
+    return this.#errors.add(listener)
   }
 
   /** Stops updating the cache and removes all listeners. The cached data stays readable. */
@@ -154,93 +164,100 @@ export class TreeCache {
     this.#ends.abort(new Error(`${this.#name} was closed`))
     this.#listeners.clear()
     this.#settledListeners.clear()
-    this.#stale.clear()
+    this.#errors.clear()
     this.#unread.clear()
-    for (const path of [this.#root, ...this.#entries.keys()]) this.#zk.unwatch(path, this.#watch)
-    this.#tellSettled()
+    void stopWatching(this.#zk, [...this.#watched], this.#watch)
+    this.#watched.clear()
   }
 
-  readonly #watch = (event: WatchedEvent): void => this.#mark(event.path)
+  readonly #watch = (event: WatchedEvent): void => this.#rounds.markStale(event.path)
 
-  #mark(path: string): void {
-    if (this.#ends.signal.aborted) return
-    this.#stale.add(path)
-    this.#readMore()
+  /** Looks for the changes that no watch reports, until the cache or the client ends. */
+  async #recover(): Promise<void> {
+    for (let count = 1; await pause(this.#zk, RETRY_MS, this.#ends.signal); count += 1) {
+      this.#retryUnread()
+      if (count % PAUSES_PER_ACL_CHECK === 0 && (await this.#hasNewAcl())) {
+        for (const path of [this.#root, ...this.#entries.keys()]) this.#rounds.markStale(path)
+      }
+    }
+    // If the session has ended for good, this read fails, and the listeners learn why.
+    if (!wasClosed(this.#zk)) this.#rounds.markStale(this.#root)
   }
 
-  get #isSettled(): boolean {
-    return this.#stale.size === 0 && this.#reading.size === 0
+  #retryUnread(): void {
+    const passing = [...this.#unread].filter(([, error]) => mayPass(this.#zk, error))
+    for (const [path] of passing.slice(0, READS_MAX)) this.#rounds.markStale(path)
   }
 
-  #readMore(): void {
-    for (const path of this.#stale) {
-      if (this.#reading.size >= READS_MAX) return
-      if (this.#reading.has(path)) continue
-      this.#stale.delete(path)
-      this.#reading.add(path)
-      this.#read(path)
-        .catch((error: unknown) => this.#onFailure(path, error))
-        .finally(() => {
-          this.#reading.delete(path)
-          this.#readMore()
-          if (this.#isSettled) this.#tellSettled()
-        })
+  /**
+   * True if the root's ACL has changed since the root was read. If a znode changes while its ACL
+   * forbids reading, the server drops the watch without sending an event.
+   */
+  async #hasNewAcl(): Promise<boolean> {
+    if (this.#unread.has(this.#root)) return false
+    try {
+      const stat = await this.#zk.exists(this.#root, { signal: this.#ends.signal })
+      const known = this.get(this.#root)?.stat
+      return stat?.aversion !== known?.aversion || stat?.czxid !== known?.czxid
+    } catch (error) {
+      // Other errors say nothing about the ACL, and the next check follows soon.
+      return isCode(error, 'noAuth')
     }
   }
 
   #tellSettled(): void {
-    if (this.#hasChanges) {
-      this.#hasChanges = false
-      this.#settledListeners.tell()
-    }
-    this.#answerWaiting()
+    if (!this.#hasChanges) return
+    this.#hasChanges = false
+    this.#settledListeners.tell()
   }
 
-  #answerWaiting(): void {
-    const waiting = this.#waiting
-    this.#waiting = []
-    const failure = this.#failure ?? [...this.#unread.values()][0]
-    for (const { resolve, reject } of waiting) {
-      if (failure === undefined) resolve()
-      else reject(failure)
-    }
+  #isLeftOut(path: string, error: Error): boolean {
+    return path !== this.#root && isCode(error, 'noAuth')
   }
 
-  /**
-   * Handles an error from reading a znode. If the znode's ACL denies the read, the znode is left
-   * out of the cache. If the client has ended and will not reconnect, the cache stops.
-   */
-  #onFailure(path: string, error: unknown): void {
-    if (this.#ends.signal.aborted) return
-    if (isCode(error, 'noAuth')) this.#drop(path)
-    else this.#unread.set(path, error)
-    if (this.#zk.isOver) {
-      const isNews = this.#failure === undefined && !wasClosed(this.#zk)
-      this.#failure = error
-      if (!isNews) return
+  #onFailure(path: string, error: Error): readonly string[] {
+    // The end of the client is one error, not one for each znode.
+    const at = this.#zk.isOver ? this.#root : path
+    if (this.#ends.signal.aborted || !this.#isWanted(at)) return []
+    const isNews = !this.#unread.delete(at)
+    if (this.#isLeftOut(at, error)) this.#evict(at)
+    this.#unread.set(at, error)
+    if (isNews && !wasClosed(this.#zk)) {
+      report(this.#zk, `reading ${path} for ${this.#name}`, error)
+      this.#errors.tell(error)
     }
-    report(this.#zk, `reading ${path} for ${this.#name}`, error)
+    return []
   }
 
-  async #read(path: string): Promise<void> {
+  /** Reads a znode, and returns the znodes that must be read next. */
+  async #read(path: string, wasStale: boolean): Promise<readonly string[]> {
     const zk = this.#zk
-    const options = { watch: this.#watch, signal: this.#ends.signal }
+    const { signal } = this.#ends
+    if (signal.aborted) return []
+    const options = { watch: this.#watch, signal }
     const hasChildren = this.#depthOf(path) < this.#depthMax
+    this.#watched.add(path)
     const found = await ifThere(zk, () =>
       Promise.all([
         zk.getData(path, options),
         hasChildren ? zk.getChildren(path, options) : undefined,
       ]),
     )
-    if (this.#ends.signal.aborted) return
+    if (signal.aborted) return []
     this.#unread.delete(path)
-    if (found === undefined) return this.#onAbsent(path)
+    if (found === undefined) return this.#onAbsent(path, wasStale)
     // Discard the result if the znode no longer belongs in the cache. That happens if its parent
     // was read again in the meantime and no longer lists it as a child.
-    if (!this.#isWanted(path)) return this.#zk.unwatch(path, this.#watch)
+    if (!this.#isWanted(path)) {
+      this.#watched.delete(path)
+      void stopWatching(zk, [path], this.#watch)
+      return []
+    }
+    // The znode may have been dropped and listed again while it was read.
+    this.#watched.add(path)
     const [{ data, stat }, listed] = found
     this.#keep({ path, data, stat })
-    if (listed !== undefined) this.#keepChildren(path, listed.children)
+    return listed === undefined ? [] : this.#keepChildren(path, listed.children)
   }
 
   /**
@@ -248,12 +265,20 @@ export class TreeCache {
    * outdated, so the parent is read again. If `path` is the root of the cache, the method instead
    * sets a watch that fires when the root is created.
    */
-  async #onAbsent(path: string): Promise<void> {
+  async #onAbsent(path: string, wasStale: boolean): Promise<readonly string[]> {
+    const { signal } = this.#ends
     this.#drop(path)
-    if (path !== this.#root) return this.#mark(parentOf(path))
-    const options = { watch: this.#watch, signal: this.#ends.signal }
-    const stat = await keepTrying(this.#zk, () => this.#zk.exists(path, options))
-    if (stat !== undefined) this.#mark(path)
+    if (signal.aborted) return []
+    if (path === this.#root) {
+      this.#watched.add(path)
+      const options = { watch: this.#watch, signal }
+      return (await keepTrying(this.#zk, () => this.#zk.exists(path, options))) ? [path] : []
+    }
+    // A round that shows a deletion must also show a replacement that was created before it. For
+    // znodes that the round has only discovered, that could go on forever.
+    if (wasStale) return [parentOf(path)]
+    this.#rounds.markStale(parentOf(path))
+    return []
   }
 
   #isWanted(path: string): boolean {
@@ -273,27 +298,31 @@ export class TreeCache {
     this.#tell({ type: 'changed', node, previous })
   }
 
-  #keepChildren(path: string, names: readonly string[]): void {
+  /** Stores the names of a znode's children, and returns the paths of the new ones. */
+  #keepChildren(path: string, names: readonly string[]): readonly string[] {
     const known = this.#entries.get(path)?.children
-    if (known === undefined) return
+    if (known === undefined) return []
     const present = new Set(names)
     for (const name of known) if (!present.has(name)) this.#drop(join(path, name))
-    for (const name of names) {
-      if (known.has(name)) continue
-      known.add(name)
-      this.#mark(join(path, name))
-    }
+    const added = names.filter(name => !known.has(name))
+    for (const name of added) known.add(name)
+    return added.map(name => join(path, name))
   }
 
-  /** Removes a znode and its descendants from the cache, children first. */
+  /** Forgets a znode and its descendants. */
   #drop(path: string): void {
     this.#unread.delete(path)
     this.#entries.get(parentOf(path))?.children.delete(nameOf(path))
+    if (this.#watched.delete(path)) this.#zk.unwatch(path, this.#watch)
+    this.#evict(path)
+  }
+
+  /** Removes a znode and its descendants, children first. Its parent still knows its name. */
+  #evict(path: string): void {
     const entry = this.#entries.get(path)
     if (entry === undefined) return
     for (const name of [...entry.children]) this.#drop(join(path, name))
     this.#entries.delete(path)
-    this.#zk.unwatch(path, this.#watch)
     this.#tell({ type: 'deleted', node: entry.node })
   }
 

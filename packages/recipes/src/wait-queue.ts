@@ -6,10 +6,11 @@
 import { orAbsent } from '@baton/client'
 import type { CreateMode, Data, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
-import { Hold, Lease, removeOwn } from './lease.ts'
+import { childrenOf } from './keep-trying.ts'
+import { Hold, Lease, removeUnique } from './lease.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
-import { orAbort } from './call-options.ts'
+import { notFree, orAbort } from './call-options.ts'
 import { report } from './report.ts'
 import { listInOrder } from './sequence-order.ts'
 import type { Sequence } from './sequence-order.ts'
@@ -19,6 +20,8 @@ export interface WaitQueue extends Sequence {
   readonly name: string
   readonly data: Data
   readonly mode?: typeof CreateMode.ephemeral
+  /** If false, the client leaves the queue with an error instead of waiting for a predecessor. */
+  readonly mayWait?: boolean
   /**
    * Returns the name of the znode that the waiter at index `at` must wait for. Returns undefined if
    * that waiter has the lock.
@@ -58,6 +61,18 @@ export async function acquireInQueue(
 }
 
 /**
+ * Rejects if the queue cannot be listed. An election checks this before it tries again, because a
+ * client that may only create znodes would leave another one behind with each attempt.
+ */
+export async function checkReadable(
+  zk: ZooKeeper,
+  queue: WaitQueue,
+  signal: AbortSignal,
+): Promise<void> {
+  await childrenOf(zk, queue.directory, { signal })
+}
+
+/**
  * Waits until this client's znode has reached the position in the queue that holds the lock.
  * Returns false if the znode was deleted or its session expired. The caller must then join the
  * queue again with a new znode.
@@ -77,6 +92,7 @@ async function waitForPredecessors(
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true
+    if (queue.mayWait === false) throw notFree(directory)
     // Wait for the preceding znode to disappear, and then list the queue again. Its deletion does
     // not prove that this client has the lock: this client's own znode might have been deleted too,
     // and the next waiter would then have the lock.
@@ -100,7 +116,7 @@ export function isOfThisSession(zk: ZooKeeper, { stat }: OwnZnode): boolean {
 
 /** Deletes a znode without waiting for the result. A failure is logged. */
 export function deleteInBackground(zk: ZooKeeper, { path }: { readonly path: string }): void {
-  removeOwn(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
+  removeUnique(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
 }
 
 /**

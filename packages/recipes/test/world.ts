@@ -79,6 +79,11 @@ export class World {
     for (const host of hosts) this.#servers.get(host).process.kill()
   }
 
+  /** The number of watches that the only server keeps. */
+  get watchCount() {
+    return this.#servers.get('zk').server.status().tree.watchCount
+  }
+
   /** Calls `run` once, as soon as `check` returns true. */
   when(check, run) {
     if (check()) return run()
@@ -96,6 +101,7 @@ export class World {
         connectString: this.connectString,
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
         renewSession: true,
+        tracesCallers: true,
         ...options,
       })
       self.onExit(() => (this.#running -= 1))
