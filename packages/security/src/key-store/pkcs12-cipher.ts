@@ -85,7 +85,11 @@ function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): 
  * legacy provider is loaded, which it is not by default.
  */
 async function decryptRc2(key: Buffer, iv: Buffer, ciphertext: Buffer): Promise<Buffer> {
-  const { default: forge } = await import('node-forge')
+  // These two parts are a sixth of the package, which every bundle would otherwise contain.
+  // @ts-expect-error: only the whole package has type declarations.
+  await import('node-forge/lib/rc2.js')
+  // @ts-expect-error: as above.
+  const forge = (await import('node-forge/lib/forge.js')).default as typeof import('node-forge')
   const text = (bytes: Buffer): string => bytes.toString('latin1')
   const cipher = forge.rc2.createDecryptionCipher(text(key), key.length * 8)
   cipher.start(text(iv))
