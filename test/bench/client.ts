@@ -52,6 +52,18 @@ const FIGURES: Readonly<Record<string, Figure>> = {
     ...{ name: 'KB of an idle session, 1,000 in one process', unit: '', goal: 'at most 25' },
     ...{ work: ['sessions', 1_000], beside: undefined },
   },
+  'used-memory': {
+    ...{ name: 'memory after 100,000 lock objects / after 5,000', unit: '', goal: 'about 1' },
+    ...{ work: ['usedLocks', 100_000], beside: undefined },
+  },
+  'used-await': {
+    ...{
+      name: 'time of an await after 100,000 lock objects / after 5,000',
+      unit: '',
+      goal: 'about 1',
+    },
+    ...{ work: ['usedLocks', 100_000], beside: undefined, isCost: true },
+  },
 }
 
 export const CLIENT_FIGURES: readonly string[] = Object.keys(FIGURES)

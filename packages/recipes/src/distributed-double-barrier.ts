@@ -74,17 +74,22 @@ export class DistributedDoubleBarrier {
    */
   leave(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
+    const own = this.#own
     const subject = { operation: 'leave', path: this.#path }
     return withCallOptions(zk, subject, options, async signal => {
       for (;;) {
         const names = await this.#members(signal)
         const [first, last] = [names[0], names.at(-1)]
-        const isFirst = first === nameOf(this.#own)
-        if (!isFirst || names.length === 1) await remove(zk, this.#own, { signal })
+        const isFirst = first === nameOf(own)
+        if (!isFirst || names.length === 1) await remove(zk, own, { signal })
         if (first === undefined || last === undefined || (isFirst && names.length === 1)) break
         await waitForAbsence(zk, join(this.#path, isFirst ? last : first), signal)
       }
       await remove(zk, join(this.#path, READY), { signal })
+    }).catch((error: unknown) => {
+      // This member has finished, so its znode must not keep the others waiting.
+      deleteInBackground(zk, { path: own })
+      throw error
     })
   }
 

@@ -15,7 +15,7 @@ import { listInOrder } from './sequence-order.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
 import { untilAnyAborts, withCallOptions } from './call-options.ts'
-import { Listeners } from './report.ts'
+import { checkListener, Listeners } from './report.ts'
 import type { Listener } from './report.ts'
 import { Task } from './task.ts'
 import { acquireInQueue, checkReadable, fifoQueue } from './wait-queue.ts'
@@ -47,7 +47,7 @@ export class LeaderLatch {
     this.#zk = zk
     this.#queue = fifoQueue(path, 'latch-', Buffer.from(options.id ?? ''))
     this.#task = new Task(zk, name)
-    this.#isLeader = new Listeners(zk, name, options.isLeader)
+    this.#isLeader = new Listeners(zk, name, options.isLeader && endingOnAbort(options.isLeader))
     this.#notLeader = new Listeners(zk, name, options.notLeader)
   }
 
@@ -101,6 +101,20 @@ export class LeaderLatch {
     this.#lease = undefined
     this.#notLeader.tell()
     await lease.release()
+  }
+}
+
+/** A leader that passes its signal on ends with the error of the abort, which is no failure. */
+function endingOnAbort(lead: Listener<[Lease]>): Listener<[Lease]> {
+  checkListener(lead)
+  return async lease => {
+    try {
+      await lead(lease)
+    } catch (error) {
+      const { aborted, reason } = lease.signal
+      if (!aborted || (error !== reason && (error as Error | undefined)?.cause !== reason))
+        throw error
+    }
   }
 }
 

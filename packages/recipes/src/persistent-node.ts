@@ -124,7 +124,7 @@ export class PersistentNode {
     }
     while (!signal.aborted) {
       // If only the watching has failed, writing the znode again would wake all its readers.
-      if (!this.#isThere) await orAbort(signal, this.#make(), removeLate)
+      if (!this.#isThere) await orAbort(signal, this.#make(signal), removeLate)
       this.#isThere = true
       this.#mustRemove = true
       this.#madeCount += 1
@@ -138,20 +138,24 @@ export class PersistentNode {
    * Creates the znode. If the znode already exists, for example from this client's previous
    * session, this method updates its data instead.
    */
-  async #make(): Promise<void> {
+  async #make(signal: AbortSignal): Promise<void> {
     const zk = this.#zk
-    for (;;) {
+    for (let mayExist = false; ;) {
       const data = this.#data
       try {
         await createWithParents(zk, this.path, data, this.#mode)
         // `setData` may have changed the data while the parents were being created. In that case,
         // loop again to write the new data.
         if (data === this.#data) return
+        mayExist = true
       } catch (error) {
         if (isCode(error, 'nodeExists')) {
           const set = await ifThere(zk, () => zk.setData(this.path, this.#data))
           if (set !== undefined) return
-        } else if (!isOutage(zk, error)) throw error
+        } else if (isOutage(zk, error)) mayExist ||= error.mayHaveHappened
+        else throw error
+        // After `close`, continue only to get a znode that may exist deleted.
+        if (!mayExist) signal.throwIfAborted()
       }
     }
   }

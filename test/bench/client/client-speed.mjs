@@ -3,6 +3,7 @@
  * arguments are `KIND SERVER WARM_MS MS COUNT`. For `reads` and `locks` it prints the operations
  * per second and the microseconds of processor time for each. For `sessions` it prints the bytes
  * per session. `readsOfOther` uses node-zookeeper-client, whose folder is a further argument.
+ * `usedLocks` prints the growth of the memory and of an `await`'s cost, as factors.
  */
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -51,6 +52,36 @@ const WORK = {
   },
 }
 
+function memory() {
+  for (let at = 0; at < 4; at += 1) globalThis.gc()
+  const { heapUsed, external } = process.memoryUsage()
+  return heapUsed + external
+}
+
+/** Returns the time of the fastest of many short runs, which other processes have not disturbed. */
+async function awaitCost() {
+  let leastMs = Infinity
+  for (let run = 0; run < 200; run += 1) {
+    const beganMs = performance.now()
+    for (let at = 0; at < 2_000; at += 1) await at
+    leastMs = Math.min(leastMs, performance.now() - beganMs)
+  }
+  return leastMs
+}
+
+async function growthByUsedLocks() {
+  const zk = new ZooKeeper(server)
+  const useUntil = async total => {
+    const use = async (_, lane) => {
+      while (done++ < total) await new InterProcessMutex(zk, `/used/${lane}`).run(() => {})
+    }
+    await Promise.all(Array.from({ length: 100 }, use))
+    return [memory(), await awaitCost()]
+  }
+  const before = await useUntil(count / 20)
+  return (await useUntil(count)).map((after, at) => after / before[at])
+}
+
 async function bytesOfSession() {
   // The first sessions allocate memory that all sessions share, so they are not measured.
   const connect = async () => {
@@ -59,11 +90,6 @@ async function bytesOfSession() {
     return zk
   }
   await Promise.all(Array.from({ length: 50 }, connect))
-  const memory = () => {
-    for (let at = 0; at < 4; at += 1) globalThis.gc()
-    const { heapUsed, external } = process.memoryUsage()
-    return heapUsed + external
-  }
   await sleep(Number(warmMs))
   const before = memory()
   const clients = []
@@ -75,6 +101,8 @@ async function bytesOfSession() {
 
 if (kind === 'sessions') {
   console.log(await bytesOfSession())
+} else if (kind === 'usedLocks') {
+  console.log((await growthByUsedLocks()).join(' '))
 } else {
   await WORK[kind]()
   await sleep(Number(warmMs))

@@ -38,7 +38,7 @@ const SLOW = [
   'packages/journal/src/journal-node/{directory-watch,journal-node-restoring}.test.ts',
   'packages/journal/src/journal-node/sync/{long-manifest,wanted-segments}.test.ts',
   'packages/journal/src/writer/quorum-input-stream.test.ts',
-  'packages/recipes/src/{caches,locks,presence,shared}.test.ts',
+  'packages/recipes/src/{caches,contract,locks,presence,shared}.test.ts',
   'packages/reference-namenode/src/{shared-journal,take-over}.test.ts',
   'packages/runtime/src/node/{log-file,node-exec-group,node-tls}.test.ts',
   'packages/security/src/key-store/read-key-store.test.ts',

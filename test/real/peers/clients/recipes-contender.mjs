@@ -55,7 +55,14 @@ void repeat(async () => {
   await sleep(20)
 })
 const discovery = new recipes.ServiceDiscovery(zk, '/peers/services')
-await discovery.register({ name: 'peer', id: name, port: 1, payload: `of ${name}` })
+await discovery.register({
+  name: 'peer',
+  id: name,
+  port: 1,
+  payload: `of ${name}`,
+  enabled: true,
+  uriSpec: '{scheme}://{id}:{port}',
+})
 const peers = await discovery.find('peer')
 void repeat(async () => {
   const seen = peers.instances.map(({ id, payload }) => `${id}=${payload}`).toSorted()

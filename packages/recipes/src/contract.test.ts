@@ -1,0 +1,307 @@
+/** Checks the contract in the README for every recipe. */
+import { CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Perms, ZooKeeper } from '@baton/client'
+import { describe, expect, test } from 'vitest'
+import { LOCKS, TABLE } from '../test/contract-table.ts'
+import { World } from '../test/world.ts'
+import * as recipes from './index.ts'
+
+const allowing = perms => [{ perms, id: { scheme: 'world', id: 'anyone' } }]
+const nothing = () => {}
+const ROUND_TRIP_MS = 80
+
+/** Runs a program with two clients: `zk` is far from the server, and `near` is close to it. */
+async function run(program, options = {}) {
+  const world = new World()
+  const timers = new Set()
+  let near
+  let isDone = false
+  const until = check => new Promise(resolve => world.when(check, resolve))
+  world.run('near', async zk => {
+    near = zk
+    await until(() => isDone)
+  })
+  world.run('far', async ({ runtime }, wait) => {
+    const after = (ms, then) => {
+      const cancel = runtime.clock.after(ms, () => timers.delete(cancel) && then())
+      timers.add(cancel)
+      return () => timers.delete(cancel) && cancel()
+    }
+    const clock = { after, now: () => runtime.clock.now(), wallTime: () => 0 }
+    const given = { runtime: { ...runtime, clock }, connectString: 'zk', tracesCallers: true }
+    const zk = new ZooKeeper({ ...given, ...options })
+    await zk.exists('/')
+    const ownTimerCount = timers.size
+    const leftBehind = async () => {
+      await wait(10 * ROUND_TRIP_MS)
+      const znodes = await zk.getEphemerals()
+      return { timers: timers.size - ownTimerCount, watches: world.watchCount, znodes }
+    }
+    await program({ zk, near, wait, until, world, leftBehind })
+    await zk.close()
+    await wait(1)
+    expect(timers.size).toBe(0)
+    isDone = true
+  })
+  world.sim.network.setLink('far', 'zk', { minMs: ROUND_TRIP_MS / 2, maxMs: ROUND_TRIP_MS / 2 })
+  await world.end()
+}
+
+const CLEAN = { timers: 0, watches: 0, znodes: [] }
+
+async function subtree(zk, path) {
+  const { children } = await zk.getChildren(path)
+  return [path, ...(await Promise.all(children.map(name => subtree(zk, `${path}/${name}`)))).flat()]
+}
+
+test('the table has a row for every recipe', () => {
+  expect(Object.keys(TABLE).toSorted()).toEqual(Object.keys(recipes).toSorted())
+})
+
+describe.each(Object.entries(TABLE))('%s', (name, row) => {
+  const make = (zk, told = nothing, id = 'one') => row(zk, told, id)
+  const has = make({ runtime: { random: { bytes: count => new Uint8Array(count) } } })
+  const testIf = (applies, title, program, options) =>
+    applies && test(title, () => run(program, options))
+
+  for (const ended of ['recipe', 'client']) {
+    const isRelease = ended === 'recipe' && name in LOCKS
+    const title = isRelease
+      ? "a holder's own release does not abort the signal"
+      : `closing the ${ended} aborts the signal before the successor gets in`
+    testIf(has.lease, title, async ({ zk, near, wait }) => {
+      const first = make(zk)
+      await first.start()
+      const second = make(near)
+        .start()
+        .then(() => first.lease().signal.aborted)
+      await wait(5 * ROUND_TRIP_MS)
+      await (ended === 'client' ? zk : first).close()
+      expect(await second).toBe(!isRelease)
+    })
+  }
+
+  testIf(
+    has.write,
+    'a program sees its own write, also after waiting out an outage',
+    async ({ zk, world, until }) => {
+      const one = make(zk)
+      await one.start()
+      for (const number of [5, 6, 7]) {
+        // A plain cache is written through the client, which does not wait.
+        if (number === 7 && !name.endsWith('Cache')) {
+          world.restartServer(1_500)
+          await until(() => zk.state === 'disconnected')
+        }
+        await one.write(number)
+        expect(await one.read()).toBe(number)
+      }
+    },
+  )
+
+  testIf(
+    has.isView,
+    'the view starts and follows while the data keeps changing',
+    async ({ zk, near, wait, world }) => {
+      const writer = make(near, nothing, 'writer')
+      let told
+      const reader = make(zk, () => isStarted && (told = reader.read()))
+      let isStarted = false
+      await writer.start()
+      void reader.start().then(() => (isStarted = true))
+      while (world.sim.now < 2_000) {
+        await writer.write(Math.round(world.sim.now))
+        await wait(20)
+      }
+      expect(world.sim.now - told).toBeLessThan(3 * ROUND_TRIP_MS)
+    },
+  )
+
+  testIf(
+    true,
+    'a wrong ACL reaches the caller and the listener, and the recipe recovers',
+    async ({ zk, near, wait }) => {
+      await near.create('/app/it', '\0'.repeat(8), { parents: true, acl: allowing(Perms.admin) })
+      const one = make(zk)
+      const errors = []
+      one.onError?.(error => errors.push(error.codeName))
+      await expect(one.start()).rejects.toMatchObject({ codeName: 'noAuth' })
+      await wait(3_000)
+      if (has.onError) expect(errors).toContain('noAuth')
+      await near.setACL('/app/it', OPEN_ACL_UNSAFE)
+      if (has.onError && !has.needsNewStart) await wait(3_000)
+      else await one.start()
+      if (has.lease) expect(one.lease().isHeld).toBe(true)
+      if (!has.write) return
+      const writer = has.isView ? make(near, nothing, 'writer') : one
+      if (has.isView) await writer.start()
+      await writer.write(7)
+      await wait(5 * ROUND_TRIP_MS)
+      expect(await one.read()).toBe(7)
+    },
+  )
+
+  testIf(
+    has.isView,
+    'a running view reports that it may no longer read, and recovers',
+    async ({ zk, near, until }) => {
+      const [reader, writer] = [make(zk), make(near, nothing, 'writer')]
+      await writer.start()
+      await writer.write(5)
+      await reader.start()
+      const paths = await subtree(near, '/app/it')
+      for (const path of paths) await near.setACL(path, allowing(Perms.all - Perms.read))
+      await writer.write(6)
+      expect(await new Promise(reader.onError)).toMatchObject({ codeName: 'noAuth' })
+      for (const path of paths) await near.setACL(path, OPEN_ACL_UNSAFE)
+      await until(() => reader.read() === 6)
+    },
+  )
+
+  testIf(
+    true,
+    'closing at any moment leaves no timer, watch or ephemeral znode',
+    async ({ zk, near, wait, leftBehind }) => {
+      for (let trips = 0; trips < 16; trips += 1) {
+        const one = make(zk)
+        const started = Promise.allSettled([one.start()])
+        if (trips > 0) await wait((trips - 0.5) * ROUND_TRIP_MS)
+        await Promise.all([one.close(), one.close()])
+        if (name !== 'LeaderSelector') await started
+        expect(await leftBehind(), `after ${trips} round trips`).toEqual(CLEAN)
+        if (await near.exists('/app')) await near.deleteRecursive('/app')
+      }
+    },
+  )
+
+  testIf(
+    has.lease,
+    'a waiter that is closed leaves nothing behind',
+    async ({ zk, near, leftBehind }) => {
+      await make(near).start()
+      const before = await leftBehind()
+      const waiter = make(zk)
+      void Promise.allSettled([waiter.start()])
+      expect(await leftBehind()).not.toEqual(before)
+      await waiter.close()
+      expect(await leftBehind()).toEqual(before)
+    },
+  )
+
+  testIf(
+    has.lease || has.isView,
+    'a callback can close the recipe and wait for that',
+    async ({ zk, near, until, leftBehind }) => {
+      let closedCount = 0
+      const one = make(zk, async () => {
+        await one.close()
+        closedCount += 1
+      })
+      await one.start()
+      const writer = make(near, nothing, 'writer')
+      await writer.write?.(5)
+      await until(() => closedCount > 0)
+      await writer.close()
+      expect([await leftBehind(), closedCount]).toEqual([CLEAN, 1])
+    },
+  )
+
+  const login = {
+    auth: [{ scheme: 'digest', auth: Buffer.from('a:b') }],
+    defaultAcl: CREATOR_ALL_ACL,
+  }
+  testIf(
+    true,
+    "all znodes get the client's default ACL",
+    async ({ zk, near }) => {
+      const one = make(zk)
+      await one.start()
+      await one.write?.(5)
+      for (const path of await subtree(zk, '/app')) {
+        await expect(near.getData(path)).rejects.toMatchObject({ codeName: 'noAuth' })
+      }
+    },
+    login,
+  )
+
+  testIf(
+    name in LOCKS,
+    '`timeoutMs: 0` takes a free lock, and does not wait for a held one',
+    async ({ zk, near, leftBehind }) => {
+      const attempt = () => LOCKS[name](zk).run(lease => lease.isHeld, { timeoutMs: 0 })
+      expect(await attempt()).toBe(true)
+      await LOCKS[name](near).run(() => expect(attempt()).rejects.toThrow('the lock is not free'))
+      expect(await leftBehind()).toEqual(CLEAN)
+    },
+  )
+})
+
+test('concurrent attempts without waiting get exactly the free leases of a semaphore', () =>
+  run(async ({ zk }) => {
+    const semaphore = new recipes.InterProcessSemaphoreV2(zk, '/s', 3)
+    await semaphore.acquire()
+    const results = await Promise.allSettled(
+      [1, 2, 3, 4].map(() => semaphore.acquire({ timeoutMs: 0 })),
+    )
+    expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(2)
+  }))
+
+test('a lock whose release was refused becomes free when the ACL is corrected', () =>
+  run(async ({ zk, near }) => {
+    const lease = await new recipes.InterProcessMutex(zk, '/l').acquire()
+    await near.setACL('/l', allowing(Perms.all - Perms.delete))
+    await expect(lease.release()).rejects.toMatchObject({ codeName: 'noAuth' })
+    await near.setACL('/l', OPEN_ACL_UNSAFE)
+    await new recipes.InterProcessMutex(near, '/l').acquire({ timeoutMs: 3_000 })
+  }))
+
+test("closing a cache keeps the client's other watches on its path, also one in flight", () =>
+  run(async ({ zk, near }) => {
+    await zk.create('/n', null)
+    for (const isInFlight of [false, true]) {
+      const cache = new recipes.NodeCache(zk, '/n')
+      await cache.start()
+      const event = new Promise(resolve => void zk.getData('/n', resolve))
+      if (!isInFlight) await zk.sync('/')
+      cache.close()
+      await zk.sync('/')
+      await near.setData('/n', 'new')
+      expect(await event).toMatchObject({ type: 3 })
+    }
+  }))
+
+test('a write that times out while its view catches up says that it may have happened', () =>
+  run(async ({ zk }) => {
+    const count = new recipes.SharedCount(zk, '/count', 0)
+    await count.start()
+    const late = count.setCount(1, { timeoutMs: 1.5 * ROUND_TRIP_MS })
+    await expect(late).rejects.toMatchObject({ codeName: 'requestTimeout', mayHaveHappened: true })
+  }))
+
+test('200 concurrent increments of one counter need 200 transactions, despite an aborted one', () =>
+  run(async ({ near }) => {
+    const counter = new recipes.DistributedAtomicLong(near, '/hits')
+    await counter.set(0)
+    const before = near.lastZxidSeen
+    const limit = at => (at === 100 ? { timeoutMs: 1 } : {})
+    await Promise.allSettled(Array.from({ length: 201 }, (_, at) => counter.increment(limit(at))))
+    expect([await counter.get(), near.lastZxidSeen - before]).toEqual([200n, 200])
+  }))
+
+test('an instance keeps its serviceType and uriSpec, and leaves the list with `unregister`', () =>
+  run(async ({ zk }) => {
+    const discovery = new recipes.ServiceDiscovery(zk, '/s')
+    const found = await discovery.find('web')
+    const web = { name: 'web', id: 'a', serviceType: 'STATIC', enabled: false }
+    await discovery.register({ ...web, uriSpec: '{address}/x' })
+    const parts = [
+      { value: 'address', variable: true },
+      { value: '/x', variable: false },
+    ]
+    expect(found.instances).toMatchObject([{ ...web, uriSpec: { parts } }])
+    expect(await zk.getEphemerals()).toEqual([])
+    await discovery.unregister(web)
+    expect(found.instances).toEqual([])
+    await expect(discovery.register({ ...web, serviceType: 'x' })).rejects.toThrow(
+      'one of: DYNAMIC',
+    )
+  }))
