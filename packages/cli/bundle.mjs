@@ -12,8 +12,8 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { execa } from 'execa'
 import { findCommit } from './bundle/commit.mjs'
-import { LIBRARIES } from './bundle/entry-points.mjs'
 import { koffi } from './bundle/koffi.mjs'
+import { bundleLibraries } from './bundle/library.mjs'
 import { licensesOf } from './bundle/licenses.mjs'
 
 const here = path => fileURLToPath(new URL(path, import.meta.url))
@@ -22,14 +22,10 @@ const outdir = `${program}.part`
 const { version } = JSON.parse(await readFile(here('../../package.json'), 'utf8'))
 
 await rm(outdir, { recursive: true, force: true })
-const { metafile } = await build({
+const shared = {
   absWorkingDir: here('../..'),
-  entryPoints: { bin: 'packages/cli/src/bin.ts', ...LIBRARIES },
-  outdir,
   bundle: true,
-  splitting: true,
   platform: 'node',
-  format: 'esm',
   target: 'node20',
   conditions: ['source'],
   define: { BATON_BUILD: JSON.stringify({ version, ...findCommit() }) },
@@ -37,15 +33,26 @@ const { metafile } = await build({
   external: ['fs-native-extensions'],
   plugins: [koffi],
   loader: { '.node': 'copy' },
+  legalComments: 'none',
+  logLevel: 'warning',
+}
+const { metafile } = await build({
+  ...shared,
+  entryPoints: {
+    bin: 'packages/cli/src/bin.ts',
+    'testing-host': 'packages/cli/src/testing/testing-host.ts',
+  },
+  outdir,
+  splitting: true,
+  format: 'esm',
   // CommonJS libraries load Node's built-in modules with `require`.
   banner: {
     js: "import { createRequire as nodeRequire } from 'node:module'; const require = nodeRequire(import.meta.url)",
   },
-  legalComments: 'none',
   metafile: true,
   sourcemap: true,
-  logLevel: 'warning',
 })
+await bundleLibraries(outdir, shared)
 await build({
   absWorkingDir: here('../console/page'),
   entryPoints: ['page.ts', 'page.css', 'index.html', 'icon.svg'],

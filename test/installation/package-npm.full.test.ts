@@ -19,10 +19,11 @@ test('the npm package contains only the program, the manual, licenses and native
     /^((packages|packages\/[\w-]+|test|test\/bench)\/)?README\.md$/,
     /^deploy\//,
     /^packages\/(cli\/bin\.mjs|console\/failover\.webp)$/,
-    /^packages\/cli\/dist\/program\/([\w-]+\.js|LICENSES\.txt|baton\.1)$/,
+    /^packages\/cli\/dist\/program\/([\w-]+\.c?js|LICENSES\.txt|baton\.1)$/,
     /^packages\/cli\/dist\/program\/koffi-\w+\.node$/,
     /^packages\/cli\/dist\/program\/console\/(index\.html|icon\.svg|page\.(js|css))$/,
-    /^packages\/cli\/dist\/types\/[\w-]+\.d\.ts$/,
+    /^packages\/cli\/dist\/types\/[\w-]+\.d\.c?ts$/,
+    /^packages\/recipes\/examples\/[\w-]+\.mjs$/,
     /^node_modules\/(fs-native-extensions|require-addon|which-runtime|bare-[\w-]+)\//,
   ]
   expect(packed.files.filter(file => !kinds.some(kind => kind.test(file)))).toEqual([])

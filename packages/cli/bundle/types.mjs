@@ -1,9 +1,10 @@
 /*
- * Writes one self-contained `.d.ts` file for each library entry point. Declarations that several
- * entry points use go into a shared file, so that a class is the same type in all of them. The files
- * go into the folder `types`, below the given directory or else below `packages/cli/dist`.
+ * Writes one `.d.cts` file for each library entry point, and a `.d.ts` file that re-exports it for
+ * `import`. Declarations that several entry points use go into a shared file, so that a class is the
+ * same type everywhere. The files go into the folder `types`, below the given directory or else
+ * below `packages/cli/dist`.
  */
-import { realpathSync, rmSync } from 'node:fs'
+import { realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import { rollup } from 'rollup'
@@ -24,6 +25,12 @@ const oneName = {
     return found === null || found.external ? found : { ...found, id: realpathSync(found.id) }
   },
 }
+/** TypeScript's default target refuses `#private`. A private member keeps a class just as nominal. */
+let markerCount = 0
+const anyTarget = {
+  name: 'any-target',
+  renderChunk: code => code.replaceAll('#private;', () => `private __private${++markerCount};`),
+}
 const bundle = await rollup({
   input: Object.fromEntries(
     Object.entries(LIBRARIES).map(([name, at]) => [name, declarationOf(at)]),
@@ -38,6 +45,7 @@ const bundle = await rollup({
       // Without the `source` condition, imports resolve to the compiled declarations.
       compilerOptions: { customConditions: [] },
     }),
+    anyTarget,
   ],
 })
 const banner = '/// <reference types="node" />'
@@ -46,8 +54,12 @@ const dir = `${process.argv[2] ?? `${root}packages/cli/dist`}/types`
 rmSync(dir, { recursive: true, force: true })
 await bundle.write({
   dir,
-  chunkFileNames: 'shared-[hash].d.ts',
+  entryFileNames: '[name].d.cts',
+  chunkFileNames: 'shared-[hash].d.cts',
   format: 'es',
   banner,
 })
 await bundle.close()
+for (const name of Object.keys(LIBRARIES)) {
+  writeFileSync(`${dir}/${name}.d.ts`, `export * from './${name}.cjs'\n`)
+}

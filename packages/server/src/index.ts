@@ -20,6 +20,7 @@ export { readHistory, readSnapshotAlone } from './storage/recovery/history-reade
 export type { HistoryPoint, HistoryState } from './storage/recovery/history-reader.ts'
 export { PersistenceError } from './storage/files/persistence-error.ts'
 export type { SnapshotCompression } from './storage/files/snapshot-compression.ts'
+export { sessionPassword } from './core/tree/session-tracker.ts'
 export { formatZxid } from './core/tree/zxid.ts'
 export { directoryUser, DirectoryInUseError } from './storage/files/directory-lock.ts'
 export type { LockHolder } from './storage/files/directory-lock.ts'
