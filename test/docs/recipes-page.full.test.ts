@@ -1,28 +1,56 @@
-/**
- * Runs every example program in the README of the recipes, and compares its output with the README.
- */
-import { readFileSync } from 'node:fs'
+/** Runs and compiles the examples of the libraries. Their `// prints` comments give the output. */
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { startServer } from '../../packages/cli/test/running-server.ts'
+import * as recipes from '../../packages/recipes/src/index.ts'
 import { run } from '../support/child.ts'
-import { ROOT } from '../support/paths.ts'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
 
-const page = readFileSync(join(ROOT, 'packages/recipes/README.md'), 'utf8')
-const programs = [...page.matchAll(/```js\n(.*?)```\n\nprints\n\n```text\n(.*?)```/gs)]
+const read = path => readFileSync(join(ROOT, 'packages', path), 'utf8')
+const pages = read('client/README.md') + read('recipes/README.md')
+const files = readdirSync(join(ROOT, 'packages/recipes/examples'))
+const programs = [
+  ...pages.match(/(?<=```js\n).*?(?=```)/gs).filter(code => code.includes('// prints ')),
+  ...files.map(name => read(`recipes/examples/${name}`)),
+]
 
-test('the example programs in the README of the recipes print the output that it shows', async () => {
-  expect(programs.length).toBeGreaterThan(0)
+test('every recipe has an example', () => {
+  expect(Object.keys(recipes).filter(name => !programs.join().includes(`new ${name}(`))).toEqual([])
+})
+
+test('the examples print what their comments say', async () => {
   const server = await startServer()
-  try {
-    const runs = programs.map(async ([, program, text]) => {
-      const source = program.replaceAll('127.0.0.1:2181', server.address)
-      // Inside the repository, `baton-ha` resolves to the package itself.
-      const command = [process.execPath, '--input-type=module', '-e', source]
-      expect(await run(command, { cwd: ROOT })).toMatchObject({ exitCode: 0, text })
-    })
-    await Promise.all(runs)
-  } finally {
-    await server.stop()
+  onTestFinished(server.stop)
+  for (const program of programs) {
+    const text = program.match(/(?<=\/\/ prints ).*\n/g).join('')
+    const source = program.replaceAll('127.0.0.1:2181', server.address)
+    // Inside the repository, `baton-ha` resolves to the package itself.
+    const command = [process.execPath, '--input-type=module', '-e', source]
+    expect(await run(command, { cwd: ROOT })).toMatchObject({ exitCode: 0, text })
   }
+})
+
+test('the examples compile as strict TypeScript with the published types', async () => {
+  const { path: folder, remove } = temporaryDirectory('examples')
+  onTestFinished(remove)
+  const node = async (script, args) => {
+    const command = [process.execPath, join(ROOT, script), ...args]
+    expect(await run(command, { cwd: folder, limitMs: 600_000 })).toMatchObject({
+      exitCode: 0,
+      text: '',
+    })
+  }
+  const installed = join(folder, 'node_modules/baton-ha')
+  mkdirSync(installed, { recursive: true })
+  copyFileSync(join(ROOT, 'package.json'), join(installed, 'package.json'))
+  await node('packages/cli/bundle/types.mjs', [join(installed, 'packages/cli/dist')])
+  const names = programs.map((_, at) => `${at}.mts`)
+  for (const [at, name] of names.entries()) writeFileSync(join(folder, name), programs[at])
+  const options = '--strict --noEmit --module nodenext --types node --typeRoots'.split(' ')
+  await node('node_modules/typescript-native/bin/tsc', [
+    ...options,
+    join(ROOT, 'node_modules/@types'),
+    ...names,
+  ])
 })
