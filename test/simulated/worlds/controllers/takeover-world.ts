@@ -47,7 +47,12 @@ export const takeover = {
     cluster.count(promised.length > 0 ? 'takeover promised' : 'takeover not promised')
     if (promised.length > 0) {
       const failure = `${promised.join(' and ')} promised to take over in spite of ${options.hindrances.join(' and ')}`
-      await failAndExpectWrite(cluster, active, () => failure)
+      const hindered = standbys.filter(id => !promised.includes(id))
+      await failAndExpectWrite(
+        cluster,
+        active,
+        () => !needsBrokenMethod(cluster, hindered) && failure,
+      )
     } else if (options.failure === 'stalls') {
       const { pid } = cluster.nameNodes.get(active).process
       await failAndExpectWrite(
@@ -71,6 +76,15 @@ function isPromise({ isPossible, canFence }, cluster) {
   if (canFence || works || (failure === 'killed' && (!fencesDead || rehearses))) return true
   if (!rehearses) cluster.excuse(RISKS.brokenMethod)
   return false
+}
+
+/**
+ * A standby whose hindrance is new may get the lock first, and exit in its activation. It has no lease
+ * yet, so only a method can fence it, as with Hadoop.
+ */
+function needsBrokenMethod(cluster, hindered) {
+  const isBroken = cluster.options.fencing === 'secretlyBroken'
+  return isBroken && hindered.includes(cluster.znodes.crumb) && cluster.excuse(RISKS.brokenMethod)
 }
 
 async function findStandbys(cluster, standbys, isGood) {
