@@ -31,6 +31,7 @@ function install() {
 
   const stepOfWriter = QuorumJournalManager.prototype.step
   QuorumJournalManager.prototype.step = function (input, now) {
+    if (input.kind === 'answer') listener?.onWriterAnswer?.(input.outcome)
     const effects = stepOfWriter.call(this, input, now)
     listener?.onWriterEffects(effects)
     return effects

@@ -109,6 +109,12 @@ export class JournalWorldSim {
         this.#promises.onEffects(this.turnOf, core, effects)
         spy?.onJournalEffects(core, effects)
       },
+      onWriterAnswer: ({ failure }) => {
+        const message = failure === undefined ? '' : JSON.stringify(failure)
+        // No operator copies files in this world.
+        if (/both hold txid|would write over/.test(message))
+          this.sim.fail('a checker', `a JournalNode takes its own files for a conflict: ${message}`)
+      },
       onWriterEffects: effects => spy?.onWriterEffects(effects),
     })
   }
