@@ -110,7 +110,7 @@ export class JournalWorldSim {
         spy?.onJournalEffects(core, effects)
       },
       onWriterAnswer: ({ failure }) => {
-        const message = failure === undefined ? '' : JSON.stringify(failure)
+        const message = failure?.message ?? ''
         // No operator copies files in this world.
         if (/both hold txid|would write over/.test(message))
           this.sim.fail('a checker', `a JournalNode takes its own files for a conflict: ${message}`)

@@ -1,0 +1,156 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { IpcClient } from '@baton/hadoop'
+import { verifyJournal } from '@baton/journal'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { SimRandom } from '@baton/simulation'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Teardown } from '../../../support/child.ts'
+import { JournalNodeProcess } from '../../../support/journal-node-process.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
+import { RepairedQuorum } from './repaired-quorum.ts'
+
+/*
+ * Takes three of Hadoop's JournalNodes and three of Baton's through the same random writes, failovers
+ * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds.
+ */
+const [FIRST, LAST = FIRST] = (process.env['REPAIR_SEEDS'] ?? '1-6').split('-').map(Number)
+const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at)
+const ROUND_COUNT = 6
+const WORK = ['write', 'write', 'roll', 'roll', 'backUp']
+const REPAIRS = [
+  ['crash'],
+  ['crash', 'restart'],
+  ['copySegments'],
+  ['copySegments', 'write', 'roll', 'write'],
+  ['copySegments', 'write', 'restart'],
+  ['deleteSegments'],
+  ['deleteSegments', 'roll', 'copySegments'],
+  ['deleteSegments', 'restart', 'copySegments'],
+  ['initialize'],
+  ['initialize', 'copySegments'],
+  ['initialize', 'copySegments', 'restart'],
+  ['restoreDirectory'],
+  ['restoreDirectory', 'copySegments'],
+  ['restoreDirectory', 'failOver', 'copySegments'],
+  ['deleteDirectory', 'initialize', 'copySegments'],
+  ['copyDirectory'],
+  ['overwriteDirectory'],
+]
+
+const teardown = new Teardown()
+const runtime = createNodeRuntime()
+const client = new IpcClient(runtime, { user: 'hdfs' })
+let quorums, refusing
+
+beforeAll(async () => {
+  const { path, remove } = temporaryDirectory('journal-repairs')
+  teardown.add(remove)
+  teardown.add(() => client.close())
+  const server = createServer(socket => socket.destroy())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  teardown.add(() => void server.close())
+  refusing = { host: '127.0.0.1', port: server.address().port }
+  const start = async (kind, index) => {
+    const hdfs = {
+      'dfs.journalnode.enable.sync': 'false',
+      'dfs.ha.tail-edits.in-progress': 'false',
+    }
+    const directory = join(path, kind + index)
+    const node = await JournalNodeProcess.create({ kind, directory, teardown, hdfs })
+    await node.start()
+    return node
+  }
+  const startAll = kind => Promise.all([0, 1, 2].map(index => start(kind, index)))
+  quorums = await Promise.all(['java', 'baton'].map(startAll))
+})
+
+afterAll(() => teardown.run())
+
+/** Yields the steps of a seed. The operator's saved files are those of Hadoop's JournalNodes. */
+function* stepsOf(seed, java) {
+  const random = new SimRandom(String(seed))
+  const archives = []
+  const someOf = all => random.pick([all, all, all.slice(-1), all.filter(() => random.chance(0.5))])
+  let step = 0
+  const next = kind => {
+    const nodes = random.chance(0.7) ? [0, 1, 2] : [random.int(3)]
+    const missed = random.chance(0.7) ? 2 : random.int(2)
+    const drawn = {
+      kind,
+      step: ++step,
+      nodes,
+      missed,
+      count: 1 + random.int(3),
+      choice: random.int(9),
+    }
+    if (kind === 'deleteSegments') return { ...drawn, names: someOf(java.segments(nodes[0])) }
+    if (kind !== 'copySegments') return drawn
+    const archive = random.chance(0.5) ? archives.at(-1) : random.pick(archives)
+    const hasOpen = random.chance(0.3)
+    const files = someOf(archive.filter(({ name }) => hasOpen || !name.includes('inprogress')))
+    return { ...drawn, files, names: files.map(({ name }) => name) }
+  }
+  for (const kind of ['initialize', 'failOver', 'write', 'backUp']) yield next(kind)
+  for (let round = 0; round < ROUND_COUNT; round++) {
+    for (let left = 1 + random.int(4); left > 0; left--) yield next(random.pick(WORK))
+    const node = random.int(2)
+    archives.push(
+      java.segments(node).map(name => ({ name, bytes: readFileSync(java.path(node, name)) })),
+    )
+    for (const kind of [...random.pick(REPAIRS), 'failOver']) yield next(kind)
+  }
+}
+
+const has = (edits, { txid, step }) => edits.some(one => one.txid === txid && one.step === step)
+
+/** Where Hadoop goes on, Baton may refuse only two histories, and must keep the edits in place. */
+async function checkRefusal(baton, kept, story) {
+  expect(baton.refusal, story).toMatch(/both hold txid|would write over/)
+  const found = await Promise.all([0, 1, 2].map(at => verifyJournal(runtime.disk, baton.root(at))))
+  expect(found.flatMap(({ problems }) => problems).join(), story).toContain('both hold txid')
+  const stored = baton.stored()
+  expect(
+    kept.filter(edit => !has(stored, edit)),
+    story,
+  ).toEqual([])
+}
+
+test.each(SEEDS)("Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)", async seed => {
+  const both = quorums.map(nodes => new RepairedQuorum({ seed, nodes, client, refusing }))
+  const [java, baton] = both
+  let story = ''
+  try {
+    for (const step of stepsOf(seed, java)) {
+      const { kind, nodes, missed, names = [] } = step
+      await Promise.all(both.map(quorum => quorum[kind](step)))
+      const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
+      const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
+      story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
+      if (java.refusal !== undefined && baton.refusal !== undefined) continue
+      if (java.refusal !== undefined && kind !== 'failOver') return
+      // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
+      const reached = [0, 1, 2].filter(node => node !== missed)
+      const places = java.refusal
+        ? reached.map(node => java.stored([node])).concat([java.history])
+        : [java.replayed]
+      const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
+      if (baton.refusal !== undefined) {
+        // A journal that cannot be opened cannot be formatted either, which loses nothing.
+        if (kind === 'initialize') return expect(baton.refusal).toContain('inconsistent state')
+        expect(kind, `${story}${baton.refusal}`).toBe('failOver')
+        return await checkRefusal(baton, kept, story)
+      }
+      // If a repair has made writers use a txid twice, the later edit counts.
+      const isLost = edit =>
+        !has(baton.replayed, edit) && !(baton.replayed[edit.txid - 1]?.step > edit.step)
+      expect(kept.filter(isLost), story).toEqual([])
+      // Once the two logs differ, their edits can no longer be compared.
+      if (java.refusal || JSON.stringify(java.replayed) !== JSON.stringify(baton.replayed)) return
+    }
+  } finally {
+    for (const quorum of both) quorum.close()
+  }
+})

@@ -1,0 +1,245 @@
+/*
+ * One journal on three real JournalNodes, with a writer that acts as a NameNode does, and the things
+ * that an operator does to its files. A writer reaches only two JournalNodes, so that no race decides
+ * which majority answers.
+ */
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { QJournalProtocol, RemoteException } from '@baton/hadoop'
+import { EditLogError, QuorumError, readOp } from '@baton/journal'
+import { editOp } from '../../../support/edit-ops.ts'
+import { journalWriter, writeSegment } from '../../../support/journal-node-process.ts'
+
+const IS_SEGMENT = /^edits_(\d+-\d+|inprogress_\d+)$/
+
+/** Copies a directory if it exists. It begins again if a JournalNode has renamed a file meanwhile. */
+function copyTree(from, to, skipped = /\.(lock|tmp)$/) {
+  if (!fs.existsSync(from)) return
+  try {
+    fs.cpSync(from, to, { recursive: true, filter: path => !skipped.test(path) })
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error
+    copyTree(from, to, skipped)
+  }
+}
+
+/** The body of an edit is the number of the step that wrote it. A segment's first edit has none. */
+const encode = (txid, step) => editOp(txid, Uint8Array.of(step))
+
+function decode(bytes, at = 0) {
+  const edits = []
+  for (let op; (op = readOp(bytes, at)).kind === 'op'; at = op.end)
+    edits.push({ txid: op.txid, step: op.end - at > 17 ? bytes[at + 13] : undefined })
+  return edits
+}
+
+export class RepairedQuorum {
+  /** Every acknowledged edit, also of histories that a repair has ended. */
+  acknowledged = []
+  /** The edits that the last new writer has read. */
+  replayed = []
+  /** The edits that the last successful writer has read or written. */
+  history = []
+  /** Why there is no writer. */
+  refusal
+  #backups = []
+  #writer
+  #reached = []
+  #startCount = 0
+  #firstTxid = 1
+  #nextTxid = 1
+
+  constructor(options) {
+    this.options = options
+  }
+
+  get #id() {
+    return `seed${this.options.seed}-${this.#startCount}`
+  }
+
+  root(node) {
+    return this.options.nodes[node].directoryOf(this.#id)
+  }
+
+  path(node, name = '') {
+    return join(this.root(node), 'current', name)
+  }
+
+  segments(node) {
+    if (!fs.existsSync(this.path(node))) return []
+    return fs.readdirSync(this.path(node)).filter(name => IS_SEGMENT.test(name))
+  }
+
+  /** The edits in the segment files that have not been moved aside. */
+  stored(nodes = [0, 1, 2]) {
+    return nodes.flatMap(node =>
+      this.segments(node).flatMap(name => decode(fs.readFileSync(this.path(node, name)), 8)),
+    )
+  }
+
+  #connect(missed) {
+    const { nodes, refusing } = this.options
+    this.#endWriter()
+    this.refusal = undefined
+    this.#reached = [0, 1, 2].filter(node => node !== missed)
+    const addresses = nodes.map(({ rpc }, node) => (node === missed ? refusing : rpc))
+    this.#writer = journalWriter(addresses, this.#id)
+  }
+
+  #endWriter() {
+    this.#writer?.close()
+    this.#writer = undefined
+  }
+
+  async #asWriter(work) {
+    try {
+      if (this.#writer !== undefined) await work(this.#writer)
+    } catch (error) {
+      if (![QuorumError, EditLogError, RemoteException].some(kind => error instanceof kind))
+        throw error
+      this.refusal = error.message
+      this.#endWriter()
+    }
+  }
+
+  async #start(writer) {
+    this.#firstTxid = this.#nextTxid++
+    await writeSegment(writer, this.#firstTxid, 1)
+  }
+
+  /** Makes the calls of `-initializeSharedEdits -force` for a NameNode with no edits after its image. */
+  async initialize() {
+    this.#connect()
+    await this.#asWriter(writer => writer.format(true))
+    for (const missed of [0, 1]) {
+      if (this.refusal !== undefined) return
+      this.#connect(missed)
+      await this.#asWriter(writer => writer.recoverUnfinalizedSegments())
+    }
+    this.#endWriter()
+  }
+
+  async failOver({ missed }) {
+    this.#connect(missed)
+    this.replayed = []
+    await this.#asWriter(async writer => {
+      await writer.recoverUnfinalizedSegments()
+      await writer.readEdits(1, { inProgressOk: false, onlyDurable: false }, ({ records }) => {
+        this.replayed = this.replayed.concat(decode(records))
+      })
+      this.#nextTxid = this.replayed.length + 1
+      await this.#start(writer)
+      this.history = this.replayed.slice()
+    })
+  }
+
+  write({ step, count }) {
+    return this.#asWriter(async writer => {
+      for (let left = count; left > 0; left--) {
+        const txid = this.#nextTxid++
+        await writer.journal(txid, 1, encode(txid, step))
+        for (const edits of [this.acknowledged, this.history]) edits.push({ txid, step })
+      }
+    })
+  }
+
+  roll() {
+    return this.#asWriter(async writer => {
+      await writer.finalizeLogSegment(this.#firstTxid, this.#nextTxid - 1)
+      await this.#start(writer)
+    })
+  }
+
+  /** The writer dies after its last edit has reached one JournalNode. */
+  crash({ step }) {
+    return this.#asWriter(async ({ epoch }) => {
+      const { client, nodes } = this.options
+      this.#endWriter()
+      const request = {
+        reqInfo: { journalId: { identifier: this.#id }, epoch, ipcSerialNumber: 1e6 },
+        segmentTxnId: this.#firstTxid,
+        firstTxnId: this.#nextTxid,
+        numTxns: 1,
+        records: encode(this.#nextTxid, step),
+      }
+      const { rpc } = nodes[this.#reached[0]]
+      await client.call(rpc, QJournalProtocol.journal, request, { rpcTimeoutMs: 60_000 })
+    })
+  }
+
+  /**
+   * Gives the files another journal id. Both kinds of JournalNode load a journal at its first call,
+   * so this is a restart without a new JVM, and they count as stopped until the next writer.
+   */
+  restart() {
+    this.#endWriter()
+    const roots = [0, 1, 2].map(node => this.root(node))
+    this.#startCount += 1
+    for (const [node, root] of roots.entries()) {
+      copyTree(root, this.root(node))
+      fs.rmSync(root, { recursive: true, force: true, maxRetries: 5 })
+    }
+  }
+
+  backUp() {
+    const backup = `${this.options.nodes[0].edits}-backups/${this.#id}-${this.#backups.length}`
+    this.#backups.push(backup)
+    for (const node of [0, 1, 2]) {
+      copyTree(this.root(node), `${backup}/${node}`)
+    }
+  }
+
+  restoreDirectory(step) {
+    this.deleteDirectory(step)
+    this.#copyBackup(step)
+  }
+
+  /** Copies a backup over running JournalNodes, which write `committed-txid` when they like. */
+  async overwriteDirectory(step) {
+    await this.#beforeOverwriting()
+    this.#copyBackup(step, /committed-txid$/)
+  }
+
+  #copyBackup({ nodes, choice }, skipped) {
+    const backup = this.#backups[choice % this.#backups.length]
+    for (const node of nodes) copyTree(`${backup}/${node}`, this.root(node), skipped)
+  }
+
+  /** No writer survives the replacement of its file, and no operator acts within a tick of file times. */
+  async #beforeOverwriting() {
+    this.#endWriter()
+    await setTimeout(20)
+  }
+
+  deleteDirectory({ nodes }) {
+    this.restart()
+    for (const node of nodes) fs.rmSync(this.root(node), { recursive: true, force: true })
+  }
+
+  /** Replaces a JournalNode's directory with that of the next one. */
+  copyDirectory({ missed }) {
+    this.deleteDirectory({ nodes: [missed] })
+    const source = this.root((missed + 1) % 3)
+    copyTree(source, this.root(missed))
+  }
+
+  async copySegments({ nodes, files }) {
+    if (files.some(({ name }) => name.includes('inprogress'))) await this.#beforeOverwriting()
+    for (const node of nodes.filter(one => fs.existsSync(this.path(one)))) {
+      for (const { name, bytes } of files) fs.writeFileSync(this.path(node, name), bytes)
+    }
+  }
+
+  deleteSegments({ nodes, names }) {
+    if (names.some(name => name.includes('inprogress'))) this.#endWriter()
+    for (const node of nodes) {
+      for (const name of names) fs.rmSync(this.path(node, name), { force: true })
+    }
+  }
+
+  close() {
+    this.deleteDirectory({ nodes: [0, 1, 2] })
+    for (const backup of this.#backups) fs.rmSync(backup, { recursive: true, force: true })
+  }
+}
