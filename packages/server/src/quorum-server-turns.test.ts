@@ -167,6 +167,20 @@ test.each([
     ),
 )
 
+test('a batch of small writes takes one turn, but a longer one lets the next client in', () =>
+  withEnsemble(async world => {
+    const leader = await world.leader()
+    const [batch, long, last] = await sessions(world, leader, 3)
+    await blockWrites(world, leader, 1000)
+    times(200, () => batch.send(...write(10)))
+    await world.sleep(50)
+    times(10, () => long.send(...write(20_000)))
+    await world.sleep(50)
+    const { stat } = decode(StatResponse, (await last.call(...write(10))).body)
+    // Before it come the writes that blocked the line, the batch, and 64 KiB of the longer one.
+    expect(stat.version).toBe(6 + 200 + 3 + 1)
+  }))
+
 test('a client that sends no pings keeps its session while its writes take their turns', () =>
   withEnsemble(
     async world => {

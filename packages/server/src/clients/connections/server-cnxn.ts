@@ -169,6 +169,8 @@ export class ServerCnxn implements ClientCnxn {
   #obstacle: Obstacle | undefined
   /** The line in which the first buffered request waits. Only `admit` can then begin it. */
   #line: WaitingLine | undefined
+  /** The line that has just admitted this connection, and how much more it may begin in this row. */
+  #admission: { readonly line: WaitingLine | undefined; bytesLeft: number } | undefined
   #held = false
   /** Is set once the session has moved to another server. */
   #cancelSilenceCheck: Cancel | undefined
@@ -316,6 +318,7 @@ export class ServerCnxn implements ClientCnxn {
       this.reject(reason, { error: error.message })
     }
     this.#decoding = false
+    this.#admission = undefined
     if (this.#phase === 'handshake') this.#readOn()
     else if (this.#framesLeft <= 0) this.resume()
     else if (this.#waiting && this.#mayContinue()) this.#readOn()
@@ -362,18 +365,23 @@ export class ServerCnxn implements ClientCnxn {
 
   /** Processes one frame. Returns false if the next frame has to wait. */
   readonly #onFrame = (payload: Buffer): boolean => {
-    const host = this.#host
     if (this.#phase === 'handshake') {
       this.#phase = 'connecting'
-      host.onConnectRequest(this, payload)
+      this.#host.onConnectRequest(this, payload)
     } else if (!this.#begin(payload)) {
       this.#input.putBack()
       this.#wait()
       return false
     }
     this.statistics.receivedCount++
-    if (--this.#framesLeft > 0 && host.requestTime.isSpent) this.#framesLeft = 0
+    if (--this.#framesLeft > 0 && this.#isRowOver) this.#framesLeft = 0
     return this.#framesLeft > 0 && this.#mayContinue()
+  }
+
+  /** An admitted row needs no time limit while a write is in progress, as costly reads then wait. */
+  get #isRowOver(): boolean {
+    if (this.#admission === undefined) return this.#host.requestTime.isSpent
+    return this.#admission.bytesLeft <= 0 || (this.queue?.length ?? 0) === 0
   }
 
   /**
@@ -388,7 +396,9 @@ export class ServerCnxn implements ClientCnxn {
     const obstacle = isAdmitted ? undefined : host.obstacleTo(this, payload)
     this.#line = undefined
     this.#obstacle = undefined
-    if (obstacle === undefined) {
+    const admission = this.#admission
+    if (admission !== undefined) admission.bytesLeft -= payload.length
+    if (obstacle === undefined || (obstacle === admission?.line && admission.bytesLeft >= 0)) {
       host.onRequest(this, payload, isOld)
       return true
     }
@@ -399,9 +409,13 @@ export class ServerCnxn implements ClientCnxn {
     return false
   }
 
-  /** Begins the request that has waited in a line. No other limit may hold up the line now. */
+  /**
+   * Begins the request that has waited in a line, which no other limit may hold up now. The small
+   * writes behind it begin too, or each of them would wait for a large write of every other client.
+   */
   admit(): void {
-    this.#decode(1)
+    this.#admission = { line: this.#line, bytesLeft: LARGE_BYTES }
+    this.#decode(Infinity)
   }
 
   #leaveLine(): void {

@@ -1,7 +1,7 @@
 /**
  * The connections whose next request waits for a budget that all clients share. They are admitted
- * in their order of arrival, one request each, so a client with many requests gets in line again
- * for each of them. While a connection waits, no later request may use the budget, however small.
+ * in their order of arrival, each with one large request or a row of small writes, and get in line
+ * again for the rest. While a connection waits, no later one may use the budget, however little.
  */
 import type { TimeShare } from '@baton/runtime'
 
