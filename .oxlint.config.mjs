@@ -43,11 +43,11 @@ const LAYERS = {
  * folder that is not listed, such as that of a new command, comes last.
  */
 const FOLDERS = {
-  hadoop: 'conf protocol ipc',
+  hadoop: 'conf protocol ipc security web',
   server: 'core config metrics network storage clients serving quorum-auth election zab admin',
   client: 'core',
   journal: 'core edit-log journal-node',
-  zkfc: 'core config storage history zookeeper control name-node process survey lease fencing web',
+  zkfc: 'core config storage history zookeeper control name-node process survey lease fencing stalls web',
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',

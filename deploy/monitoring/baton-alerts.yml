@@ -125,6 +125,12 @@ groups:
         annotations:
           summary: 'The controller of {{ $labels.namenode }} in {{ $labels.nameservice }} has killed its NameNode'
           description: 'baton status says why; the log of the NameNode does not. Correct the cause, and start the NameNode unless it runs again.'
+      - alert: BatonNameNodeStalls
+        expr: baton_zkfc_namenode_stall_seconds > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.namenode }} in {{ $labels.nameservice }} is active, but does not serve its clients: {{ $labels.cause }}'
+          description: 'baton status shows the evidence and the next step. A switchover repairs few of the causes.'
       - alert: BatonProtectionOff
         expr: baton_zkfc_protection_off == 1
         for: 5m

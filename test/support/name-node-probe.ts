@@ -10,7 +10,7 @@ const CLIENT_PROTOCOL = 'org.apache.hadoop.hdfs.protocol.ClientProtocol'
  * The NameNode call `mkdirs`. Its request is MkdirsRequestProto {src = 1, masked = 2 {perm = 1},
  * createParent = 3}, where the numbers are protobuf field numbers. The reply is a boolean.
  */
-const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
+export const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
   field(1, Buffer.from(path)),
   field(2, Buffer.from([8, 0xed, 3])),
   flag(3),
@@ -53,7 +53,7 @@ const rename = clientCall<{ readonly from: string; readonly to: string }>(
  * The NameNode call `getFileInfo`. Its request is GetFileInfoRequestProto with the protobuf field
  * {src = 1}. The reply has field 1 only if the path exists.
  */
-const getFileInfo = clientCall<{ readonly path: string }>('getFileInfo', ({ path }) => [
+export const getFileInfo = clientCall<{ readonly path: string }>('getFileInfo', ({ path }) => [
   field(1, Buffer.from(path)),
 ])
 

@@ -1,9 +1,10 @@
-/** Renders each freeze, kill and takeover by the lease, with its time and reason. */
-import type { Failover } from '@baton/console/web'
+/** Renders each stall, freeze, kill and takeover by the lease, with its time and reason. */
+import type { ConsoleHistory, Failover } from '@baton/console/web'
 import { element, folded, type Child, type Toggled } from './dom.ts'
 import { countText, dayOf, sentence, timeOfDay } from './words.ts'
 
 type Action = Failover['actions'][number]
+type Entry = Pick<Action, 'atMs' | 'text'>
 
 /** The number of actions that are shown without a click. A lost host causes three. */
 const UNFOLDED_COUNT = 4
@@ -12,19 +13,44 @@ const UNFOLDED_COUNT = 4
 export function actions(nameservice: string, found: readonly Action[], toggled: Toggled): Child {
   const unique = new Map(found.map(one => [`${one.kind} ${one.namenodeId} ${one.atMs}`, one]))
   const all = [...unique.values()].sort((one, other) => other.atMs - one.atMs)
+  return section(all, {
+    nameservice,
+    toggled,
+    noun: 'action',
+    title: 'Freezes, kills and takeovers by the lease',
+  })
+}
+
+export function stalls(
+  nameservice: string,
+  all: ConsoleHistory['stalls'],
+  toggled: Toggled,
+): Child {
+  return section(all, { nameservice, toggled, noun: 'stall', title: 'Stalls' })
+}
+
+function section(
+  all: readonly Entry[],
+  {
+    nameservice,
+    toggled,
+    noun,
+    title,
+  }: Record<'nameservice' | 'noun' | 'title', string> & { toggled: Toggled },
+): Child {
   if (all.length === 0) return undefined
   const older = all.slice(UNFOLDED_COUNT)
-  const fold = { id: `actions-${nameservice}`, title: countText(older.length, 'earlier action') }
+  const fold = { id: `${noun}s-${nameservice}`, title: countText(older.length, `earlier ${noun}`) }
   return element(
     'section',
-    { class: 'actions' },
-    element('h2', {}, 'Freezes, kills and takeovers by the lease'),
+    { class: `${noun}s` },
+    element('h2', {}, title),
     list(all.slice(0, UNFOLDED_COUNT)),
     older.length === 0 ? undefined : folded({ ...fold, toggled }, list(older)),
   )
 }
 
-function list(all: readonly Action[]): Element {
+function list(all: readonly Entry[]): Element {
   const rows = all.map(({ atMs, text }) => {
     const datetime = new Date(atMs).toISOString()
     const time = element('time', { datetime }, `${dayOf(atMs)} ${timeOfDay(atMs)}`)

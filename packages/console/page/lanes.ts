@@ -1,6 +1,6 @@
-/** Renders a timeline with one lane per NameNode that shows when it was active. */
+/** Renders a timeline with one lane per NameNode that shows when it was active, and when it stalled. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import type { ActivePeriod } from '@baton/console/web'
+import type { ActivePeriod, ConsoleHistory } from '@baton/console/web'
 import { drawing, element } from './dom.ts'
 
 const HOUR_MS = 3_600_000
@@ -19,14 +19,18 @@ interface Span {
   readonly untilMs: number
 }
 
-export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[]): Element {
+export function lanes(
+  status: NameserviceStatus,
+  periods: readonly ActivePeriod[],
+  stalls: ConsoleHistory['stalls'],
+): Element {
   const { atMs, nameNodes, lastActive } = status
   // The times at which a NameNode became active come from the failover controllers. They are
   // unknown in a cluster without automatic failover, which has no controllers.
   const isKnown = periods.length > 0 || nameNodes.some(({ controller: one }) => one?.lock)
   const [ms, begin] = pickTimeSpan(status, periods)
   const span = { fromMs: atMs - ms, untilMs: atMs }
-  const rows = nameNodes.map(({ id, state, controller }) => {
+  const rows = nameNodes.map(({ id, state, controller, stall }) => {
     const own = periods.filter(({ namenode }) => namenode === id)
     const past = own.flatMap(({ fromMs, untilMs }) =>
       untilMs === null ? [] : (bar('active', span, fromMs, untilMs) ?? []),
@@ -37,8 +41,18 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
     const name = state === 'active' || isLast ? 'active' : state === null ? 'active perhaps' : ''
     const untilMs = isLast ? lastActive.untilMs : atMs
     const now = name !== '' && since !== undefined ? bar(name, span, since, untilMs) : undefined
+    const stalled = stalls
+      .filter(({ namenodeId }) => namenodeId === id)
+      .map(one =>
+        bar(
+          'stall',
+          span,
+          one.atMs,
+          one.end === 'open' && stall ? atMs : one.atMs + one.durationMs,
+        ),
+      )
     const rail = drawing('rect', { class: 'rail', y: '42%', width: '100%', height: '16%' })
-    const lane = drawing('svg', { class: 'lane', 'aria-hidden': 'true' }, rail, past, now)
+    const lane = drawing('svg', { class: 'lane', 'aria-hidden': 'true' }, rail, past, now, stalled)
     return element('li', {}, element('b', {}, id), lane)
   })
   const ends = [begin, 'now'].map(text => element('span', {}, text))

@@ -2,7 +2,7 @@
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { ageText, visibleText } from '@baton/runtime'
-import { actions } from './actions.ts'
+import { actions, stalls } from './actions.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
 import { findings, withConsequences, type ShownFinding } from './findings.ts'
@@ -115,7 +115,7 @@ interface Part extends Summary {
 
 function buildParts(): readonly Part[] {
   const asked = nameservices.map(status => {
-    const { failovers: past, turns } = historyFor(status.nameservice)
+    const { failovers: past, turns, stalls: stalled } = historyFor(status.nameservice)
     const { atMs, lastActive } = status
     const soFar =
       lastActive === null
@@ -130,14 +130,15 @@ function buildParts(): readonly Part[] {
         toggled,
       ),
       history && [
-        lanes(status, turns),
+        lanes(status, turns, stalled),
+        stalls(status.nameservice, stalled, toggled),
         failovers({ failovers: past, problems: history.problems, open: toggled, soFar }),
       ],
     ]
     return { ...summarize(status, past[0]), content }
   })
   const heard = (history?.heard ?? []).map(one => {
-    const { failovers: past } = historyFor(one.nameservice)
+    const { failovers: past, stalls: stalled } = historyFor(one.nameservice)
     const content = (): Child => [
       findings(one.nameNodes.map(heardFinding), toggled),
       actions(
@@ -145,6 +146,7 @@ function buildParts(): readonly Part[] {
         past.flatMap(failover => failover.actions),
         toggled,
       ),
+      stalls(one.nameservice, stalled, toggled),
       failovers({
         failovers: past,
         problems: [],
@@ -163,10 +165,11 @@ function heardFinding(node: HeardNameservice['nameNodes'][number]): ShownFinding
   return { severity, about: id, why: reason, remedy: advice }
 }
 
-function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns'> {
+function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns' | 'stalls'> {
   const isOwn = ({ nameservice }: { readonly nameservice: string }): boolean => nameservice === name
   const { failovers: all = [], turns = [] } = history ?? {}
-  return { failovers: all.filter(isOwn), turns: turns.filter(isOwn) }
+  const stalled = history?.stalls.filter(({ nameserviceId }) => nameserviceId === name) ?? []
+  return { failovers: all.filter(isOwn), stalls: stalled, turns: turns.filter(isOwn) }
 }
 
 function show(): void {

@@ -95,6 +95,12 @@ export class LargeRig {
     return this.cluster.partsOf('nn').flatMap(({ child }) => child.log.match(dump) ?? []).length
   }
 
+  /** Counts the stalls and full heaps that the running controllers have reported. */
+  stallAlarmCount(): number {
+    const alarm = /^.*(its NameNode has (served|kept)|may soon stall)/gm
+    return this.cluster.partsOf('zkfc').flatMap(({ child }) => child?.log.match(alarm) ?? []).length
+  }
+
   async #restartEnded(): Promise<void> {
     const parts = this.cluster.parts.filter(({ child }) => child !== undefined)
     for (const part of parts) part.start()

@@ -90,7 +90,11 @@ async function runTask(rig: LargeRig, { controllers, figure, run }: Task, restMs
   const active = await rig.active()
   const [{ child: controller }] = rig.cluster.partsOf(`zkfc${active.host}`)
   const measured = await FIGURES[figure]({ rig, active, controller, restMs })
-  const values = { ...measured, threadDumps: rig.threadDumpCount() - earlierDumps }
+  const values = {
+    ...measured,
+    threadDumps: rig.threadDumpCount() - earlierDumps,
+    stallAlarms: rig.stallAlarmCount(),
+  }
   const words = Object.entries(values).map(([name, value]) => `${name}=${Number(value.toFixed(2))}`)
   tell(`${title}: ${words.join(' ')}`)
 

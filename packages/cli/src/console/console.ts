@@ -83,7 +83,7 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
   return withWatches(io, conf, nameservice, async watches => {
     const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
     const feed = new ConsoleFeed(runtime.clock, {
-      poll: () => queryStatuses(watches),
+      poll: () => queryStatuses(watches, { isPatient: false, mayDump: false }),
       history: () => history.read(),
     })
     try {

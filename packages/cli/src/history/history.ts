@@ -1,7 +1,7 @@
 /** `baton history` and `baton explain`: show which NameNode became active when, and why. */
 import { commandCompleter } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { actionIn, roleChanges, type AutomaticAction } from '@baton/zkfc'
+import { actionIn, listStalls, roleChanges, type AutomaticAction } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
@@ -13,7 +13,13 @@ import { queryStatusOnce } from '../status/watches.ts'
 import { adviseAfter } from './advice.ts'
 import { askControllers, describeGaps, type Asked } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
-import { renderChange, renderHistory, timeText, type Numbered } from './render-history.ts'
+import {
+  renderChange,
+  renderHistory,
+  renderStalls,
+  timeText,
+  type Numbered,
+} from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
 
 interface Options {
@@ -111,26 +117,33 @@ async function list(
   const shown = found.slice(0, limit)
   const earlierActions = findEarlierActions(collected, all).filter(({ atMs }) => atMs >= since)
   const earlier = earlierActions.map(({ atMs, text }) => `${timeText(atMs)}  ${text}\n`).join('')
+  const stalls = listStalls(collected.events)
+    .filter(({ atMs, durationMs, end }) => end === 'open' || atMs + durationMs >= since)
+    .toReversed()
+    .slice(0, limit)
+  const hasSeveral =
+    new Set([...all.map(({ change }) => change), ...stalls].map(one => one.nameserviceId)).size > 1
   if (json) {
     const changes = shown.map(({ number, change: { events: _, ...change } }) => ({
       number,
       ...change,
     }))
-    printJson(io, { changes, earlierActions })
+    printJson(io, { changes, earlierActions, stalls })
     return EXIT.ok
   }
   if (shown.length === 0) {
     const from = Math.max(since, collected.events[0]?.at ?? 0)
     io.stdout(`the active NameNode has not changed since ${timeText(from)} UTC\n${earlier}`)
+    io.stdout(renderStalls(stalls, hasSeveral))
     return EXIT.ok
   }
-  const hasSeveral = new Set(all.map(({ change }) => change.nameserviceId)).size > 1
   const { clock } = await io.runtime()
   const rows = await Promise.all(shown.map(one => withOutage(io, conf, one, all)))
   io.stdout(renderHistory(rows, hasSeveral, clock.wallTime()))
   const more = found.length - shown.length
   if (more > 0) io.stdout(`${more} older not shown: use --limit ${found.length} to see all\n`)
   else io.stdout(earlier)
+  io.stdout(renderStalls(stalls, hasSeveral))
   return EXIT.ok
 }
 

@@ -1,6 +1,12 @@
 import { durationText } from '@baton/runtime'
 import { describeChange, describeWithoutId, fencingOutput, withoutActiveText } from '@baton/zkfc'
-import type { AutomaticAction, ControllerEvent, RoleExplanation, RoleChange } from '@baton/zkfc'
+import type {
+  AutomaticAction,
+  ControllerEvent,
+  PastStall,
+  RoleExplanation,
+  RoleChange,
+} from '@baton/zkfc'
 import { linesText, table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
 
@@ -52,6 +58,14 @@ export function renderHistory(
     'WHY',
   ]
   return table([head, ...rows])
+}
+
+export function renderStalls(stalls: readonly PastStall[], hasSeveral: boolean): string {
+  const rows = stalls.map(({ atMs, nameserviceId, text }) => [
+    timeText(atMs),
+    hasSeveral ? `${nameserviceId}: ${text}` : text,
+  ])
+  return rows.length === 0 ? '' : `\n${table([['TIME (UTC)', 'STALL'], ...rows])}`
 }
 
 function noneForText(change: RoleChange, now: number, outage: string | undefined): string {

@@ -8,6 +8,7 @@ export function statusCommand(): BatonCommand {
     )
     .addOption(nameserviceOption('only this nameservice'))
     .option('--watch', 'repeat until Ctrl-C')
+    .option('--thread-dump', 'explain a stall by one thread dump, if no controller of Baton does')
     .addOption(jsonOption('print JSON; with --watch, one line each time'))
     .examples(
       ['baton status', 'all nameservices of the configuration'],
@@ -18,6 +19,9 @@ export function statusCommand(): BatonCommand {
     .notes(`
 The command changes nothing, and takes some seconds at most. Run it on the host of a NameNode as the
 NameNode's user (sudo -u hdfs baton status). It can then also test whether fencing would work.
+
+A NameNode whose clients have waited for 10 s cannot serve. Baton's controller reports that at once.
+Without one, the command itself watches waiting calls, which takes 10 to 30 s.
 
 One line estimates how long a failover would take if the active NameNode's host were lost. It counts
 the session timeout, the lease, an election if that host leads the ensemble (10 s for ZooKeeper's), the

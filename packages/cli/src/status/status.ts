@@ -25,6 +25,7 @@ interface Options {
   readonly ns?: string
   readonly json?: true
   readonly watch?: true
+  readonly threadDump?: boolean
 }
 
 export async function runStatus({ io, options, ...generic }: Invocation<Options>): Promise<number> {
@@ -42,9 +43,9 @@ function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
 async function once(
   io: CliIo,
   watches: readonly NameserviceWatch[],
-  { json }: Options,
+  { json, threadDump: mayDump = false }: Options,
 ): Promise<number> {
-  const nameservices = await queryStatuses(watches)
+  const nameservices = await queryStatuses(watches, { isPatient: true, mayDump })
   if (json) printJson(io, { nameservices })
   else io.stdout(formatStatuses(io, nameservices))
   return exitCodeOf(nameservices)
@@ -61,7 +62,7 @@ function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): stri
 async function watch(
   io: CliIo,
   watches: readonly NameserviceWatch[],
-  { json }: Options,
+  { json, threadDump: mayDump = false }: Options,
 ): Promise<number> {
   const { clock } = await io.runtime()
   const over = new AbortController()
@@ -75,7 +76,8 @@ async function watch(
   try {
     screen?.show(() => ['querying …'])
     while (!over.signal.aborted) {
-      const found = await Promise.race([queryStatuses(watches), isOver])
+      const asked = queryStatuses(watches, { isPatient: false, mayDump })
+      const found = await Promise.race([asked, isOver])
       if (found === undefined) break
       last = found
       if (json) io.stdout(`${JSON.stringify({ nameservices: found })}\n`)

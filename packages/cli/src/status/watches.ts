@@ -2,6 +2,7 @@ import {
   ADVICE_WITHOUT_HA,
   NameserviceWatch,
   type NameserviceStatus,
+  type StallQuery,
 } from '@baton/diagnosis/status'
 import {
   ConfigurationError,
@@ -56,8 +57,9 @@ export async function withWatches<T>(
 
 export function queryStatuses(
   watches: readonly NameserviceWatch[],
+  stalls?: StallQuery,
 ): Promise<readonly NameserviceStatus[]> {
-  return Promise.all(watches.map(watch => watch.poll()))
+  return Promise.all(watches.map(watch => watch.poll(stalls)))
 }
 
 /**

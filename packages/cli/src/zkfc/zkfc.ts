@@ -3,7 +3,7 @@ import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
-import { createProcLocalProcesses } from '@baton/zkfc/node'
+import { createJvmCounterReader, createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -68,6 +68,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       user: userName(io),
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
+      readJvmCounters: createJvmCounterReader(),
       stdout: io.stdout,
       stderr: io.stderr,
       readLine: io.readLine,

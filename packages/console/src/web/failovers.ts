@@ -5,15 +5,23 @@ import {
   describeWithoutId,
   describeFencing,
   fencingOutput,
+  listStalls,
   roleChanges,
   whyNot,
   withoutActiveText,
 } from '@baton/zkfc'
-import type { AutomaticAction, ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
+import type {
+  AutomaticAction,
+  ControllerEvent,
+  NameNodeIds,
+  PastStall,
+  RoleChange,
+} from '@baton/zkfc'
 import { toActivePeriods, type ActivePeriod } from '@baton/diagnosis/status'
 
 /** How many failovers are shown per nameservice. `baton history` lists the older ones. */
 const FAILOVERS_MAX = 30
+const STALLS_MAX = 100
 /**
  * The most steps that are shown for one failover. A failover that keeps failing can add steps for
  * hours.
@@ -25,6 +33,8 @@ export interface ConsoleHistory {
   readonly problems: readonly string[]
   /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
+  /** The newest stalls of all nameservices, the newest first. */
+  readonly stalls: readonly PastStall[]
   /**
    * The periods in which each NameNode was active. The field keeps the name `turns`, because that
    * name is part of the JSON output.
@@ -128,7 +138,14 @@ export function buildConsoleHistory(
   const periods = toActivePeriods(changes)
   const others = events.filter(({ nameserviceId }) => !Object.hasOwn(nodes, nameserviceId))
   const failovers = newest.map(toFailover)
-  return { problems, failovers, turns: periods, heard: summarizeOtherClusters(others, periods) }
+  const stalls = listStalls(events).slice(-STALLS_MAX).toReversed()
+  return {
+    problems,
+    failovers,
+    stalls,
+    turns: periods,
+    heard: summarizeOtherClusters(others, periods),
+  }
 }
 
 function summarizeOtherClusters(

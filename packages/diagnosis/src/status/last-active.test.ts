@@ -34,6 +34,12 @@ test.each([
     [seen('nn1', 9_000)],
     ['nn1', 9_000, 'most'],
   ],
+  [
+    'the other controller has the lock, but has not activated its NameNode yet',
+    [...active(0, 'nn1'), ...exits(), event(7_100, 'nn1', 'lockHeldByOther')],
+    [seen('nn1', 6_500), STANDBY_RUNS],
+    ['nn1', 6_500, 'most'],
+  ],
   ['its controller left no heartbeat', active(0, 'nn1'), [], ['nn1', 2, 'most']],
   ['only the standby saw the lock', [WATCHES], [STANDBY_RUNS], ['nn1', 70_000, 'most']],
   [

@@ -108,7 +108,16 @@ export function findLastActive(
   const watched = findWatchedHolder(all, heartbeats, nodes, sessionTimeoutMs).filter(
     ({ namenodeId }) => !heard.some(one => one.namenodeId === namenodeId),
   )
-  const known = [...(to === undefined ? [] : [activeAt(to, endedAt)]), ...watched]
+  // The holder of the lock may still be taking over. Its own controller knows whether it has.
+  const isRefuted = ({ namenodeId, untilMs }: LastActive): boolean =>
+    heartbeats.some(one => one.namenodeId === namenodeId && one.aliveAtMs >= untilMs) &&
+    !steps.some(
+      one =>
+        one.namenodeId === namenodeId && one.kind === 'activationEnded' && one.outcome === 'active',
+    )
+  const known = [...(to === undefined ? [] : [activeAt(to, endedAt)]), ...watched].filter(
+    one => !isRefuted(one),
+  )
   const unsure: readonly LastActive[] =
     from === undefined || heard.length + known.length > 0
       ? []

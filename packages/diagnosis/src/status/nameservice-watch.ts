@@ -58,6 +58,7 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
+import { RemoteStalls } from './remote-stalls.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
@@ -95,6 +96,13 @@ export interface NameserviceWatchOptions {
 /** The namespace changes only if the NameNodes are formatted, and reading it takes their lock. */
 const NAMESPACE_EVERY_MS = 10_000
 
+/** How a poll looks for stalls where no controller reports them. */
+export interface StallQuery {
+  /** Waits until it is clear whether waiting calls are a stall. A repeated poll need not. */
+  readonly isPatient: boolean
+  readonly mayDump: boolean
+}
+
 type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
@@ -108,6 +116,8 @@ export class NameserviceWatch {
   readonly #tools: NameNodeTools
   readonly #control: ControlClient
   readonly #parts: readonly Part[]
+  readonly #stalls = new Map<string, RemoteStalls>()
+  #isClosed = false
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
@@ -188,8 +198,9 @@ export class NameserviceWatch {
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
-  async poll(): Promise<NameserviceStatus> {
-    const status = await this.#query()
+  /** Without `stalls`, the status ignores them. That is right for a command that acts on it. */
+  async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
+    const status = await this.#query(stalls)
     const complete = commandCompleter(this.#options.conf, status.nameservice)
     const findings = status.findings.map(one =>
       completeFields(complete, one, ['why', 'remedy', 'never']),
@@ -197,7 +208,7 @@ export class NameserviceWatch {
     return { ...status, findings }
   }
 
-  async #query(): Promise<NameserviceStatus> {
+  async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
     const { runtime, nameservice, conf } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools
@@ -218,6 +229,10 @@ export class NameserviceWatch {
         ),
     ])
     const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
+    const holder = coordination.election && valueOf(coordination.election)?.lock?.namenodeId
+    const observed = stalls
+      ? await Promise.all(nameNodes.map(node => this.#withService(node, holder, stalls)))
+      : nameNodes
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
     const members = [...coordination.coordinationServers, ...(journalNodes ?? [])]
     const hosts = await groupByHost(
@@ -235,7 +250,8 @@ export class NameserviceWatch {
       nameservice,
       atMs: clock.wallTime(),
       adviceOnRights: adviceOnRights(this.#options),
-      nameNodes,
+      nameNodes: observed,
+      mayDump: stalls?.mayDump,
       ...coordination,
       coordinationServers: coordination.coordinationServers.map(locate),
       journalNodes: journalNodes?.map(locate),
@@ -289,8 +305,38 @@ export class NameserviceWatch {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
+    for (const stalls of this.#stalls.values()) stalls.close()
     this.#tools.client.close()
     await this.#coordination?.close()
+  }
+
+  /** Adds whether the NameNode serves its clients. `holder` has the lock of the election. */
+  async #withService(
+    node: NameNodeFacts,
+    holder: string | undefined,
+    { isPatient, mayDump }: StallQuery,
+  ): Promise<NameNodeFacts> {
+    const { id, status, controller } = node
+    const report = reportOf(controller)
+    const target = this.#parts.find(part => part.target.namenodeId === id)?.target
+    const mayCollect = isLate(status) && controller?.answer.kind === 'answered'
+    // Even an earlier controller may freeze its NameNode, and would take our unread call for a client's.
+    if (report || !target || this.#isClosed || !(status.kind === 'answered' || mayCollect)) {
+      this.#stalls.get(id)?.close()
+      this.#stalls.delete(id)
+      return { ...node, service: report?.service }
+    }
+    const { client: ipc, web: access } = this.#tools
+    const { runtime } = this.#options
+    const stalls =
+      this.#stalls.get(id) ??
+      new RemoteStalls({ runtime, ipc, target, web: { access, url: target.web }, mayDump })
+    this.#stalls.set(id, stalls)
+    return {
+      ...node,
+      service: await stalls.ask(isActive(node) || (mayCollect && id === holder), isPatient),
+    }
   }
 
   async #askCoordination(): Promise<

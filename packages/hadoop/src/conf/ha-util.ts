@@ -223,6 +223,14 @@ export function serviceRpcAddress(
   throw new ConfigurationError([{ text: `${text}\n${known}`, key }])
 }
 
+/** Returns the address at which clients call the NameNode, or undefined if it is not set. */
+export function clientRpcAddress(
+  conf: Configuration,
+  { nameserviceId, namenodeId }: Identity,
+): Address | undefined {
+  return addressOf(conf, suffixed(RPC_ADDRESS, nameserviceId, namenodeId))
+}
+
 function describeKnownIds(conf: Configuration, nameserviceId: string, namenodeId: string): string {
   const nameservices = getNameServiceIds(conf)
   const ids = getNameNodeIds(conf, nameserviceId)

@@ -117,6 +117,10 @@ export const COMMON_KEYS = {
     hadoop('dfs.namenode.checkpoint.period', seconds, '0.3'),
     'A checkpoint is overdue after three periods',
   ),
+  isEditLogAsync: noted(
+    hadoop('dfs.namenode.edits.asynclogging', lenientFlag, '0.6'),
+    'With `false`, a slow sync counts as a stall only once it occupies all handlers',
+  ),
   /**
    * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
    */

@@ -1,4 +1,4 @@
-/** ClientProtocol, version 1, which the clients of HDFS use. Baton needs only two methods. */
+/** ClientProtocol, version 1, which the clients of HDFS use. Baton needs only three methods. */
 import * as pb from './gen/ha_pb.ts'
 import { HAServiceProtocol, type ServiceState } from './ha-service-protocol.ts'
 import { javaShape } from './java-values.ts'
@@ -13,6 +13,13 @@ export const SAFEMODE_GET = 3
 /** The methods of `org.apache.hadoop.hdfs.protocol.ClientProtocol` that Baton calls. */
 export const ClientProtocol = {
   name: NAME,
+  /** Every user may call this. Only the arrival of the answer matters, so it is not decoded. */
+  getServerDefaults: defineMethod(
+    NAME,
+    'getServerDefaults',
+    emptyShape(pb.GetServiceStatusRequestSchema),
+    emptyShape(pb.GetServiceStatusRequestSchema),
+  ),
   /**
    * Returns the NameNode's state, and waits for a running transition to end. Every user may call it.
    * The response has the encoding of `getServiceStatus`, with only the first field.

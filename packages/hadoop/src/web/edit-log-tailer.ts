@@ -1,4 +1,4 @@
-/** Reads how a standby loads edits. Hadoop caches the metrics here for 10 s, but not the txid and the file count. */
+/** Reads how a standby loads edits. Hadoop caches the metrics here for a period that the site chooses, but not the txid and the file count. */
 import { maxOf } from '@baton/runtime'
 import { nameNodeAttribute, readBean } from './jmx.ts'
 import type { WebEndpoint } from './jmx.ts'
@@ -15,6 +15,8 @@ export interface TailerSample {
    * `EditLogTailerThread.doWork`).
    */
   readonly isAttempting: boolean
+  /** A value that changes whenever the standby renews its cached metrics. */
+  readonly cacheStamp: number
   /** Another NameNode has written at least up to this txid. It is 0 if that is unknown. */
   readonly writtenTxid: number
   /** Likewise, for the finalized segments. */
@@ -22,6 +24,7 @@ export interface TailerSample {
 }
 
 const ACTIVITY = { name: 'Hadoop:service=NameNode,name=NameNodeActivity' }
+const CACHE_STAMP = nameNodeAttribute('FSNamesystem', 'MillisSinceLastLoadedEdits')
 const WRITTEN_TXID = nameNodeAttribute('FSNamesystem', 'LastWrittenTransactionId')
 const OPEN_TXNS = nameNodeAttribute('FSNamesystem', 'TransactionsSinceLastLogRoll')
 
@@ -31,6 +34,8 @@ export async function fetchTailerSample(
   others: readonly WebEndpoint[],
   withinMs: number,
 ): Promise<TailerSample | undefined> {
+  const cacheStamp = await fetchNumber(standby, CACHE_STAMP, withinMs)
+  if (cacheStamp === undefined) return undefined
   const { bean = {} } = await readBean(standby, ACTIVITY, withinMs)
   const { EditLogTailIntervalNumOps: begunCount, EditLogTailTimeNumOps: attemptCount } = bean
   if (typeof begunCount !== 'number' || typeof attemptCount !== 'number') return undefined
@@ -45,6 +50,7 @@ export async function fetchTailerSample(
     fileCount,
     attemptCount,
     isAttempting: begunCount > attemptCount,
+    cacheStamp,
     writtenTxid: maxOf(logs.map(({ writtenTxid }) => writtenTxid)),
     finalizedTxid: maxOf(logs.map(({ finalizedTxid }) => finalizedTxid)),
   }

@@ -7,7 +7,7 @@ import { nameNodeAttribute } from './jmx.ts'
 import type { WebEndpoint } from './jmx.ts'
 import { fetchNumber } from './name-node-beans.ts'
 
-const WAITING_COUNT = nameNodeAttribute('FSNamesystemState', 'FsLockQueueLength')
+export const WAITING_COUNT = nameNodeAttribute('FSNamesystemState', 'FsLockQueueLength')
 const SAMPLE_COUNT = 11
 const PAUSE_MS = 200
 

@@ -30,10 +30,10 @@ function read(query, { trusted = authority, withinMs = 20_000, port, onRead } = 
 }
 
 test('a whole bean or one attribute is read, whatever characters its name has', async () => {
-  expect(await read(journalNodeBean('Journal-a&b c'))).toEqual({
+  expect(await read(journalNodeBean('Journal-a&b c'))).toMatchObject({
     bean: { qry: 'Hadoop:service=JournalNode,name=Journal-a&b c' },
   })
-  expect(await read(nameNodeAttribute('NameNodeInfo', 'Safemode'))).toEqual({
+  expect(await read(nameNodeAttribute('NameNodeInfo', 'Safemode'))).toMatchObject({
     bean: { get: 'Hadoop:service=NameNode,name=NameNodeInfo::Safemode' },
   })
 })

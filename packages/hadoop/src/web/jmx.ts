@@ -24,6 +24,8 @@ export interface WebEndpoint {
   readonly access: WebAccess
   /** The URL of the web port, as `scheme://host:port`. */
   readonly url: string
+  /** Ends the pending requests. */
+  readonly signal?: AbortSignal
 }
 
 /** The reasons for which a running web port stays unreadable until an operator acts. */
@@ -41,9 +43,10 @@ export interface JmxFailure {
   readonly detail: string
 }
 
+/** `beans` has all beans that match a name with `*`, and `bean` is the first. */
 export type BeanAnswer =
-  | { readonly bean: Bean; readonly failure?: undefined }
-  | { readonly bean?: undefined; readonly failure: JmxFailure }
+  | { readonly bean: Bean; readonly beans: readonly Bean[]; readonly failure?: undefined }
+  | { readonly bean?: undefined; readonly beans?: undefined; readonly failure: JmxFailure }
 
 /** The attribute `LiveNodes` has about 700 bytes for each DataNode. */
 const BYTES_MAX = 16 * 1024 * 1024
@@ -61,17 +64,18 @@ export async function readBean(
 }
 
 async function request(
-  { access, url }: WebEndpoint,
+  { access, url, signal }: WebEndpoint,
   query: BeanQuery,
   withinMs: number,
 ): Promise<BeanAnswer> {
   const fail = (kind: JmxFailure['kind'], detail: string) => ({ failure: { kind, detail } })
   try {
-    const limits = { withinMs, bytesMax: BYTES_MAX }
+    const limits = { withinMs, bytesMax: BYTES_MAX, ...(signal && { signal }) }
     const { status, text } = await askHttp(access, beanUrl(url, query), limits)
     if (status !== 200) return fail(REFUSALS[status] ?? 'status', `HTTP status ${status}`)
-    const bean = parseBean(text)
-    return bean === undefined ? fail('noBean', `no bean ${query.name}`) : { bean }
+    const beans = parseBeans(text)
+    const [bean] = beans
+    return bean === undefined ? fail('noBean', `no bean ${query.name}`) : { bean, beans }
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
     if (error.fault !== undefined) return fail('webTls', error.fault)
@@ -87,11 +91,17 @@ export function beanUrl(url: string, { name, attribute }: BeanQuery): string {
 
 /** Returns the first bean in a response of `/jmx`, or undefined if the text contains none. */
 export function parseBean(text: string): Bean | undefined {
+  return parseBeans(text)[0]
+}
+
+function parseBeans(text: string): readonly Bean[] {
   try {
-    const bean = (JSON.parse(text) as { readonly beans?: unknown[] } | null)?.beans?.[0]
-    return typeof bean === 'object' && bean !== null ? (bean as Bean) : undefined
+    const beans = (JSON.parse(text) as { readonly beans?: unknown } | null)?.beans
+    return Array.isArray(beans)
+      ? beans.filter(bean => typeof bean === 'object' && bean !== null)
+      : []
   } catch (error) {
-    if (error instanceof SyntaxError) return undefined
+    if (error instanceof SyntaxError) return []
     throw error
   }
 }

@@ -81,11 +81,19 @@ export async function fetchHasUnsyncedEdits(web: WebEndpoint): Promise<boolean |
   // In this order, an edit that is confirmed between the two requests counts as synced.
   const txid = await fetchTxid(web, READ_MS)
   if (txid === undefined) return undefined
-  const status = (await fetchText(web, JOURNAL_STATUS)) ?? ''
+  const confirmedTxid = await fetchConfirmedTxid(web)
+  return confirmedTxid === undefined ? undefined : confirmedTxid < txid
+}
+
+/** Fetches the last txid that a majority of the JournalNodes has confirmed to the active NameNode. */
+export async function fetchConfirmedTxid(
+  web: WebEndpoint,
+  withinMs = READ_MS,
+): Promise<number | undefined> {
+  const status = (await fetchText(web, JOURNAL_STATUS, withinMs)) ?? ''
   // Hadoop's `IPCLoggerChannel.appendReport` writes these words for each JournalNode.
   const confirmed = [...status.matchAll(/Written txid (\d+)/g)].map(([, digits]) => Number(digits))
-  if (confirmed.length === 0) return undefined
-  return confirmed.filter(each => each >= txid).length <= confirmed.length / 2
+  return confirmed.sort((a, b) => b - a)[Math.floor(confirmed.length / 2)]
 }
 
 export async function fetchProgress(

@@ -6,21 +6,26 @@ import type { WebEndpoint } from './jmx.ts'
  * the time or size limit, it returns the part that has arrived, or undefined if there is none.
  */
 export async function fetchThreadDump(
-  { access, url }: WebEndpoint,
+  { access, url, signal }: WebEndpoint,
   { timeoutMs: withinMs, bytesMax }: { readonly timeoutMs: number; readonly bytesMax: number },
 ): Promise<string | undefined> {
   const decoder = new TextDecoder()
   let text = ''
   let leftBytes = bytesMax
   try {
-    await requestHttp(access, `${url}/stacks`, { withinMs }, async ({ status, body }) => {
-      if (status !== 200) return
-      for await (const bytes of body) {
-        text += decoder.decode(bytes.subarray(0, leftBytes), { stream: true })
-        leftBytes -= bytes.length
-        if (leftBytes <= 0) break
-      }
-    })
+    await requestHttp(
+      access,
+      `${url}/stacks`,
+      { withinMs, ...(signal && { signal }) },
+      async ({ status, body }) => {
+        if (status !== 200) return
+        for await (const bytes of body) {
+          text += decoder.decode(bytes.subarray(0, leftBytes), { stream: true })
+          leftBytes -= bytes.length
+          if (leftBytes <= 0) break
+        }
+      },
+    )
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
   }

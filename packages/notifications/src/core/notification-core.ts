@@ -1,10 +1,11 @@
 /**
- * Decides when to notify the operator: after a failover, when a NameNode cannot be made active, and
+ * Decides when to notify the operator: after a failover, when a NameNode stalls or cannot be made active, and
  * when the next failure would cause an outage. Each case is reported once. This state machine runs
  * in the failover controller's process, but has no influence on its decisions.
  */
+import { describeStall } from '@baton/hadoop'
 import { Effects, type Core } from '@baton/runtime'
-import { FAILURE_ADVICE, ControllerStory, describeChange } from '@baton/zkfc'
+import { FAILURE_ADVICE, ControllerStory, describeChange, stallIn } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 
 /** The fields of `baton status --json` that decide about a notification. */
@@ -20,7 +21,7 @@ export interface PolledStatus {
 export interface Notification {
   /** Stays the same when a notification is sent again, so the receiver can drop duplicates. */
   readonly id: string
-  readonly kind: 'failover' | 'failoverFailed' | 'protectionLost'
+  readonly kind: 'failover' | 'failoverFailed' | 'protectionLost' | 'stall'
   /** Wall time, ms since 1970. */
   readonly atMs: number
   readonly nameservice: string
@@ -52,12 +53,15 @@ const POLL_EVERY_MS = 60_000
  * only if the second poll finds it too.
  */
 const CONFIRM_POLL_MS = 15_000
+/** Stalls often come in series, so each cause is reported at most once in this time. */
+const SAME_STALL_MS = 600_000
 
 export class NotificationCore implements Core<NotificationInput, NotificationEffect> {
   readonly #effects = new Effects<NotificationEffect>()
   readonly #story: ControllerStory
   #pollDueMs = Infinity
   #isFailing = false
+  readonly #quietUntilMs = new Map<string, number>()
   /**
    * `#found` is the most severe problem that the last status poll found. `#sent` is the last
    * problem about which the operator was notified.
@@ -93,6 +97,17 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   }
 
   #onEvent(event: ControllerEvent, now: number): void {
+    const stall = stallIn(event)
+    if (stall !== undefined) {
+      if (stall.phase === 'ended' || now < (this.#quietUntilMs.get(stall.cause) ?? -Infinity))
+        return
+      this.#quietUntilMs.set(stall.cause, now + SAME_STALL_MS)
+      return this.#send(
+        'stall',
+        event,
+        `${event.namenodeId} has ${describeStall(stall)}. Do this: ${stall.advice}`,
+      )
+    }
     const change = this.#story.take(event)
     const { failure, role } = this.#story.view ?? {}
     // Only the controller of the active NameNode polls, so that a problem is reported once.

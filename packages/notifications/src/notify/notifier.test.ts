@@ -66,6 +66,25 @@ const judged = (outcome, text, rule) => ({
 const WELL = judged('ready', 'nn2 is active. nn1 can take over')
 const ALONE = judged('notReady', 'nn2 is active. No standby can take over: nn1 is down', 'down')
 
+test('a series of stalls with one cause is reported once in ten minutes', async () => {
+  const { sim, sent, tell } = start({})
+  const stall = {
+    cause: 'logging',
+    symptom: 'waited',
+    durationMs: 10_000,
+    why: 'why',
+    advice: 'act',
+  }
+  const events = ['began', 'ended'].map(phase =>
+    event(1, 'decision', { stall: { ...stall, phase } }),
+  )
+  await tell([...events, ...events])
+  expect(sent).toEqual(['stall: ns: nn2 has waited for 10 s: why. Do this: act'])
+  await sim.runFor(600_000)
+  await tell(events)
+  expect(sent).toHaveLength(2)
+})
+
 test('the operator is notified once of repeated fencing failures, and again when the failover succeeds', async () => {
   const { sent, tell } = start({})
   for (let tries = 0; tries < 3; tries += 1) await tell(CANNOT_FENCE)

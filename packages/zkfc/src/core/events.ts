@@ -1,3 +1,4 @@
+import type { Stall } from '@baton/hadoop'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, FencingStep, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
@@ -203,6 +204,8 @@ export interface EventDetails {
     readonly isAttach?: true
     /** Present if the NameNode steps down because its JVM stood still this long. Since 0.6. */
     readonly standstillMs?: number
+    /** Present if the message reports a stall. Earlier releases could not show a new kind. Since 0.6. */
+    readonly stall?: StallRecord
     /** Present if the message says what fencing waits for, and for how long at most. Since 0.5. */
     readonly fencingStep?: FencingStep & { readonly leftMs: number | null }
     /** Present if the message says why an activation has failed. */
@@ -210,6 +213,13 @@ export interface EventDetails {
   }
   /** The history has a gap, because a sink dropped this many events. */
   eventsDropped: { readonly count: number }
+}
+
+export interface StallRecord extends Stall {
+  /** The start, in ms since 1970. It is the same in all events of one stall. */
+  readonly sinceMs: number
+  /** `explained` means that a deeper cause was found. */
+  readonly phase: 'began' | 'explained' | 'ended'
 }
 
 export interface FailoverStep {

@@ -117,6 +117,7 @@ export class RunningController implements CoreOwner {
     this.#runner.close()
     if (this.core.lease.isFrozen) this.#reportLeftFrozen()
     heartbeat.stop()
+    this.parts.stalls?.stop()
     await lease?.own.close()
     fence.stop()
     fencers.stop()

@@ -32,6 +32,7 @@ import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
+import { StallWatch, type ReadJvmCounters } from '../stalls/stall-watch.ts'
 import { WebPort } from '../web/web-port.ts'
 import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
@@ -46,6 +47,8 @@ export interface ZkfcOptions {
   readonly conf: Configuration
   readonly identity: Identity
   readonly localProcesses: LocalProcesses
+  /** Without it, the controller does not look for stalls. */
+  readonly readJvmCounters?: ReadJvmCounters
   readonly listeners?: readonly EventListener[]
   /** Where the session is stored for a restart. The default is `baton.zkfc.state-dir`. */
   readonly stateDirectory?: string
@@ -207,7 +210,26 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     step,
     ports: rpcPorts(targets.local),
     web: nameNodePort,
+    onDump: text => stalls?.observer.takeDump(text),
   })
+  const { readJvmCounters } = options
+  // The process is unknown after a reconnect, until the NameNode answers a health check again.
+  let jvm = process.identity
+  const stalls: StallWatch | undefined =
+    readJvmCounters &&
+    new StallWatch({
+      runtime,
+      ipc,
+      events,
+      core: owner.core,
+      target: targets.local,
+      web: nameNodePort,
+      mayDump: config.threadDumpBytesMax > 0 && config.threadDumpTimeoutMs > 0,
+      readCounters: async () => {
+        jvm = process.identity ?? jvm
+        return jvm && readJvmCounters(jvm)
+      },
+    })
 
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
   const lease =
@@ -269,6 +291,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
     freezeProblem: () => process.freezeProblem,
     lacksAttachSocket: () => process.lacksAttachSocket,
+    service: () => stalls?.observer.report,
     activeAtMs: () => heartbeat.activeAtMs,
   })
   const awaitingTakeover: ((takeover: TakeoverVerdict) => void)[] = []
@@ -326,6 +349,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     protections,
+    stalls,
     survey,
     awaitingTakeover,
     lease,

@@ -171,6 +171,7 @@ export class Zkfc {
     parts.web?.open()
     controller.step({ kind: 'beginSurveys', hasMetrics: parts.web !== undefined })
     void this.#rememberEvents(parts)
+    void parts.stalls?.run()
   }
 
   /** Reads the newest events, so that the report shows a failover or kill from before a restart. */

@@ -77,6 +77,7 @@ function logLevelOf(event: ControllerEvent): Level {
   if (event.kind === 'healthChanged' && event.to !== 'healthy') return 'warn'
   if (event.kind === 'leaseChanged' && event.what === 'problem') return 'warn'
   if (event.kind === 'decision' && event.fencingStep?.cause !== undefined) return 'warn'
+  if (event.kind === 'decision' && event.stall && event.stall.phase !== 'ended') return 'warn'
   if (['freeze', 'kill'].includes(actionIn(event)?.kind ?? '')) return 'error'
   return LEVELS[event.kind] ?? 'info'
 }

@@ -1,1 +1,2 @@
 export { createProcLocalProcesses } from './proc-local-processes.ts'
+export { createJvmCounterReader } from './jvm-counter-file.ts'

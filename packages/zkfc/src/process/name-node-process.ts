@@ -29,6 +29,8 @@ export interface NameNodeProcessOptions {
   >
   readonly events: Pick<EventSender, 'send'>
   readonly step: (input: InputBody) => void
+  /** Gets each dump that was taken in search of a deadlock. */
+  readonly onDump?: (text: string) => void
 }
 
 /**
@@ -71,6 +73,10 @@ export class NameNodeProcess {
    */
   get freezeProblem(): FreezeProblem | undefined {
     return this.#freezeProblem
+  }
+
+  get identity(): ProcessIdentity | undefined {
+    return this.#identity
   }
 
   get lacksAttachSocket(): boolean {
@@ -201,6 +207,7 @@ export class NameNodeProcess {
     const text = `asked its NameNode's JVM for a thread dump, because requests were stuck: ${result}`
     events.send({ kind: 'decision', text, isAttach: true })
     this.#deadlock = deadlock
+    if ('text' in dump) this.#options.onDump?.(dump.text)
   }
 
   /**

@@ -1,5 +1,7 @@
+import type { StallCause } from '@baton/hadoop'
 import type { ControllerEvent, FailoverStep } from '../core/events.ts'
 import { actionIn } from '../core/history/automatic-actions.ts'
+import { stallIn } from '../core/history/stalls.ts'
 
 /** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {
@@ -13,9 +15,14 @@ export class ControllerCounts {
   /** The results of running the fencing methods, by target NameNode. */
   readonly fences = new Map<string, { success: number; failure: number }>()
   readonly actions = { freeze: 0, continue: 0, kill: 0, leaseTakeover: 0, attach: 0 }
+  /** The stalls that have ended, by cause. */
+  readonly stalls = new Map<StallCause, number>()
   #cause: 'request' | 'automatic' = 'automatic'
 
   take(event: ControllerEvent): void {
+    const stall = stallIn(event)
+    if (stall?.phase === 'ended')
+      this.stalls.set(stall.cause, (this.stalls.get(stall.cause) ?? 0) + 1)
     const action = actionIn(event)
     if (action !== undefined) this.actions[action.kind] += 1
     // The refusal follows in the same turn, so no scrape sees the counter go down.

@@ -1,5 +1,5 @@
 import type { Checkpoint } from '@baton/hadoop'
-import { WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import { STALL_CAUSES, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { BUILD, prometheusText } from '@baton/runtime'
 import type { Metric } from '@baton/runtime'
 import type { ControllerReport } from '../core/controller/report.ts'
@@ -65,6 +65,22 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
     'baton_zkfc_namenode_frozen',
     'Whether the controller keeps its NameNode frozen now.',
     ({ report }) => report.lease?.isFrozen === true,
+  ),
+  row(
+    'baton_zkfc_namenode_stall_seconds cause',
+    'For how long the active NameNode has been stalling for this cause, or 0.',
+    ({ report: { service } }) =>
+      byKind(STALL_CAUSES, cause =>
+        service?.stall?.cause === cause ? service.stall.durationMs / 1000 : 0,
+      ),
+  ),
+  row('baton_zkfc_namenode_stalls_total cause', 'The stalls that have ended.', ({ counts }) =>
+    byKind(STALL_CAUSES, cause => counts.stalls.get(cause) ?? 0),
+  ),
+  row(
+    'baton_zkfc_namenode_heap_nearly_full',
+    "Whether the NameNode's heap stays nearly full, or its JVM mostly collects garbage.",
+    ({ report }) => Boolean(report.service?.heapWarning),
   ),
   row(
     'baton_zkfc_election_role state',

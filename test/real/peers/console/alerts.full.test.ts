@@ -24,6 +24,7 @@ import { watchFrame } from '../../../support/load/frames.ts'
 import { RawConnection } from '../../../support/load/raw-connection.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../../support/paths.ts'
 import { Prometheus } from '../../../support/prometheus.ts'
+import { startStallingCluster } from './stalling-cluster.ts'
 
 /*
  * Triggers each alert of deploy/monitoring with a real fault, in a real Prometheus. Also checks
@@ -347,6 +348,17 @@ test('an alert, status and switchover report a standby that cannot load a segmen
     'the alert ends',
     async () => !(await prometheus.alerts()).includes('BatonEditsStuck'),
   )
+})
+
+test('the alert about a stall fires while the audit log is blocked', async () => {
+  const [port] = await freePorts(1)
+  const core = { 'baton.zkfc.http-address.mycluster.nn1': `127.0.0.1:${port}` }
+  const { begin } = await startStallingCluster(teardown, { core, hasPorts: true })
+  const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [port] })
+  const end = begin.logging('nn1')
+  await expectAlert(prometheus, 'BatonNameNodeStalls').finally(end)
+  const counted = 'baton_zkfc_namenode_stalls_total{cause="logging"} == 1'
+  await until('the stall is counted', () => prometheus.answers(counted))
 })
 
 test('the tests in this file cover every Prometheus alert and every query of the dashboard', () => {

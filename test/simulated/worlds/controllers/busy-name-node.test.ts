@@ -101,6 +101,7 @@ test('a standby that cannot load edits reports that obstacle, and is still tried
   serveBeans('nn2', () => ({
     JournalTransactionInfo: '{"LastAppliedOrWrittenTxId":"7"}',
     FilesTotal: 1,
+    MillisSinceLastLoadedEdits: sim.now,
     EditLogTailIntervalNumOps: Math.floor(sim.now / 5000),
     EditLogTailTimeNumOps: Math.floor(sim.now / 5000),
   }))

@@ -4,7 +4,7 @@
  * it appears when the first one is gone. `hosts.ts` marks the consequences of a lost host.
  */
 import { findCause } from '../findings.ts'
-import { controllerName, listProblems } from './answers.ts'
+import { controllerName, isLate, listProblems } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
@@ -28,7 +28,9 @@ const BLANK_JOURNAL: Link = {
 /** The possible causes of a finding, by the name of its rule. */
 const LINKS: Readonly<Record<string, readonly Link[]>> = {
   'nothing-answers': [{ causes: ['slow-lookups'] }],
-  'namenode-down': [BLANK_JOURNAL],
+  'namenode-down': [BLANK_JOURNAL, { causes: ['heap-nearly-full'], applies: isSlowedByHeap }],
+  'namenode-stalls': [{ causes: ['journal-majority'] }],
+  'heap-nearly-full': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
   'controller-down': [BLANK_JOURNAL],
   'not-formatted': [BLANK_JOURNAL],
   'host-loss': [
@@ -109,6 +111,15 @@ function markOutage(view: View, findings: readonly Finding[]): readonly Finding[
 /** True if the rule and the component identify the finding, as `causedBy` requires. */
 function isUnique(findings: readonly Finding[], { rule, about }: Finding): boolean {
   return findings.filter(one => one.rule === rule && one.about === about).length === 1
+}
+
+function isSlowedByHeap({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
+  return about === cause.about && nameNodes.some(({ id, status }) => id === about && isLate(status))
+}
+
+function isSameCollecting({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
+  const stall = nameNodes.find(({ id }) => id === about && id === cause.about)?.service?.stall
+  return stall?.cause === 'fullHeap' || stall?.cause === 'garbageCollection'
 }
 
 function cannotCatchUp({ about }: Finding, cause: Finding, view: View): boolean {

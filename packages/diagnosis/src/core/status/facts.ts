@@ -1,5 +1,11 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
-import type { Checkpoint, DataNodeContact, ObservedStatus, WebRefusal } from '@baton/hadoop'
+import type {
+  Checkpoint,
+  DataNodeContact,
+  ObservedStatus,
+  ServiceReport,
+  WebRefusal,
+} from '@baton/hadoop'
 import type { Address, SlowLookup, Software } from '@baton/runtime'
 import type { ControllerReport, Pause, TakeoverVerdict } from '@baton/zkfc'
 import type { Difference } from '../comparison/differences.ts'
@@ -67,6 +73,8 @@ export interface NameserviceFacts {
   readonly atMs: number
   /** The remedy to show if the current user lacks the permission for a query. */
   readonly adviceOnRights: string
+  /** True if the user has allowed a thread dump. */
+  readonly mayDump?: boolean | undefined
   readonly nameNodes: readonly NameNodeFacts[]
   /** The state of the election in ZooKeeper. Undefined if automatic failover is off. */
   readonly election: Answer<ElectionFacts> | undefined
@@ -171,6 +179,8 @@ export interface NameNodeFacts {
   readonly pendingReportCount?: number | undefined
   /** Undefined unless the NameNode is active and its web port reports it. */
   readonly checkpoint?: Checkpoint | undefined
+  /** Present only in a status that is shown to people, so that no decision can depend on it. */
+  readonly service?: ServiceReport | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts

@@ -33,6 +33,7 @@ export function collectFindings(view: View): readonly Finding[] {
 
 /** The status rules whose findings affect clients, but do not prevent a failover. */
 export const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set([
+  'namenode-stalls',
   'active-in-safe-mode',
   'active-cannot-serve',
   'active-without-datanodes',

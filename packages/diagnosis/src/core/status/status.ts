@@ -1,5 +1,5 @@
 /** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
-import type { ServiceState } from '@baton/hadoop'
+import type { ServiceState, Stall } from '@baton/hadoop'
 import { durationText, maxOf, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
 import { fencesNothing } from '@baton/zkfc'
 import type {
@@ -72,6 +72,8 @@ export interface NameNodeStatus extends Silence {
   readonly state: ServiceState | null
   /** Present if calls have to wait at its RPC port. `state` may then come from another port. */
   readonly isBusy?: true
+  /** Present if it is active, but does not serve its clients. */
+  readonly stall?: Stall
   /** Present if it runs as a single NameNode, and therefore has no `state`. */
   readonly isWithoutHa?: true
   /** False if the NameNode refuses to become active, or is a standby with an `obstacle`. */
@@ -158,7 +160,8 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     verdict,
     findings: markConsequences(view, explainHosts(view, findings)),
     hostLoss: allowsTakeover ? hostLossStatus(view) : null,
-    lastActive: verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
+    lastActive:
+      view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
     actions: listRecentActions(view.nameNodes),
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
@@ -221,6 +224,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     software: node.software ?? UNKNOWN_SOFTWARE,
     state: valueOf(status)?.state ?? null,
     ...(isBusy(node) && { isBusy: true }),
+    ...(node.service?.stall && { stall: node.service.stall }),
     ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,

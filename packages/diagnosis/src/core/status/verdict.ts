@@ -1,4 +1,5 @@
 /** The verdict answers two questions: is HDFS available, and would it survive a failure? */
+import { describeStall } from '@baton/hadoop'
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
@@ -72,9 +73,12 @@ export function decideVerdict(
   if (active === undefined) {
     return judged('noneActive', noneActiveText(view, findings), { text: lastActiveText(view) })
   }
-  const problem = isJournalUnsure(view)
-    ? ', but may be unable to write'
-    : describeWriteProblem(view)
+  const stall = active.service?.stall
+  const problem = stall
+    ? `, but has ${describeStall(stall)}`
+    : isJournalUnsure(view)
+      ? ', but may be unable to write'
+      : describeWriteProblem(view)
   const serving = `${active.id} is active${problem}`
   const blocking = findings.filter(({ rule }) => !NOT_BLOCKING_FAILOVER.has(rule))
   const [mostSevere] = blocking
@@ -84,7 +88,11 @@ export function decideVerdict(
     return judged('notReady', serving, explainNoFailover(blocking, candidate?.id))
   }
   if (mostSevere?.severity === 'unclear') {
-    return judged('cannotTell', serving, unknownSurvival(candidate.id, mostSevere))
+    return judged(
+      stall ? 'notReady' : 'cannotTell',
+      serving,
+      unknownSurvival(candidate.id, mostSevere),
+    )
   }
   const caveat = takeoverBy(candidate, view)?.isConfirmed ? '' : ' (unconfirmed by its controller)'
   const how = view.election === undefined ? ', by hand' : caveat

@@ -1,6 +1,6 @@
 import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
-import { causeOf, mayServeOthers, reportOf, valueOf } from './answers.ts'
+import { causeOf, isLate, mayServeOthers, reportOf, valueOf } from './answers.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
@@ -47,7 +47,9 @@ export interface WrongAddress {
 export function buildView(facts: NameserviceFacts): View {
   const wrongAddresses = facts.nameNodes.flatMap(node => findWrongAddress(node) ?? [])
   const nameNodes = facts.nameNodes.map(node =>
-    wrongAddresses.some(({ id }) => id === node.id) ? withStateFromController(node) : node,
+    wrongAddresses.some(({ id }) => id === node.id)
+      ? withStateFromController(node)
+      : withStateOfStall(node, facts),
   )
   const { journalNodes = [] } = facts
   const election = facts.election && valueOf(facts.election)
@@ -139,6 +141,18 @@ function withStateFromController(node: NameNodeFacts): NameNodeFacts {
   if (state !== 'active' && state !== 'standby' && state !== 'observer') return node
   const value = { state, readyToBecomeActive: state === 'standby' }
   return { ...node, status: { kind: 'answered', value }, health: { kind: 'answered', value: '' } }
+}
+
+/** A NameNode that stalls is known to run, even if no port answers in time. A proven hang is no stall. */
+function withStateOfStall(node: NameNodeFacts, { nameNodes }: NameserviceFacts): NameNodeFacts {
+  if (!node.service?.stall) return node
+  const { silence, health } = reportOf(node.controller) ?? {}
+  if (silence?.isProven === true || silence?.heldLeftMs !== undefined)
+    return { ...node, service: { ...node.service, stall: null } }
+  const isAnyActive = nameNodes.some(({ status }) => valueOf(status)?.state === 'active')
+  if (!isLate(node.status) || isAnyActive || health?.state === 'notResponding') return node
+  const value = { state: 'active', readyToBecomeActive: true, isBusy: true } as const
+  return { ...node, status: { kind: 'answered', value } }
 }
 
 function pausesIn(

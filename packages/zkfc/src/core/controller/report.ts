@@ -1,4 +1,4 @@
-import type { Identity, WebRefusal } from '@baton/hadoop'
+import type { Identity, ServiceReport, WebRefusal } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
 import type { LeaseFault } from '../lease-faults.ts'
 import type { Pause } from '../pause-requests.ts'
@@ -75,6 +75,8 @@ export interface ControllerReport {
   readonly fencing?: FencingReport | null
   /** Details about a NameNode that is not answering, or null. */
   readonly silence?: SilenceReport | null
+  /** Whether the NameNode serves its clients. Since 0.6. */
+  readonly service?: ServiceReport | undefined
   /** Present if the NameNode is a JVM whose deadlocks cannot be proven (`NO_ATTACH_SOCKET`). */
   readonly lacksAttachSocket?: true
   /** The transition that the NameNode is carrying out, or null. */
@@ -204,6 +206,7 @@ export interface ReportSources {
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
   readonly lacksAttachSocket: () => boolean
+  readonly service: () => ServiceReport | undefined
   readonly activeAtMs: () => number | undefined
 }
 
@@ -281,6 +284,7 @@ export class Reporter {
       fencing: this.#view?.fencing ?? null,
       silence: reportSilence(health.watch.silenceAt(now), wallTime()),
       ...(this.#sources.lacksAttachSocket() && { lacksAttachSocket: true }),
+      service: this.#sources.service(),
       transition: health.watch.transitionAt(now),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
         namenodeId: ref.namenodeId,

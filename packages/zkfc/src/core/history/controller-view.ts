@@ -1,3 +1,4 @@
+import { stallIn } from './stalls.ts'
 import type { Pause } from '../pause-requests.ts'
 import type { ControllerEvent, EventOf, FailureKind } from '../events.ts'
 import type { FencingStep } from '../fencing/fence-results.ts'
@@ -78,7 +79,7 @@ export function updateView(
 ): ControllerView {
   const view = known === undefined || event.kind === 'controllerStarted' ? createView(event) : known
   apply(view, event, nodes)
-  view.last = event
+  if (stallIn(event) === undefined) view.last = event
   return view
 }
 

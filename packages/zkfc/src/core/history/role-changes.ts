@@ -4,6 +4,7 @@ import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
 import { updateActions, type AutomaticAction } from './automatic-actions.ts'
 import { creditLease } from './older-formats.ts'
+import { listStalls, stallIn, withStall } from './stalls.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
@@ -144,14 +145,15 @@ export function roleChanges(
   const starts = events.filter(event => event.kind === 'controllerStarted')
   const staleLocks = staleLocksIn(events, nodes)
   for (const event of creditLease(events)) {
-    if (staleLocks.has(event)) continue
+    if (staleLocks.has(event) || stallIn(event) !== undefined) continue
     const { nameserviceId } = event
     const finder = finders.get(nameserviceId) ?? new ChangeFinder(nodes, starts)
     finders.set(nameserviceId, finder)
     finder.take(event)
   }
   const changes = [...finders.values()].flatMap(finder => finder.end())
-  return changes.sort((a, b) => a.at - b.at)
+  const stalls = listStalls(events)
+  return changes.map(change => withStall(change, stalls)).sort((a, b) => a.at - b.at)
 }
 
 /**

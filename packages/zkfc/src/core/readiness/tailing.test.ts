@@ -12,7 +12,11 @@ function changesOf(sampleAt) {
   let tailing
   for (let second = 0; second <= 1200; second += 10) {
     const wasStuck = tailing?.isStuck ?? false
-    tailing = updateTailing(tailing, { ...BEHIND, ...sampleAt(second) }, second * 1000)
+    tailing = updateTailing(
+      tailing,
+      { ...BEHIND, cacheStamp: second, ...sampleAt(second) },
+      second * 1000,
+    )
     if (tailing.isStuck !== wasStuck) changes.push(second)
   }
   return changes
@@ -26,6 +30,10 @@ test.each([
   [
     'tails an idle cluster without a pause',
     s => ({ ...every(0.001, s), ...ATTEMPTING, txid: 900 }),
+  ],
+  [
+    'was caught in an attempt by metrics that are cached for 10 minutes',
+    s => ({ ...every(600, s), isAttempting: s < 600, cacheStamp: Math.floor((s + 300) / 600) }),
   ],
   ['tails every ten minutes', s => every(600, s)],
   ['writes a long checkpoint', s => every(0.1, Math.min(s, 5))],
@@ -44,8 +52,13 @@ test.each([
     [30, 100],
     s => ({ ...every(1, s), txid: s < 100 ? 100 : 500 }),
   ],
-  ['has downloads that time out', [40], s => ({ ...every(180, s), isAttempting: true })],
-  ['hangs before it has asked for a roll', [40], () => ({ ...ATTEMPTING, finalizedTxid: 100 })],
+  ['has downloads that time out', [50], s => ({ ...every(180, s), isAttempting: true })],
+  [
+    'hangs, with metrics that are cached for 2 minutes',
+    [240],
+    s => ({ ...ATTEMPTING, cacheStamp: Math.floor(s / 120) }),
+  ],
+  ['hangs before it has asked for a roll', [50], () => ({ ...ATTEMPTING, finalizedTxid: 100 })],
   [
     'fails, and loses the active NameNode',
     [30],

@@ -5,6 +5,9 @@
  *
  * - several attempts have ended while it lacked a finalized segment, or
  * - one attempt takes much longer than the missing edits explain.
+ *
+ * A cached sample can show an attempt long after its end. Each bean has a cache of its own, but all
+ * have the same period. So once one of them was renewed twice, all were renewed at least once.
  */
 import type { TailerSample } from '@baton/hadoop'
 
@@ -23,10 +26,18 @@ export interface Tailing {
   readonly failedCount: number
   /** When the running attempt is overdue, or Infinity. */
   readonly overdueMs: number
+  /** How often the cached metrics were renewed since then. */
+  readonly renewalCount: number
   readonly isStuck: boolean
 }
 
-const FRESH = { lacksSinceMs: Infinity, failedCount: 0, overdueMs: Infinity, isStuck: false }
+const FRESH = {
+  lacksSinceMs: Infinity,
+  failedCount: 0,
+  overdueMs: Infinity,
+  renewalCount: 0,
+  isStuck: false,
+}
 
 export function updateTailing(
   previous: Tailing | undefined,
@@ -39,9 +50,11 @@ export function updateTailing(
   const lacksSinceMs = !wasLacking && sample.txid < sample.finalizedTxid ? now : before.lacksSinceMs
   const failedCount = before.failedCount + Number(wasLacking && hasEnded)
   const overdueMs = Math.min(hasEnded ? Infinity : before.overdueMs, now + allowedMs(sample))
+  const isRenewed = sample.cacheStamp !== before.sample.cacheStamp
+  const renewalCount = now >= overdueMs ? before.renewalCount + Number(isRenewed) : 0
   const keepsFailing = failedCount >= FAILED_COUNT_MIN && now - lacksSinceMs >= PATIENCE_MS
-  const isStuck = keepsFailing || now >= overdueMs || (before.isStuck && wasLacking)
-  return { sample, lacksSinceMs, failedCount, overdueMs, isStuck }
+  const isStuck = keepsFailing || renewalCount >= 2 || (before.isStuck && wasLacking)
+  return { sample, lacksSinceMs, failedCount, overdueMs, renewalCount, isStuck }
 }
 
 /** A restart of the NameNode, which resets its metrics, also ends all suspicion. */

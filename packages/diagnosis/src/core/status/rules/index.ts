@@ -13,6 +13,7 @@ import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
 import type { Rule } from './rule.ts'
+import { STALL_RULES } from './stalls.ts'
 import { TICKET_RULE } from './tickets.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
@@ -24,6 +25,7 @@ export const RULES: readonly Rule[] = [
   ...LOST_JOURNAL_RULES,
   ...LOST_COORDINATION_RULES,
   TICKET_RULE,
+  ...STALL_RULES,
   ...NAMENODE_RULES,
   ...READINESS_RULES,
   ...CONTROLLER_RULES,

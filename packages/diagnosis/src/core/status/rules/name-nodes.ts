@@ -8,6 +8,8 @@ import { isExplained } from './outage.ts'
 import { errorIfNoCandidate, type Rule } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
+const isOnlyBusy = (node: NameNodeFacts): boolean => isBusy(node) && !node.service?.stall
+
 export const NAMENODE_RULES: readonly Rule[] = [
   {
     name: 'namenode-down',
@@ -25,16 +27,16 @@ export const NAMENODE_RULES: readonly Rule[] = [
   {
     name: 'namenode-busy',
     severity: ({ active }) => {
-      const busy = active.find(isBusy)
+      const busy = active.find(isOnlyBusy)
       if (busy === undefined) return 'notice'
       // Only Baton's controller would say if this had lasted too long to be ordinary work.
       return reportOf(busy.controller) === undefined ? 'unclear' : 'warning'
     },
     find: ({ nameNodes, active }) =>
-      nameNodes.filter(isBusy).map(node => ({
+      nameNodes.filter(isOnlyBusy).map(node => ({
         about: node.id,
         why: active.includes(node)
-          ? 'it is busy, as during a large delete, so calls have to wait'
+          ? 'it is busy, so calls have to wait'
           : 'it is busy, as while it loads edits, so calls and a takeover have to wait',
         remedy: `check again in a minute. If this lasts, look for long locks in the log of ${node.id}`,
         ...(active.includes(node) && { gist: `${node.id} is busy` }),

@@ -1,0 +1,29 @@
+import { describeStall, HEAP_ADVICE } from '@baton/hadoop'
+import { reportOf } from '../answers.ts'
+import type { Rule } from './rule.ts'
+
+const DUMP_ADVICE =
+  'baton status --thread-dump shows what its threads wait for, and halts it for a moment. Also '
+
+export const STALL_RULES: readonly Rule[] = [
+  {
+    name: 'namenode-stalls',
+    severity: 'error',
+    find: ({ nameNodes, mayDump }) =>
+      nameNodes.flatMap(({ id, service, controller }) => {
+        if (!service?.stall) return []
+        const { cause, advice } = service.stall
+        const isUndumped = !mayDump && reportOf(controller)?.service === undefined
+        const first = isUndumped && ['unknown', 'namespaceLock'].includes(cause) ? DUMP_ADVICE : ''
+        return { about: id, why: `it has ${describeStall(service.stall)}`, remedy: first + advice }
+      }),
+  },
+  {
+    name: 'heap-nearly-full',
+    severity: 'warning',
+    find: ({ nameNodes }) =>
+      nameNodes.flatMap(({ id, service }) =>
+        service?.heapWarning ? { about: id, why: service.heapWarning, remedy: HEAP_ADVICE } : [],
+      ),
+  },
+]

@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest'
+import { captured } from '../../test/stalls/captured.ts'
+import { findHeapWarning, findStall } from './causes.ts'
+import { withCollection, withNamespace } from './evidence.ts'
+import { parseJvmCounters } from './jvm-counters.ts'
+import { readThreads } from './threads.ts'
+
+const WAITS = { call: { sinceMs: 0, isRejected: false } }
+const LOCK = '9 of 10 handlers wait for the namespace lock, '
+const PLUG_IN = /StallingAttributes.rest/g
+
+/** Judges 12 s of readings. `read` gets the second. */
+function judge(evidence, read = _ => ({})) {
+  for (let second = 0; second <= 12; second += 2) {
+    const reading = { atMs: second * 1000, txid: 1, waitingCount: 0, pausedMs: 0, ...read(second) }
+    evidence = withCollection(withNamespace(evidence, reading), reading)
+  }
+  return findStall(evidence, 12_000)
+}
+
+test.each([
+  ['groups.stacks', 'all 10 handlers wait for group lookups'],
+  ['groups.jstack', 'all 10 handlers wait for group lookups'],
+  ['audit.stacks', 'all 10 handlers wait for logging'],
+  ['lock.jstack', `${LOCK}which the operation delete holds`],
+  ['rlock.stacks', `${LOCK}which the operation getContentSummary holds`],
+  [
+    'lock.stacks',
+    `${LOCK}and the operation delete holds it while it waits for logging`,
+    PLUG_IN,
+    'org.apache.log4j.Category.log',
+  ],
+  [
+    'lock.stacks',
+    `${LOCK}which an unknown operation holds`,
+    /Monitor\.run/g,
+    '.hdfs.server.x.BlockManager.work',
+  ],
+  [
+    'lock.stacks',
+    'the cause is unknown; 9 of 10 handlers wait in Plugin.doLock',
+    /FSNamesystem(Lock)?/g,
+    'Plugin',
+  ],
+  ['idle.stacks', 'the cause is unknown'],
+])('the dump %s shows that %s', (name, why, ...[from = '', to = '']) => {
+  const threads = readThreads(String(captured(name)).replace(from, to), 8020)
+  expect(judge({ ...WAITS, threads }).why).toBe(why)
+})
+
+test.each([
+  ['is idle', () => ({})],
+  ['writes, with a queue at its lock', s => ({ waitingCount: 9, txid: s })],
+  ['reads, with a queue at its lock', s => ({ waitingCount: 9, callCount: s })],
+  ['has a queue at its lock that shrinks once', s => ({ waitingCount: s === 6 ? 8 : 9 })],
+  ['always has an edit on its way', s => ({ txid: s + 1, confirmedTxid: s })],
+  ['has made one collection of 7 s', s => ({ pausedMs: 1000 * Math.max(0, s - 5) })],
+])('a NameNode that %s does not stall, whatever its cached metrics say', (_, read) => {
+  expect(judge({ metrics: { queueLength: 1000, busyCount: 10 } }, read)).toBeUndefined()
+})
+
+test.each([
+  ['namespaceLock', {}, s => ({ waitingCount: 1 + s })],
+  ['editLogSync', {}, s => ({ txid: 2 + s, confirmedTxid: 1 })],
+  ['callQueue', WAITS, s => ({ callCount: s, waitingCount: 9 })],
+  ['garbageCollection', {}, s => ({ pausedMs: 850 * s })],
+  ['fullHeap', WAITS, s => ({ pausedMs: 600 * s, oldShare: 0.99 })],
+])('the cause %s needs no dump', (cause, evidence, read) => {
+  expect(judge(evidence, read).cause).toBe(cause)
+})
+
+test('a process without any sign of life is no stall', () => {
+  expect(findStall({ ...WAITS, aliveAtMs: 0 }, 30_000)).toBeUndefined()
+})
+
+test('only a heap that stays nearly full gets a warning', () => {
+  expect(findHeapWarning({ heapShares: [0.5, 0.95] }, 0)).toBeUndefined()
+  expect(findHeapWarning({ heapShares: [0.92, 0.95] }, 0)).toContain('92 % full')
+})
+
+test("the JVM's counters include a running collection, and a cut file gives none", () => {
+  expect(parseJvmCounters(captured('heap.perf')).pausedMs).toBeCloseTo(2827, 0)
+  expect(parseJvmCounters(captured('gc.perf'))).toMatchObject({
+    pausedMs: expect.closeTo(4989 + 717, 0),
+    oldShare: expect.closeTo(0.92),
+  })
+  for (const length of [0, 40, 1001]) {
+    expect(parseJvmCounters(captured('gc.perf').subarray(0, length))).toBeUndefined()
+  }
+})

@@ -1,0 +1,110 @@
+/*
+ * What is known about a NameNode that may stall, and how each reading changes it. Any part may be
+ * missing. Times are those of the observer's monotonic clock. Hadoop caches its metrics for a period
+ * that the site chooses, so no verdict rests on them: only `metrics` comes from that cache.
+ */
+import type { Threads } from './threads.ts'
+
+export interface Evidence {
+  /** When the JVM last showed that it runs. A stopped process or a lost host is no stall. */
+  readonly aliveAtMs?: number
+  /** Present while a call at the clients' port waits, or is rejected as too busy. */
+  readonly call?: { readonly sinceMs: number; readonly isRejected: boolean } | undefined
+  /** Present while threads wait for the namespace lock, and nothing shows that it changes hands. */
+  readonly lock?: (Wait & { readonly waitingCount: number }) | undefined
+  /** Present while no majority of the JournalNodes has confirmed the edit `txid`. */
+  readonly sync?: Wait | undefined
+  /** The last readings, the oldest first. */
+  readonly namespace?: readonly NamespaceReading[]
+  readonly collections?: readonly CollectionReading[]
+  /** How full the old generation was after its last collection, from 0 to 1, in the last readings. */
+  readonly heapShares?: readonly number[]
+  readonly users?: readonly UserCalls[] | undefined
+  readonly metrics?: { readonly queueLength: number; readonly busyCount: number } | undefined
+  readonly threads?: Threads | undefined
+}
+
+interface Wait {
+  readonly sinceMs: number
+  /** The time of the last reading that has shown the wait. */
+  readonly seenAtMs: number
+  readonly txid: number
+}
+
+export interface UserCalls {
+  readonly user: string
+  readonly share: number
+}
+
+export interface NamespaceReading {
+  readonly atMs: number
+  readonly txid: number
+  readonly waitingCount: number
+  readonly confirmedTxid?: number | undefined
+  /** How many calls NNTop has counted lately. It rises only if a call completes. */
+  readonly callCount?: number | undefined
+}
+
+export interface CollectionReading {
+  readonly atMs: number
+  /** For how long collections have halted the JVM since its start. */
+  readonly pausedMs: number
+  /** How full the old generation is, from 0 to 1. */
+  readonly oldShare?: number
+}
+
+/** Clients that wait for this long are not served. */
+export const STALL_MS = 10_000
+/** The lock may have changed hands in a longer gap between two readings. */
+export const GAP_MS_MAX = 6_000
+/** The web port of a JVM that keeps collecting can take this long for one answer. */
+const COLLECTION_AGE_MS_MAX = 30_000
+
+export function withNamespace(evidence: Evidence, reading: NamespaceReading): Evidence {
+  const { lock, sync, namespace = [] } = evidence
+  const { atMs, txid, waitingCount, confirmedTxid = txid } = reading
+  const last = namespace.at(-1)
+  const isStill = last && atMs - last.atMs <= GAP_MS_MAX && !hasAdvanced(last, reading)
+  const isHeld = lock && isStill && waitingCount >= lock.waitingCount
+  const begun = { sinceMs: atMs, txid }
+  // Once a sync was too slow, the stall lasts until the edits of the previous reading are confirmed.
+  const awaitedTxid = sync && sync.seenAtMs - sync.sinceMs >= STALL_MS ? last?.txid : sync?.txid
+  const unsynced = sync && confirmedTxid < (awaitedTxid ?? 0) ? sync : begun
+  return {
+    ...evidence,
+    namespace: [...namespace.slice(-2), reading],
+    lock:
+      waitingCount > 0 ? { ...(isHeld ? lock : begun), seenAtMs: atMs, waitingCount } : undefined,
+    sync: confirmedTxid < txid ? { ...unsynced, seenAtMs: atMs } : undefined,
+  }
+}
+
+function hasAdvanced(before: NamespaceReading, after: NamespaceReading): boolean {
+  return after.txid !== before.txid || (after.callCount ?? 0) > (before.callCount ?? Infinity)
+}
+
+/** True if calls keep completing. A single step could be a roll that the standby has asked for. */
+export function isAdvancing({ namespace: [first, second, third] = [] }: Evidence): boolean {
+  if (first === undefined || second === undefined || third === undefined) return false
+  return hasAdvanced(first, second) && hasAdvanced(second, third)
+}
+
+export function withCollection(evidence: Evidence, reading: CollectionReading): Evidence {
+  const { collections = [] } = evidence
+  const oldest = collections.findLastIndex(({ atMs }) => reading.atMs - atMs >= STALL_MS)
+  const kept = collections.slice(Math.max(0, oldest))
+  return { ...evidence, collections: [...kept, reading], aliveAtMs: reading.atMs }
+}
+
+/** Measures the share of at least the last `spanMs` in which collections have halted the JVM. */
+export function measureCollections(
+  { collections = [] }: Evidence,
+  { nowMs, spanMs }: { readonly nowMs: number; readonly spanMs: number },
+): { readonly sinceMs: number; readonly share: number } | undefined {
+  const last = collections.at(-1)
+  if (last === undefined || nowMs - last.atMs > COLLECTION_AGE_MS_MAX) return undefined
+  const first = collections.findLast(({ atMs }) => last.atMs - atMs >= spanMs)
+  if (first === undefined) return undefined
+  const share = (last.pausedMs - first.pausedMs) / (last.atMs - first.atMs)
+  return { sinceMs: first.atMs, share: Math.min(1, share) }
+}

@@ -1,0 +1,3 @@
+export * from './causes.ts'
+export * from './jvm-counters.ts'
+export * from './stall-observer.ts'

@@ -1,0 +1,73 @@
+import { createServer } from 'node:http'
+import { NetworkError } from '@baton/runtime'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { captured } from '../../test/stalls/captured.ts'
+import { Configuration } from '../conf/index.ts'
+import { IpcError, RemoteException } from '../ipc/index.ts'
+import { StallObserver } from './stall-observer.ts'
+
+const runtime = createNodeRuntime()
+const TOO_BUSY = new RemoteException('RetriableException', 'Server too busy', { fatal: false })
+const DUMP = String(captured('audit.stacks'))
+
+/** Observes a NameNode that has no beans, with a clock that only `run` advances. */
+async function start() {
+  const node = { error: undefined, collectingShare: 0, dumpCount: 0, callCount: 0 }
+  const server = createServer(({ url }, response) => {
+    node.dumpCount += Number(url === '/stacks')
+    response.writeHead(url === '/stacks' ? 200 : 403).end(url === '/stacks' ? DUMP : '')
+  })
+  await new Promise(resolve => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close())
+  const call = async () => {
+    node.callCount += 1
+    if (node.error) throw node.error
+  }
+  let [nowMs, pausedMs] = [0, 0]
+  const observer = new StallObserver({
+    runtime: { ...runtime, clock: { now: () => nowMs, after: () => () => {} } },
+    ipc: { open: async () => ({ call, close() {} }) },
+    target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
+    web: { access: runtime, url: `http://127.0.0.1:${server.address().port}` },
+    mayDump: true,
+    readCounters: async () => ({ ticks: nowMs, pausedMs, oldShare: 0 }),
+  })
+  const run = async (seconds, error, isActive = true) => {
+    node.error = error
+    for (let left = seconds; left > 0; left -= 2) {
+      nowMs += 2000
+      pausedMs += 2000 * node.collectingShare
+      await observer.sample(isActive)
+    }
+    return observer.report.stall?.cause
+  }
+  return { node, observer, run, skip: ms => (nowMs += ms) }
+}
+
+test('each stall gets one dump, but an hour gets only ten', async () => {
+  const { node, run, skip } = await start()
+  for (let count = 1; count <= 11; count++) {
+    expect(await run(14, TOO_BUSY)).toBe(count <= 10 ? 'logging' : 'unknown')
+    expect([await run(2), node.dumpCount]).toEqual([undefined, Math.min(count, 10)])
+  }
+  skip(3_600_000)
+  expect(await run(14, TOO_BUSY)).toBe('logging')
+})
+
+test('no dump is taken during garbage collection, or if there is one already', async () => {
+  const { node, observer, run } = await start()
+  await run(8, TOO_BUSY)
+  observer.takeDump(DUMP)
+  expect([await run(6, TOO_BUSY), await run(2)]).toEqual(['logging', undefined])
+  node.collectingShare = 0.9
+  expect([await run(20, TOO_BUSY), node.dumpCount]).toEqual(['garbageCollection', 0])
+})
+
+test('a standby is not called, a refused login is not repeated, and a firewall is no stall', async () => {
+  const { node, run } = await start()
+  expect([await run(20, TOO_BUSY, false), node.callCount]).toEqual([undefined, 0])
+  expect([await run(58, new IpcError('login', {}, '')), node.callCount]).toEqual([undefined, 1])
+  const cause = new NetworkError('ETIMEDOUT', '')
+  expect(await run(30, new IpcError('connectTimeout', {}, '', { cause }))).toBeUndefined()
+})

@@ -1,0 +1,239 @@
+import { messageOf, minOf, within, type Clock, type Logger } from '@baton/runtime'
+import { clientRpcAddress, COMMON_KEYS, type HaTarget } from '../conf/index.ts'
+import type { IpcClient } from '../ipc/index.ts'
+import { fetchThreadDump, isWebRefusal } from '../web/index.ts'
+import type { JmxFailure, WebEndpoint } from '../web/index.ts'
+import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
+import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
+import { GAP_MS_MAX, measureCollections, STALL_MS } from './evidence.ts'
+import { withCollection, withNamespace, type Evidence } from './evidence.ts'
+import type { JvmCounters } from './jvm-counters.ts'
+import { fetchHeapShare, fetchNamespaceReading, fetchPausedMs } from './stall-beans.ts'
+import { fetchRpcMetrics, fetchTop } from './stall-beans.ts'
+import { readThreads } from './threads.ts'
+
+export interface StallObserverOptions {
+  readonly runtime: { readonly clock: Clock; readonly logger: Logger }
+  readonly ipc: IpcClient
+  readonly target: HaTarget
+  readonly web: WebEndpoint
+  readonly mayDump: boolean
+  /** Only a program on the NameNode's host can read these. */
+  readonly readCounters?: () => Promise<JvmCounters | undefined>
+}
+
+/** Whether a NameNode serves its clients. */
+export interface ServiceReport {
+  readonly stall: Stall | null
+  /** Says that the heap stays nearly full, or that the JVM mostly collects garbage. */
+  readonly heapWarning: string | null
+}
+
+/** How often `sample` should be called. */
+export const STALL_SAMPLE_MS = 2_000
+/** A sample waits this long for its readings. Later ones count for the next sample. */
+const PROMPT_MS = 1_000
+const HEAP_EVERY_MS = 10_000
+const HOUR_MS = 3_600_000
+const DUMPS_PER_HOUR_MAX = 10
+const DUMP_LIMITS = { timeoutMs: 20_000, bytesMax: 4 * 1024 * 1024 }
+
+/** Collects the evidence about one NameNode. No question is repeated while it is unanswered. */
+export class StallObserver {
+  readonly #options: StallObserverOptions
+  readonly #clock: Clock
+  readonly #web: WebEndpoint
+  readonly #port: number
+  readonly #probe: ClientProbe
+  readonly #closed = new AbortController()
+  readonly #pending = new Map<string, Promise<void>>()
+  #evidence: Evidence = {}
+  #stall: (Stall & { readonly sinceMs: number }) | undefined
+  #ticks: number | undefined
+  #dumpsMs: readonly number[] = []
+  readonly #lastMs = { sample: -Infinity, heap: -Infinity, refusal: -Infinity, slow: -Infinity }
+  #lastError = ''
+
+  constructor(options: StallObserverOptions) {
+    const { runtime, ipc, target, web } = options
+    const address = clientRpcAddress(target.conf, target) ?? target.address
+    this.#options = options
+    this.#clock = runtime.clock
+    this.#port = address.port
+    this.#probe = new ClientProbe(ipc, runtime.clock, address)
+    const onRead = (_: string, failure: JmxFailure | undefined): void => this.#onRead(failure)
+    this.#web = { url: web.url, access: { ...web.access, onRead }, signal: this.#closed.signal }
+  }
+
+  get report(): ServiceReport {
+    const nowMs = this.#clock.now()
+    const heapWarning = findHeapWarning(this.#evidence, nowMs) ?? null
+    if (this.#stall === undefined) return { stall: null, heapWarning }
+    const { sinceMs, ...stall } = this.#stall
+    return { stall: { ...stall, durationMs: Math.round(nowMs - sinceMs) }, heapWarning }
+  }
+
+  /** True if the web port has answered, or the JVM's counters have moved. */
+  get hasSeenLife(): boolean {
+    return this.#evidence.aliveAtMs !== undefined
+  }
+
+  /** True if something that began by `atMs` may still turn out to be a stall. */
+  isSuspicious(atMs: number): boolean {
+    const isSlow = this.#lastMs.slow >= this.#lastMs.sample
+    return this.#waitsSinceMs <= atMs || isSlow || this.#collectingShare(1) >= COLLECTING_SHARE
+  }
+
+  /** Takes one sample and updates `report`. Of a NameNode that is not active, only the JVM is read. */
+  async sample(isActive: boolean): Promise<void> {
+    const nowMs = this.#clock.now()
+    if (!isActive || nowMs - this.#lastMs.sample > STALL_MS) this.suspend()
+    this.#lastMs.sample = nowMs
+    const mayRead = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
+    const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
+    const readings = Promise.all([
+      this.#once('collections', () => this.#readCollections(mayRead)),
+      isHeapDue && this.#once('heap', () => this.#readHeap()),
+      isActive && this.#once('call', () => this.#probe.call()),
+      isActive && mayRead && this.#once('namespace', () => this.#readNamespace()),
+    ])
+    if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
+    if (!isActive || this.#closed.signal.aborted) return
+    const found = this.#find()
+    if (found !== undefined && this.#needsDump(found)) {
+      await within(
+        this.#clock,
+        STALL_SAMPLE_MS,
+        this.#once('dump', () => this.#dump()),
+      )
+    }
+    this.#conclude(this.#find() ?? found)
+  }
+
+  /** Uses a dump that was taken during the present wait, which saves another one. */
+  takeDump(text: string): void {
+    if (this.#isLate) this.#add({ threads: readThreads(text, this.#port) })
+  }
+
+  /** Withdraws the pending call, and forgets all waits until the next sample. */
+  suspend(): void {
+    this.#probe.reset()
+    this.#add({ lock: undefined, sync: undefined, namespace: [] })
+    this.#conclude(undefined)
+  }
+
+  close(): void {
+    this.#closed.abort()
+    this.suspend()
+  }
+
+  #find(): Stall | undefined {
+    const evidence = { ...this.#evidence, call: this.#probe.wait }
+    return findStall(evidence, this.#clock.now(), this.#stall?.sinceMs)
+  }
+
+  /** The evidence fades before a stall is over, so only a deeper cause replaces a known one. */
+  #conclude(found: Stall | undefined): void {
+    const known = this.#stall
+    const rank = ({ cause }: Stall): number => STALL_CAUSES.indexOf(cause)
+    if (found && known && rank(found) > rank(known)) return
+    this.#stall = found && {
+      ...found,
+      sinceMs: known?.sinceMs ?? this.#clock.now() - found.durationMs,
+    }
+    if (found === undefined && !this.#isLate) {
+      this.#add({ threads: undefined, users: undefined, metrics: undefined })
+    }
+  }
+
+  /** A dump halts the JVM and needs memory, so the JVM must be known not to collect garbage now. */
+  #needsDump({ durationMs }: Stall): boolean {
+    const nowMs = this.#clock.now()
+    const { threads, collections } = this.#evidence
+    const isCalm =
+      nowMs - (collections?.at(-1)?.atMs ?? -Infinity) <= STALL_SAMPLE_MS &&
+      [1, GAP_MS_MAX].every(spanMs => this.#collectingShare(spanMs) < COLLECTING_SHARE / 2)
+    const isFirst = threads === undefined && this.#dumpsMs.every(atMs => atMs < nowMs - durationMs)
+    const isAllowed = nowMs - (this.#dumpsMs.at(-DUMPS_PER_HOUR_MAX) ?? -Infinity) > HOUR_MS
+    return this.#options.mayDump && isCalm && isFirst && isAllowed
+  }
+
+  async #dump(): Promise<void> {
+    this.#dumpsMs = [...this.#dumpsMs, this.#clock.now()].slice(-DUMPS_PER_HOUR_MAX)
+    const text = await fetchThreadDump(this.#web, DUMP_LIMITS)
+    if (text !== undefined) this.takeDump(text)
+  }
+
+  async #readCollections(mayRead: boolean): Promise<void> {
+    const counters = await this.#options.readCounters?.()
+    // The file of a stopped or killed JVM stays as it was.
+    if (counters !== undefined && counters.ticks === this.#ticks)
+      return this.#add({ collections: [] })
+    // The file and the beans count differently, so their readings are never compared.
+    if ((counters === undefined) !== (this.#ticks === undefined)) this.#add({ collections: [] })
+    this.#ticks = counters?.ticks
+    const pausedMs = counters?.pausedMs ?? (mayRead ? await fetchPausedMs(this.#web) : undefined)
+    if (pausedMs === undefined) return
+    this.#add(withCollection(this.#evidence, { ...counters, pausedMs, atMs: this.#clock.now() }))
+  }
+
+  async #readHeap(): Promise<void> {
+    this.#lastMs.heap = this.#clock.now()
+    const share = await fetchHeapShare(this.#web)
+    const { heapShares = [] } = this.#evidence
+    if (share !== undefined) this.#add({ heapShares: [...heapShares.slice(-1), share] })
+  }
+
+  async #readNamespace(): Promise<void> {
+    const isAsync = this.#options.target.conf.read(COMMON_KEYS.isEditLogAsync)
+    const reading = await fetchNamespaceReading(this.#web, isAsync)
+    if (reading === undefined) return this.#add({ lock: undefined, sync: undefined, namespace: [] })
+    // NNTop is costly. It is needed to find a cause, and to see a flood go on.
+    const needsTop = this.#isLate && (this.#stall?.cause ?? 'callQueue') === 'callQueue'
+    const top = needsTop ? await fetchTop(this.#web) : undefined
+    const atMs = this.#clock.now()
+    this.#add(withNamespace(this.#evidence, { ...reading, atMs, callCount: top?.callCount }))
+    if (top !== undefined) this.#add({ users: top.users })
+    const isDue =
+      this.#stall === undefined && atMs - this.#waitsSinceMs > STALL_MS - STALL_SAMPLE_MS
+    if (isDue) this.#add({ metrics: await fetchRpcMetrics(this.#web, this.#port) })
+  }
+
+  #onRead(failure: JmxFailure | undefined): void {
+    if (isWebRefusal(failure?.kind)) this.#lastMs.refusal = this.#clock.now()
+    if (failure?.kind === 'closed') {
+      this.#add({ heapShares: [], ...(this.#ticks === undefined && { collections: [] }) })
+    } else if (failure?.kind !== 'silent') this.#add({ aliveAtMs: this.#clock.now() })
+  }
+
+  /** An error in a mere observation must not end a controller, so it is only logged. */
+  #once(name: string, read: () => Promise<void>): Promise<void> {
+    const warn = (error: unknown): void => {
+      const text = `a stall of the NameNode may go unexplained, because the reading "${name}" failed: ${messageOf(error)}`
+      if (text !== this.#lastError) this.#options.runtime.logger.warn({}, text)
+      this.#lastError = text
+    }
+    const forget = (): void => void this.#pending.delete(name)
+    const reading = this.#pending.get(name) ?? read().catch(warn).finally(forget)
+    this.#pending.set(name, reading)
+    return reading
+  }
+
+  #add(more: Evidence): void {
+    this.#evidence = { ...this.#evidence, ...more }
+  }
+
+  #collectingShare(spanMs: number): number {
+    return measureCollections(this.#evidence, { nowMs: this.#clock.now(), spanMs })?.share ?? 0
+  }
+
+  get #waitsSinceMs(): number {
+    const { lock, sync } = this.#evidence
+    return minOf([this.#probe.wait, lock, sync].map(wait => wait?.sinceMs ?? Infinity))
+  }
+
+  /** True if a wait has outlasted a whole sample. Under load, every sample finds some new wait. */
+  get #isLate(): boolean {
+    return this.#clock.now() - this.#waitsSinceMs > STALL_SAMPLE_MS + PROMPT_MS
+  }
+}

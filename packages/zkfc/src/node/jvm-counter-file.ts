@@ -1,0 +1,26 @@
+import { constants } from 'node:fs'
+import { open, readFile } from 'node:fs/promises'
+import { parseJvmCounters } from '@baton/hadoop'
+import { ifReadable } from '../process/proc-files.ts'
+import type { ReadJvmCounters } from '../stalls/stall-watch.ts'
+
+/** The file has 32 or 64 KiB, most of it unused. */
+const BYTES_MAX = 65_536
+
+/** The reads are asynchronous, because the file is in `/tmp`, whose disk may hang. */
+export function createJvmCounterReader(): ReadJvmCounters {
+  const buffer = Buffer.alloc(BYTES_MAX)
+  let known: { readonly startTicks: string; readonly path: string | undefined } | undefined
+  return ({ pid, startTicks }) =>
+    ifReadable(async () => {
+      if (known?.startTicks !== startTicks) {
+        const maps = await readFile(`/proc/${pid}/maps`, 'utf8')
+        known = { startTicks, path: new RegExp(`/hsperfdata_[^/]+/${pid}$`, 'm').exec(maps)?.[0] }
+      }
+      if (known.path === undefined) return undefined
+      const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
+      const file = await open(`/proc/${pid}/root/tmp${known.path}`, flags)
+      const { bytesRead } = await file.read(buffer, 0, BYTES_MAX, 0).finally(() => file.close())
+      return parseJvmCounters(buffer.subarray(0, bytesRead))
+    })
+}
