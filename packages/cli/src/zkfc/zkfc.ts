@@ -1,7 +1,7 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
-import { createLogger, loadExec, nodeHttp } from '@baton/runtime/node'
+import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
 import { createJvmCounterReader, createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
@@ -48,7 +48,8 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const log = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
   const logger = advisingLogger(log, conf, () => nameservice)
   // A controller must take over while its disk hangs, on which its log may occupy a thread too.
-  const runtime = await io.runtime(logger, { freeThreadCount: 2 })
+  const disk = new NodeDisk({ freeThreadCount: 2 })
+  const runtime = { ...(await io.runtime(logger)), disk }
   const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
   const sink = await openEventSink(own, runtime)
@@ -68,7 +69,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       user: userName(io),
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
-      readJvmCounters: createJvmCounterReader(),
+      readJvmCounters: createJvmCounterReader(disk),
       stdout: io.stdout,
       stderr: io.stderr,
       readLine: io.readLine,

@@ -78,7 +78,8 @@ async function makeLevels(disk: Disk, path: string, mode: number): Promise<void>
 export class NodeDisk implements Disk {
   readonly #fileMode: number
   readonly #directoryMode: number
-  readonly #inThread: Admit
+  /** Runs an operation that may hang, without taking one of the free threads. */
+  readonly inThread: Admit
   readonly #removalThread = new RemovalThread()
 
   constructor(options: NodeDiskOptions = {}) {
@@ -86,19 +87,19 @@ export class NodeDisk implements Disk {
     this.#directoryMode = options.directoryMode ?? 0o700
     const threadCount = Number(process.env['UV_THREADPOOL_SIZE']) || THREAD_COUNT
     const { freeThreadCount = 0 } = options
-    this.#inThread =
+    this.inThread =
       freeThreadCount > 0 ? atMost(Math.max(1, threadCount - freeThreadCount)) : run => run()
   }
 
   #guard<T>(path: string, run: () => Promise<T>): Promise<T> {
-    return this.#inThread(() => guard(path, run))
+    return this.inThread(() => guard(path, run))
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
     return this.#guard(path, async () => {
       const handle = await open(path, OPEN_FLAGS[mode], this.#fileMode)
       const found = await handle.stat()
-      if (!found.isDirectory()) return new NodeDiskFile(path, handle, found, this.#inThread)
+      if (!found.isDirectory()) return new NodeDiskFile(path, handle, found, this.inThread)
       await handle.close()
       throw new DiskError('EISDIR', path, `${path} is a directory, a file was expected`)
     })
@@ -157,7 +158,7 @@ export class NodeDisk implements Disk {
   }
 
   isFull(path: string): Promise<boolean> {
-    return this.#inThread(() => statfs(path).then(hasNoRoom, () => false))
+    return this.inThread(() => statfs(path).then(hasNoRoom, () => false))
   }
 
   realPath(path: string): Promise<string> {

@@ -1,17 +1,18 @@
 import { constants } from 'node:fs'
 import { open, readFile } from 'node:fs/promises'
 import { parseJvmCounters } from '@baton/hadoop'
+import type { Admit } from '@baton/runtime'
 import { ifReadable } from '../process/proc-files.ts'
 import type { ReadJvmCounters } from '../stalls/stall-watch.ts'
 
 /** The file has 32 or 64 KiB, most of it unused. */
 const BYTES_MAX = 65_536
 
-/** The reads are asynchronous, because the file is in `/tmp`, whose disk may hang. */
-export function createJvmCounterReader(): ReadJvmCounters {
+/** The file is in `/tmp`, whose disk may hang, so a read must not take the threads that a failover needs. */
+export function createJvmCounterReader(disk: { readonly inThread: Admit }): ReadJvmCounters {
   const buffer = Buffer.alloc(BYTES_MAX)
   let known: { readonly startTicks: string; readonly path: string | undefined } | undefined
-  return ({ pid, startTicks }) =>
+  const read: ReadJvmCounters = ({ pid, startTicks }) =>
     ifReadable(async () => {
       if (known?.startTicks !== startTicks) {
         const maps = await readFile(`/proc/${pid}/maps`, 'utf8')
@@ -23,4 +24,5 @@ export function createJvmCounterReader(): ReadJvmCounters {
       const { bytesRead } = await file.read(buffer, 0, BYTES_MAX, 0).finally(() => file.close())
       return parseJvmCounters(buffer.subarray(0, bytesRead))
     })
+  return identity => disk.inThread(() => read(identity))
 }

@@ -59,7 +59,7 @@ export interface CliIo {
    * Loads and returns the `Runtime`, which gives access to the clock, the disk and the network. If
    * `logger` is omitted, the runtime logs nothing.
    */
-  readonly runtime: (logger?: Logger, disk?: { freeThreadCount: number }) => Promise<Runtime>
+  readonly runtime: (logger?: Logger) => Promise<Runtime>
   /**
    * Installs `run` as the handler of the named signals. While the handler is installed, these
    * signals do not terminate the process.

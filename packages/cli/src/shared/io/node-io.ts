@@ -71,10 +71,10 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       Object.values(networkInterfaces())
         .flat()
         .flatMap(entry => (entry === undefined ? [] : [entry.address])),
-    runtime: async (logger, { freeThreadCount } = { freeThreadCount: 1 }) => {
+    runtime: async logger => {
       const { createNodeRuntime } = await import('@baton/runtime/node')
       // A daemon must still log in with Kerberos, and look up names, while its disk hangs.
-      if (logger !== undefined) return createNodeRuntime({ logger, freeThreadCount })
+      if (logger !== undefined) return createNodeRuntime({ logger, freeThreadCount: 1 })
       commandRuntime ??= createNodeRuntime({ isShortLived: true })
       return commandRuntime
     },
