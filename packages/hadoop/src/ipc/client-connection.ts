@@ -68,6 +68,8 @@ export interface IpcConnection {
    */
   onClose: (cause: CloseCause) => void
   close(): void
+  /** Resets the connection, so that the server's kernel forgets it even if the server is frozen. */
+  destroy(): void
 }
 
 export interface ClientConnectionOptions {
@@ -192,8 +194,12 @@ export class ClientConnection implements IpcConnection {
    */
   close(): void {
     const isReset = this.#hasSentOnlyQueries && this.#pending.size + this.#abandoned.size > 0
-    if (isReset) this.#link.destroy('closed by the client')
+    if (isReset) this.destroy()
     else this.#link.close('closed by the client')
+  }
+
+  destroy(): void {
+    this.#link.destroy('closed by the client')
   }
 
   #exchange(

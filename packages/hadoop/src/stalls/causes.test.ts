@@ -64,9 +64,33 @@ test.each([
   ['editLogSync', {}, s => ({ txid: 2 + s, confirmedTxid: 1 })],
   ['callQueue', WAITS, s => ({ callCount: s, waitingCount: 9 })],
   ['garbageCollection', {}, s => ({ pausedMs: 850 * s })],
-  ['fullHeap', WAITS, s => ({ pausedMs: 600 * s, oldShare: 0.99 })],
+  ['fullHeap', WAITS, s => ({ pausedMs: 600 * s, oldShare: 0.99, oldEndTicks: s })],
+  // One long collection has not yet shown how much of the heap is garbage.
+  ['garbageCollection', WAITS, s => ({ pausedMs: 1000 * s, oldShare: 0.99, oldEndTicks: 1 })],
 ])('the cause %s needs no dump', (cause, evidence, read) => {
   expect(judge(evidence, read).cause).toBe(cause)
+})
+
+test.each([
+  'namenode.FSNamesystem.getPermissionChecker',
+  'namenode.FSNamesystem.writeUnlock',
+  'blockmanagement.BlockManager.runBlockOp',
+])('a thread in %s is not taken for the holder of the lock', method => {
+  const thread = `\nThread 999 (other):\n    org.apache.hadoop.hdfs.server.${method}(A.java:1)\n`
+  const holderIn = name => readThreads(captured(name) + thread, 8020).holder?.operation
+  expect(['idle.stacks', 'lock.stacks'].map(holderIn)).toEqual([undefined, 'delete'])
+})
+
+test.each([
+  ['"%" #1', '- waiting to lock <0x1>', '- locked <0x1>'],
+  ['Thread 7 (%):', 'Blocked by 8 (owner)', ''],
+])('a handler %s waits for what the owner of its monitor does', (head, waits, owns) => {
+  const dump = [
+    `${head.replace('%', 'IPC Server handler 0 on 8020')}\n  ${waits}\n  a.Plugin.call(A)`,
+    '"sleeper"\n  - waiting on <0x1>\n  - locked <0x1>',
+    `${head.replace('7', '8')}\n  org.apache.log4j.Category.log(A)\n  ${owns}`,
+  ]
+  expect(readThreads(dump.join('\n'), 8020).most.activity).toBe('logging')
 })
 
 test('a process without any sign of life is no stall', () => {

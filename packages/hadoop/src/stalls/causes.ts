@@ -1,6 +1,12 @@
 /** Decides from evidence whether a NameNode stalls, and why. Nothing that moves a role may use this. */
 import { ageText, minOf } from '@baton/runtime'
-import { isAdvancing, measureCollections, STALL_MS, type Evidence } from './evidence.ts'
+import {
+  isAdvancing,
+  measureCollections,
+  measureHeap,
+  STALL_MS,
+  type Evidence,
+} from './evidence.ts'
 import type { Activity } from './threads.ts'
 
 export interface Stall {
@@ -39,8 +45,8 @@ export const HEAP_ADVICE =
 /** The first row that applies is the cause. */
 const CAUSES = {
   fullHeap: {
-    find: ({ collecting, collections, heapShares }) => {
-      const share = collections?.at(-1)?.oldShare ?? heapShares?.at(-1) ?? 0
+    find: ({ collecting, ...evidence }) => {
+      const share = measureHeap(evidence)
       return collecting && share >= FULL_SHARE && `${collecting}, and ${describeHeap(share)}`
     },
     symptom: 'served hardly any client',

@@ -51,6 +51,9 @@ export interface CollectionReading {
   readonly pausedMs: number
   /** How full the old generation is, from 0 to 1. */
   readonly oldShare?: number
+  readonly oldEndTicks?: number
+  /** The least `oldShare` since the last collection of the old generation, or 0 if none was seen. */
+  readonly keptShare?: number
 }
 
 /** Clients that wait for this long are not served. */
@@ -93,7 +96,16 @@ export function withCollection(evidence: Evidence, reading: CollectionReading): 
   const { collections = [] } = evidence
   const oldest = collections.findLastIndex(({ atMs }) => reading.atMs - atMs >= STALL_MS)
   const kept = collections.slice(Math.max(0, oldest))
-  return { ...evidence, collections: [...kept, reading], aliveAtMs: reading.atMs }
+  const last = collections.at(-1) ?? reading
+  const before = last.oldEndTicks === reading.oldEndTicks ? (last.keptShare ?? 0) : 1
+  const keptShare = Math.min(before, reading.oldShare ?? 0)
+  return { ...evidence, collections: [...kept, { ...reading, keptShare }], aliveAtMs: reading.atMs }
+}
+
+/** How full the old generation stays. Before a collection it is always full, but perhaps of garbage. */
+export function measureHeap({ collections = [], heapShares = [] }: Evidence): number {
+  const { keptShare = 0, oldShare = 1 } = collections.at(-1) ?? {}
+  return Math.min(oldShare, Math.max(keptShare, heapShares.at(-1) ?? 0))
 }
 
 /** Measures the share of at least the last `spanMs` in which collections have halted the JVM. */

@@ -10,6 +10,8 @@ export interface JvmCounters {
   readonly pausedMs: number
   /** How full the old generation is, from 0 to 1. */
   readonly oldShare: number
+  /** When the last collection of the old generation ended. */
+  readonly oldEndTicks: number
 }
 
 const MAGIC = 0xcafec0c0
@@ -34,7 +36,8 @@ export function parseJvmCounters(file: Buffer): JvmCounters | undefined {
   }
   const old = 'gc.generation.1.space.0'
   const oldShare = read(`${old}.used`) / (read(`${old}.maxCapacity`) || Infinity)
-  return { ticks, pausedMs: (1000 * pausedTicks) / frequency, oldShare }
+  const oldEndTicks = read('gc.collector.1.lastExitTime')
+  return { ticks, pausedMs: (1000 * pausedTicks) / frequency, oldShare, oldEndTicks }
 }
 
 function readNumbers(file: Buffer): ReadonlyMap<string, number> {

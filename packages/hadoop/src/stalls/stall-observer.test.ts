@@ -27,22 +27,25 @@ async function start() {
   let [nowMs, pausedMs] = [0, 0]
   const observer = new StallObserver({
     runtime: { ...runtime, clock: { now: () => nowMs, after: () => () => {} } },
-    ipc: { open: async () => ({ call, close() {} }) },
+    ipc: { open: async () => ({ call, close() {}, destroy() {} }) },
     target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
     web: { access: runtime, url: `http://127.0.0.1:${server.address().port}` },
     mayDump: true,
     readCounters: async () => ({ ticks: nowMs, pausedMs, oldShare: 0 }),
   })
+  const skip = ms => {
+    nowMs += ms
+    pausedMs += ms * node.collectingShare
+  }
   const run = async (seconds, error, isActive = true) => {
     node.error = error
     for (let left = seconds; left > 0; left -= 2) {
-      nowMs += 2000
-      pausedMs += 2000 * node.collectingShare
+      skip(2000)
       await observer.sample(isActive)
     }
     return observer.report.stall?.cause
   }
-  return { node, observer, run, skip: ms => (nowMs += ms) }
+  return { node, observer, run, skip }
 }
 
 test('each stall gets one dump, but an hour gets only ten', async () => {
@@ -70,4 +73,33 @@ test('a standby is not called, a refused login is not repeated, and a firewall i
   expect([await run(58, new IpcError('login', {}, '')), node.callCount]).toEqual([undefined, 1])
   const cause = new NetworkError('ETIMEDOUT', '')
   expect(await run(30, new IpcError('connectTimeout', {}, '', { cause }))).toBeUndefined()
+})
+
+test('a stall goes on if the port has become too full to accept a new connection', async () => {
+  const { run } = await start()
+  expect(await run(14, new IpcError('timeout', {}, ''))).toBe('logging')
+  const cause = new NetworkError('ETIMEDOUT', '')
+  expect(await run(6, new IpcError('connectTimeout', {}, '', { cause }))).toBe('logging')
+  expect(await run(2)).toBeUndefined()
+})
+
+test('a cause that has long been over gives way to the present one', async () => {
+  const { node, run } = await start()
+  node.collectingShare = 1
+  expect(await run(14, TOO_BUSY)).toBe('garbageCollection')
+  node.collectingShare = 0
+  expect([await run(10, TOO_BUSY), await run(30, TOO_BUSY)]).toEqual([
+    'garbageCollection',
+    'logging',
+  ])
+})
+
+test('a freeze in the middle of a collection is no stall', async () => {
+  const { node, observer, run, skip } = await start()
+  await run(12)
+  observer.suspend()
+  node.collectingShare = 1
+  skip(30_000)
+  node.collectingShare = 0
+  expect(await run(2)).toBeUndefined()
 })

@@ -5,7 +5,7 @@ import { fetchThreadDump, isWebRefusal } from '../web/index.ts'
 import type { JmxFailure, WebEndpoint } from '../web/index.ts'
 import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
-import { GAP_MS_MAX, measureCollections, STALL_MS } from './evidence.ts'
+import { GAP_MS_MAX, isAdvancing, measureCollections, STALL_MS } from './evidence.ts'
 import { withCollection, withNamespace, type Evidence } from './evidence.ts'
 import type { JvmCounters } from './jvm-counters.ts'
 import { fetchHeapShare, fetchNamespaceReading, fetchPausedMs } from './stall-beans.ts'
@@ -34,6 +34,8 @@ export const STALL_SAMPLE_MS = 2_000
 /** A sample waits this long for its readings. Later ones count for the next sample. */
 const PROMPT_MS = 1_000
 const HEAP_EVERY_MS = 10_000
+/** A cause is kept for this long after its last evidence. */
+const CAUSE_KEPT_MS = 20_000
 const HOUR_MS = 3_600_000
 const DUMPS_PER_HOUR_MAX = 10
 const DUMP_LIMITS = { timeoutMs: 20_000, bytesMax: 4 * 1024 * 1024 }
@@ -49,6 +51,7 @@ export class StallObserver {
   readonly #pending = new Map<string, Promise<void>>()
   #evidence: Evidence = {}
   #stall: (Stall & { readonly sinceMs: number }) | undefined
+  #causeSeenMs = -Infinity
   #ticks: number | undefined
   #dumpsMs: readonly number[] = []
   readonly #lastMs = { sample: -Infinity, heap: -Infinity, refusal: -Infinity, slow: -Infinity }
@@ -80,21 +83,23 @@ export class StallObserver {
 
   /** True if something that began by `atMs` may still turn out to be a stall. */
   isSuspicious(atMs: number): boolean {
-    const isSlow = this.#lastMs.slow >= this.#lastMs.sample
+    // A slow web port hints at garbage collection, unless calls are answered at once.
+    const isSlow = this.#lastMs.slow >= this.#lastMs.sample && this.#probe.quickCount < 2
     return this.#waitsSinceMs <= atMs || isSlow || this.#collectingShare(1) >= COLLECTING_SHARE
   }
 
   /** Takes one sample and updates `report`. Of a NameNode that is not active, only the JVM is read. */
   async sample(isActive: boolean): Promise<void> {
     const nowMs = this.#clock.now()
-    if (!isActive || nowMs - this.#lastMs.sample > STALL_MS) this.suspend()
+    if (nowMs - this.#lastMs.sample > STALL_MS) this.suspend()
+    if (!isActive) this.#forgetWaits()
     this.#lastMs.sample = nowMs
     const mayRead = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
     const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
     const readings = Promise.all([
       this.#once('collections', () => this.#readCollections(mayRead)),
       isHeapDue && this.#once('heap', () => this.#readHeap()),
-      isActive && this.#once('call', () => this.#probe.call()),
+      isActive && this.#once('call', () => this.#probe.call(isAdvancing(this.#evidence))),
       isActive && mayRead && this.#once('namespace', () => this.#readNamespace()),
     ])
     if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
@@ -115,16 +120,23 @@ export class StallObserver {
     if (this.#isLate) this.#add({ threads: readThreads(text, this.#port) })
   }
 
-  /** Withdraws the pending call, and forgets all waits until the next sample. */
+  /** Leaves no trace at the clients' port, and lets the next sample begin anew. */
   suspend(): void {
-    this.#probe.reset()
-    this.#add({ lock: undefined, sync: undefined, namespace: [] })
-    this.#conclude(undefined)
+    this.#probe.reset('destroy')
+    // The JVM counts a freeze as part of the collection that it has interrupted.
+    this.#add({ collections: [] })
+    this.#forgetWaits()
   }
 
   close(): void {
     this.#closed.abort()
-    this.suspend()
+    this.#forgetWaits()
+  }
+
+  #forgetWaits(): void {
+    this.#probe.reset('close')
+    this.#add({ lock: undefined, sync: undefined, namespace: [] })
+    this.#conclude(undefined)
   }
 
   #find(): Stall | undefined {
@@ -132,11 +144,13 @@ export class StallObserver {
     return findStall(evidence, this.#clock.now(), this.#stall?.sinceMs)
   }
 
-  /** The evidence fades before a stall is over, so only a deeper cause replaces a known one. */
+  /** The evidence fades before a stall is over, so only a deeper cause replaces a recent one. */
   #conclude(found: Stall | undefined): void {
     const known = this.#stall
     const rank = ({ cause }: Stall): number => STALL_CAUSES.indexOf(cause)
-    if (found && known && rank(found) > rank(known)) return
+    const isRecent = this.#clock.now() - this.#causeSeenMs < CAUSE_KEPT_MS
+    if (found && known && isRecent && rank(found) > rank(known)) return
+    this.#causeSeenMs = this.#clock.now()
     this.#stall = found && {
       ...found,
       sinceMs: known?.sinceMs ?? this.#clock.now() - found.durationMs,

@@ -35,7 +35,8 @@ const ACTIVITIES: readonly (readonly [Activity, RegExp])[] = [
 const UNDER_LOCK =
   /\.hdfs\.server\.[a-z.]+\.(FSNamesystem|FSDir\w+|FSImage|FSPermissionChecker|INode\w*|(Block|Lease|Heartbeat|Snapshot)Manager|DatanodeAdmin[\w$]+|CacheReplicationMonitor)\.(?!run$)/
 /** A handler calls these methods before it takes the lock, or after it has released it. */
-const OUTSIDE_LOCK = /\.FSNamesystem\.(logAuditEvent|checkSuperuserPrivilege)$/
+const OUTSIDE_LOCK =
+  /\.FSNamesystem\.(logAuditEvent|checkSuperuserPrivilege|getPermissionChecker|(read|write)Unlock)$|\.BlockManager\.(run|enqueue)BlockOp$/
 const PLATFORM = /^(java|javax|jdk|sun|com\.sun)\.|\.google\./
 const FRAME = /^\s+(?:at )?(?:[^\s(]*\/)?([\w$.<>]+)\(/gm
 
@@ -48,7 +49,8 @@ export function readThreads(dump: string, port: number): Threads | undefined {
   const name = new RegExp(`^.*IPC Server handler \\d+ on (default port )?${port}(" |\\):)`)
   const handlers = threads.filter(({ text }) => name.test(text))
   if (handlers.length === 0) return undefined
-  const doing = (thread: JavaThread): Doing => describe(findBlocker(thread, threads) ?? thread)
+  const owners = indexOwners(threads)
+  const doing = (thread: JavaThread): Doing => describe(findBlocker(thread, owners) ?? thread)
   const groups = new Map<string, NonNullable<Threads['most']>>()
   for (const one of handlers.map(doing).filter(({ activity }) => activity !== 'idle')) {
     const key = one.activity === 'other' ? one.place : one.activity
@@ -79,14 +81,23 @@ function describe({ frames }: JavaThread): Doing {
 }
 
 /** Returns the owner of the monitor that a thread waits for, unless its own stack says enough. */
-function findBlocker(thread: JavaThread, all: readonly JavaThread[]): JavaThread | undefined {
-  const [, id, monitor] = /Blocked by (\d+)|waiting to lock (<\w+>)/.exec(thread.text) ?? []
-  if ((id ?? monitor) === undefined || describe(thread).activity !== 'other') return undefined
-  return all.find(({ text }) =>
-    id === undefined
-      ? text.includes(`- locked ${monitor}`) && !text.includes(`- waiting on ${monitor}`)
-      : text.startsWith(`Thread ${id} (`),
-  )
+function findBlocker(
+  thread: JavaThread,
+  owners: ReadonlyMap<string, JavaThread>,
+): JavaThread | undefined {
+  const [, key] = /(?:Blocked by|waiting to lock) (\d+|<\w+>)/.exec(thread.text) ?? []
+  return key === undefined || describe(thread).activity !== 'other' ? undefined : owners.get(key)
+}
+
+/** Lists the threads by id and by monitor. A search for each waiter would hold up the controller. */
+function indexOwners(threads: readonly JavaThread[]): ReadonlyMap<string, JavaThread> {
+  const owners = new Map<string, JavaThread>()
+  for (const thread of threads) {
+    for (const [, key = ''] of thread.text.matchAll(/(?:^Thread|- locked) (\d+|<\w+>)/g)) {
+      if (!thread.text.includes(`- waiting on ${key}`)) owners.set(key, thread)
+    }
+  }
+  return owners
 }
 
 function operationOf({ frames }: JavaThread): string | undefined {

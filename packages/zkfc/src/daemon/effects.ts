@@ -50,7 +50,11 @@ const CARRY_OUT: Carriers = {
   proveGone: (p, e) => void p.process.proveGone(e.id, e.identity),
   askEpochs: (p, e) => p.lease?.own.askEpochs(e.id),
   sampleEdits: p => void p.lease?.own.sampleEdits(),
-  checkFreeze: (p, e) => void p.lease?.own.checkFreeze(e),
+  checkFreeze: (p, e) => {
+    // The check would take the observer's unread call for a client's.
+    p.stalls?.observer.suspend()
+    void p.lease?.own.checkFreeze(e)
+  },
   recordLease: (p, e) => p.lease?.own.record(e.record),
   signal: (p, e) => p.lease?.own.signal(e.identity, e.signal),
   writeLease: (p, { id, isOffered }) =>

@@ -45,6 +45,7 @@ export class StallWatch {
 
   stop(): void {
     this.#stopped.abort()
+    this.observer.suspend()
     this.observer.close()
   }
 

@@ -4,6 +4,8 @@ import type { Rule } from './rule.ts'
 
 const DUMP_ADVICE =
   'baton status --thread-dump shows what its threads wait for, and halts it for a moment. Also '
+/** A dump may show a deeper cause behind these. For example, slow group lookups fill the queue too. */
+const SHALLOW_CAUSES: ReadonlySet<string> = new Set(['unknown', 'namespaceLock', 'callQueue'])
 
 export const STALL_RULES: readonly Rule[] = [
   {
@@ -14,7 +16,7 @@ export const STALL_RULES: readonly Rule[] = [
         if (!service?.stall) return []
         const { cause, advice } = service.stall
         const isUndumped = !mayDump && reportOf(controller)?.service === undefined
-        const first = isUndumped && ['unknown', 'namespaceLock'].includes(cause) ? DUMP_ADVICE : ''
+        const first = isUndumped && SHALLOW_CAUSES.has(cause) ? DUMP_ADVICE : ''
         return { about: id, why: `it has ${describeStall(service.stall)}`, remedy: first + advice }
       }),
   },
