@@ -68,6 +68,16 @@ test.each([['out.cjs'], ['out.mjs', '--format=esm']])(
   },
 )
 
+test.each(['mixed.mjs', 'required.cjs'])(
+  'an ESM bundle of %s runs without `getBuiltinModule`, as before Node 20.16',
+  async file => {
+    write('older.cjs', 'delete process.getBuiltinModule')
+    const options = ['--bundle', '--platform=node', '--format=esm', '--outfile=older.mjs']
+    await succeed(own('.bin/esbuild'), file, ...options)
+    expect(await node('--require=./older.cjs', 'older.mjs')).toBe(await node(file))
+  },
+)
+
 test('webpack bundles a program without warnings', async () => {
   const build = `require('${tool('webpack')}')({ entry: './mixed.mjs', target: 'node', mode: 'production' },
     (error, stats) => console.log(error ?? stats.toString('errors-warnings')))`

@@ -11,14 +11,21 @@ import { LIBRARIES } from './entry-points.mjs'
 /*
  * The library gets a `require` of its own, which the bundler of a user's program does not follow.
  * Otherwise that bundler would fail on the native files, or, if it writes an ES module, on Node's
- * built-in modules. An ES module also lacks `__filename`.
+ * built-in modules. An ES module also lacks `__filename`. Before Node 20.16, it can reach
+ * `node:module` only with `import`, so the entry points for `import` pass that on in `imported.cjs`.
+ * The condition `module` in package.json makes bundlers use these entry points for `require` too.
  */
 const banner = `'use strict';
-const nodeModule = process.getBuiltinModule?.('node:module') ?? require('node:module');
+const nodeModule = process.getBuiltinModule?.('node:module') ??
+  require('./imported.cjs').nodeModule ?? require('node:module');
 const LIBRARY_FILE = nodeModule.createRequire(process.execPath)('node:path').resolve(
   typeof __filename === 'string' ? __filename : process.argv[1] ?? 'program');
 (function (require) {`
 const footer = '})(nodeModule.createRequire(LIBRARY_FILE));'
+const importer = `import nodeModule from 'node:module'
+import imported from './imported.cjs'
+imported.nodeModule = nodeModule
+`
 
 /** `shared` has the options of esbuild that the program's bundle uses too. */
 export async function bundleLibraries(outdir, shared) {
@@ -36,6 +43,8 @@ export async function bundleLibraries(outdir, shared) {
     banner: { js: banner },
     footer: { js: footer },
   })
+  await writeFile(`${outdir}/imported.cjs`, 'exports.nodeModule = undefined\n')
+  await writeFile(`${outdir}/importer.js`, importer)
   for (const [name, library] of Object.entries(createRequire(outfile)(outfile))) {
     const names = Object.keys(library)
     const copies = names.map(one => `exports.${one} = ${name}.${one}\n`).join('')
@@ -43,6 +52,9 @@ export async function bundleLibraries(outdir, shared) {
       `${outdir}/${name}.cjs`,
       `const { ${name} } = require('./library.cjs')\n${copies}`,
     )
-    await writeFile(`${outdir}/${name}.js`, `export { ${names.join(', ')} } from './${name}.cjs'\n`)
+    await writeFile(
+      `${outdir}/${name}.js`,
+      `import './importer.js'\nexport { ${names.join(', ')} } from './${name}.cjs'\n`,
+    )
   }
 }
