@@ -1,6 +1,6 @@
 /** Checks the contract in the README for every recipe. */
 import { CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Perms, ZooKeeper } from '@baton/client'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { LOCKS, TABLE } from '../test/contract-table.ts'
 import { World } from '../test/world.ts'
 import * as recipes from './index.ts'
@@ -119,7 +119,7 @@ describe.each(Object.entries(TABLE))('%s', (name, row) => {
   testIf(
     true,
     'a wrong ACL reaches the caller and the listener, and the recipe recovers',
-    async ({ zk, near, wait }) => {
+    async ({ zk, near, wait, leftBehind }) => {
       await near.create('/app/it', '\0'.repeat(8), { parents: true, acl: allowing(Perms.admin) })
       const one = make(zk)
       const errors = []
@@ -128,8 +128,11 @@ describe.each(Object.entries(TABLE))('%s', (name, row) => {
       await wait(3_000)
       if (has.onError) expect(errors).toContain('noAuth')
       await near.setACL('/app/it', OPEN_ACL_UNSAFE)
-      if (has.onError && !has.needsNewStart) await wait(3_000)
-      else await one.start()
+      await wait(3_000)
+      if (!has.onError || has.needsNewStart) {
+        expect(await leftBehind()).toEqual(CLEAN)
+        await one.start()
+      }
       if (has.lease) expect(one.lease().isHeld).toBe(true)
       if (!has.write) return
       const writer = has.isView ? make(near, nothing, 'writer') : one
@@ -234,6 +237,50 @@ describe.each(Object.entries(TABLE))('%s', (name, row) => {
     },
   )
 })
+
+test('a latch recovers by itself from an error that no caller has received', () =>
+  run(async ({ zk, near, until }) => {
+    await near.create('/l', null, { acl: allowing(Perms.admin) })
+    const latch = new recipes.LeaderLatch(zk, '/l').start()
+    await expect(latch.untilLeader({ timeoutMs: 1 })).rejects.toThrow('within 1 ms')
+    await new Promise(resolve => latch.onError(resolve))
+    await near.setACL('/l', OPEN_ACL_UNSAFE)
+    await until(() => latch.hasLeadership)
+  }))
+
+test('a shared value that cannot create its znode leaves nothing running', () =>
+  run(async ({ zk, near, leftBehind }) => {
+    await near.create('/app', null, { acl: allowing(Perms.read) })
+    await expect(new recipes.SharedValue(zk, '/app/it', '').start()).rejects.toThrow('noAuth')
+    expect(await leftBehind()).toEqual(CLEAN)
+  }))
+
+test('forbidden descendants cost a cache few reads, and all appear soon after they are allowed', () =>
+  run(async ({ zk, near, wait }) => {
+    const paths = Array.from({ length: 50 }, (_, at) => `/app/${at}`)
+    const options = { parents: true, acl: allowing(Perms.admin) }
+    for (const path of paths) await near.create(path, null, options)
+    const cache = new recipes.PathChildrenCache(zk, '/app')
+    await cache.start()
+    const reads = vi.spyOn(zk, 'getData')
+    await wait(5_000)
+    expect(reads.mock.calls.length).toBeLessThan(25)
+    await Promise.all(paths.map(path => near.setACL(path, OPEN_ACL_UNSAFE)))
+    await wait(3_000)
+    expect(cache.children.size).toBe(50)
+  }))
+
+test('the list of a closed discovery keeps the other instances, and warns once if it is used', () =>
+  run(async ({ zk, near }) => {
+    await new recipes.ServiceDiscovery(near, '/s').register({ name: 'web', id: 'other' })
+    const discovery = new recipes.ServiceDiscovery(zk, '/s')
+    await discovery.register({ name: 'web' })
+    const found = await discovery.find('web')
+    const logged = vi.spyOn(zk.runtime.logger, 'error')
+    await discovery.close()
+    expect([found.next().id, found.next().id]).toEqual(['other', 'other'])
+    expect(logged).toHaveBeenCalledOnce()
+  }))
 
 test('concurrent attempts without waiting get exactly the free leases of a semaphore', () =>
   run(async ({ zk }) => {

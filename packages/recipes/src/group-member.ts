@@ -56,8 +56,11 @@ export class GroupMember {
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.#node.path }
     return withCallOptions(this.#zk, subject, options, async signal => {
-      await this.#node.start({ signal }).finally(() => this.#cache.begin())
-      await this.#cache.settled({ signal })
+      await this.#node.start({ signal }).finally(() => {
+        // A timeout or an abort ends only the wait, so this member will still join.
+        if (signal.aborted) this.#cache.begin()
+      })
+      await this.#cache.start({ signal })
     })
   }
 

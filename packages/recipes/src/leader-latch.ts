@@ -66,13 +66,14 @@ export class LeaderLatch {
 
   /**
    * Resolves with the lease when this latch becomes the leader. Rejects if the latch is closed or
-   * meets an error before that. After an error, the latch keeps trying until it is closed.
+   * meets an error before that. After such an error, the latch stays out of the election until the
+   * next call. A timeout or an abort ends only the wait.
    */
   untilLeader(options: CallOptions = {}): Promise<Lease> {
     const subject = { operation: 'untilLeader', path: this.#queue.directory }
     return withCallOptions(this.#zk, subject, options, signal => {
       if (this.#lease?.isHeld === true) return Promise.resolve(this.#lease)
-      return this.#task.next(this.#isLeader, signal)
+      return this.#task.attempt(this.#isLeader, signal)
     })
   }
 

@@ -56,7 +56,7 @@ export class PersistentNode {
 
   /**
    * Starts maintaining the znode. Resolves once the znode exists, and rejects if it cannot be
-   * created. After a rejection, this object keeps trying until it is closed.
+   * created. Call it again for another attempt. A timeout or an abort ends only the wait.
    */
   start(options: CallOptions = {}): Promise<void> {
     if (!this.#task.hasStarted) this.#task.start(signal => this.#keep(signal))
@@ -66,6 +66,7 @@ export class PersistentNode {
   untilThere(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'untilThere', path: this.path }
     return withCallOptions(this.#zk, subject, options, signal => {
+      if (this.#madeCount === 0) return this.#task.attempt(this.#made, signal)
       return this.#isThere ? Promise.resolve() : this.#task.next(this.#made, signal)
     })
   }
@@ -92,7 +93,7 @@ export class PersistentNode {
   async #write(signal: AbortSignal): Promise<void> {
     const [zk, data, madeCount] = [this.#zk, this.#data, this.#madeCount]
     if ((await ifThere(zk, () => zk.setData(this.path, data, { signal }))) !== undefined) return
-    if (!this.#task.hasStarted || this.isClosed || this.#madeCount > madeCount) return
+    if (!this.#task.isRunning || this.#madeCount > madeCount) return
     // The znode is absent, and the background task is about to create it with the new data.
     await this.#task.next(this.#made, signal).catch((error: unknown) => {
       if (!this.isClosed) throw error

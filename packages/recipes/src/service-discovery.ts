@@ -21,8 +21,8 @@ export class ServiceDiscovery<T = unknown> {
   readonly #zk: ZooKeeper
   readonly #path: string
   readonly #own = new Map<string, { readonly node: PersistentNode; readonly mode: string }>()
-  /** The caches behind the open results of `find`, each with the path of its service. */
-  readonly #views = new Map<TreeCache, string>()
+  /** The open results of `find`, each with the path of its service. */
+  readonly #views = new Map<TreeCache, { service: string; cache: ServiceCache<T> }>()
   readonly #errors: Listeners<[Error]>
 
   constructor(zk: ZooKeeper, path: string) {
@@ -79,7 +79,7 @@ export class ServiceDiscovery<T = unknown> {
 
   /** Brings the views up to date that list the instance at `path`. */
   #catchUp(path: string): Promise<unknown> {
-    const views = [...this.#views].filter(([, service]) => service === parentOf(path))
+    const views = [...this.#views].filter(([, { service }]) => service === parentOf(path))
     return Promise.all(views.map(([tree]) => tree.catchUp()))
   }
 
@@ -102,7 +102,7 @@ export class ServiceDiscovery<T = unknown> {
     const onClose = (): void => void this.#views.delete(tree)
     const cache = new ServiceCache<T>(this.#zk, { path, tree, onClose }, onChange)
     tree.onError(error => this.#errors.tell(error))
-    this.#views.set(tree, path)
+    this.#views.set(tree, { service: path, cache })
     try {
       await tree.start(options)
       return cache
@@ -118,11 +118,16 @@ export class ServiceDiscovery<T = unknown> {
   }
 
   /**
-   * Unregisters all instances that were registered through this object. The results of `find` stay
-   * up to date until their own `close`, so that a program can finish its work with them.
+   * Unregisters all instances that were registered through this object, and closes the results of
+   * `find`, which keep their last list.
    */
   async close(): Promise<void> {
-    await Promise.all([...this.#own.values()].map(({ node }) => this.#remove(node)))
+    const views = [...this.#views.values()]
+    try {
+      await Promise.all([...this.#own.values()].map(({ node }) => this.#remove(node)))
+    } finally {
+      for (const { cache } of views) cache.closeWithDiscovery()
+    }
   }
 }
 
@@ -138,6 +143,7 @@ export class ServiceCache<T = unknown> {
   readonly #source: Source
   readonly #parsed = new WeakMap<ChildData, readonly FoundInstance<T>[]>()
   #nextAt = 0
+  #warnsOfUse = false
   #instances: readonly FoundInstance<T>[] = []
 
   /** @internal */
@@ -157,18 +163,29 @@ export class ServiceCache<T = unknown> {
   }
 
   get instances(): readonly FoundInstance<T>[] {
+    if (this.#warnsOfUse) {
+      this.#warnsOfUse = false
+      const problem = 'its ServiceDiscovery was closed; call `find` again for a current list'
+      report(this.#zk, `updating the instances of ${this.#source.path}`, new Error(problem))
+    }
     return this.#instances
   }
 
   /** Picks the next enabled instance in round-robin order. Returns undefined if there is none. */
   next(): FoundInstance<T> | undefined {
-    const enabled = this.#instances.filter(instance => instance.enabled !== false)
+    const enabled = this.instances.filter(instance => instance.enabled !== false)
     return enabled[this.#nextAt++ % enabled.length]
   }
 
   close(): void {
     this.#source.tree.close()
     this.#source.onClose()
+  }
+
+  /** @internal Like `close`, but the program is warned if it still relies on the list. */
+  closeWithDiscovery(): void {
+    this.close()
+    this.#warnsOfUse = true
   }
 
   /** Logs invalid data and returns no instance for it, so that the others can still be listed. */

@@ -40,12 +40,8 @@ export class SharedValue {
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.#path, isWrite: true }
     return withCallOptions(this.#zk, subject, options, async signal => {
-      try {
-        await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
-      } finally {
-        this.#cache.begin()
-      }
-      await this.#cache.settled({ signal })
+      await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
+      await this.#cache.start({ signal })
     })
   }
 

@@ -5,7 +5,12 @@ import { mayPass, RETRY_MS } from './keep-trying.ts'
 import { pause } from './pause.ts'
 import { Listeners, report, wasClosed } from './report.ts'
 
-/** The background work of a recipe. After an error that may pass, the work starts again. */
+type Work = (signal: AbortSignal, isRetry: boolean) => Promise<void>
+
+/**
+ * The background work of a recipe. After an error that may pass, the work starts again, unless the
+ * error has rejected a call of `attempt`.
+ */
 export class Task {
   readonly errors: Listeners<[Error]>
   readonly #zk: ZooKeeper
@@ -13,7 +18,10 @@ export class Task {
   readonly #ends = new AbortController()
   /** Aborts when the current attempt has failed or the task has been closed. */
   #failure = new AbortController()
-  #work: Promise<void> | undefined
+  #work: Work | undefined
+  #running: Promise<void> | undefined
+  /** The number of calls of `attempt` that are waiting. */
+  #callerCount = 0
   #failedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(zk: ZooKeeper, name: string) {
@@ -26,14 +34,32 @@ export class Task {
     return this.#work !== undefined
   }
 
+  get isRunning(): boolean {
+    return this.hasStarted && !this.isClosed && !this.#failure.signal.aborted
+  }
+
   get isClosed(): boolean {
     return this.#ends.signal.aborted
   }
 
   /** Runs `work` in the background. Call this method only once. */
-  start(work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): void {
+  start(work: Work): void {
     if (this.hasStarted) throw new Error(`${this.#name} was already started`)
-    this.#work = this.#run(work)
+    this.#work = work
+    this.#running = this.#run(work, false)
+  }
+
+  /**
+   * Like `next`, but a failure also stops the work, until this method is called again. A program may
+   * drop a recipe that has failed to start, and that recipe must not become the leader later.
+   */
+  attempt<T>(events: Listeners<[T]>, signal: AbortSignal): Promise<T> {
+    this.#callerCount += 1
+    const work = this.isRunning || this.isClosed ? undefined : this.#work
+    if (work !== undefined) this.#failure = new AbortController()
+    const told = this.next(events, signal).finally(() => (this.#callerCount -= 1))
+    if (work !== undefined) this.#running = this.#run(work, true)
+    return told
   }
 
   /** Waits for the next of `events`. Rejects if an attempt fails or the task is closed first. */
@@ -46,17 +72,17 @@ export class Task {
   /** Stops the work, and resolves when it has ended. Never rejects. */
   async close(): Promise<void> {
     this.#ends.abort(new Error(`${this.#name} was closed`))
-    await this.#work
+    await this.#running
     this.#failure.abort(this.#ends.signal.reason)
   }
 
-  async #run(work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): Promise<void> {
+  async #run(work: Work, hasFailed: boolean): Promise<void> {
     const { signal } = this.#ends
-    for (let isRetry = false; !signal.aborted; isRetry = true) {
+    for (let isRetry = hasFailed; !signal.aborted; isRetry = true) {
       try {
         return await work(signal, isRetry)
       } catch (error) {
-        const willRetry = !signal.aborted && mayPass(this.#zk, error)
+        const willRetry = !signal.aborted && this.#callerCount === 0 && mayPass(this.#zk, error)
         this.#failure.abort(error)
         if (willRetry) this.#failure = new AbortController()
         this.#report(error as Error)

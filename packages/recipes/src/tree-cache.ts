@@ -47,6 +47,8 @@ interface Entry {
 
 /** The cache checks the ACL of its root after this many pauses of `RETRY_MS`. */
 const PAUSES_PER_ACL_CHECK = 5
+/** Descendants may be forbidden on purpose and for good, so one retry reads only this many. */
+const LEFT_OUT_READS_MAX = 8
 
 export class TreeCache {
   readonly #zk: ZooKeeper
@@ -61,13 +63,18 @@ export class TreeCache {
   readonly #rounds = new ReadRounds({
     read: (path, wasStale) =>
       this.#read(path, wasStale).catch(error => this.#onFailure(path, error)),
-    onRoundEnd: () => this.#tellSettled(),
+    onRoundEnd: () => {
+      if (this.#hasRecovered) this.#retryUnread()
+      this.#tellSettled()
+    },
   })
   /** The paths on which this cache may have a watch. */
   readonly #watched = new Set<string>()
   readonly #ends = new AbortController()
   /** The error of each znode that could not be read, with the oldest attempt first. */
   readonly #unread = new Map<string, Error>()
+  /** True if an unread znode has been read since the last retry, so that others may follow. */
+  #hasRecovered = false
   #hasStarted = false
 
   constructor(zk: ZooKeeper, path: string, options: TreeCacheOptions = {}) {
@@ -185,8 +192,12 @@ export class TreeCache {
   }
 
   #retryUnread(): void {
-    const passing = [...this.#unread].filter(([, error]) => mayPass(this.#zk, error))
-    for (const [path] of passing.slice(0, READS_MAX)) this.#rounds.markStale(path)
+    let leftOutCount = this.#hasRecovered ? READS_MAX : LEFT_OUT_READS_MAX
+    this.#hasRecovered = false
+    const due = [...this.#unread].filter(([path, error]) =>
+      this.#isLeftOut(path, error) ? leftOutCount-- > 0 : mayPass(this.#zk, error),
+    )
+    for (const [path] of due.slice(0, READS_MAX)) this.#rounds.markStale(path)
   }
 
   /**
@@ -244,7 +255,7 @@ export class TreeCache {
       ]),
     )
     if (signal.aborted) return []
-    this.#unread.delete(path)
+    if (this.#unread.delete(path)) this.#hasRecovered = true
     if (found === undefined) return this.#onAbsent(path, wasStale)
     // Discard the result if the znode no longer belongs in the cache. That happens if its parent
     // was read again in the meantime and no longer lists it as a child.

@@ -8,6 +8,7 @@
  * - `onError(listener)` exists if it works in the background.
  *
  * The row calls `told` from the recipe's callback. `isView` marks those that follow other writers.
+ * `needsNewStart` marks those that do nothing in the background after `start` has failed.
  */
 import * as recipes from '../src/index.ts'
 
@@ -72,8 +73,10 @@ export const TABLE = {
   LeaderLatch(zk, told) {
     const leases = []
     const latch = new recipes.LeaderLatch(zk, PATH, { isLeader: one => leases.push(one) && told() })
+    let started
     return background(latch, {
-      start: () => latch.start().untilLeader(),
+      needsNewStart: true,
+      start: () => (started ??= latch.start()).untilLeader(),
       lease: () => leases.at(-1),
     })
   },
@@ -97,24 +100,25 @@ export const TABLE = {
   PersistentNode(zk) {
     const node = new recipes.PersistentNode(zk, `${PATH}/node`, '0')
     const read = async () => Number(await zk.getText(node.path))
-    return background(node, { write: number => node.setData(`${number}`), read })
+    return background(node, {
+      needsNewStart: true,
+      write: number => node.setData(`${number}`),
+      read,
+    })
   },
   GroupMember(zk, onChange, id) {
     const member = new recipes.GroupMember(zk, PATH, id, { data: '0', onChange })
     const read = () => Math.max(...[...member.members.values()].map(Number))
-    return view(member, { write: number => member.setData(`${number}`), read })
+    return view(member, { needsNewStart: true, write: number => member.setData(`${number}`), read })
   },
   ServiceDiscovery(zk, told, id) {
     const discovery = new recipes.ServiceDiscovery(zk, '/app')
-    const ends = new AbortController()
     let found
     return view(discovery, {
-      // A `find` that fails leaves nothing running.
       needsNewStart: true,
-      start: async () => (found = await discovery.find('it', told, { signal: ends.signal })),
+      start: async () => (found = await discovery.find('it', told)),
       write: payload => discovery.register({ name: 'it', id, payload }),
       read: () => Math.max(...found.instances.map(({ payload }) => payload)),
-      close: () => Promise.all([ends.abort(), found?.close(), discovery.close()]),
     })
   },
   LiveConfiguration(zk, onChange) {
