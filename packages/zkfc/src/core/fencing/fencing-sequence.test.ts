@@ -689,3 +689,22 @@ test.each([
     run(changes).events.flatMap(({ fencingStep: step }) => (step ? [step.leftMs] : [])),
   ).toEqual(leftMs)
 })
+
+test.each([
+  [
+    'a new attempt runs its methods before the lease of a stalled controller counts',
+    { ...DENIED, host: OPEN, lockLostMs: 6000, attemptCount: 2 },
+    '5 sshfence(denied), 6 lock lost, 6 stop, 11 sshfence(denied), 17 epoch, 17 fenced',
+  ],
+  [
+    'a new attempt does not give refusing JournalNodes another 40 s',
+    {
+      ...HUNG,
+      methods: ['shell(true)'],
+      journal: fail('denied'),
+      lockLostMs: 20_000,
+      attemptCount: 2,
+    },
+    '5 shell(true), 20 lock lost, 25 shell(true), 45 fenced',
+  ],
+])('%s', check)
