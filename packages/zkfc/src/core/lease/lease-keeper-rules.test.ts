@@ -309,7 +309,7 @@ describe('a frozen NameNode', () => {
 
   test('its answer before an earlier freeze is no reason to kill it', () => {
     const keeper = frozen(lockless().until(3000).reports('active')).epochs(5)
-    expect(keeper.until(4500).epochs(5).until(8000).epochs(6).fate).toBe('frozen')
+    expect(keeper.until(7000).epochs(6).fate).toBe('frozen')
   })
 
   test.each([

@@ -355,8 +355,10 @@ export class LeaseKeeper {
     // An answer that took so long that its own lease time has run out proves nothing about now.
     if (context.now >= askedMs + (this.#leaseMs * 7) / 8) return
     s.answerDueMs = null
-    if (!this.isFrozen) s.hasNotSteppedDown = false
-    if (!this.freezer.onConfirmed(askedMs)) return
+    const mayContinue = this.freezer.onConfirmed(askedMs)
+    // A NameNode that runs can step down, so what it said before a freeze no longer counts.
+    if (mayContinue || !this.isFrozen) s.hasNotSteppedDown = false
+    if (!mayContinue) return
     const isUnchanged =
       breadcrumbZxid === undefined
         ? (this.epochs.baseline?.askedMs ?? -Infinity) >= askedMs
