@@ -91,3 +91,10 @@ test.each([
   expect(world.kinds.filter(done => done !== 'scanSegment')).toEqual([])
   expect(world.journal.state.proposed).toBeUndefined()
 })
+
+test.each(['newEpoch', 'prepare', 'accept'])("%s closes the old writer's open segment", method => {
+  const [world, old] = [new JournalWorld(), new Writer(1)]
+  for (const call of [old.newEpoch(), old.start(5), old.journal(5, 5, 4)]) world.call(call)
+  world.call(writer()[method](5, 8))
+  expect(world.kinds).toContain('abandonSegment')
+})

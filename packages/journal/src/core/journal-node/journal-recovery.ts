@@ -120,8 +120,7 @@ function checkShortening(
   if (segment === undefined) return
   const { committedTxid } = j.state
   const { firstTxid, lastTxid = firstTxid - 1, isInProgress } = segment
-  const isHeld = committedTxid >= firstTxid && committedTxid <= lastTxid
-  if (isHeld && committedTxid > wanted.endTxId) {
+  if (committedTxid > wanted.endTxId && committedTxid <= lastTxid) {
     const text =
       `Cannot replace segment ${inWords(segment)} with new segment to ${wanted.endTxId}:` +
       ` would discard already-committed txn ${committedTxid}`
