@@ -46,7 +46,6 @@ refuses() { [[ $(connect "$1" "$2") == *'Connection refused'* ]]; }
 
 pids_of() { pgrep --ns $$ --nslist pid -f -- "^[^ ]*(java|jsvc)[^ ]* (.* )?-Dproc_$1( |\$)" "${@:2}"; }
 runs() { pids_of "$1" >/dev/null; }
-has_ended() { ! runs "$1"; }
 main_pid_of() { pids_of "$1" | head -n 1; }
 owner_of() { stat -c %U "/proc/$(main_pid_of "$1")"; }
 
@@ -83,15 +82,19 @@ installed_unit() {
 
 property() { systemctl show --value --property="$2" "$1"; }
 
+# An exiting JVM loses its command line first. Hadoop's scripts refuse a start while its pid exists.
+has_ended() { ! runs "$1" && ! kill -0 "${@:2}" 2>/dev/null; } # DAEMON PID...
+
 stop_daemon() {
   runs "$1" || return 0
   say "Stopping the $1"
-  local unit
+  local unit pids
+  mapfile -t pids < <(pids_of "$1")
   unit=$(running_unit "$1")
   if [[ -n $unit ]]; then logged systemctl stop "$unit"; fi
   # The daemon may end by itself meanwhile, so only the wait below decides.
   pids_of "$1" | xargs -r kill 2>>"$LOG" || true
-  await 120 "The $1 does not stop." has_ended "$1"
+  await 120 "The $1 does not stop." has_ended "$1" "${pids[@]}"
 }
 
 # A DataNode reads the list of NameNodes when it starts.
@@ -158,9 +161,10 @@ zkcli() {
   CLIENT_JVMFLAGS=$flags command baton zkcli -server "$QUORUM" "$@" </dev/null >>"$LOG" 2>&1
 }
 
-# The znode would stop a later conversion. HDFS is down now, so a failure must not end the step.
+# The znode would stop a later conversion, and would let an nn2 that was only stopped become active.
+# HDFS is down now, so a failure must not end the step.
 remove_znode() {
-  zkcli deleteall "$ZNODE" || [[ -n $SERVER_HOSTS ]] ||
+  zkcli deleteall "$ZNODE" || { has_server "$HOST1" && has_server "$HOST2"; } ||
     say "The znode could not be removed. Run: baton zkcli -server $QUORUM deleteall $ZNODE"
 }
 

@@ -21,22 +21,40 @@ remember() { describe "$1" | replace "$STATE/$1" 600 root; }
 # Prints the variables of a daemon, which the shell that started it may have set. The flags that
 # hadoop-env.sh will add again are left out, because an agent that is loaded twice can end the JVM.
 inherited_by() { # DAEMON OWNER
-  local variable word words again scripted own="^(HDFS|HADOOP)_${1^^}_OPTS="
-  # shellcheck disable=SC2016
-  scripted=$(run_as "$2" env "HADOOP_HOME=$(flag_of "$1" hadoop.home.dir)" bash -c \
-    '. "$HADOOP_CONF_DIR/hadoop-env.sh" >&2; set -f; echo $HADOOP_OPTS ${!1} ${!2}' bash {HDFS,HADOOP}"_${1^^}_OPTS" 2>>"$LOG")
+  local variable name scripted own=({HDFS,HADOOP}"_${1^^}_OPTS") plain=()
+  local -A flags=()
   while IFS= read -rd '' variable; do
-    case ${variable%%=*} in
-      *[^A-Za-z0-9_]* | _ | SHELLOPTS | CLASSPATH | HADOOP_CONF_DIR | *_ENV_PROCESSED | SSH_* | XDG_*) continue ;;
-      HADOOP_OPTS) again=" $scripted $(words_of "$1" environ | sed -En "s/$own//p" | tr '\n' ' ')" ;;
-      *"_${1^^}_OPTS") again=" $scripted " ;;
-      *) printf '%s\0' "$variable" && continue ;;
+    name=${variable%%=*}
+    case $name in
+      *[^A-Za-z0-9_]* | _ | SHELLOPTS | CLASSPATH | HADOOP_CONF_DIR | *_ENV_PROCESSED | SSH_* | XDG_*) ;;
+      HADOOP_OPTS | *"_${1^^}_OPTS") flags[$name]=${variable#*=} ;;
+      *) plain+=("$variable") && printf '%s\0' "$variable" ;;
     esac
-    read -ra words <<<"${variable#*=}"
-    printf '%s=' "${variable%%=*}"
-    for word in "${words[@]}"; do [[ $again == *" $word "* ]] || printf '%s ' "$word"; done
-    printf '\0'
   done <"/proc/$(main_pid_of "$1")/environ"
+  # The script may use the daemon's other variables. The space keeps it from applying a default.
+  for name in "${!flags[@]}"; do plain+=("$name= "); done
+  # shellcheck disable=SC2016
+  scripted=$(run_with "$(printf 'export %q\n' "HADOOP_HOME=$(flag_of "$1" hadoop.home.dir)" "${plain[@]}")" "$2" bash -c \
+    'for file in hadoop hdfs; do [[ ! -e $HADOOP_CONF_DIR/$file-env.sh ]] || . "$HADOOP_CONF_DIR/$file-env.sh" >&2; done
+    echo "${HADOOP_OPTS-} ${!1-} ${!2-}"' bash "${own[@]}" 2>>"$LOG")
+  for name in "${!flags[@]}"; do
+    local again=$scripted
+    if [[ $name == HADOOP_OPTS ]]; then again+=" ${flags[${own[0]}]-} ${flags[${own[1]}]-}"; fi
+    printf '%s=%s\0' "$name" "$(flags_without "${flags[$name]}" "$again")"
+  done
+}
+
+# An option such as --add-opens may have its value in the next word.
+flag_lines() { tr -s '[:space:]' ' ' <<<" $1" | sed -E 's/( --[a-z-]+) ([^-])/\1=\2/g; s/^ //' | tr ' ' '\n'; }
+
+# An agent counts as the same one whatever its options are, because they may contain the date.
+flags_without() { # FLAGS UNWANTED
+  local flag unwanted
+  unwanted=" $(flag_lines "$2" | tr '\n' ' ')"
+  while read -r flag; do
+    if [[ $flag == -@(javaagent|agentlib|agentpath):* && $unwanted == *" ${flag%%=*}"[\ =]* ]]; then continue; fi
+    [[ $unwanted == *" $flag "* ]] || printf '%s ' "$flag"
+  done < <(flag_lines "$1")
 }
 
 # Sets `hdfs`, and `launcher` to the command that starts a daemon. Hadoop 2 lacks "hdfs --daemon".

@@ -1,0 +1,64 @@
+/** The functions in `deploy/init` that can be tested without a booted host. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, onTestFinished, test } from 'vitest'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
+
+/** Like `hdfs datanode`, this appends the daemon's flags to the common ones. */
+const HDFS = `. "$HADOOP_CONF_DIR/hadoop-env.sh"
+  export HADOOP_OPTS="$HADOOP_OPTS $HDFS_DATANODE_OPTS"
+  exec bash -c "$0"`
+
+/** The shell that runs this stands for the running DataNode. */
+const RESTART = `set -eu; . ./daemons.sh; . ./restart.sh
+  LOG=$HADOOP_CONF_DIR/log owner=anybody
+  main_pid_of() { echo $$; }
+  run_as() { env -i "PATH=$PATH" "HADOOP_CONF_DIR=$HADOOP_CONF_DIR" "\${@:2}"; }
+  mapfile -d '' inherited < <(inherited_by datanode $owner)
+  as_before bash -c "$HDFS" 'echo $HADOOP_OPTS'`
+
+test.each([
+  ['HDFS_DATANODE_OPTS+=" -javaagent:$JMX/a.jar"', { JMX: '/jmx' }, '-javaagent:/jmx/a.jar'],
+  ['HADOOP_OPTS+=" -javaagent:/a.jar=$$"', {}, '-javaagent:/a.jar=\\d+'],
+  [
+    'HADOOP_OPTS+=" --add-opens a/b=c"',
+    { HADOOP_OPTS: '--add-opens x/y=z' },
+    '--add-opens=x/y=z --add-opens a/b=c',
+  ],
+  ['HADOOP_OPTS+=" -Da=1"', { HDFS_DATANODE_OPTS: '-Db=2\n-Dc=3' }, '-Da=1 -Db=2 -Dc=3'],
+  ['HADOOP_OPTS=${HADOOP_OPTS:--Da=1}', { HADOOP_OPTS: '-Da=1 -Db=2' }, '-Da=1 -Db=2'],
+])('with %s and %j, a restarted daemon has each flag once', async (line, ofShell, flags) => {
+  const { path, remove } = temporaryDirectory('restart')
+  onTestFinished(remove)
+  writeFileSync(join(path, 'hadoop-env.sh'), `export ${line}\n`)
+  const { stdout } = await execa('bash', ['-c', HDFS, RESTART], {
+    cwd: join(ROOT, 'deploy/init'),
+    stdin: 'ignore',
+    extendEnv: false,
+    env: { PATH: process.env.PATH, HADOOP_CONF_DIR: path, HDFS, ...ofShell },
+  })
+  expect(stdout).toMatch(new RegExp(`^${flags}$`))
+})
+
+test('a daemon has stopped only when its process is gone, and not just its command line', async () => {
+  const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null
+    read -r pid < <(bash -c 'trap "exec sleep 2" TERM; echo $$; while sleep 0.1; do :; done')
+    pids_of() { grep -qs trap /proc/$pid/cmdline && echo $pid; }
+    running_unit() { :; }
+    stop_daemon datanode
+    kill -0 $pid || echo gone`
+  const { stdout } = await execa('bash', ['-c', script], { cwd: join(ROOT, 'deploy/init') })
+  expect(stdout).toContain('gone')
+})
+
+test.each([
+  ['h3 h4 h5', true],
+  ['h1 h2 h3', false],
+])('with servers on %s, a znode that remains is reported: %s', async (servers, isReported) => {
+  const script = `set -e; . ./state.sh; . ./daemons.sh; . ./install.sh
+    zkcli() { false; }
+    HOST1=h1 HOST2=h2 SERVER_HOSTS='${servers}' remove_znode`
+  const { stdout } = await execa('bash', ['-c', script], { cwd: join(ROOT, 'deploy/init') })
+  expect(stdout.includes('could not be removed')).toBe(isReported)
+})
