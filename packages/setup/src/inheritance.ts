@@ -1,5 +1,5 @@
 /** Packs what the first NameNode has besides its keys into the NameNodes' folders, and reads it again. */
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { secretKeys } from '@baton/hadoop'
 import { DiskError, readFile, unlessMissing } from '@baton/runtime'
 import { readEnvironment, type Environment } from './environment.ts'
@@ -12,11 +12,13 @@ const INDEX = 'namenode.json'
 export const FILES_FOLDER = 'files'
 const FILE_BYTES_MAX = 4 * 1024 * 1024
 
-/** No NameNode reads these files. */
+/** No NameNode reads these files, unless a setting names them, as dfs.hosts may name `workers`. */
 const UNRELATED_FILE =
   /^(?:\.|yarn|mapred|kms-|httpfs-|(?:capacity|fair)-scheduler|container-|workers$|slaves$)|(?:\.(?:cmd|example|template|xsl|bak|orig)|~)$/
 /** These files may hold the identity of a host, so they never leave it. */
 const KEY_FILE = /keytab|keystore|^id_|\.(?:jks|jceks|p12|pfx|pem|key)$/
+/** The first bytes of a keytab, of JKS, of JCEKS, and of ASN.1 as in PKCS #12. */
+const KEY_MAGIC = /^(?:050[12]|feedfeed|cececece|308[0-3])/
 
 export interface Inheritance extends Environment {
   /** The further files of the configuration directory, which are in `FILES_FOLDER`. */
@@ -27,6 +29,18 @@ export interface Inheritance extends Environment {
 
 export async function packInheritance(site: Site, host: string): Promise<Files> {
   const { machine, installation, conf } = site
+  const environment = readEnvironment(site, [
+    machine.hostName,
+    ...(await identitiesOf(machine.runtime, host)),
+  ])
+  const isSecret = secretKeys(conf)
+  const values = [...keysOf(site).keys()]
+    .filter(key => !isSecret(key) && !/\.dir\b|^dfs\.datanode\./.test(key))
+    .map(key => ownValue(conf, key))
+  const named: readonly string[] =
+    [...values, ...environment.flags, ...Object.values(environment.variables)]
+      .join(' ')
+      .match(/(?<=^|[\s=:,@]|file:\/\/|:\/\/file)\/\w[\w./+-]*/g) ?? []
   const packed = new Map<string, FileContent>()
   const files: string[] = []
   const paths: string[] = []
@@ -36,34 +50,28 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
       .catch(unlessMissing)) ?? []
   const profiles = (await list('shellprofile.d')).map(name => `shellprofile.d/${name}`)
   for (const name of [...(await list('.')), ...profiles]) {
-    if (site.files.has(name) || UNRELATED_FILE.test(name) || name === 'shellprofile.d') continue
+    const isUnrelated = UNRELATED_FILE.test(name) && !named.some(path => basename(path) === name)
+    if (site.files.has(name) || isUnrelated || name === 'shellprofile.d') continue
     const path = join(installation.confDirectory, name)
     const file = KEY_FILE.test(name) ? undefined : await readSmallFile(machine, path)
-    if (file === undefined) {
+    if (file === undefined || holdsKeys(file)) {
       paths.push(path)
       continue
     }
     files.push(name)
     packed.set(join(FILES_FOLDER, name), file)
   }
-  const environment = readEnvironment(site, [
-    machine.hostName,
-    ...(await identitiesOf(machine.runtime, host)),
-  ])
-  const isSecret = secretKeys(conf)
-  const values = [...keysOf(site).keys()]
-    .filter(key => !isSecret(key) && !/\.dir\b|^dfs\.datanode\./.test(key))
-    .map(key => ownValue(conf, key))
-  const named =
-    [...values, ...environment.flags, ...Object.values(environment.variables)]
-      .join(' ')
-      .match(/(?<=^|[\s=:,@]|file:\/\/|:\/\/file)\/\w[\w./+-]*/g) ?? []
   const index: Inheritance = {
     ...environment,
     files,
     paths: [...new Set([...paths, ...named])].filter(path => machine.exists(path)),
   }
   return packed.set(INDEX, textFile(`${JSON.stringify(index, undefined, 2)}\n`, 0o600))
+}
+
+function holdsKeys({ bytes }: FileContent): boolean {
+  const content = Buffer.from(bytes)
+  return KEY_MAGIC.test(content.toString('hex', 0, 4)) || content.includes('-----BEGIN')
 }
 
 export async function readInheritance(machine: Machine, folder: string): Promise<Inheritance> {

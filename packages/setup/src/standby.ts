@@ -34,12 +34,15 @@ export function standbyKeys(model: Site, own: Site): Keys {
   const present = keysOf(own)
   const isSecret = secretKeys(model.conf)
   const conf = withDefault(own.conf, DATA_DIR)
-  const ownPaths = [DATA_DIR, ...[...present.keys()].filter(key => HOST_KEY.test(key))]
+  const ownKeys = [
+    DATA_DIR,
+    ...[...present.keys()].filter(key => HOST_KEY.test(key) || DATANODE_KEY.test(key)),
+  ]
   const belongsToHost = (key: string, value: string): boolean =>
     DATANODE_KEY.test(key) ||
     (present.has(key) && (HOST_KEY.test(key) || isSecret(key))) ||
-    // A path may refer to any other key, as the defaults do to hadoop.tmp.dir.
-    ownPaths.some(path => conf.with([[key, value]]).get(path) !== conf.get(path))
+    // A path or an address may refer to any other key, as the defaults do to hadoop.tmp.dir.
+    ownKeys.some(one => conf.with([[key, value]]).get(one) !== conf.get(one))
   return new Map(
     [...keysOf(model)].filter(
       ([key, value]) =>

@@ -397,3 +397,36 @@ test('a folder of release 0.5.0 can still be merged', async () => {
   await mergeStandby()
   expect(keysIn('merged/conf/core-site.xml')['fs.defaultFS']).toBe('hdfs://mycluster')
 })
+
+test('the standby admits the same DataNodes if dfs.hosts names the file of the workers', async () => {
+  write('conf/core-site.xml', site({ ...SINGLE, 'dfs.hosts': at('conf/workers') }))
+  write('conf/workers', 'h2\nh3\n')
+  write('h2/workers', 'localhost\n')
+  await init()
+  await mergeStandby()
+  expect(read('merged/conf/workers')).toBe('h2\nh3\n')
+})
+
+test("the standby's DataNode keeps the values to which its own keys refer", async () => {
+  const keys = { ...SINGLE, 'dfs.datanode.address': '${this.host}:9866' }
+  write('conf/core-site.xml', site({ ...keys, 'this.host': 'h1' }))
+  write('h2/core-site.xml', site({ ...keys, 'this.host': 'h2' }))
+  await init()
+  const notes = await mergeStandby()
+  expect(keysIn('merged/conf/core-site.xml')['this.host']).toBe('h2')
+  expect(notes).toMatch(/NOT carried.*this\.host/)
+})
+
+test('keytabs, key stores and certificates stay on their host, whatever their names', async () => {
+  const files = {
+    'hdfs.kt': '\x05\x02\0\0',
+    'host.ks': '\xfe\xed\xfe\xed',
+    'host.bcfks': '\x30\x82\x0a\x01',
+    'host.crt': 'subject=h1\n-----BEGIN CERTIFICATE-----\n',
+    'racks.data': '0a1 /rack1\n',
+  }
+  for (const [name, text] of Object.entries(files))
+    write(`conf/${name}`, Buffer.from(text, 'latin1'))
+  await init()
+  expect(readdirSync(at('out/h2/files'))).toEqual(['racks.data'])
+})
