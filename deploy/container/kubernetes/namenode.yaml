@@ -81,7 +81,7 @@ spec:
                   - -c
                   - |
                     if curl -fsm 3 localhost:9872/health/active; then
-                      timeout 40 baton switchover --reason "planned stop of the pod $POD_NAME"
+                      timeout 40 baton switchover --allow-differences --reason "planned stop of the pod $POD_NAME"
                     fi >/var/lib/hadoop/last-stop.log 2>&1
                     touch /var/lib/hadoop/may-stop
           ports:

@@ -75,3 +75,11 @@ test('a standby does not lack a DataNode that has just died or is decommissioned
   const standby = list({ fine: 20, cutOff: 31, dead: 31 })
   expect(findLackedDataNodes([active, standby], 30_000)).toEqual(['cutOff', 'unknown'])
 })
+
+test('a default that differs between two releases does not stop a rolling upgrade', () => {
+  const pair = ['true', 'false'].map(value => ({
+    ...nameNode('nn'),
+    keys: succeed(new Map([['dfs.namenode.acls.enabled', { value, isDefault: true }]])),
+  }))
+  expect(compareSettings(pair).map(({ kind }) => kind)).toEqual(['other'])
+})

@@ -75,9 +75,10 @@ function compareKeys(activeId: string, pair: Pair<Keys>): readonly Difference[] 
   const differing = new Set(
     all.filter(key => !isHidden(key) && valueOf(active, key) !== valueOf(standby, key)),
   )
+  // Defaults differ only between releases, and that must not stop a rolling upgrade or its way back.
   const ended = PROTECTIONS.filter(
     ([key, , isWeaker]) =>
-      differing.has(key) && isWeaker(valueOf(active, key), valueOf(standby, key)),
+      differing.has(key) && isSet(key) && isWeaker(valueOf(active, key), valueOf(standby, key)),
   )
   // Two releases differ in many defaults, which must not push the operator's own keys off the list.
   const others = [...differing]
