@@ -37,7 +37,12 @@ may read their keys.
 
 It compares addresses, lists of JournalNodes and coordination servers, myid, fencing, timeouts and ports.
 On this host it checks whether systemd restarts the NameNode. Without --offline it also compares the
-clocks. Its advice on how long clients would wait is not a finding, and does not change the exit code.`)
+clocks. Its advice on how long clients would wait is not a finding, and does not change the exit code.
+
+The comparison of the running NameNodes skips a host's own addresses, directories and logins, and
+prints no values. It cannot cover secrets that Hadoop hides, or other files such as log4j.properties.
+
+The command does not test whether a port is free, or whether the stored data is intact.`)
     .exitCodes(`
 0 no problem, or only notices; 1 warnings; 2 errors; 3 wrong arguments, or nothing to
 check.`)

@@ -18,7 +18,28 @@ same if the host answers, but it has seen the NameNode fall silent and lose the 
 
 It needs the configuration of a client, CAP_NET_ADMIN, and a kernel with CONFIG_INET_DIAG_DESTROY,
 which it tests at its start. With Kerberos it reads baton.client-agent.keytab.file and
-baton.client-agent.kerberos.principal. SIGTERM and SIGINT stop it. See deploy/clients.md.`)
+baton.client-agent.kerberos.principal. SIGTERM and SIGINT stop it. See deploy/clients.md.
+
+The agent resets a socket only if all of these conditions hold:
+- Exactly one other NameNode has finished becoming active, and is not in safe mode.
+- The socket's own NameNode does not answer, and the socket has received no data during this test.
+- That NameNode's host neither accepts nor refuses a connection, or the agent has seen the NameNode
+  fall silent while active, and the other take over. It sees that only while this host has
+  connections. Otherwise a frozen NameNode looks like a busy standby, and its clients wait.
+- The two have not been seen active side by side, as an unfenced NameNode or two Routers can be. If
+  the old host answers, that must hold for the last five minutes. Attempts to connect to a silent host
+  are exempt.
+- The socket's user does not listen on the RPC port of a NameNode, controller or JournalNode on this
+  host. This protects the connections of these daemons.
+
+Hadoop 3.4 audits the agent's question about safe mode. A DataNode keeps connecting to a dead
+NameNode, so its host's agent keeps asking, unless DataNodes use dfs.namenode.servicerpc-address. To
+omit these lines, add safemode_get to dfs.namenode.audit.log.debug.cmdlist on the NameNodes.
+
+Stop the agent before you try baton client-agent --dry-run, or each mistakes the other for a client.
+
+The agent sees only its own network namespace. In Kubernetes, run it as a sidecar in the application's
+pod, as root with only the capability NET_ADMIN. A DaemonSet covers only pods with hostNetwork.`)
     .exitCodes(`
 0 after a stop; 1 if the kernel or the privileges do not allow resets; 2 for wrong arguments
 or configuration.`)

@@ -23,7 +23,11 @@ on this host, with the environment variables of its controller if that is runnin
 controller's systemd unit and its -D options do not apply.
 
 --really refuses the active NameNode, its host, and a host without which the JournalNodes or the
-coordination servers have no majority. It starts nothing again afterwards.`)
+coordination servers have no majority. It starts nothing again afterwards.
+
+A check must not call the fencing script. As a check, Baton refuses a fencing command with words added
+or left out, such as SCRIPT --check, but runs one with a changed word or another name. Your own check
+counts as "partly tried" if it prints the line BATON_FENCING_PROOF=partly.`)
     .exitCodes(`
 0 a method is proven and none has failed (with --really: the standby is fenced); 1 a method has failed
 (with --really: the fence has failed or was refused); 2 for wrong arguments or configuration; 3 no method

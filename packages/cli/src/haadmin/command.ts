@@ -14,7 +14,11 @@ export function haadminCommand(): BatonCommand {
     .notes(`
 For a manual failover, use baton switchover, which first checks that it can work.
 
---json works with every command that prints a state.`)
+--json works with every command that prints a state.
+
+Without automatic failover, Ctrl-C ends haadmin -failover, kills the running fencing method, and
+prints the NameNodes' states. If the new NameNode does not become active, it is fenced before the old
+one becomes active again.`)
     .exitCodes(`
 0, or 255 for every failure (like hdfs haadmin); 130 if a -failover without controllers was
 interrupted.`)

@@ -29,7 +29,9 @@ Each controller keeps at most 16 MiB of events. Hadoop's controller keeps none.
 
 No controller sees the exact start of an outage after a hang or the loss of a host. The length is then a
 range that contains the true one. "If the host failed" adds the session timeout and any time without the
-coordination service. That figure is an estimate, not a bound.`)
+coordination service. That figure is an estimate, not a bound.
+
+While a host is cut off, its freeze appears only in the history on that host.`)
     .exitCodes('0; 1 if no events can be read; 2 for wrong arguments or configuration.')
     .runsLazily(async () => (await import('./history.ts')).runHistory)
 }

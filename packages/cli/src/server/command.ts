@@ -72,7 +72,17 @@ first one. The next start uses the data in --dir. --json prints one object per l
 Like zkServer.sh, it reads -Dzookeeper.* and -Djute.* in SERVER_JVMFLAGS and JVMFLAGS, from the
 environment and from java.env beside zoo.cfg. Keys in zoo.cfg take precedence.
 
-SIGTERM and SIGINT stop it.`)
+SIGTERM and SIGINT stop it.
+
+Under load, clients take turns, with these exceptions. A single txn is never interrupted, even if it
+fires millions of watches. When a server joins or a role ends, all waiting commits are applied at
+once. A multiRead fails if its reply exceeds both 64 MiB and jute.maxbuffer. If a client falls silent
+with several waiting requests and its connection stays open, its session timeout begins when the last
+of them gets in line. The server notices neither silence nor a disconnection behind more than 256 KiB
+of further requests.
+
+The AdminServer's command restore changes nothing if the upload is invalid, stalls for 30 s, or needs
+more than a third of the free memory.`)
     .exitCodes(`
 0 after a stop; 1 if it could not start or continue (with --ensemble: if a server could not
 start, or all have ended); 2 for a wrong zoo.cfg, myid or --dir, or wrong arguments.`)

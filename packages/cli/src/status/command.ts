@@ -17,7 +17,7 @@ export function statusCommand(): BatonCommand {
       ["baton status --json | jq '.nameservices[].verdict'"],
     )
     .notes(`
-The command changes nothing, and takes some seconds at most. Run it on the host of a NameNode as the
+The command changes nothing, and usually takes seconds. Run it on the host of a NameNode as the
 NameNode's user (sudo -u hdfs baton status). It can then also test whether fencing would work.
 
 A NameNode whose clients have waited for 10 s cannot serve. Baton's controller reports that at once.

@@ -17,7 +17,11 @@ export function zkcliCommand(): BatonCommand {
 The default server is 127.0.0.1:2181. If no server grants a session within 10 s (or within -timeout <ms>,
 if that is less), the command says what is wrong with each of them. With -r, it also accepts a server that
 is read-only because it has no quorum. -waitforconnection and -client-configuration <file> work as in
-zkCli.sh.`)
+zkCli.sh.
+
+The shell replaces an expired session, and keeps its history in ~/.baton_zkcli_history, without the
+lines that contain addauth. Watch events and error messages are dropped, with a warning, once 4 MiB
+are unread.`)
     .exitCodes(`
 0; 1 if the command failed; 2 for wrong arguments; 3 if no server granted a session or
 answered in time. A shell ends with the exit code of the last command that failed.`)

@@ -80,7 +80,9 @@ export const CONTROLLER_KEYS = {
   /** How long to wait for the NameNode's response to each of the two health check calls. */
   healthTimeoutMs: noted(
     hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
-    'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails)',
+    'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails).' +
+      " A garbage collection always gets this time plus `dfs.ha.zkfc.nn.http.timeout.ms`, because Hadoop's" +
+      ' controller waits that long for a thread dump',
   ),
   connectTimeoutMs: hadoop('ipc.client.connect.timeout', ms(1)),
   newActiveTimeoutMs: noted(
@@ -128,10 +130,10 @@ export const COMMON_KEYS = {
   /** True if automatic failover is enabled. The key can have the suffix `.<nameservice>`. */
   isAutomatic: hadoop('dfs.ha.automatic-failover.enabled', lenientFlag),
   /** If true, each host name in a list of JournalNodes is expanded to all hosts it resolves to. */
-  resolvesJournalNodes: hadoop(
-    'dfs.namenode.edits.qjournals.resolution-enabled',
-    lenientFlag,
-    '0.2',
+  resolvesJournalNodes: noted(
+    hadoop('dfs.namenode.edits.qjournals.resolution-enabled', lenientFlag, '0.2'),
+    "A name that does not resolve at the controller's start prevents the lease until a restart. A" +
+      ' JournalNode whose address has changed behind that name does not count as healthy for a roll',
   ),
   /** How often JournalNodes sync with each other. The value matters only if syncing is enabled. */
   syncIntervalMs: hadoop('dfs.journalnode.sync.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms')),
