@@ -93,6 +93,11 @@ test.each([
   expect(readThreads(dump.join('\n'), 8020).most.activity).toBe('logging')
 })
 
+test('the counters of a JVM that collects in vain show a full heap', () => {
+  const read = s => parseJvmCounters(captured(s < 6 ? 'heap.perf' : 'gc.perf'))
+  expect(judge({}, s => ({ ...read(s), pausedMs: 900 * s })).cause).toBe('fullHeap')
+})
+
 test('a process without any sign of life is no stall', () => {
   expect(findStall({ ...WAITS, aliveAtMs: 0 }, 30_000)).toBeUndefined()
 })

@@ -13,8 +13,9 @@ const DUMP = String(captured('audit.stacks'))
 
 /** Observes a NameNode that has no beans, with a clock that only `run` advances. */
 async function start() {
-  const node = { error: undefined, collectingShare: 0, dumpCount: 0, callCount: 0 }
+  const node = { error: undefined, collectingShare: 0, dumpCount: 0, callCount: 0, readCount: 0 }
   const server = createServer(({ url }, response) => {
+    node.readCount += 1
     node.dumpCount += Number(url === '/stacks')
     response.writeHead(url === '/stacks' ? 200 : 403).end(url === '/stacks' ? DUMP : '')
   })
@@ -102,4 +103,11 @@ test('a freeze in the middle of a collection is no stall', async () => {
   skip(30_000)
   node.collectingShare = 0
   expect(await run(2)).toBeUndefined()
+})
+
+test('once a dump has explained a stall, the beans are read only every 10 s', async () => {
+  const { node, run } = await start()
+  await run(14, TOO_BUSY)
+  node.readCount = 0
+  expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 6])
 })

@@ -96,11 +96,14 @@ export class StallObserver {
     this.#lastMs.sample = nowMs
     const mayRead = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
     const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
+    // Each request costs the NameNode processor time, which its controller could take for work.
+    const isExplained = this.#stall && this.#evidence.threads && this.#probe.wait
+    const isNamespaceDue = isExplained && !isAdvancing(this.#evidence) ? isHeapDue : mayRead
     const readings = Promise.all([
       this.#once('collections', () => this.#readCollections(mayRead)),
       isHeapDue && this.#once('heap', () => this.#readHeap()),
       isActive && this.#once('call', () => this.#probe.call(isAdvancing(this.#evidence))),
-      isActive && mayRead && this.#once('namespace', () => this.#readNamespace()),
+      isActive && isNamespaceDue && this.#once('namespace', () => this.#readNamespace()),
     ])
     if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
     if (!isActive || this.#closed.signal.aborted) return
