@@ -213,7 +213,11 @@ class NameserviceWatch {
     return silent
   }
 
-  /** Returns true if it has destroyed a socket. Nothing may be awaited after the second listing. */
+  /**
+   * Resets the sockets that `decideReset` selects, and returns true if it has reset any. The caller
+   * must await nothing between listing `evidence.current` and this call, or a socket could receive
+   * data meanwhile and still be reset.
+   */
   #carryOut(evidence: Evidence<ListedSocket>): boolean {
     const { runtime, sockets, isDryRun } = this.#options
     const lines = new Map<string, object>()

@@ -170,9 +170,10 @@ function pingSettings(fast: FastVariant | undefined): readonly ClientSetting[] {
 }
 
 /**
- * The attempts last 7 minutes if the NameNodes refuse them, and 9 if their hosts are silent. That is
- * longer than with Hadoop's defaults (3 and 8), and shorter than the retry cache. Hadoop's backoff
- * overflows, so some of the 100 sleeps are short.
+ * The settings for a client's retries. With them, a client keeps trying for 7 minutes if the
+ * NameNodes refuse connections, and for 9 minutes if their hosts are silent. Hadoop's defaults give
+ * 3 and 8 minutes. The retries end before the NameNode's retry cache forgets the call. These totals
+ * allow for an overflow in Hadoop's backoff, which makes some of the 100 sleeps short.
  */
 const RETRY_SETTINGS: readonly ClientSetting[] = [
   setting(

@@ -44,8 +44,9 @@ export async function checkOldHost(
 }
 
 /**
- * The attempts to connect are repeated and stay open until the end, so that neither a lost packet
- * nor a stall of this process looks like silence. A port accepts if it does so at any address.
+ * Finds out whether a port accepts connections, refuses them, or is silent. It counts as accepting
+ * if any of the host's addresses accepts. The function connects several times, and keeps earlier
+ * attempts open, so that neither a lost packet nor a stall of this process looks like silence.
  */
 async function checkPort(
   { network, clock }: Io,

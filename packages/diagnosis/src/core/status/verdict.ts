@@ -42,7 +42,10 @@ export interface Verdict {
 /** The second sentence of a verdict. */
 interface Survival {
   readonly text: string
-  /** True if the sentence leaves room for a failover after the loss of a host. */
+  /**
+   * True if `text` does not rule out a failover. Only then does the status also predict what the
+   * loss of the active NameNode's host would do.
+   */
   readonly allowsTakeover?: boolean
 }
 

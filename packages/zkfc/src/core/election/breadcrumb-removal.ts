@@ -55,7 +55,8 @@ export class BreadcrumbRemoval implements SessionUser {
       context.event({ kind: 'breadcrumbDeleted', proof: this.#proof })
       return RELEASE
     }
-    // A deleted breadcrumb cannot pass for our own write, so the lease does not matter here.
+    // After the lease has run out, `onRead` refuses a breadcrumb that is not our own write, because
+    // a new write would hide a takeover. A deletion hides none, so `false` skips that check.
     breadcrumb.onRead(result, false)
     if (!breadcrumb.delete()) return this.giveUp()
     this.phase = 'quitWrite'

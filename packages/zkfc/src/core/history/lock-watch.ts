@@ -10,7 +10,10 @@ export interface BeforeLock {
   readonly sessionTimeoutMs: number
   /** How long the controller had no connection to ZooKeeper shortly before it got the lock. */
   readonly disconnectedMs: number
-  /** How long before the lock was free the outage began, if a failed host explains both. */
+  /**
+   * The estimated time from the start of the outage until the controller got the lock. It assumes
+   * that the old host failed, and that this also caused the controller's disconnections.
+   */
   readonly estimateMs: number
 }
 
