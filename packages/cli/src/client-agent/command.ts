@@ -39,7 +39,11 @@ omit these lines, add safemode_get to dfs.namenode.audit.log.debug.cmdlist on th
 Stop the agent before you try baton client-agent --dry-run, or each mistakes the other for a client.
 
 The agent sees only its own network namespace. In Kubernetes, run it as a sidecar in the application's
-pod, as root with only the capability NET_ADMIN. A DaemonSet covers only pods with hostNetwork.`)
+pod, as root with only the capability NET_ADMIN. A DaemonSet covers only pods with hostNetwork.
+
+A dead standby or Observer is treated like a dead active NameNode. So a command that addresses it
+directly, such as hdfs dfsadmin -saveNamespace, can fail if that host is unreachable for a few
+seconds.`)
     .exitCodes(`
 0 after a stop; 1 if the kernel or the privileges do not allow resets; 2 for wrong arguments
 or configuration.`)

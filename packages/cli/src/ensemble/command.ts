@@ -21,9 +21,9 @@ export function ensembleCommand(): BatonCommand {
 Before a change, the command checks that the new server has all data and that a majority is left. The
 servers may also be ZooKeeper's own.
 
-If too many of the new servers are lost for good after a change, stop the others, delete
-version-2/lastServers and version-2/changedServers in their data directories, list only them in
-zoo.cfg, and start them. Writes that only the lost servers had are gone.
+If too many of the new servers are lost for good after a change, stop the remaining servers. Delete
+version-2/lastServers and version-2/changedServers in their data directories, list only these servers
+in zoo.cfg, and start them. Writes that only the lost servers had are gone.
 
 On Baton's servers, a client port without a host (;2182) keeps the old addresses, and ;[::]:2182 means
 every interface. If the server cannot listen on a new address, it keeps the old one.`).exitCodes(`
