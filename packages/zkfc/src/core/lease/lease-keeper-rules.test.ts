@@ -359,6 +359,12 @@ describe('the end of the lease', () => {
     expect([keeper.times('withdraw'), keeper.frozenMs()]).toEqual([[0], 3500])
   })
 
+  test('a NameNode that is frozen just before the withdrawal is confirmed is still continued', () => {
+    const keeper = frozen(leased().until(1000).role({ isWithdrawing: true }))
+    expect(keeper.written(OWN).fate).toBe('frozen')
+    expect(keeper.epochs(5).fate).toBe('running')
+  })
+
   test('a controller that exits leaves the lease of a frozen NameNode in place', () => {
     expect(frozen().forget().role({ isWithdrawing: true }).until(9000).times('withdraw')).toEqual(
       [],
