@@ -254,3 +254,15 @@ test('a purge removes the downloads of old recoveries, and a purged segment can 
   await sim.runFor(1_100)
   expect(offered()).toBe('1-5 11-15')
 })
+
+test('a longer copy of the open segment and a restart do not replace later edits', async () => {
+  const { cluster, sim, writer, put } = await start()
+  put(finalizedName(16, 30), segment(16, 30))
+  await cluster.restart('jn1')
+  await sim.runFor(1_000)
+  await writer.write(21, 22)
+  writer.process.kill()
+  const next = await cluster.writer()
+  await next.run(journal => journal.recoverUnfinalizedSegments())
+  expect((await next.read(16)).lastTxid).toBe(22)
+})

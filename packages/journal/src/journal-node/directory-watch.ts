@@ -119,8 +119,10 @@ export class DirectoryWatch {
     // The writer may have renamed an in-progress segment during the listing.
     const gone = deleted.filter(isFinalized)
     this.#forget(gone.filter(one => findSegment(state.segments, one.firstTxid) === one))
-    const adoptedCount = await this.#adoptAll(unknown)
+    let adoptedCount = await this.#adoptAll(unknown)
     if (adoptedCount > 0) {
+      // A copy of the newest segment may fit now that a later one is in use.
+      adoptedCount += await this.#adoptAll(unknown.filter(({ name }) => this.#refusals.has(name)))
       this.#logger.info(
         { count: adoptedCount },
         'segments that were copied in are verified and in use',

@@ -7,10 +7,10 @@ const one = text => parseSegments(text)[0]
 /** A final `!` says that the last segment is being written. The list then does not have its end. */
 function logOf(text, committedTxid = 0) {
   const segments = parseSegments(text)
-  if (!text.endsWith('!')) return { segments, committedTxid }
+  if (!text.endsWith('!')) return { segments, unused: [], committedTxid }
   const { firstTxid, lastTxid } = segments.at(-1)
   segments.at(-1).lastTxid = firstTxid - 1
-  return { segments, committedTxid, current: { firstTxid, nextTxid: lastTxid + 1 } }
+  return { segments, unused: [], committedTxid, current: { firstTxid, nextTxid: lastTxid + 1 } }
 }
 
 test.each([
@@ -19,8 +19,11 @@ test.each([
   ['4-6 4-9', {}, true],
   ['4-9+ 7-8+', {}, false],
   ['4-6+ 7-9', {}, false],
-  ['4-6+ 4-6', {}, false],
-  ['4-6+ 4-9', {}, false],
+  ['4-6+ 4-6', { committedTxid: 6 }, true],
+  ['4-6+ 4-6', { committedTxid: 7 }, false],
+  ['4-6+ 4-6', { newestTxid: 7 }, false],
+  ['4-6+ 4-9', { committedTxid: 8 }, true],
+  ['4-6+ 4-9', { committedTxid: 9 }, false],
   ['4-7+ 4-6', {}, true],
   ['4+ 4-6', {}, true],
   ['4-7+ 7-9', {}, true],
@@ -30,7 +33,7 @@ test.each([
   ['5-6+ 4-9', { committedTxid: 99, openTxid: 99 }, true],
 ])('of %s with %o, one may hide acknowledged edits of the other: %s', (pair, known, isRival) => {
   const [a, b] = parseSegments(pair)
-  const progress = { committedTxid: 0, openTxid: 4, ...known }
+  const progress = { committedTxid: 0, openTxid: 4, newestTxid: 4, ...known }
   expect([areRivals(a, b, progress), areRivals(b, a, progress)]).toEqual([isRival, isRival])
 })
 
@@ -51,13 +54,14 @@ test.each([
   ['', '0-3', 'no valid txids'],
   ['', '4-3', 'no valid txids'],
   ['1-3', '3-6', 'begins at txid 1'],
-  ['1-3 4-6+', '4-6', 'fits'],
+  ['1-3 4-6+', '4-6', 'begins at txid 4'],
+  ['4-6+ 7-9', '4-6', 'fits'],
   ['1-3 4-6+', '4-5', 'begins at txid 4'],
   ['4-6+ 8-9', '4-5', 'begins at txid 4'],
   ['4-6+ 8-9+', '4-5', 'fits'],
   ['4-6+!', '1-3', 'fits'],
-  ['4-4+!', '4-4', 'before the open segment'],
-  ['4-6+!', '4-9', 'before the open segment'],
+  ['4-4+!', '4-4', 'begins at txid 4'],
+  ['4-3+!', '4-4', 'before the open segment'],
   ['4-6+!', '8-9', 'before the open segment'],
 ])('in "%s", the verdict on a copy of %s is "%s"', (log, copy, verdict) => {
   expect(describeMisfit(logOf(log), one(copy)) ?? 'fits').toContain(verdict)

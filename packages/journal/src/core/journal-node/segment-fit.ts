@@ -3,18 +3,21 @@
  * `baton journal verify` all use `areRivals`. It judges by txids; `segment-conflicts.ts` also
  * compares the edits of two files that begin at the same txid.
  */
+import { maxOf } from '@baton/runtime'
 import type { Segment } from './inputs-and-effects.ts'
 import { segmentAt } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
 import { indexFrom } from './segment-list.ts'
 
-type Log = Pick<JournalState, 'segments' | 'current' | 'committedTxid'>
+type Log = Pick<JournalState, 'segments' | 'current' | 'committedTxid' | 'unused'>
 
-/** How far the writers are known to have come. A finalized file may be a copy, and proves nothing. */
+/** How far the writers are known to have come. A finalized file may be a copy. */
 export interface Progress {
   readonly committedTxid: number
   /** The first txid of the newest in-progress segment, or 0. */
   readonly openTxid: number
+  /** The first txid of the newest file of either kind, which the next writer would recover. */
+  readonly newestTxid: number
 }
 
 /** A segment whose end is unknown may hold any later txid. */
@@ -33,7 +36,13 @@ export function areRivals(one: Segment, other: Segment, progress: Progress): boo
   if (one.isInProgress === other.isInProgress) return !one.isInProgress
   const [open, finalized] = one.isInProgress ? [one, other] : [other, one]
   if (open.firstTxid > finalized.firstTxid) return true
-  if (open.firstTxid === finalized.firstTxid && endOf(open) <= endOf(finalized)) return false
+  if (open.firstTxid === finalized.firstTxid && endOf(open) <= endOf(finalized)) {
+    // The writer may continue this segment on the other JournalNodes, and a recovery would prefer
+    // the finalized file to their edits. Hadoop's JournalNode refuses to recover such a pair too.
+    const { committedTxid, newestTxid } = progress
+    const isCommitted = committedTxid >= endOf(finalized) && committedTxid > endOf(open)
+    return !isCommitted && newestTxid <= open.firstTxid
+  }
   // The last edits of the open segment would be dropped. A majority must have gone on without it.
   return progress.committedTxid <= endOf(open) && progress.openTxid <= open.firstTxid
 }
@@ -52,11 +61,12 @@ export function overlapping(log: Log, segment: Segment): readonly Segment[] {
 
 /** Returns why the journal cannot use a file that an operator has copied in, or undefined. */
 export function describeMisfit(log: Log, copy: Segment): string | undefined {
-  const { segments, current, committedTxid } = log
+  const { segments, unused, current, committedTxid } = log
   if (copy.firstTxid < 1 || endOf(copy) < copy.firstTxid) return 'has no valid txids in its name'
   const rival = overlapping(log, copy).find(other => {
     const openTxid = segments.findLast(({ isInProgress }) => isInProgress)?.firstTxid ?? 0
-    return areRivals(copy, other, { committedTxid, openTxid })
+    const newestTxid = maxOf([...segments.slice(-1), ...unused].map(({ firstTxid }) => firstTxid))
+    return areRivals(copy, other, { committedTxid, openTxid, newestTxid })
   })
   if (rival !== undefined) return `overlaps the segment that begins at txid ${rival.firstTxid}`
   if (current === undefined || endOf(copy) < current.firstTxid) return undefined
@@ -73,7 +83,7 @@ export function fitsFromPeer(
 ): boolean {
   const { current, writerEpoch, promisedEpoch } = state
   const liveTxid = writerEpoch === promisedEpoch ? current?.firstTxid : undefined
-  const progress = { committedTxid: 0, openTxid: liveTxid ?? Infinity }
+  const progress = { committedTxid: 0, openTxid: liveTxid ?? Infinity, newestTxid: Infinity }
   return !overlapping(state, offered).some(own => areRivals(offered, own, progress))
 }
 
@@ -86,7 +96,7 @@ type StartVerdict = { readonly obstacle: Segment } | { readonly strangers: reado
  * refusal would end it, and such a file cannot be of its history, so the file makes way instead.
  */
 export function judgeStart(
-  log: Log & Pick<JournalState, 'unused'>,
+  log: Log,
   { txid, isRoll }: { readonly txid: number; readonly isRoll: boolean },
 ): StartVerdict {
   const { segments, unused, committedTxid } = log

@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import { encodeHeader } from '../../core/edit-log/edit-log-ops.ts'
-import { encodePaxosFile, fetchedName, finalizedName, inProgressName } from './jn-files.ts'
+import {
+  encodeCommitted,
+  encodePaxosFile,
+  fetchedName,
+  finalizedName,
+  inProgressName,
+} from './jn-files.ts'
 import { verifyJournal } from './verify-journal.ts'
 import { ops, segmentOps } from '../../../test/journal-world.ts'
 import { javaFile } from '../../../test/java-files.ts'
@@ -50,11 +56,14 @@ function decision(startTxId: number, endTxId: number): Record<string, Uint8Array
   return { [`paxos/${startTxId}`]: encodePaxosFile({ segmentState, acceptedInEpoch: 2 }) }
 }
 
+/** Hadoop's syncer downloads only segments that it knows to be committed. */
+const SYNCED = { ...finalized(4, 9), 'committed-txid': encodeCommitted(9) }
+
 const ROWS: readonly Row[] = [
   {
     what: 'serves a finalized segment that the syncer downloaded instead of its in-progress copy',
     java: 'serves the finalized one, refuses prepareRecovery and /getJournal for this txid',
-    files: { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 6) },
+    files: { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 6) },
     served: ['1-3', '4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
@@ -68,14 +77,14 @@ const ROWS: readonly Row[] = [
   {
     what: 'serves the finalized copy even if the other copy has a recovery decision',
     java: 'also prefers the finalized copy to the recovery decision',
-    files: { ...finalized(4, 9), ...inProgress(4, 6), ...decision(4, 6) },
+    files: { ...SYNCED, ...inProgress(4, 6), ...decision(4, 6) },
     served: ['4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
     what: 'refuses a truncated finalized copy beside an in-progress copy',
     java: 'trusts the file name and loses the missing edits',
-    files: { [finalizedName(4, 9)]: edits(4, 8), ...inProgress(4, 9) },
+    files: { [finalizedName(4, 9)]: edits(4, 8), ...inProgress(4, 9), ...finalized(10, 11) },
     served: /0009 can be read up to txid 8 only.* Move it away, then restart/,
   },
   {
@@ -256,7 +265,7 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
 
 test('an in-progress segment that a finalized copy replaced stays ignored after that copy is moved away', async () => {
   const world = new StorageWorld()
-  put(world, { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 8) })
+  put(world, { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 8) })
   await world.open()
   const path = `${CURRENT}/${finalizedName(4, 9)}`
   world.disk.remove(path, path, world.host)

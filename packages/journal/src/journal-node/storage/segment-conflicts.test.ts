@@ -41,8 +41,10 @@ async function callNewEpoch(world, { storage, stored }) {
 test.each([
   ['', '1-6', {}, '1-6'],
   ['1-3', '7-9 10-11+', {}, '1-3 7-9 10-11+'],
-  ['4-6+', '4-9', { otherTxid: 7 }, '4-9'],
-  ['4-6+', '4-9', { otherTxid: 6 }, 'conflict'],
+  ['4-6+', '4-9', {}, 'conflict'],
+  ['4-6+', '4-9 10-12', {}, '4-9 10-12'],
+  ['4-6+', '4-9', { otherTxid: 7, committedTxid: 9 }, '4-9'],
+  ['4-6+', '4-9', { otherTxid: 6, committedTxid: 9 }, 'conflict'],
   ['4-6+ 10-11+', '4-9', { otherTxid: 4 }, 'conflict'],
   ['4-7+', '4-6', { committedTxid: 7 }, 'conflict'],
   ['4-7+', '4-6', { committedTxid: 8 }, '4-6'],

@@ -25,6 +25,7 @@ export async function findOverlaps(
 ): Promise<Overlaps> {
   const found: Overlaps = { conflicts: [], superseded: new Map() }
   const openTxid = segments.findLast(({ isInProgress }) => isInProgress)?.firstTxid ?? 0
+  const newestTxid = segments.at(-1)?.firstTxid ?? 0
   let reaching: Segment[] = []
   for (const later of segments) {
     reaching = reaching.filter(
@@ -35,7 +36,7 @@ export async function findOverlaps(
       const [open, finalized] = earlier.isInProgress ? [earlier, later] : [later, earlier]
       const isSameStart = earlier.firstTxid === later.firstTxid
       const isConflict =
-        areRivals(earlier, later, { committedTxid, openTxid }) ||
+        areRivals(earlier, later, { committedTxid, openTxid, newestTxid }) ||
         (isSameStart && (await differsFromOpen(directory, finalized)))
       if (isConflict) found.conflicts.push(describeConflict(earlier, later))
       else if (open.isInProgress && (isSameStart || shareTxids(earlier, later)))
@@ -50,7 +51,8 @@ function describeConflict(earlier: Segment, later: Segment): string {
   return (
     `${segmentName(earlier)} and ${segmentName(later)} both hold txid ${later.firstTxid}, and` +
     ' disagree about the edits from there on. Move the file that was copied in out of the' +
-    ' directory, or the one that the other JournalNodes lack, and restart this JournalNode'
+    ' directory, or the one that the other JournalNodes lack, and restart this JournalNode. If' +
+    ' the copy restores lost edits of this log, move the shorter file instead'
   )
 }
 
