@@ -187,7 +187,7 @@ test.each([
 })
 
 test('the status advises -formatZK if ZooKeeper has lost its data', () => {
-  const waiting = told('nn2', { task: 'awaitParent' })
+  const waiting = told('nn2', { ...MEETS, task: 'awaitParent' })
   const { findings } = buildStatus({
     ...well,
     nameNodes: [nn1, nameNode('nn2', 'standby', waiting)],
@@ -1822,6 +1822,20 @@ test('a journal that cannot be opened is moved away only if the other JournalNod
     /damaged, move the directory .* Then systemctl restart/,
   )
   expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* damaged, move nothing/)
+})
+
+test('a conflict of segments is named, and no failover is promised without controllers', () => {
+  const why = 'A and B both hold txid 3'
+  const refusing = journalNode(1, { kind: 'silent', cause: 'outOfService', why })
+  const restarted = journalNode(2, tell({ ...journalNodes[1].answer.value, faults: ['restarted'] }))
+  const { findings, verdict } = buildStatus({
+    ...well,
+    election: undefined,
+    journalNodes: [refusing, restarted, journalNodes[2]],
+  })
+  expect(findings[0].why).toContain(`${refusing.address} cannot use its journal (${why})`)
+  expect(findings[0].remedy).toContain('a segment that was copied in. Only if a file is damaged')
+  expect(verdict.text).toBe('nn1 is active, but cannot write. nn2 can take over, by hand')
 })
 
 test.each([

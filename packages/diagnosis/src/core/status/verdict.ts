@@ -88,7 +88,7 @@ export function decideVerdict(
   const [candidate] = view.candidates
   const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
   if (isBlocked || candidate === undefined) {
-    return judged('notReady', serving, explainNoFailover(blocking, candidate?.id))
+    return judged('notReady', serving, explainNoFailover(view, blocking))
   }
   if (mostSevere?.severity === 'unclear') {
     return judged(
@@ -170,13 +170,15 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
  * Says why no failover is possible. The status rule with the most severe problem may have matched
  * several times, for example for two NameNodes that are down, so all its matches are listed.
  */
-function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): Survival {
+function explainNoFailover(view: View, findings: readonly Finding[]): Survival {
+  const candidate = view.candidates[0]?.id
   const obstacles = findings.filter(preventsFailover)
   const [obstacle] = obstacles
   if (candidate !== undefined && obstacle === undefined) {
     const hangs = findings.some(({ rule }) => rule === 'active-hangs')
+    const automatic = hangs ? 'is about to take over' : 'takes over when it exits'
     return {
-      text: `${candidate} ${hangs ? 'is about to take over' : 'takes over when it exits'}`,
+      text: `${candidate} ${view.election === undefined ? 'can take over, by hand' : automatic}`,
       allowsTakeover: true,
     }
   }

@@ -30,6 +30,11 @@ function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
   })
 }
 
+/** A controller waits for the election's parent znode only if it has used it, and ZooKeeper has lost it. */
+function isParentAwaited({ nameNodes }: View): boolean {
+  return nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')
+}
+
 /**
  * True if the controllers seem to use other ZooKeeper servers, or another parent znode, than the
  * configuration on this host names.
@@ -39,7 +44,7 @@ export function usesOtherEnsemble(view: View): boolean {
   const isMissed =
     election?.kind === 'silent'
       ? coordinationServers.every(({ answer }) => answer.kind === 'silent' && !isLate(answer))
-      : asked?.isFormatted === false
+      : asked?.isFormatted === false && !isParentAwaited(view)
   return isMissed && listParticipants(view).length > 0
 }
 
@@ -165,13 +170,11 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
     name: 'not-formatted',
     severity: 'error',
     find: view => {
-      const { electionState: election, nameservice, nameNodes } = view
+      const { electionState: election, nameservice } = view
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
       const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
-      // A controller waits for the election's parent znode only if it has used that znode before.
-      // So in this case ZooKeeper has lost the znode, and the configured path is not wrong.
-      if (nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')) {
+      if (isParentAwaited(view)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'
         return [{ about, why, remedy, gist }]

@@ -162,9 +162,11 @@ function needsOnlyNewWriter(view: View): boolean {
 
 function nameFaults({ journalNodes = [] }: View): string {
   const named = journalNodes.flatMap(node =>
-    faultsOf(node)
-      .slice(0, 1)
-      .map(fault => `${node.address} ${JOURNAL_FAULTS[fault].text}`),
+    causeOf(node.answer) === 'outOfService'
+      ? `${node.address} cannot use its journal (${whyNot(node.answer)})`
+      : faultsOf(node)
+          .slice(0, 1)
+          .map(fault => `${node.address} ${JOURNAL_FAULTS[fault].text}`),
   )
   return named.length === 0 ? '' : `. ${named.join('; ')}`
 }
