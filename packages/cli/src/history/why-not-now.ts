@@ -42,11 +42,15 @@ export async function explainWhyNot(
     return true
   }
   const page = detectPage(io)
-  const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
-  // If the status of the running daemons is available, it is printed with its own advice. In that
-  // case, leave out the advice of the findings that come from stored events, so that the operator
-  // does not get advice twice.
-  const shown = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
-  io.stdout(linesText(judged) + renderWhyNot(shown))
+  const names = new Set(nameservices.map(({ nameservice }) => nameservice))
+  const sections = nameservices.map(status => {
+    // The status has its own advice, so that of the stored events is left out.
+    const shown = findings
+      .filter(({ nameserviceId }) => nameserviceId === status.nameservice)
+      .map(({ advice: _, ...one }) => one)
+    return linesText([...renderJudgement(status, page), '']) + renderWhyNot(shown)
+  })
+  const others = renderWhyNot(findings.filter(({ nameserviceId }) => !names.has(nameserviceId)))
+  io.stdout([others, ...sections].filter(text => text !== '').join('\n'))
   return true
 }

@@ -86,6 +86,7 @@ function describe(found: VerifiedJournal): string {
   const open = segments.filter(({ isInProgress }) => isInProgress).length
   const bytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   const [first, last] = [segments[0]?.firstTxid ?? '-', segments.at(-1)?.lastTxid ?? '-']
+  const txids = segments.length === 0 ? 'no txids' : `txids ${first}-${last}`
   const lines = [
     directory,
     info === undefined
@@ -93,7 +94,7 @@ function describe(found: VerifiedJournal): string {
       : `  cluster ${info.clusterID}, namespace ${info.namespceID}, layout ${info.layoutVersion}`,
     `  promised epoch ${promisedEpoch ?? '-'}, writer epoch ${writerEpoch ?? '-'},` +
       ` committed txid ${committedTxid ?? '-'}`,
-    `  ${segments.length} segments (${open} in progress), txids ${first}-${last}, ${bytes} bytes`,
+    `  ${segments.length} segments (${open} in progress), ${txids}, ${bytes} bytes`,
     ...problems.map(problem => `  PROBLEM: ${problem}`),
     problems.length === 0 ? '  all checksums are correct, and nothing is missing' : '',
   ]
