@@ -56,3 +56,14 @@ test('a JournalNode that lags but still takes edits counts for the majority', ()
   const [judged] = judgeJournalNodes([slow, ...others], { namespace: OURS, isActive: true })
   expect(judged?.answer).toMatchObject({ value: { isBehind: true, faults: [] } })
 })
+
+test('a JournalNode that takes edits has rejoined, even if its metrics date from its start', () => {
+  const [first, last] = [9, 10].map(lastTxid =>
+    sample({ lastTxid, batchCount: 0, lastWrittenTxid: 0 }),
+  )
+  const judged = judgeJournalNodes([{ address: 'jn0', first, last }], {
+    namespace: OURS,
+    isActive: true,
+  })
+  expect(judged.map(faultsOf)).toEqual([[]])
+})

@@ -109,8 +109,10 @@ export function judgeJournalNodes(
     // The cached values are still true if the JournalNode has written nothing since.
     const isIdle = isActive && jmx?.lastWrittenTxid === lastTxid
     // Hadoop first fills its cache before it has scanned the segments, with the txid 0. Unless a new
-    // writer has come since, assume that the JournalNode is still outside the segment.
-    const isJustOpened = isActive && jmx?.lastWrittenTxid === 0 && epoch === jmx.writerEpoch
+    // writer or an edit has come since, assume that the JournalNode is still outside the segment.
+    const hasWritten = lastTxid > (valueOf(first)?.lastTxid ?? lastTxid)
+    const isJustOpened =
+      isActive && !hasWritten && jmx?.lastWrittenTxid === 0 && epoch === jmx.writerEpoch
     const found: Readonly<Record<JournalFault, boolean>> = {
       diskHung: sample.isDiskHung,
       otherCluster: isForeign(sample),
