@@ -12,10 +12,10 @@ export class DrivenLeader {
   effects = []
   readonly core: Leader
 
-  constructor({ verifier = ensemble(3, 2), ...more } = {}) {
+  constructor({ verifier = ensemble(3, 2), acceptedEpoch = 4, ...more } = {}) {
     const limits = { tickMs: 100, initLimitMs: 1000, syncLimitMs: 500 }
     const options = { sid: 1, verifier, historyMemberships: [verifier], ...limits, ...more }
-    const history = { acceptedEpoch: 4, currentEpoch: 4, lastLoggedZxid: LAST }
+    const history = { acceptedEpoch, currentEpoch: 4, lastLoggedZxid: LAST }
     this.core = Leader.begin(options, history, 0)
   }
 

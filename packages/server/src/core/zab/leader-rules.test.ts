@@ -57,6 +57,17 @@ test.each([
   expect(leader.from(3, ackEpoch(epoch, LAST + 1))[0]).toEqual(starting(next))
 })
 
+test('the new epoch is above one that only the leader has accepted, and that never began', () => {
+  expect(leaderIn('savingAccepted', { acceptedEpoch: 6 }).core.epoch).toBe(7)
+})
+
+test('a follower that joins counts for a waiting proposal only once it has acknowledged it', () => {
+  const leader = leaderIn('broadcast')
+  leader.propose(1)
+  expect(leader.join(3).ack(1, 1)).toEqual([])
+  expect(leader.ack(3, 1)).toContain('deliver 5:1')
+})
+
 test('a leader that has stepped down does nothing more', () => {
   const leader = leaderIn('waitingForEpochAcks')
   leader.from(2, ackEpoch(4, LAST + 1))
