@@ -148,6 +148,11 @@ test.each([
     { probeAgesMs: [10_000, 2000] },
     '2 sshfence, 2 epoch, 5 stop, 5 fenced',
   ],
+  [
+    'probes again just before the new epoch',
+    { raiseEpoch: succeed({ epoch: 2, probeAgesMs: [0, 0] }) },
+    '0 sshfence, 0 epoch, 5 stop, 5 fenced',
+  ],
   ['uses a JournalNode of Hadoop', { probeAgesMs: [10_000, undefined] }, WHOLE_LEASE],
   ['does not mark its probes', withLease({ marksProbes: false }), WHOLE_LEASE],
   ['has renewed its lease unseen', withLease({ firstSeenMs: undefined }), WHOLE_LEASE],
@@ -695,6 +700,11 @@ test.each([
     'a new attempt runs its methods before the lease of a stalled controller counts',
     { ...DENIED, host: OPEN, lockLostMs: 6000, attemptCount: 2 },
     '5 sshfence(denied), 6 lock lost, 6 stop, 11 sshfence(denied), 17 epoch, 17 fenced',
+  ],
+  [
+    'methods that have failed in an earlier attempt do not make the lease count sooner',
+    { ...DENIED, host: NO_CONTROLLER, at: { 12_000: { host: OPEN } }, attemptCount: 2 },
+    '5 sshfence(denied), 11 failed, 16 sshfence(denied), 22 epoch, 22 fenced',
   ],
   [
     'a new attempt does not give refusing JournalNodes another 40 s',
