@@ -25,6 +25,9 @@ export class JustifiedKillChecker {
   #breadcrumb = []
   #promisedEpoch = 0
   #isPaused = false
+  /** The newest entry that a NameNode has applied, until the writer has its acknowledgment. */
+  #unacknowledged
+  #applied = new Set()
 
   constructor(violation, cluster) {
     this.#violation = violation
@@ -58,6 +61,12 @@ export class JustifiedKillChecker {
       case 'paused':
       case 'pauseOver':
         this.#isPaused = seen.kind === 'paused'
+        return
+      case 'entryApplied':
+        if (!this.#applied.has(seen.entry)) this.#unacknowledged = seen.entry
+        return void this.#applied.add(seen.entry)
+      case 'writeAcknowledged':
+        if (seen.entry === this.#unacknowledged) this.#unacknowledged = undefined
         return
       case 'polled':
         return this.#noteSuccessors()
@@ -160,8 +169,11 @@ export class JustifiedKillChecker {
 
   /** A write may have waited since the last confirmation, which was a lease time before the freeze. */
   #hasWriteTimedOut(id, { mayBeActive, frozenMs, frozenWallMs }) {
-    const { sim, sockets, controllers } = this.#cluster
-    if (!mayBeActive || sockets === undefined || frozenMs === undefined) return false
+    const { sim, sockets, controllers, options } = this.#cluster
+    // A controller learns of a waiting write from the sockets, or from the NameNode's web port.
+    const showsWrite =
+      sockets !== undefined || (options.hasJvms && this.#unacknowledged !== undefined)
+    if (!mayBeActive || !showsWrite || frozenMs === undefined) return false
     const leastMs = JOURNAL_TIMEOUT_MS - LEASE_MS
     if (sim.now - frozenMs >= leastMs) return true
     const wasRestarted = controllers.get(id).process.startedAtMs > frozenMs
