@@ -87,6 +87,14 @@ const KINDS = {
   'manifests and playbooks': within(/\.ya?ml$/, text =>
     parseAllDocuments(text).flatMap(document => yamlScripts(document.toJS())),
   ),
+  // These short samples use variables that the controller sets or reads.
+  'scripts in the manual': within(
+    /\.md$/,
+    text => text.match(/^#!\/bin\/.*?(?=^```)/gms) ?? [],
+  ).map(({ path, text }) => ({
+    path,
+    text: text.replace('\n', '\n# shellcheck disable=SC2034,SC2154\n'),
+  })),
   units: within(/\.service$/, text =>
     [...text.matchAll(/\/sh -c '(.*?)'$/gms)].map(([, script]) => script.replaceAll('$$', '$')),
   ),

@@ -25,7 +25,10 @@ a condition is needless, delete the condition.`
 
 const command = new Command('npm run test:mutation --')
   .description('Changes the source in small ways, and counts the changes that the tests notice.')
-  .argument('[what...]', 'areas of the list in packages/README.md, files, or FILE:FROM-TO')
+  .argument(
+    '[what...]',
+    'areas of the list in packages/README.md, files, FILE:LINE or FILE:FROM-TO',
+  )
   .option('--since <commit>', 'change the lines of source that differ from this commit')
   .option('--tests <files...>', 'run these test files instead of the nearest ones')
   .option('--resume', 'skip the changes that an unchanged test file has noticed before')
@@ -51,7 +54,8 @@ function git(args: string[]): string {
 function chooseAreas(): Area[] {
   const decisions = readDecisions()
   if (command.args.length === 0 && options.since === undefined) return decisions
-  const named = command.args.flatMap(word => {
+  const named = command.args.flatMap(typed => {
+    const word = typed.replace(/:(\d+)$/, ':$1-$1')
     const row = decisions.find(({ name }) => name === word)
     if (row !== undefined) return row.sources
     if (fileOf(word).endsWith('.ts') && existsSync(fileOf(fromRoot(word)))) return fromRoot(word)
@@ -125,6 +129,8 @@ const scores = {}
 for (const [at, area] of areas.entries()) {
   console.log(`== ${area.name} (${at + 1} of ${areas.length})`)
   const results = await mutate(area)
+  if (results.length === 0 && options.since === undefined)
+    command.error(`Stryker finds nothing to change in ${area.sources.join(', ')}.`)
   const missed = results.filter(result => !isNoticed(result))
   for (const result of missed.sort((a, b) => Number(a.id) - Number(b.id))) {
     console.log(describeMissed(result))
