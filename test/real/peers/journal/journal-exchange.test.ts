@@ -50,9 +50,9 @@ function heldBy(index: number): Held {
 }
 
 /**
- * Restarts a JournalNode as `kind` on the same directory, and waits until it takes part in a new
- * segment and has a new finalized one. A finalized segment alone proves nothing, because the
- * JournalNode may have copied it from the others while the NameNode writes the next one without it.
+ * Restarts a JournalNode as `kind` on the same directory, and waits until it has opened and
+ * finalized one segment, and opened the next. Less proves nothing: the JournalNode may have copied a
+ * finalized segment from the others, and a delayed call may open one whose edits it does not get.
  */
 async function restart(index: number, kind: JournalNodeKind): Promise<void> {
   const before = await cluster.active()
@@ -60,10 +60,15 @@ async function restart(index: number, kind: JournalNodeKind): Promise<void> {
   const newestOpen = (): number => Math.max(...heldBy(index).inProgress)
   const leftOpen = newestOpen()
   const child = await cluster.startJournalNode(index, kind)
-  const newest = (): number => Math.max(...heldBy(index).finalized)
-  const known = newest()
   const watch = [child, ...cluster.nameNodes.values()]
-  const isBack = (): boolean => newest() > known && newestOpen() > leftOpen
+  const opened = new Set<number>()
+  const isBack = (): boolean => {
+    const { finalized, inProgress } = heldBy(index)
+    for (const txid of inProgress) if (txid > leftOpen) opened.add(txid)
+    return [...opened].some(
+      txid => finalized.includes(txid) && !inProgress.includes(txid) && newestOpen() > txid,
+    )
+  }
   await until(`JournalNode ${index} (${kind}) takes part again`, isBack, { watch })
   expect(await cluster.active()).toBe(before)
 }
