@@ -167,8 +167,8 @@ function heardFinding(node: HeardNameservice['nameNodes'][number]): ShownFinding
 
 function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns' | 'stalls'> {
   const isOwn = ({ nameservice }: { readonly nameservice: string }): boolean => nameservice === name
-  const { failovers: all = [], turns = [] } = history ?? {}
-  const stalled = history?.stalls.filter(({ nameserviceId }) => nameserviceId === name) ?? []
+  const { failovers: all = [], turns = [], stalls: past = [] } = history ?? {}
+  const stalled = past.filter(({ nameserviceId }) => nameserviceId === name)
   return { failovers: all.filter(isOwn), stalls: stalled, turns: turns.filter(isOwn) }
 }
 
