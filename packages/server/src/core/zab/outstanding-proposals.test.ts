@@ -2,7 +2,7 @@ import { ConfigActivation, decode } from '@baton/jute'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DrivenLeader, LAST } from '../../../test/zab/driven-leader.ts'
-import { ensemble } from '../../../test/zab/packets.ts'
+import { ensemble, TXN } from '../../../test/zab/packets.ts'
 import { jointly, majority } from '../membership/quorum-verifier.ts'
 import { loggedByQuorum } from './outstanding-proposals.ts'
 
@@ -52,7 +52,9 @@ test('the ACK of a voter that has connected as an observer commits nothing', () 
 
 test('the leader refuses to propose before it serves, with a gap, or two reconfigs at once', () => {
   const early = new DrivenLeader().until('synchronization')
-  expect(() => early.give({ kind: 'propose', zxid: LAST + 1 })).toThrow('broadcast phase')
+  expect(() => early.give({ kind: 'propose', zxid: LAST + 1, data: TXN })).toThrow(
+    'broadcast phase',
+  )
   const leader = serving()
   leader.propose(1, ensemble(5))
   expect(() => leader.propose(3)).toThrow('without a gap')
