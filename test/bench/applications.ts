@@ -51,6 +51,7 @@ const ROWS = {
   ),
   deadlock: failure('The active NameNode deadlocks', 'deadlock nn1'),
   hang: failure('It is suspended', 'stop nn1'),
+  'short-gc': failure('It collects garbage for 80 s', 'collect nn1 80'),
   gc: failure('It collects garbage for two minutes', 'collect nn1 120'),
   kill: failure('It is killed', 'kill nn1'),
   million: failure(
@@ -65,7 +66,7 @@ const ROWS = {
 
 export const ROW_NAMES = Object.keys(ROWS)
 /** The rows that are measured unless `--only` selects others. */
-export const MAIN_ROWS = ['off', 'cut', 'deadlock', 'hang', 'gc', 'kill', 'switchover']
+export const MAIN_ROWS = ['off', 'cut', 'deadlock', 'hang', 'short-gc', 'gc', 'kill', 'switchover']
 /** No timeout delays these failovers. They depend on the processors, so each has them alone. */
 const QUICK_ROWS = ['kill', 'million', 'switchover', 'secured-kill', 'kdc-kill']
 
