@@ -121,7 +121,7 @@ test('every source file that a page names exists', () => {
   const isThere = (name: string): boolean => FILES.some(path => `/${path}`.endsWith(`/${name}`))
   const wrong = findWrong(
     PAGES,
-    /(?<=`)[\w/-]+(?:\.full)?(?:\.test)?\.ts(?=`)/g,
+    /(?<=`)[\w/-]+(?:\.full|\.slow)?(?:\.test)?\.ts(?=`)/g,
     ([name]) => name.includes('NAME') || isThere(name),
   )
   expect(wrong).toEqual([])

@@ -1,4 +1,4 @@
-/** Tests that are specific to the mutex. `locks.test.ts` tests all locks under faults. */
+/** Tests that are specific to the mutex. `locks.slow.test.ts` tests all locks under faults. */
 import { expect, test } from 'vitest'
 import { FencedStore, Holders, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
 import { InterProcessMutex } from './index.ts'

@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 /** Parts of the paths of the test files that start first, in this order. */
 const FIRST = [
   'scenarios.test',
-  'worlds/simulation.test',
+  'worlds/simulation.slow.test',
   'package-systemd',
   'package-install',
   // The table keeps the processors busy, so the files that run beside it have no tight time limits.

@@ -16,49 +16,12 @@ const SCENARIOS = 'test/simulated/scenarios/scenarios.test.ts'
 const GOLDEN = 'packages/zkfc/src/core/controller/zk-failover-controller-golden.test.ts'
 
 /**
- * The slow test files. Each takes a second or more, because it repeats a case for many seeds or
- * crash points, simulates a cluster for a long time, moves much data, derives keys, or waits for
- * real processes. CI runs them all.
+ * Matches the files that take a second or more, because they repeat a case for many seeds or crash
+ * points, simulate a cluster for a long time, move much data, derive keys, or wait for real
+ * processes. CI runs them all.
  * `npm test` runs them only if its arguments select files, as in `npm test -- packages/server`.
  */
-const SLOW = [
-  'packages/**/*-{crash,fuzz}.test.ts',
-  '{packages,test}/**/foreign-files.test.ts',
-  'packages/cli/src/{check/check,journal/journal,server/data/server-data,zkfc/run-zkfc}.test.ts',
-  'packages/cli/src/bug-report/bug-report.test.ts',
-  'packages/cli/src/client-agent/client-agent.test.ts',
-  'packages/cli/src/fence/{agent,run-test}.test.ts',
-  'packages/cli/src/drill/{only-drill,web-hdfs}.test.ts',
-  'packages/cli/src/{demo/measure/gauge,history/history,shared/zookeeper/explain-servers}.test.ts',
-  'packages/cli/src/init/init.test.ts',
-  'packages/client/src/zookeeper-node.test.ts',
-  'packages/diagnosis/src/core/status/consistency.test.ts',
-  'packages/hadoop/src/conf/credentials.test.ts',
-  'packages/journal/src/{journal-node/sync/damaged-copies,writer/quorum-journal-upgrade}.test.ts',
-  'packages/journal/src/journal-node/{directory-watch,journal-node-restoring}.test.ts',
-  'packages/journal/src/journal-node/sync/{long-manifest,wanted-segments}.test.ts',
-  'packages/journal/src/writer/quorum-input-stream.test.ts',
-  'packages/recipes/src/{caches,contract,locks,presence,shared}.test.ts',
-  'packages/reference-namenode/src/{shared-journal,take-over}.test.ts',
-  'packages/runtime/src/node/{log-file,node-exec-group,node-tls}.test.ts',
-  'packages/security/src/key-store/read-key-store.test.ts',
-  'packages/server/src/serving/zookeeper-server-{connections,ensemble}.test.ts',
-  'packages/server/src/quorum-server{,-garbage,-kinds}.test.ts',
-  'packages/server/src/core/election/fast-leader-election-rounds.test.ts',
-  'packages/server/src/quorum-server-{bursts,full-disk,hung-leader,last-copy,port,stuck,turns}.test.ts',
-  'packages/server/src/storage/*/{backup,file-snap,log-rewrite,snapshot-stream,torn-tail}.test.ts',
-  'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log/txn-log-range}.test.ts',
-  'packages/server/src/storage/txn-log/file-txn-log.test.ts',
-  'packages/zkfc/src/{control/pause,control/pause-by-hand,survey/surveyor}.test.ts',
-  'packages/zkfc/src/core/{controller/zk-failover-controller-fencing,lease/lease-keeper}.test.ts',
-  'packages/zkfc/src/daemon/zkfc.test.ts',
-  'packages/zkfc/src/zookeeper/{disk-faults,owner-watch}.test.ts',
-  'test/real/e2e/failover.test.ts',
-  'test/simulated/fuzz/parsers.test.ts',
-  'test/docs/{references,samples}.test.ts',
-  'test/simulated/modelcheck/lease/{fencing,lease}-model.test.ts',
-  'test/simulated/worlds/{simulation,*/*}.test.ts',
-]
+const SLOW = '**/*.slow.test.ts'
 const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])
 const selectsFiles = filter.length > 0
 /** Watch mode and coverage see only the modules that Vitest loads itself. */
@@ -68,7 +31,7 @@ const isQuick = options.mode === undefined && !selectsFiles && !needsSources
 
 /** The files of each suite, by the value of `--mode`. */
 const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
-  test: { include: ALL, exclude: [FULL, PEERS, ...(selectsFiles ? [] : SLOW)] },
+  test: { include: ALL, exclude: [FULL, PEERS, ...(selectsFiles ? [] : [SLOW])] },
   ci: { include: ALL, exclude: [FULL, PEERS] },
   full: { include: ALL, exclude: [PEERS] },
   peers: { include: [`${PEERS}/*.test.ts`], exclude: [FULL] },

@@ -23,7 +23,7 @@
  *   session timeout while this process was running.
  * - If the txn log cannot be synced, it sends nothing more and the process exits.
  *
- * `request-pipeline.test.ts` and `zookeeper-server-{watches,crash,fuzz}.test.ts` check these
+ * `request-pipeline.test.ts` and `zookeeper-server-{watches,crash,fuzz}*.test.ts` check these
  * guarantees.
  */
 import { OpCode } from '@baton/jute'

@@ -47,7 +47,7 @@ import type { ZkSession } from './zk-session.ts'
  * And a controller that missed a pause during a
  * ZooKeeper outage may act when ZooKeeper returns, before another controller has written the pause
  * znode; `baton pause` warns of this.
- * `control/pause-by-hand.test.ts` covers these cases.
+ * `control/pause-by-hand.slow.test.ts` covers these cases.
  */
 type Phase = 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
 

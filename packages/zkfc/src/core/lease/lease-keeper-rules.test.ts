@@ -1,4 +1,4 @@
-/** The keeper's rules, one input at a time. `lease-keeper.test.ts` runs it in a simulated cluster. */
+/** The keeper's rules, one input at a time. `lease-keeper.slow.test.ts` runs it in a cluster. */
 import { describe, expect, test } from 'vitest'
 import { DrivenKeeper, IDENTITY, OWN_ZXID } from '../../../test/support/driven-keeper.ts'
 
