@@ -1,6 +1,6 @@
 /** Renders the problems and their remedies. The consequences of a problem are folded under it. */
 import { listCauses } from '@baton/diagnosis/findings'
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
 import { element, folded, type Child, type Toggled } from './dom.ts'
 import { countText, sentence } from './words.ts'
 
@@ -15,7 +15,7 @@ export interface ShownFinding {
 }
 
 /** These rules report the usual steps of a planned switchover, which are no problem then. */
-const SWITCHOVER_RULES: readonly string[] = ['no-active', 'transition-runs']
+const SWITCHOVER_RULES: readonly Finding['rule'][] = ['no-active', 'transition-runs']
 
 export function withConsequences(
   status: NameserviceStatus,

@@ -100,7 +100,7 @@ export class DeclaredTypes {
 
   /**
    * Lists the finding codes, which are the values of the field `rule`. They are read from the
-   * sources, because the field's type is only `string`.
+   * sources, because the field's type does not say which command has a rule.
    */
   findingCodes() {
     return Object.entries(RULE_SOURCES).flatMap(([command, prefix]) =>
@@ -126,6 +126,8 @@ export class DeclaredTypes {
 
   #paths(type, path, parents) {
     const checker = this.#checker
+    // `findingCodes` lists the names of the rules.
+    if (path.endsWith('.rule')) return []
     if (type.isUnion()) return type.types.flatMap(one => this.#paths(one, path, parents))
     if (type.isStringLiteral()) return [`${path} = ${type.value}`]
     const hasFields = type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)

@@ -23,7 +23,8 @@ import {
   SITE_RULES,
   START_RULES,
   STORAGE_RULES,
-  toFound,
+  toNotAsked,
+  toUnreadable,
   UNIT_RULES,
   withoutReported,
   type Files,
@@ -70,7 +71,7 @@ export async function runCheck({
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
   // The daemons come first, because their validation adds its warnings to `files.problems`.
   const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, files, overrides)
-  const found = client ? unreadableFiles(files) : await checkFiles(io, files)
+  const found = client ? files.problems.map(toUnreadable) : await checkFiles(io, files)
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
   const here = files.sites.find(({ isHere }) => isHere) ?? files.sites[0]
@@ -114,14 +115,10 @@ function restrictToNameservice(files: Files, nameservice: string): Files {
   return { ...files, sites }
 }
 
-function unreadableFiles({ problems }: Files): readonly Finding[] {
-  return problems.map(found => ({ rule: 'unreadable', ...found }))
-}
-
 async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const here = files.sites.find(({ isHere }) => isHere)
   return [
-    ...unreadableFiles(files),
+    ...files.problems.map(toUnreadable),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
     ...(here === undefined ? [] : applyRules(STORAGE_RULES, await readStorage(io, here.conf))),
     ...differences(files),
@@ -154,11 +151,7 @@ async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Fi
     const isExpected = error instanceof ConfigurationError || error instanceof GssError
     if (!isExpected) throw error
     const problems = error instanceof ConfigurationError ? error.details : [{ text: error.message }]
-    return problems.map(problem => {
-      const { why, ...found } = toFound(problem)
-      const text = `the running daemons were not checked: ${why}`
-      return { rule: 'not-asked', severity: 'warning', ...found, why: text }
-    })
+    return problems.map(toNotAsked)
   }
 }
 

@@ -1,4 +1,5 @@
 /** The rules and findings that `baton status`, `baton check` and `baton switchover` share. */
+import type { RuleName } from './rule-names.ts'
 
 /**
  * - `critical`: HDFS is unavailable, or its data is in danger.
@@ -12,7 +13,7 @@ export type Severity = (typeof SEVERITIES)[number]
 
 /** Identifies another finding of the same report. */
 export interface Cause {
-  readonly rule: string
+  readonly rule: RuleName
   readonly about: string
 }
 
@@ -29,22 +30,31 @@ export interface Found {
   readonly causedBy?: Cause
 }
 
-export type Finding<F extends Found = Found, S extends Severity = Severity> = F & {
+export type Finding<
+  Name extends RuleName = RuleName,
+  F extends Found = Found,
+  S extends Severity = Severity,
+> = F & {
   /** The name of the rule that produced this finding. */
-  readonly rule: string
+  readonly rule: Name
   readonly severity: S
 }
 
-export interface Rule<Facts, F extends Found, S extends Severity = Severity> {
-  readonly name: string
+export interface Rule<
+  Name extends RuleName,
+  Facts,
+  F extends Found,
+  S extends Severity = Severity,
+> {
+  readonly name: Name
   readonly severity: S | ((facts: Facts) => S)
   readonly find: (facts: Facts) => readonly F[]
 }
 
-export function applyRule<Facts, F extends Found, S extends Severity>(
-  { name: rule, severity, find }: Rule<Facts, F, S>,
+export function applyRule<Name extends RuleName, Facts, F extends Found, S extends Severity>(
+  { name: rule, severity, find }: Rule<Name, Facts, F, S>,
   facts: Facts,
-): readonly Finding<F, S>[] {
+): readonly Finding<Name, F, S>[] {
   const grade = typeof severity === 'string' ? severity : severity(facts)
   return find(facts).map(found => ({ rule, severity: grade, ...found }))
 }

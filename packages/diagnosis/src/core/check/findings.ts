@@ -2,6 +2,7 @@
 import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { applyRule, findCause, sortBySeverity } from '../findings.ts'
 import type * as shared from '../findings.ts'
+import type { CheckRuleName } from '../rule-names.ts'
 
 /** The severities that `baton check` uses, the most severe first. */
 export const SEVERITIES = ['error', 'warning', 'notice'] as const
@@ -13,8 +14,8 @@ export interface Found extends shared.Found {
   readonly files: readonly string[]
 }
 
-export type Finding = shared.Finding<Found, Severity>
-export type Rule<Facts> = shared.Rule<Facts, Found, Severity>
+export type Finding = shared.Finding<CheckRuleName, Found, Severity>
+export type Rule<Facts> = shared.Rule<CheckRuleName, Facts, Found, Severity>
 
 /**
  * Runs the rules and returns their findings. If a rule throws because a configuration value is
@@ -26,11 +27,7 @@ export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): 
       return applyRule(rule, facts)
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error
-      return error.details.map(problem => ({
-        rule: 'unreadable',
-        severity: 'error',
-        ...toFound(problem),
-      }))
+      return error.details.map(problem => toUnreadable(toFound(problem)))
     }
   })
 }
@@ -54,4 +51,16 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
 /** Converts a mistake in the configuration into a finding of `baton check`. */
 export function toFound({ text, key = '', file, why = text }: ConfigurationProblem): Found {
   return { key, files: file === undefined ? [] : [file], why, remedy: 'correct the configuration' }
+}
+
+/** Reports a file or a value that cannot be read. That is an error, unless `found` says otherwise. */
+export function toUnreadable(found: Found & { readonly severity?: Severity }): Finding {
+  return { rule: 'unreadable', severity: 'error', ...found }
+}
+
+/** Reports a problem that has kept `baton check` from querying the daemons. */
+export function toNotAsked(problem: ConfigurationProblem): Finding {
+  const { why, ...found } = toFound(problem)
+  const text = `the running daemons were not checked: ${why}`
+  return { rule: 'not-asked', severity: 'warning', ...found, why: text }
 }

@@ -2,8 +2,9 @@
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
+import { HOST_RULES, type RuleName, type StatusRuleName } from '../rule-names.ts'
 import { controllerName, hostOf } from '../status/answers.ts'
-import type { Finding as StatusFinding } from '../status/rules/rule.ts'
+import type { Finding as StatusFinding, Found as StatusFound } from '../status/rules/rule.ts'
 import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Finding, Found, Rule } from './findings.ts'
@@ -24,8 +25,6 @@ const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
  * resolution of the HTTP Date header and for the duration of the request.
  */
 const CLOCK_MS_MAX = 2_000
-/** The rules of `baton status` that explain why all daemons of a host are silent. */
-const HOST_RULES = ['host-cut-off', 'host-silent', 'host-stopped']
 
 export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
@@ -81,15 +80,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       statuses
         .flatMap(({ nameNodes }) => nameNodes)
         .flatMap(({ id, differences = [] }) =>
-          differences
-            .filter(one => !isSerious(one))
-            .map(one =>
-              repeat({
-                rule: 'standby-comparison',
-                severity: 'notice',
-                ...explainDifference(id, one),
-              }),
-            ),
+          differences.filter(one => !isSerious(one)).map(one => repeat(explainDifference(id, one))),
         ),
   },
   {
@@ -352,26 +343,37 @@ function findUnusableMembers(
   return statuses
     .flatMap(status => [
       ...findUnusableJournalNodes(status),
-      ...status.findings.filter(({ rule }) => rule.startsWith('coordination-disk-')),
+      ...status.findings.filter(
+        ({ rule }) => rule === 'coordination-disk-full' || rule === 'coordination-disk-hangs',
+      ),
     ])
     .filter(({ severity }) => severities.includes(severity))
     .map(repeat)
 }
 
-function repeat({ rule, about: part, why, remedy, causedBy }: StatusFinding): Found {
+function repeat({
+  rule,
+  about: part,
+  why,
+  remedy,
+  causedBy,
+}: StatusFound & { readonly rule?: RuleName }): Found {
   // The text of a finding names only its own component, so it cannot stand for a similar one.
   const cause = causedBy !== undefined && causedBy.rule !== rule && { causedBy }
   return { key: '', files: [], about: part, why: `${part}: ${why}`, remedy, ...cause }
 }
 
-function repeatStatusFindings({ statuses }: Running, name: string): readonly Found[] {
+function repeatStatusFindings({ statuses }: Running, name: StatusRuleName): readonly Found[] {
   return statuses
     .flatMap(({ findings }) => findings)
     .filter(({ rule }) => rule === name)
     .map(repeat)
 }
 
-function fencingFindings({ site, statuses }: Running, rules: readonly string[]): readonly Found[] {
+function fencingFindings(
+  { site, statuses }: Running,
+  rules: readonly StatusFinding['rule'][],
+): readonly Found[] {
   return statuses.flatMap(({ nameservice, findings }) =>
     findings
       .filter(({ rule }) => rules.includes(rule))
@@ -442,7 +444,7 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
   ])
 }
 
-function repeatForParentZnode(running: Running, rule: string): readonly Found[] {
+function repeatForParentZnode(running: Running, rule: StatusRuleName): readonly Found[] {
   return repeatStatusFindings(running, rule).map(({ why, remedy }) =>
     about(running.site.conf, 'ha.zookeeper.parent-znode', why, remedy),
   )
@@ -487,6 +489,6 @@ function blameHost(
   const whole = findings.filter(one => one.about === hostOf(address) || one.rule === 'host-cut-off')
   // A daemon that is part of a lost majority has no finding of its own.
   const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole
-  const cause = causes.find(({ rule }) => HOST_RULES.includes(rule))
+  const cause = causes.find(({ rule }) => HOST_RULES.some(name => name === rule))
   return cause === undefined ? {} : { causedBy: { rule: cause.rule, about: cause.about } }
 }

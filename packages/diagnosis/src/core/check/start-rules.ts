@@ -20,12 +20,13 @@ const NAMES = [
   { name: 'no-coordination', key: /^ha\.zookeeper\.quorum$/ },
   { name: 'keytab-unfit', key: /\.keytab\.file$/ },
   { name: 'myid-unknown', key: /^server\.\d+$/ },
-]
+] as const
 
-const nameOf = ({ key }: Refusal): string => NAMES.find(row => row.key.test(key))?.name ?? 'refused'
+const nameOf = ({ key }: Refusal): Finding['rule'] =>
+  NAMES.find(row => row.key.test(key))?.name ?? 'refused'
 
 export const START_RULES: readonly Rule<readonly Refusal[]>[] = [
-  ...[...NAMES, { name: 'refused' }].map(({ name }) => ({
+  ...[...NAMES, { name: 'refused' } as const].map(({ name }) => ({
     name,
     severity: 'error' as const,
     find: (all: readonly Refusal[]) =>

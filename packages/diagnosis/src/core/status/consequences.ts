@@ -8,12 +8,13 @@ import { controllerName, isLate, listProblems } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
+import { ruleOf } from './rules/index.ts'
 import type { Finding } from './rules/rule.ts'
 import type { View } from './view.ts'
 
 interface Link {
   /** The rules of the findings that may be the cause. */
-  readonly causes: readonly string[]
+  readonly causes: readonly Finding['rule'][]
   readonly applies?: (effect: Finding, cause: Finding, view: View) => boolean
 }
 
@@ -26,7 +27,7 @@ const BLANK_JOURNAL: Link = {
 }
 
 /** The possible causes of a finding, by the name of its rule. */
-const LINKS: Readonly<Record<string, readonly Link[]>> = {
+const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'nothing-answers': [{ causes: ['slow-lookups'] }],
   'namenode-down': [BLANK_JOURNAL, { causes: ['heap-nearly-full'], applies: isSlowedByHeap }],
   'namenode-stalls': [{ causes: ['journal-majority'] }],
@@ -45,17 +46,6 @@ const LINKS: Readonly<Record<string, readonly Link[]>> = {
   ],
   'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
 }
-
-/** These rules report a mistake in the setup, which usually affects several components alike. */
-const SETUP_RULES: ReadonlySet<string> = new Set([
-  'cannot-freeze',
-  'no-lease',
-  'jmx-locked',
-  'journalnode-web-unprotected',
-  'journalnode-not-checked',
-  'not-told',
-  'service-not-told',
-])
 
 export function markConsequences(view: View, findings: readonly Finding[]): readonly Finding[] {
   const marked = findings.map(one =>
@@ -89,7 +79,7 @@ function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
 
 /** Returns an earlier finding that says the same about another component. */
 function findTwin(findings: readonly Finding[], effect: Finding): Finding | undefined {
-  if (!SETUP_RULES.has(effect.rule)) return undefined
+  if (!ruleOf(effect).isAboutSetup) return undefined
   const first = findings.find(
     one => one.rule === effect.rule && one.why === effect.why && hasSameRemedy(effect, one),
   )

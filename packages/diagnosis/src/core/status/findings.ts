@@ -3,9 +3,7 @@ import { applyRule, sortBySeverity } from '../findings.ts'
 import { whyNot } from './answers.ts'
 import { findSingleNameNode } from './conversion.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
-import { RULES } from './rules/index.ts'
-import { displacedRules } from './rules/foreign-election.ts'
-import { NAME_SERVER_RULE } from './rules/name-servers.ts'
+import { ruleOf, RULES } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import type { Finding } from './rules/rule.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
@@ -13,14 +11,12 @@ import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 export function collectFindings(view: View): readonly Finding[] {
   // If all components are down, report that as one problem, and not once for each component.
   if (isEverythingDown(view)) {
-    return judge(view).filter(({ rule }) =>
-      ['everything-down', NAME_SERVER_RULE.name].includes(rule),
-    )
+    return judge(view).filter(({ rule }) => rule === 'everything-down' || rule === 'slow-lookups')
   }
   if (isCutOff(view)) {
     if (view.slowLookups?.some(({ hasFailed }) => hasFailed) === true) {
       const remedy = 'correct the problem below, and check the network of this host'
-      const lookups = judge(view).filter(({ rule }) => rule === NAME_SERVER_RULE.name)
+      const lookups = judge(view).filter(({ rule }) => rule === 'slow-lookups')
       const why = 'no component of the cluster could be asked'
       return [{ ...CUT_OFF, why, remedy }, ...lookups]
     }
@@ -31,33 +27,21 @@ export function collectFindings(view: View): readonly Finding[] {
   return findAllRefusing(view) ?? judge(view)
 }
 
-/** The status rules whose findings affect clients, but do not prevent a failover. */
-export const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set([
-  'namenode-stalls',
-  'active-in-safe-mode',
-  'active-cannot-serve',
-  'active-without-datanodes',
-])
-
-/** The status rules whose remedy is that a standby takes over. */
-const SOLVED_BY_FAILOVER: ReadonlySet<string> = new Set(['active-hangs', 'journal-out-of-sync'])
-
 /** True if a finding shows that no standby can take over, or leaves that in doubt. */
-export function preventsFailover({ rule, severity, gist }: Finding): boolean {
-  if (severity === 'warning' || severity === 'notice') return false
-  // Without a `gist`, the JournalNodes refuse only the active NameNode, and not a new writer.
-  if (rule === 'journal-majority') return gist !== undefined
-  return !NOT_BLOCKING_FAILOVER.has(rule) && !SOLVED_BY_FAILOVER.has(rule)
+export function preventsFailover(finding: Finding): boolean {
+  if (finding.severity === 'warning' || finding.severity === 'notice') return false
+  const { affectsOnlyClients, isSolvedByFailover, preventsFailoverIf } = ruleOf(finding)
+  return preventsFailoverIf?.(finding) ?? !(affectsOnlyClients || isSolvedByFailover)
 }
 
 function judge(view: View): readonly Finding[] {
-  const displaced = displacedRules(view)
-  const rules = RULES.filter(({ name }) => !displaced.includes(name))
+  const isOwnElection = view.electionState?.foreign === undefined
+  const rules = RULES.filter(({ needsOwnElection }) => isOwnElection || !needsOwnElection)
   const found = rules.flatMap(rule => applyRule(rule, view))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
   const remedy = 'correct the problems below, so that a standby can take over'
   const advised = found.map(one =>
-    isBlocked && SOLVED_BY_FAILOVER.has(one.rule) ? { ...one, remedy } : one,
+    isBlocked && ruleOf(one).isSolvedByFailover ? { ...one, remedy } : one,
   )
   return sortBySeverity(advised)
 }

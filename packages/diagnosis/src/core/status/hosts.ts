@@ -9,6 +9,7 @@ import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
 import { CUT_OFF } from './findings.ts'
 import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
+import { ruleOf } from './rules/index.ts'
 import type { Finding } from './rules/rule.ts'
 import type { View } from './view.ts'
 
@@ -22,16 +23,13 @@ interface Component {
 }
 
 /** The rules that advise starting one silent component, in the order in which daemons start. */
-const RESTART_RULES: readonly string[] = [
+const RESTART_RULES: readonly Finding['rule'][] = [
   'coordination-server-down',
   'journalnode-down',
   'namenode-down',
   'active-without-controller',
   'controller-down',
 ]
-
-/** The rules that report a failed rehearsal of fencing. */
-const REHEARSAL_RULES: readonly string[] = ['fencing-of-standby', 'fencing-method-fails']
 
 /** Keeps every finding and its severity, so that the verdict stays true. */
 export function explainHosts(view: View, findings: readonly Finding[]): readonly Finding[] {
@@ -138,13 +136,16 @@ function describeSilence(
 /** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */
 function needsHostForRehearsal(
   { nameNodes }: View,
-  { rule, fencingOf, why }: Finding,
+  finding: Finding,
   lost: readonly NameNodeFacts[],
 ): boolean {
+  const { rule, fencingOf, why } = finding
   if (rule === 'fencing-not-tried')
     return nameNodes.every(node => node.id === fencingOf || lost.includes(node))
   const target = lost.find(({ id }) => id === fencingOf)
-  return REHEARSAL_RULES.includes(rule) && target?.fencing.mistakes.includes(why) === false
+  return (
+    ruleOf(finding).isAboutRehearsal === true && target?.fencing.mistakes.includes(why) === false
+  )
 }
 
 /** Joins the advice for a host that is up but runs none of its daemons, as after a reboot. */

@@ -4,8 +4,9 @@ import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
 import { isBusy, joinIds, reportOf, valueOf } from './answers.ts'
-import { NOT_BLOCKING_FAILOVER, preventsFailover } from './findings.ts'
+import { preventsFailover } from './findings.ts'
 import { describeLostDataNodes, takeoverBy } from './readiness.ts'
+import { ruleOf } from './rules/index.ts'
 import type { Finding } from './rules/rule.ts'
 import { isJournalUnsure, type View } from './view.ts'
 
@@ -64,7 +65,7 @@ export function decideVerdict(
     const text = [serving, survival].filter(part => part !== '').join('. ')
     return { verdict: { outcome, text, serving, survival, severity }, allowsTakeover }
   }
-  if (worst !== undefined && NO_VERDICT_RULES.has(worst.rule)) {
+  if (worst?.rule === 'nothing-answers' || worst?.rule === 'not-let-in') {
     return judged('cannotTell', `it is unknown whether HDFS is available: ${worst.gist}`)
   }
   if (worst?.rule === 'without-ha') {
@@ -83,7 +84,7 @@ export function decideVerdict(
       ? ', but may be unable to write'
       : describeWriteProblem(view)
   const serving = `${active.id} is active${problem}`
-  const blocking = findings.filter(({ rule }) => !NOT_BLOCKING_FAILOVER.has(rule))
+  const blocking = findings.filter(one => !ruleOf(one).affectsOnlyClients)
   const [mostSevere] = blocking
   const [candidate] = view.candidates
   const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
@@ -106,9 +107,6 @@ export function decideVerdict(
     allowsTakeover: true,
   })
 }
-
-/** The status rules whose findings mean that too few components answered to give a verdict. */
-const NO_VERDICT_RULES: ReadonlySet<string> = new Set(['nothing-answers', 'not-let-in'])
 
 const REASONS_MAX = 3
 
@@ -155,17 +153,6 @@ function describeWriteProblem(view: View): string {
   return lost === undefined ? '' : `, but ${lost}`
 }
 
-const NOBODY = 'No standby can take over: '
-
-/**
- * The opening words of the sentence that says why a failover would not work, by the name of the
- * status rule. Rules that are not listed use the default, "No standby can take over".
- */
-const CONSEQUENCES: Readonly<Record<string, string>> = {
-  'fencing-would-fail': 'If it hangs, no standby can take over: ',
-  'fences-nothing': 'A failover could damage the file system: ',
-}
-
 /**
  * Says why no failover is possible. The status rule with the most severe problem may have matched
  * several times, for example for two NameNodes that are down, so all its matches are listed.
@@ -187,8 +174,9 @@ function explainNoFailover(view: View, findings: readonly Finding[]): Survival {
   const worst = [...obstacles, ...findings].find(({ gist }) => gist !== undefined)
   if (worst === undefined) return { text: 'No standby can take over' }
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
-  const text = (CONSEQUENCES[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
-  return { text, allowsTakeover: Object.hasOwn(CONSEQUENCES, worst.rule) }
+  const { failoverRisk } = ruleOf(worst)
+  const text = `${failoverRisk ?? 'No standby can take over'}: ${[...new Set(same)].join(', ')}`
+  return { text, allowsTakeover: failoverRisk !== undefined }
 }
 
 function unknownSurvival(candidate: string, { gist }: Finding): Survival {

@@ -2,7 +2,7 @@
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
-import { FENCES_NOTHING } from '../status/fencing-words.ts'
+import { ruleOf } from '../status/rules/index.ts'
 
 export interface Check {
   readonly name: string
@@ -29,14 +29,6 @@ export interface NoSwitchover {
 }
 
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
-/** Serious findings that do not block a switchover, because the switchover may end them. */
-const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set([
-  'breadcrumb-of-other',
-  'active-cannot-serve',
-  'active-without-datanodes',
-  // `checkProtection` decides whether the switchover may do that.
-  'active-in-safe-mode',
-])
 
 /**
  * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
@@ -68,7 +60,7 @@ export function preflight(
     ...checkProtection(from, target, isForced),
   ]
   const isBlocked = findings.some(
-    ({ severity, rule }) => BLOCKING.includes(severity) && !FIXED_BY_SWITCHOVER.has(rule),
+    one => BLOCKING.includes(one.severity) && !ruleOf(one).allowsSwitchover,
   )
   return {
     from,
@@ -236,11 +228,7 @@ function runChecks(
   const writing = journalNodes.filter(
     one => one.lastTxid !== null && one.faults.length === 0,
   ).length
-  // A failing fencing method does not block the switchover if another method would work.
-  const fencing = findings.filter(
-    ({ fencingOf, rule }) => fencingOf === from.id && rule !== 'fencing-method-fails',
-  )
-  const [fault] = fencing
+  const fault = findings.find(one => one.fencingOf === from.id && !ruleOf(one).allowsFencing)
   return [
     {
       name: 'pause',
@@ -286,7 +274,7 @@ function runChecks(
       ...(fault === undefined
         ? judgeFencing(from, hostLoss?.outcome === 'covered')
         : {
-            value: FENCING_FAULTS[fault.rule] ?? 'would fail',
+            value: ruleOf(fault).fencingSummary ?? 'would fail',
             isOk: BLOCKING.includes(fault.severity) ? false : null,
           }),
     },
@@ -322,16 +310,6 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
     value: (isAlive ? 'lives' : 'no answer') + lock,
     isOk: isAlive,
   }
-}
-
-/**
- * The short texts that the switchover checks show for fencing problems. Each key is the name of the
- * `baton status` rule that detects the problem.
- */
-const FENCING_FAULTS: Readonly<Record<string, string>> = {
-  'fences-nothing': FENCES_NOTHING,
-  'fencing-by-people': 'left to a person',
-  'fencing-not-tried': 'configured, but not tested from here',
 }
 
 function majorityCheck(name: string, answering: number, count: number): Check {

@@ -89,6 +89,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   {
     name: 'no-lease',
     severity: 'warning',
+    isAboutSetup: true,
     find: ({ nameNodes, isNewWriterRefused }) =>
       nameNodes.flatMap(node => {
         const fault = findLeaseFault(node)
@@ -101,6 +102,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   {
     name: 'jmx-locked',
     severity: 'warning',
+    isAboutSetup: true,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, controller }) =>
         listProblems(controller)

@@ -12,6 +12,7 @@ import {
 } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
+import { FENCES_NOTHING } from '../fencing-words.ts'
 import type { View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
 
@@ -19,11 +20,13 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'fencing-would-fail',
     severity: 'error',
+    failoverRisk: 'If it hangs, no standby can take over',
     find: view => view.active.flatMap(node => fencing(view, node).withoutSpare),
   },
   {
     name: 'fencing-of-standby',
     severity: 'warning',
+    isAboutRehearsal: true,
     find: view => {
       const { others, active } = view
       const said = new Set(
@@ -37,6 +40,8 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'fencing-method-fails',
     severity: 'warning',
+    allowsFencing: true,
+    isAboutRehearsal: true,
     find: view => view.nameNodes.flatMap(node => fencing(view, node).withSpare),
   },
   {
@@ -57,11 +62,14 @@ export const FENCING_RULES: readonly Rule[] = [
     // JournalNodes reject the writes of an old active NameNode that was not fenced. Other shared
     // storage does not, so the problem is more severe there.
     severity: ({ journalNodes }) => (journalNodes === undefined ? 'error' : 'warning'),
+    failoverRisk: 'A failover could damage the file system',
+    fencingSummary: FENCES_NOTHING,
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
   {
     name: 'fencing-by-people',
     severity: 'warning',
+    fencingSummary: 'left to a person',
     find: view =>
       view.active.flatMap(({ id, ...node }) => {
         const method = listMethods(view, { id, ...node }).find(requiresOperator)
@@ -75,6 +83,7 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'cannot-freeze',
     severity: 'warning',
+    isAboutSetup: true,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, status, controller }) => {
         const problem = reportOf(controller)?.lease?.freezeProblem

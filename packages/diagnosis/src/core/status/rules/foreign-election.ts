@@ -2,7 +2,6 @@
 import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import type { NameserviceFacts } from '../facts.ts'
-import type { View } from '../view.ts'
 import type { Rule } from './rule.ts'
 
 export const FOREIGN_ELECTION_RULE: Rule = {
@@ -21,11 +20,6 @@ export const FOREIGN_ELECTION_RULE: Rule = {
       },
     ]
   },
-}
-
-/** The rules whose advice assumes that the znodes are ours. */
-export function displacedRules({ electionState }: View): readonly string[] {
-  return electionState?.foreign ? ['no-active', 'no-lock', 'breadcrumb-of-other'] : []
 }
 
 /**

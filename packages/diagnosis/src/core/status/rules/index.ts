@@ -12,7 +12,7 @@ import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
-import type { Rule } from './rule.ts'
+import type { Finding, Rule, RuleProperties } from './rule.ts'
 import { STALL_RULES } from './stalls.ts'
 import { TICKET_RULE } from './tickets.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
@@ -40,3 +40,8 @@ export const RULES: readonly Rule[] = [
   ...CHECKPOINT_RULES,
   ...NOTICE_RULES,
 ]
+
+/** Returns the properties of a finding's rule. A finding from outside `RULES` has the defaults. */
+export function ruleOf({ rule }: Finding): RuleProperties {
+  return RULES.find(({ name }) => name === rule) ?? {}
+}

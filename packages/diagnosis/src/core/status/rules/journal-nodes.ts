@@ -18,11 +18,14 @@ export const LOST_JOURNAL_RULES: readonly Rule[] = [
     // Without a majority of the JournalNodes, the active NameNode cannot write edits, and it exits
     // when it tries.
     severity: 'critical',
+    // Without a `gist`, the JournalNodes refuse only the active NameNode, and not a new writer.
+    preventsFailoverIf: ({ gist }) => gist !== undefined,
     find: view => (view.isJournalLost && !needsOnlyNewWriter(view) ? [lostMajority(view)] : []),
   },
   {
     name: 'journal-out-of-sync',
     severity: 'critical',
+    isSolvedByFailover: true,
     find: view =>
       (needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []).map(active => ({
         about: ABOUT,
@@ -131,6 +134,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-web-unprotected',
     severity: 'warning',
+    isAboutSetup: true,
     find: ({ journalNodes = [] }) =>
       journalNodes
         .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)

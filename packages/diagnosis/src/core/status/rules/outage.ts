@@ -62,6 +62,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
   {
     name: 'active-hangs',
     severity: 'critical',
+    isSolvedByFailover: true,
     find: view => hanging(view).map(node => hangs(view, node)),
   },
   {
@@ -92,6 +93,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
   {
     name: 'no-active',
     severity: 'critical',
+    needsOwnElection: true,
     find: view => {
       const { active, nameNodes, nameservice } = view
       const isNamed =

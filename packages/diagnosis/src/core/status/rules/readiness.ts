@@ -53,6 +53,8 @@ export const READINESS_RULES: readonly Rule[] = [
   {
     name: 'active-cannot-serve',
     severity: 'error',
+    affectsOnlyClients: true,
+    allowsSwitchover: true,
     find: view => {
       if (view.dueHandover === undefined) return []
       const { from, to, reason } = view.dueHandover
@@ -101,6 +103,9 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
       )
         ? 'error'
         : 'warning',
+    affectsOnlyClients: true,
+    // The switchover's own `checkProtection` decides whether it may end safe mode.
+    allowsSwitchover: true,
     find: view =>
       view.active.flatMap(({ id, safeMode, dataNodes }) => {
         const why = valueOf(safeMode) ?? ''
@@ -117,6 +122,8 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'active-without-datanodes',
     severity: 'error',
+    affectsOnlyClients: true,
+    allowsSwitchover: true,
     find: view =>
       view.active.flatMap(node => {
         const lost = describeLostDataNodes(node, view)

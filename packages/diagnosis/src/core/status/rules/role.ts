@@ -72,6 +72,7 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'no-lock',
     severity: 'error',
+    needsOwnElection: true,
     find: view => {
       const { electionState: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []
@@ -86,6 +87,8 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'breadcrumb-of-other',
     severity: 'error',
+    allowsSwitchover: true,
+    needsOwnElection: true,
     find: view => {
       const { electionState: election } = view
       const [active, second] = view.active

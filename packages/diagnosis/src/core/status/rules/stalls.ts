@@ -11,6 +11,7 @@ export const STALL_RULES: readonly Rule[] = [
   {
     name: 'namenode-stalls',
     severity: 'error',
+    affectsOnlyClients: true,
     find: ({ nameNodes, mayDump }) =>
       nameNodes.flatMap(({ id, service, controller }) => {
         if (!service?.stall) return []

@@ -74,6 +74,7 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'not-told',
     severity: 'notice',
+    isAboutSetup: true,
     find: view =>
       view.nameNodes
         .filter(
@@ -95,6 +96,7 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'fencing-not-tried',
     severity: 'notice',
+    fencingSummary: 'configured, but not tested from here',
     find: view =>
       view.active.flatMap(({ id, fencing: { mistakes, failures } }) => {
         const { nameNodes, adviceOnRights } = view
@@ -113,6 +115,7 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'service-not-told',
     severity: 'notice',
+    isAboutSetup: true,
     find: ({ coordinationServers, journalNodes = [] }) =>
       [...coordinationServers, ...journalNodes].flatMap(({ address, answer }) =>
         answer.kind !== 'withheld'
@@ -132,6 +135,7 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-not-checked',
     severity: 'notice',
+    isAboutSetup: true,
     find: ({ journalNodes = [] }) =>
       journalNodes.flatMap(({ address, answer }) => {
         const reason = valueOf(answer)?.unchecked
