@@ -69,3 +69,12 @@ test.each([
   ).toMatch(advice)
   expect(adviseInsteadOfStart(view, daemon, 'elsewhere', refused)).toBeUndefined()
 })
+
+test("a NameNode's host without a coordination server names Baton's unit first", async () => {
+  const units = [unit('baton-server', STOPPED), unit('baton-zkfc', 'ActiveState=active')]
+  const run = async () => ({ stdout: units.join('\n\n') })
+  const setup = await readHostSetup({ run }, {}, { zkfc: 'here' })
+  expect(commandTo({ setup }, 'start', 'server')).toMatch(
+    /^systemctl start baton-server .*zkServer/,
+  )
+})

@@ -30,8 +30,12 @@ export function commandTo(view: Setup, verb: Verb, daemon: Daemon): string {
   // `systemctl start` does nothing for a unit that stays active after its process has exited.
   const staysActive = view.setup?.units[daemon]?.staysActive === true
   // Baton's package installs its server's unit also where the site has a ZooKeeper of its own.
-  if (unit === USUAL_UNITS.server && view.setup?.isServerUnitUnused)
-    return `zkServer.sh ${verb} (or for Baton's server: systemctl ${verb} ${unit})`
+  // An unused unit suggests that only on a host that should run a server.
+  if (unit === USUAL_UNITS.server && view.setup?.isServerUnitUnused) {
+    return view.setup.units.server?.host === undefined
+      ? `systemctl ${verb} ${unit} (or for Apache ZooKeeper: zkServer.sh ${verb})`
+      : `zkServer.sh ${verb} (or for Baton's server: systemctl ${verb} ${unit})`
+  }
   if (unit !== undefined) return `systemctl ${staysActive ? 'restart' : verb} ${unit}`
   const stop = daemon === 'server' ? 'stop its process' : `hdfs --daemon stop ${daemon}`
   const start = {
