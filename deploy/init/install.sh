@@ -124,10 +124,7 @@ install_namenode_units() {
     grep -qs ^Restart= "$UNITS/$unit.d/10-baton-init.conf"; then
     lines=(Restart=on-failure RestartSec=5s)
   fi
-  if [[ -s $STATE/merged/namenode.env ]]; then
-    put "$NAMENODE_ENV" 600 root <"$STATE/merged/namenode.env"
-    lines+=("EnvironmentFile=$NAMENODE_ENV")
-  fi
+  if [[ -s $STATE/merged/namenode.env ]]; then put "$NAMENODE_ENV" 600 "$ACCOUNT" <"$STATE/merged/namenode.env"; fi
   drop_in "$unit" '[Service]' "${lines[@]}"
   systemctl daemon-reload
   group=$(property "$unit" Group)

@@ -3,7 +3,6 @@
  * may come from hadoop-env.sh, from a unit or from somebody's shell, so the running process counts.
  * Everything is carried, apart from the exceptions in this file.
  */
-import { shellWord } from '@baton/runtime'
 import type { Variables } from './machine.ts'
 import { ENV_FILE, evaluate, keysOf, linesFile, scriptOf, withScriptLines } from './site.ts'
 import type { FileContent, Site } from './site.ts'
@@ -33,6 +32,31 @@ const UNCARRIED_VARIABLES = [
 ]
 
 const ROOT_LOGGER = '-Dhadoop.root.logger'
+
+/** Any flag or variable may be secret, so they are in a file that only the NameNode's account reads. */
+const PRIVATE_FILE = '/etc/baton/namenode.env'
+const FLAGS_VARIABLE = 'BATON_NAMENODE_OPTS'
+
+/**
+ * A unit cannot pass the variables, because `su -` in an init script drops them. These lines come
+ * first, as the script may use the variables. Root must not run a file of another user, hence `-O`.
+ * Hadoop 2 has the command in its arguments, and Hadoop 3 in HADOOP_USER_PARAMS.
+ */
+const FIRST_LINES = `# Added by baton init: a NameNode gets the variables that the first NameNode ran with.
+if [[ -O ${PRIVATE_FILE} ]] && [[ " $* \${HADOOP_USER_PARAMS[*]-} " == *" namenode "* ]]; then
+  . ${PRIVATE_FILE}
+fi
+
+`
+
+/** A unit may set a flag too, and an agent that is loaded twice can end the JVM. The heap must come last. */
+const LAST_LINES = `
+# Added by baton init: the flags in ${PRIVATE_FILE} override the rest of ${ENV_FILE}.
+for baton_flag in \${${FLAGS_VARIABLE}-}; do
+  [[ $baton_flag != -Xm* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
+    export HDFS_NAMENODE_OPTS="$HDFS_NAMENODE_OPTS $baton_flag"
+done
+`
 
 /** Returns the part of a flag that a later flag must repeat to override it. */
 function nameOf(flag: string): string {
@@ -117,7 +141,7 @@ export function logVariables({ installation: { running }, machine }: Site): read
 
 interface Carried {
   readonly site: Site
-  /** The variables for the NameNode's unit. */
+  /** The content of `PRIVATE_FILE`. */
   readonly variablesFile: FileContent
   /** The same with the heap, for the tools that load the namespace outside the unit. */
   readonly toolsFile: FileContent
@@ -153,10 +177,11 @@ export function carryEnvironment(site: Site, first: Environment, isStandby: bool
     ...flags.keys(),
     ...[...variables].filter(([name, value]) => applies(name, value)).map(([name]) => name),
   ]
+  if (flags.size > 0) variables.set(FLAGS_VARIABLE, [...flags.values()].join(' '))
   const heap = flags.get('-Xmx')
   const surplus = [...own].filter(([name, flag]) => !wanted.has(name) && !DERIVED_FLAG.test(flag))
   return {
-    site: flags.size === 0 ? site : withScriptLines(site, flagLines([...flags.values()])),
+    site: variables.size === 0 ? site : withScriptLines(site, LAST_LINES, FIRST_LINES),
     variablesFile: variablesFile([...variables]),
     toolsFile: variablesFile([
       ...variables,
@@ -171,21 +196,9 @@ export function carryEnvironment(site: Site, first: Environment, isStandby: bool
   }
 }
 
-/** Writes variables in a form that both systemd and a shell read. */
 function variablesFile(variables: readonly (readonly [string, string | undefined])[]): FileContent {
   return linesFile(
-    variables.map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"`),
+    variables.map(([name, value = '']) => `export ${name}="${value.replace(/["\\$`]/g, '\\$&')}"`),
     0o600,
   )
-}
-
-/** A unit may set a flag too, and an agent that is loaded twice can end the JVM. The heap must come last. */
-function flagLines(flags: readonly string[]): string {
-  return `
-# Added by baton init: the first NameNode ran with these flags. They override the rest of ${ENV_FILE}.
-for baton_flag in ${flags.map(shellWord).join(' ')}; do
-  [[ $baton_flag != -Xm* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
-    export HDFS_NAMENODE_OPTS="$HDFS_NAMENODE_OPTS $baton_flag"
-done
-`
 }

@@ -179,15 +179,18 @@ export function withAttachFlag(site: Site): Site {
   return scriptOf(site).includes(ATTACH_FLAG) ? site : withScriptLines(site, ATTACH_LINES)
 }
 
-/** Appends lines that set HDFS_NAMENODE_OPTS to hadoop-env.sh. */
-export function withScriptLines(site: Site, lines: string): Site {
+/** Appends lines that set HDFS_NAMENODE_OPTS to hadoop-env.sh, and puts `first` at its start. */
+export function withScriptLines(site: Site, lines: string, first = ''): Site {
   const { bytes, mode } = site.files.get(ENV_FILE) ?? textFile('')
   // Hadoop 2 reads only the older name, and Hadoop 3 lets it override the newer one.
   const isOlder = site.installation.isHadoop2 || scriptOf(site).includes('HADOOP_NAMENODE_OPTS=')
   const added = Buffer.from(
     isOlder ? lines.replaceAll('HDFS_NAMENODE_OPTS', 'HADOOP_NAMENODE_OPTS') : lines,
   )
-  const files = new Map(site.files).set(ENV_FILE, { bytes: Buffer.concat([bytes, added]), mode })
+  const files = new Map(site.files).set(ENV_FILE, {
+    bytes: Buffer.concat([Buffer.from(first), bytes, added]),
+    mode,
+  })
   return { ...site, files }
 }
 

@@ -359,18 +359,21 @@ test("the standby gets the first NameNode's flags and variables, each flag once"
     `export JAVA_HOME=/first
 export HDFS_AUDIT_LOGGER=INFO,RFAAUDIT
 export HADOOP_CREDSTORE_PASSWORD=hush
-export HDFS_NAMENODE_OPTS="-Xmx8g -javaagent:/a.jar --add-opens a/b=c -Djava.rmi.server.hostname=h1"`,
+export HDFS_NAMENODE_OPTS="-Xmx8g -Dpin=hush -javaagent:/a.jar --add-opens a/b=c -Djava.rmi.server.hostname=h1"`,
   )
   write('h2/hadoop-env.sh', 'export JAVA_HOME=/second\nexport HDFS_NAMENODE_OPTS=-Xmx1g')
   await init()
   const notes = await mergeStandby()
-  const script =
-    'HADOOP_OPTS=-javaagent:/a.jar; . ./namenode.env; . conf/hadoop-env.sh; echo $JAVA_HOME $HADOOP_CREDSTORE_PASSWORD $HDFS_NAMENODE_OPTS'
-  expect((await execa('bash', ['-c', script], { cwd: at('merged') })).stdout).toBe(
-    '/second hush -Xmx1g -XX:+StartAttachListener -Dhdfs.audit.logger=INFO,RFAAUDIT -Xmx8g --add-opens=a/b=c',
+  const script = `HADOOP_OPTS=-javaagent:/a.jar
+    ${read('merged/conf/hadoop-env.sh').replaceAll('/etc/baton', at('merged'))}
+    echo $JAVA_HOME $HADOOP_CREDSTORE_PASSWORD $HDFS_NAMENODE_OPTS`
+  const settingsOf = async daemon => (await execa('bash', ['-c', script, 'hdfs', daemon])).stdout
+  expect(await settingsOf('datanode')).toBe('/second -Xmx1g -XX:+StartAttachListener')
+  expect(await settingsOf('namenode')).toBe(
+    '/second hush -Xmx1g -XX:+StartAttachListener -Dhdfs.audit.logger=INFO,RFAAUDIT -Xmx8g -Dpin=hush --add-opens=a/b=c',
   )
   expect(notes).toMatch(/NOT carried.*: -Djava.rmi.server.hostname\./)
-  expect(notes).not.toContain('hush')
+  expect(notes + script).not.toContain('hush')
 })
 
 test.each([

@@ -106,7 +106,10 @@ export async function startFromUnits(
   return untilDataNodes(first, { conf, asSuperuser }, 1)
 }
 
-/** Like `startFromUnits`, with init scripts that tell systemd nothing about their processes. */
+/**
+ * Like `startFromUnits`, with init scripts that tell systemd nothing about their processes, and drop
+ * its variables. Only the first host has a profile with further settings.
+ */
 export async function startFromInitScripts(hosts: readonly SystemdHost[]): Promise<Hadoop> {
   const scriptOf = daemon => `#!/bin/sh
 ### BEGIN INIT INFO
@@ -114,7 +117,7 @@ export async function startFromInitScripts(hosts: readonly SystemdHost[]): Promi
 # Default-Start: 2 3 4 5
 # Default-Stop: 0 1 6
 ### END INIT INFO
-if [ "$1" = start ]; then exec runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/conf ${START} ${daemon}; fi
+if [ "$1" = start ]; then exec su - hdfs -c 'HADOOP_CONF_DIR=/etc/hadoop/conf ${START} ${daemon}'; fi
 while pkill -u hdfs -f Dproc_${daemon}; do sleep 1; done
 `
   for (const host of hosts) {
@@ -122,6 +125,7 @@ while pkill -u hdfs -f Dproc_${daemon}; do sleep 1; done
       await host.write(`/etc/init.d/hadoop-hdfs-${daemon}`, scriptOf(daemon), 0o755)
     await host.mustRun('rm /usr/lib/systemd/system/hadoop-hdfs-*; systemctl daemon-reload')
   }
+  await hosts[0].write('/etc/profile.d/site.sh', `export ${FROM_SHELL}\n`)
   return startFromUnits(hosts)
 }
 
