@@ -126,7 +126,8 @@ check_namenode_start() {
 check_new_unit() {
   local unit=baton-init-trial-$$ properties
   mapfile -t properties < <(new_unit_variables | grep -v _LOGGER=)
-  properties+=("User=$ACCOUNT" "Environment=HADOOP_CONF_DIR=$SCRATCH/conf" "EnvironmentFile=$STATE/merged/namenode.env")
+  sed 's/^export //' "$STATE/merged/namenode.env" | replace "$STATE/merged/trial.env" 600 root
+  properties+=("User=$ACCOUNT" "Environment=HADOOP_CONF_DIR=$SCRATCH/conf" "EnvironmentFile=$STATE/merged/trial.env")
   systemd-run --quiet --wait --collect "--unit=$unit" "${properties[@]/#/--property=}" "$HDFS" version </dev/null >>"$LOG" 2>&1 9>&- ||
     refuse "systemd cannot run $HDFS as $ACCOUNT: see journalctl -u $unit. With SELinux, give that file the type bin_t."
 }
@@ -202,7 +203,11 @@ check_undo_order() {
     return
   fi
   local why='still runs its daemons, or does not answer. Run "step undo" there first.'
-  if ! has_stopped "$HOST2" || ! refuses "$HOST2" "$RPC_PORT"; then refuse "$HOST2 $why"; fi
+  if ! has_stopped "$HOST2" || ! refuses "$HOST2" "$RPC_PORT"; then
+    refuse "$HOST2 $why"
+  elif is_done edits-shared && zkcli stat "$NN2_MARK"; then
+    refuse "nn2 is only stopped, and could return. Run \"step undo\" on $HOST2 first. If that host has no NameNode any more, run: baton zkcli -server $QUORUM delete $NN2_MARK"
+  fi
   if [[ $ROLE != nn1 ]] && { ! has_stopped "$HOST1" || nn1_needs_this_journal; }; then refuse "$HOST1 $why"; fi
 }
 

@@ -82,6 +82,16 @@ installed_unit() {
 
 property() { systemctl show --value --property="$2" "$1"; }
 
+# "systemctl disable" would also remove a linked unit itself, and disable the units in its Also=.
+disable_unit() {
+  if [[ $(property "$1" SourcePath) == */init.d/* ]]; then
+    logged systemctl disable "$1"
+  else
+    logged rm -f "$UNITS"/*.{wants,requires}/"$1"
+    systemctl daemon-reload
+  fi
+}
+
 # An exiting JVM loses its command line first. Hadoop's scripts refuse a start while its pid exists.
 has_ended() { ! runs "$1" && ! kill -0 "${@:2}" 2>/dev/null; } # DAEMON PID...
 
@@ -111,7 +121,7 @@ retire_secondary() {
   local unit
   unit=$(running_unit secondarynamenode)
   remember secondarynamenode
-  if [[ -n $unit ]]; then logged systemctl disable "$unit"; fi
+  if [[ -n $unit ]]; then disable_unit "$unit"; fi
   stop_daemon secondarynamenode
 }
 
@@ -141,7 +151,7 @@ has_started() { # UNIT RESTARTS
 disable_namenode() {
   stop_daemon namenode
   if [[ -e $STATE/replaced && -e $STATE/namenode-unit ]]; then
-    logged systemctl disable "$(<"$STATE/namenode-unit")"
+    disable_unit "$(<"$STATE/namenode-unit")"
     logged systemctl stop "$(<"$STATE/namenode-unit")"
   fi
 }
@@ -161,8 +171,7 @@ zkcli() {
   CLIENT_JVMFLAGS=$flags command baton zkcli -server "$QUORUM" "$@" </dev/null >>"$LOG" 2>&1
 }
 
-# The znode would stop a later conversion, and would let an nn2 that was only stopped become active.
-# HDFS is down now, so a failure must not end the step.
+# The znode would stop a later conversion. HDFS is down now, so a failure must not end the step.
 remove_znode() {
   zkcli deleteall "$ZNODE" || { has_server "$HOST1" && has_server "$HOST2"; } ||
     say "The znode could not be removed. Run: baton zkcli -server $QUORUM deleteall $ZNODE"

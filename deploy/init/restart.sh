@@ -84,6 +84,7 @@ start_as_before() {
   if ! runs "$1"; then
     say "Starting the $1"
     if [[ -n $unit ]]; then
+      if systemctl -q is-failed "$unit"; then logged systemctl reset-failed "$unit"; fi
       logged systemctl restart "$unit"
     else
       find_launcher
@@ -93,7 +94,12 @@ start_as_before() {
   await 30 "The $1 does not start. See its log." runs "$1"
   # A DataNode opens its directories when it has reached a NameNode.
   [[ $1 != datanode || -z $locked ]] ||
-    await 300 "The DataNode has not opened $(xargs <<<"$locked") again. See its log." holds "$1" "$locked"
+    await 300 "The DataNode has not opened $(xargs <<<"$locked") again. See its log." has_opened "$locked"
+}
+
+has_opened() { # DIRECTORIES
+  runs datanode || fail "The DataNode has exited. See its log."
+  holds datanode "$1"
 }
 
 # Refuses unless a daemon that runs now could be started again, with the new files.

@@ -225,9 +225,13 @@ test.runIf(canBoot)(
 )
 
 test.runIf(canBoot)(
-  'the way back also works if no NameNode has become active, and on a worker',
+  'the way back also works if no NameNode has become active, with linked units, and on a worker',
   async () => {
     const hosts = await boot(4)
+    for (const host of hosts) {
+      await host.mustRun(`mv /usr/lib/systemd/system/hadoop-hdfs-* /opt
+        systemctl link /opt/hadoop-hdfs-*`)
+    }
     const client = clientOn(hosts[0], await startFromUnits(hosts))
     await client.write('single')
     const { steps, wayBack } = await init(hosts)
@@ -239,13 +243,37 @@ test.runIf(canBoot)(
     await hosts[3].mustRun('hdfs dfs -ls hdfs://mycluster/single')
     await expectRefusal(steps.at(-3), 'HDFS MAY STILL BE DOWN')
     await type(...wayBack)
+    expect(await hosts[0].property('hadoop-hdfs-namenode', 'UnitFileState')).toBe('enabled')
+    expect(await hosts[1].property('hadoop-hdfs-namenode', 'UnitFileState')).toBe('linked')
     await client.readAll()
   },
   LIMIT_MS,
 )
 
+test.runIf(canBoot)(
+  'a DataNode that fails with an inherited key returns with its earlier files',
+  async () => {
+    const hosts = await boot()
+    const [first, second] = hosts
+    const hadoop = await startFromUnits([first, second])
+    const client = clientOn(second, hadoop)
+    await client.write('single')
+    const key = '<name>hadoop.security.group.mapping</name><value>only.OnHost1</value>'
+    await first.mustRun(`sed -i '1a <property>${key}</property>' ${hadoop.conf}/core-site.xml`)
+    const before = await describeHosts([second], hadoop)
+    const [copy2, , prepare2] = withoutChecks((await init(hosts)).steps)
+    await type(copy2)
+    await expectRefusal(prepare2, 'The DataNode runs with its earlier files')
+    expect(await describeHosts([second], hadoop)).toEqual(before)
+    await client.readAll()
+    await second.mustRun(`sed -i /OnHost1/d ~/${NAMES[1]}/core-site.xml`)
+    await type(prepare2)
+  },
+  LIMIT_MS,
+)
+
 /** Checks the heap, environment, web port and log files that `startFromTarball` gives a NameNode. */
-async function expectSameNameNode(host: SystemdHost): Promise<void> {
+async function expectSameNameNode(host: SystemdHost, account = 'hadoop'): Promise<void> {
   const pid = await host.mustRun('pgrep -f [D]proc_namenode')
   const read = async name => (await host.mustRun(`cat /proc/${pid}/${name}`)).split('\0')
   expect.soft((await read('cmdline')).findLast(flag => flag.startsWith('-Xmx'))).toBe('-Xmx300m')
@@ -258,7 +286,7 @@ async function expectSameNameNode(host: SystemdHost): Promise<void> {
   const open = await host.mustRun(
     `find /proc/${pid}/fd -ignore_readdir_race -lname '*.log' -printf '%l\\n'`,
   )
-  expect.soft(open).toContain(`/opt/hadoop/logs/hadoop-hadoop-namenode-${host.name}.log`)
+  expect.soft(open).toContain(`/opt/hadoop/logs/hadoop-${account}-namenode-${host.name}.log`)
   expect.soft(open).toContain('/opt/hadoop/logs/hdfs-audit.log')
 }
 
@@ -300,6 +328,8 @@ test.runIf(canBoot)(
     await failOver(steps.at(-1), hadoop)
     await client.write('on-nn2')
 
+    await second.mustRun('systemctl stop baton-zkfc hadoop-hdfs-namenode')
+    await expectRefusal(wayBack[1], 'nn2 is only stopped')
     await type(wayBack[0])
     await first.mustRun('systemctl stop baton-zkfc')
     await expectRefusal(wayBack[2], `${NAMES[0]} still runs its daemons`)
@@ -324,6 +354,7 @@ test.runIf(canBoot)(
     const before = await describeHosts(hosts, hadoop)
     const { steps, wayBack } = await init(hosts)
     await type(...withoutChecks(steps))
+    await expectSameNameNode(hosts[1], 'hdfs')
     await hosts[0].mustRun(`${hadoop.asSuperuser} baton switchover nn2`)
     await client.write('on-nn2')
     await type(...wayBack)
