@@ -3,6 +3,7 @@
  * key. This file imports most packages, so it is loaded only after a command has failed.
  */
 import { ZooKeeperError } from '@baton/client'
+import { SocketTableError } from './client-agent/socket-table.ts'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'
@@ -20,6 +21,7 @@ const FAILURES = [
   NoServerError,
   ArgumentError,
   CommandError,
+  SocketTableError,
 ]
 
 /** Prints the error and returns the exit code. Throws the error again if it is not expected. */

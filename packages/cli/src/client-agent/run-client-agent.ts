@@ -1,17 +1,16 @@
 /** `baton client-agent`: reads the configuration, tests the kernel, and runs until it is stopped. */
 import { IpcClient } from '@baton/hadoop'
-import { RepeatedWarnings, type Network } from '@baton/runtime'
+import { RepeatedWarnings } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { INTERRUPTS, untilSignal, userName } from '../shared/io/cli-io.ts'
 import { startClientAgent } from './client-agent.ts'
 import { prepareClientAgent } from './prepare-client-agent.ts'
-import { openSocketTable, type SocketTable } from './socket-table.ts'
+import { openSocketTable, SocketTableError, testKernel } from './socket-table.ts'
 
 interface Options {
   readonly ns?: string
@@ -34,7 +33,7 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
     // This must follow the login, which can configure koffi only while it has loaded no library.
     const sockets = await openSocketTable()
     await testKernel(sockets, runtime.network).catch((error: unknown) => {
-      if (!isDryRun || !(error instanceof CommandFailure)) throw error
+      if (!isDryRun || !(error instanceof SocketTableError)) throw error
       logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
     })
     const settings = { nameservices, daemonPorts, isDryRun }
@@ -51,18 +50,4 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
     kerberos?.close()
   }
   return EXIT.ok
-}
-
-/** Destroys a connection of the agent to itself. Throws `CommandFailure` if the kernel refuses. */
-async function testKernel(sockets: SocketTable, network: Network): Promise<void> {
-  const listener = await network.listen({ host: '127.0.0.1', port: 0 }, () => {})
-  const link = await network.connect(listener.address, { timeoutMs: 10_000 })
-  try {
-    const own = sockets.connectedTo([listener.address.port]).find(({ isOwn }) => isOwn)
-    if (own !== undefined && sockets.destroy(own)) return
-    throw new CommandFailure("the kernel does not find the agent's own test connection")
-  } finally {
-    link.destroy()
-    await listener.close()
-  }
 }

@@ -21,7 +21,7 @@ import { ControlClient, readEventFiles } from '@baton/zkfc'
 import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { STATE_DIRECTORY, ZKFC_KEYS } from '@baton/zkfc/settings'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, RunFailure, type Address, type Runtime } from '@baton/runtime'
 import { writeMissing } from '../server/ensemble/ensemble-files.ts'
 import { logFields } from '../server/ensemble/log-line.ts'
 import { serverMode } from '../server/ensemble/server-mode.ts'
@@ -30,7 +30,6 @@ import { CONFIGURATION, DIRECTORY_PREFIX } from '../shared/cluster/running-demo.
 import { unreachableMarker, writeFencing } from './demo-fencing.ts'
 import { DemoNetwork } from './demo-network.ts'
 import { freePorts } from './free-ports.ts'
-import { RunFailure } from '../shared/processes/until.ts'
 
 export type NameNodeId = 'nn1' | 'nn2'
 export const NAMENODES: readonly NameNodeId[] = ['nn1', 'nn2']

@@ -4,13 +4,7 @@
  */
 import { HUNG_LIMIT_MS } from './demo-cluster.ts'
 import { ISOLATE, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
-
-export type DrillKind = 'kill' | 'hang' | 'isolate' | 'power-off' | 'switchover'
-/**
- * The kinds of fault that `baton drill` can cause on a real cluster. `power-off` is excluded,
- * because Baton can simulate a power loss only in the demo.
- */
-export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
+import type { DrillKind } from './drill-kinds.ts'
 
 const HANG: TourStep = {
   name: 'active NameNode hangs (SIGSTOP)',

@@ -1,13 +1,7 @@
 import type { ControllerEvent } from '@baton/zkfc'
 import { expect, test } from 'vitest'
-import {
-  exitCodeOf,
-  formatTable,
-  judge,
-  findSessionLosses,
-  formatSummary,
-  type TourFindings,
-} from './demo-report.ts'
+import { exitCodeOf, formatTable, formatSummary } from './demo-report.ts'
+import { judge, findSessionLosses, type TourFindings } from './tour-result.ts'
 
 const base = { nameserviceId: 'demo', namenodeId: 'nn1' }
 

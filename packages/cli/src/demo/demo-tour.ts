@@ -2,7 +2,7 @@
 import { otherThan, SESSION_LEFT_MS_MIN, type NameNodeId } from './demo-cluster.ts'
 import type { Fault } from './measure/gauge.ts'
 import type { DemoActions } from './demo-actions.ts'
-import { time } from './demo-report.ts'
+import { time } from './time-text.ts'
 
 export interface TourStep extends Pick<
   Fault,

@@ -1,9 +1,6 @@
 import { IpcClient } from '@baton/hadoop'
-import { messageOf, type Address, type Runtime } from '@baton/runtime'
+import { messageOf, RunFailure, type Address, type Runtime } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
-import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
-import { EXIT } from '../shared/command-line/exit-codes.ts'
-import type { Invocation } from '../shared/command-line/invocation.ts'
 import {
   DemoCluster,
   JOURNALNODES,
@@ -14,17 +11,19 @@ import {
 } from './demo-cluster.ts'
 import type { NameNodeId } from './demo-cluster.ts'
 import { openControlSocket, type SendReply } from './control-socket.ts'
-import { DEMO_DRILLS, type DrillKind } from './demo-drills.ts'
+import { DEMO_DRILLS } from './demo-drills.ts'
+import type { DrillKind } from './drill-kinds.ts'
 import { DemoActions } from './demo-actions.ts'
-import { formatSummary, formatVerdict, printResult, time, type TourResult } from './demo-report.ts'
-import { TOUR, type TourStep } from './demo-tour.ts'
+import { time } from './time-text.ts'
+import type { TourResult } from './tour-result.ts'
+import type { TourStep } from './demo-tour.ts'
 import type { Fault } from './measure/gauge.ts'
 import { standInNamespace } from './measure/stand-in-namespace.ts'
 import { StateWatch } from './measure/state-watch.ts'
 import { Writer } from './measure/writer.ts'
-import { Narrator } from './narrator.ts'
+import type { Narrator } from './narrator.ts'
 import { openPlayground } from './playground.ts'
-import { RunFailure, until, type Condition } from '../shared/processes/until.ts'
+import { until, type Condition } from '../shared/processes/until.ts'
 
 /*
  * `baton demo` runs three coordination servers, three JournalNodes, two reference NameNodes and two
@@ -39,25 +38,15 @@ import { RunFailure, until, type Condition } from '../shared/processes/until.ts'
  * every process start observes it, so the tour always stops before its files are removed.
  */
 
-export interface DemoOptions {
-  /**
-   * If true, the cluster keeps running after the demo's last step, until the user presses Ctrl-C.
-   */
-  readonly keep?: boolean
-  /**
-   * If true, the result is printed as JSON on standard output, and the demo's progress messages go
-   * to standard error.
-   */
-  readonly json?: boolean
-  /** If true, the controllers' events are printed too. */
-  readonly verbose?: boolean
+export interface DemoPlan {
+  readonly runtime: Runtime
+  /** The command line that starts `baton`. */
+  readonly program: readonly string[]
   readonly tour: readonly TourStep[]
-  /** Formats the result as text. The default is a table of all steps. */
-  readonly summary?: (result: TourResult) => string
-}
-
-interface Flags extends Pick<DemoOptions, 'keep' | 'json' | 'verbose'> {
-  readonly playground?: boolean
+  /** If true, the cluster keeps running after the tour, until the demo is interrupted. */
+  readonly keep: boolean
+  readonly narrator: Narrator
+  readonly onResult: (result: TourResult) => void
 }
 
 const OPENING = `Starting a cluster on this machine: 2 stand-in NameNodes with their failover
@@ -65,30 +54,17 @@ controllers, 3 JournalNodes and 3 coordination servers.
 `
 const DAY_MS = 86_400_000
 
-export function runDemoCommand({ io, options }: Invocation<Flags>): Promise<number> {
-  if (options.playground) return runDemo(io, { ...options, keep: true, tour: [] })
-  const format = options.verbose ? formatSummary : formatVerdict
-  const command = io.env['npm_lifecycle_event'] === 'start' ? 'npm start --' : 'baton demo'
-  const next = options.keep ? '' : `Try it yourself: ${command} --playground`
-  return runDemo(io, { ...options, tour: TOUR, summary: result => `${format(result)}\n${next}` })
-}
-
 /**
- * Runs the demo's steps. The exit code is 0 if all guarantees held, 1 if one was violated, and 130
- * if the demo was interrupted.
+ * Returns the result of the tour, or undefined if the caller has interrupted the demo by aborting
+ * `over`. Rejects with `RunFailure` if a step cannot be completed.
  */
-export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> {
-  const over = new AbortController()
+export async function playDemo(
+  plan: DemoPlan,
+  over: AbortController,
+): Promise<TourResult | undefined> {
+  const { runtime, program, narrator } = plan
   const { signal } = over
-  // This signal handler is never removed. Under npm, Ctrl-C arrives twice because npm forwards it,
-  // and without a handler a late second signal would kill the process.
-  io.onSignal(INTERRUPTS, () => over.abort())
-  const narrator = new Narrator()
-  const write = options.json ? io.stderr : io.stdout
-  narrator.listen({ write, isVerbose: options.verbose === true })
   const onEvent = (event: ControllerEvent): void => narrator.event(event)
-  const runtime = await io.runtime()
-  const { program } = io
   const cluster = await DemoCluster.create({ program, over: signal, onEvent, runtime })
   const lastResort = (): void => {
     over.abort()
@@ -96,15 +72,11 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   }
   process.once('exit', lastResort)
   try {
-    return await play({ io, cluster, runtime, narrator, options, over: signal })
+    return await play({ ...plan, cluster, over: signal })
   } catch (error) {
-    if (signal.aborted) {
-      narrator.say('Interrupted: stopping all processes and removing all files.')
-      return EXIT.interrupted
-    }
-    if (!(error instanceof RunFailure)) throw error
-    io.stderr(`${error.message}\n`)
-    return EXIT.problem
+    if (!signal.aborted) throw error
+    narrator.say('Interrupted: stopping all processes and removing all files.')
+    return undefined
   } finally {
     over.abort()
     await cluster.whenEnded()
@@ -113,18 +85,14 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   }
 }
 
-interface Stage {
-  readonly io: CliIo
+interface Stage extends DemoPlan {
   readonly cluster: DemoCluster
-  readonly runtime: Runtime
-  readonly narrator: Narrator
-  readonly options: DemoOptions
   readonly over: AbortSignal
 }
 
-/** Starts the cluster, runs the demo's steps and prints the result. Rejects if interrupted. */
-async function play(stage: Stage): Promise<number> {
-  const { io, cluster, runtime, narrator, options, over } = stage
+/** Starts the cluster, runs the demo's steps and reports the result. Rejects if interrupted. */
+async function play(stage: Stage): Promise<TourResult> {
+  const { cluster, runtime, narrator, tour, over } = stage
   narrator.say(OPENING)
   await startCluster(stage)
   const watch = new StateWatch({
@@ -137,15 +105,15 @@ async function play(stage: Stage): Promise<number> {
   try {
     const actions = new DemoActions(cluster, { watch, writer, over })
     await actions.untilSettled()
-    if (options.tour.length === 0) {
+    if (tour.length === 0) {
       await actions.untilLeaseHeld()
       await writer.stop()
       return await stayUp(stage, actions)
     }
-    const result = await takeTour(narrator, actions, options.tour)
-    const exitCode = printResult(io, result, options.json === true, options.summary)
-    if (options.keep) await stayUp(stage, actions)
-    return exitCode
+    const result = await takeTour(narrator, actions, tour)
+    stage.onResult(result)
+    if (stage.keep) await stayUp(stage, actions)
+    return result
   } finally {
     writer.close()
     watch.close()
@@ -219,13 +187,13 @@ async function announce(narrator: Narrator, actions: DemoActions, step: TourStep
  * demo is interrupted.
  */
 async function stayUp(stage: Stage, actions: DemoActions): Promise<never> {
-  const { io, cluster, narrator } = stage
+  const { program, cluster, narrator } = stage
   let drillsCount = 0
   await openControlSocket(cluster.directory, async (kind, reply) => {
     drillsCount += 1
     await drillOnce(stage, actions.watch, { kind, reply, prefix: `drill${drillsCount}-` })
   })
-  narrator.say(openPlayground(cluster, io.program))
+  narrator.say(openPlayground(cluster, program))
   for (;;) await actions.quietFor(DAY_MS)
 }
 

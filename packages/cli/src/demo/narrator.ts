@@ -1,5 +1,5 @@
 import { describeEvent, type ControllerEvent } from '@baton/zkfc'
-import { stamped } from './demo-report.ts'
+import { stamped } from './time-text.ts'
 
 interface Reader {
   readonly write: (text: string) => void

@@ -1,5 +1,7 @@
 /** Formats the result of a drill as text. */
-import { moveText, time, type TourResult } from '../demo/demo-report.ts'
+import { moveText } from '../demo/demo-report.ts'
+import { time } from '../demo/time-text.ts'
+import type { TourResult } from '../demo/tour-result.ts'
 
 const WIDTH = 30
 const NOT_REPORTED = "unknown: only Baton's controllers report it"

@@ -5,7 +5,6 @@
  * killed.
  */
 import {
-  confirm,
   CONTROLLER_KEYS,
   getNameNodeIds,
   isLoopbackOrAny,
@@ -14,27 +13,21 @@ import {
   zkfcAddress,
 } from '@baton/hadoop'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
-import type { ClusterDrillKind } from '../demo/demo-drills.ts'
-import { stamped, printResult, type TourResult } from '../demo/demo-report.ts'
-import { RunFailure } from '../shared/processes/until.ts'
-import { runPreflight } from '../switchover/run-preflight.ts'
+import { RunFailure } from '@baton/runtime'
 import type { Preflight } from '@baton/diagnosis/switchover'
-import { renderPreflight } from '../switchover/render-preflight.ts'
-import { moveRole } from '../switchover/move-role.ts'
-import { fetchAllEvents, type Tools } from '../switchover/tools.ts'
-import { EXIT } from '../shared/command-line/exit-codes.ts'
+import type { ClusterDrillKind } from '../demo/drill-kinds.ts'
+import { stamped } from '../demo/time-text.ts'
+import type { TourResult } from '../demo/tour-result.ts'
 import { signalProcess } from '../shared/processes/own-processes.ts'
-import { detectPage } from '../shared/io/text-page.ts'
-import { formatDrillResult } from './card.ts'
 import { Gauge, type Fault } from '../demo/measure/gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
 import { DrillLock } from './only-drill.ts'
 import { buildQuestion } from './question.ts'
-import { Refusal } from './refusal.ts'
+import { Refusal, requireReadiness } from './refusal.ts'
 import { StateWatch } from '../demo/measure/state-watch.ts'
 import { findVictim, Freeze, type Victim } from './victim.ts'
 import { Writer } from '../demo/measure/writer.ts'
+import type { DrillTools } from './drill-tools.ts'
 
 /** The time allowed for the failover. Fencing may have to power off a host first. */
 const TAKE_OVER_MS = 120_000
@@ -45,67 +38,37 @@ const TAKE_OVER_MS = 120_000
 const SETTLE_MS = 2_000
 
 interface Scene {
-  readonly tools: Tools
+  readonly tools: DrillTools
   readonly kind: ClusterDrillKind
   readonly plan: Preflight
   readonly say: (text: string) => void
 }
 
+/**
+ * Returns undefined if the drill was interrupted. Rejects with `Refusal` before it has changed
+ * anything, and with `RunFailure` afterwards.
+ */
 export async function drillCluster(
-  tools: Tools,
+  tools: DrillTools,
   kind: ClusterDrillKind,
-  json: boolean,
-): Promise<number> {
-  const { io } = tools
-  const say = (text: string): void => (json ? io.stderr : io.stdout)(`${text}\n`)
-  try {
-    const { plan, status } = await checkReadiness(tools, say)
-    const scene = { tools, kind, plan, say }
-    const victims = await findVictims(scene)
-    const namespace = await openNamespace(tools, plan.from.id)
-    if (!(await confirm(io, toQuestion(scene, status, victims))))
-      throw new Refusal('you did not agree')
-    const result = await withDrillLock(scene, () => measure(scene, namespace))
-    return result === undefined
-      ? EXIT.interrupted
-      : printResult(io, result, json, formatDrillResult)
-  } catch (error) {
-    if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
-    const isBefore = error instanceof Refusal
-    io.stderr(
-      tools.completeCommands(
-        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`,
-      ),
-    )
-    return EXIT.problem
-  }
+): Promise<TourResult | undefined> {
+  const { plan, status } = await checkReadiness(tools, tools.showPreflight)
+  const scene = { tools, kind, plan, say: tools.say }
+  const victims = await findVictims(scene)
+  const namespace = await openNamespace(tools, plan.from.id)
+  if (!(await tools.confirm(toQuestion(scene, status, victims))))
+    throw new Refusal('you did not agree')
+  return withDrillLock(scene, () => measure(scene, namespace))
 }
 
 async function checkReadiness(
-  tools: Tools,
-  say: (text: string) => void,
+  tools: DrillTools,
+  show: (plan: Preflight) => void,
 ): Promise<{ readonly plan: Preflight; readonly status: NameserviceStatus }> {
-  const { io, nameservice } = tools
-  const { status, plan } = await runPreflight(tools, undefined)
+  const { status, plan } = await tools.runPreflight()
   if ('obstacle' in plan) throw new Refusal(plan.obstacle)
-  for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
-  const { state, isHealthy, id } = plan.to
-  // After a fault, any standby may take over, not only the target of the plan.
-  const [risk] = status.nameNodes.flatMap(({ safeModeRisk }) => safeModeRisk ?? [])
-  if (risk !== undefined) {
-    throw new Refusal(`a failover would end the protection of safe mode: ${risk.text}`)
-  }
-  // A drill needs a stricter check than a planned switchover, because it may kill or suspend the
-  // active NameNode. If the standby then failed to take over, the cluster would have no working
-  // NameNode. So the drill also requires that `baton status` predicts a successful failover.
-  if (status.verdict.outcome !== 'ready' || !plan.isReady) {
-    throw new Refusal('a drill needs a cluster in which a failover would work')
-  }
-  if (state !== 'standby' || isHealthy !== true) {
-    throw new Refusal(
-      `${id} does not report that it is a healthy standby; run this as the NameNodes' user`,
-    )
-  }
+  show(plan)
+  requireReadiness(status, plan)
   return { plan, status }
 }
 
@@ -115,11 +78,11 @@ async function checkReadiness(
  */
 async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victim[]> {
   if (kind === 'switchover') return []
-  const { io, conf, nameservice, runtime } = tools
+  const { conf, nameservice, runtime } = tools
   const { id } = plan.from
   const nameNode = serviceRpcAddress(conf, nameservice, id)
   const ips = await runtime.network.resolve(nameNode.host).catch(() => [])
-  const local = io.localAddresses()
+  const local = tools.localAddresses()
   const isHere = ips.some(ip => local.includes(ip) || isLoopbackOrAny(ip))
   if (!isHere) throw new Refusal(`${id} is active: run this on its host, ${nameNode.host}`)
   const wanted = [
@@ -157,8 +120,7 @@ function toQuestion(
  * the user was asked to confirm.
  */
 async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
-  const { io } = tools
-  const who = `${userName(io)} at ${io.process.host}`
+  const who = `${tools.user} at ${tools.host}`
   const only = await DrillLock.begin(tools, { namenodeId: plan.from.id, who, say })
   try {
     const { plan: again } = await checkReadiness(tools, () => {})
@@ -177,7 +139,7 @@ async function measure(
   { namespace, directory, webOf, clean }: OpenedNamespace,
 ): Promise<TourResult | undefined> {
   const { tools, plan, say } = scene
-  const { io, conf, nameservice, runtime } = tools
+  const { conf, nameservice, runtime } = tools
   const ids = getNameNodeIds(conf, nameservice)
   const startedAt = performance.now()
   const watch = new StateWatch({
@@ -189,14 +151,14 @@ async function measure(
   })
   const writer = new Writer({ namespace, nameNodes: ids, directory })
   try {
-    const result = await unlessInterrupted(io, over => {
-      const gauge = new Gauge({ watch, writer, events: () => fetchAllEvents(tools), over })
+    const result = await tools.unlessInterrupted(over => {
+      const gauge = new Gauge({ watch, writer, events: tools.fetchEvents, over })
       return gauge.measure([() => prepareFault(scene, gauge, watch)], startedAt)
     })
     if (result !== undefined) return result
-    io.stderr(
+    tools.warn(
       tools.completeCommands(
-        `Interrupted: all frozen processes have been resumed. See baton status\n`,
+        'Interrupted: all frozen processes have been resumed. See baton status',
       ),
     )
     return undefined
@@ -233,7 +195,7 @@ async function prepareFault(
       if (kind === 'hang' || kind === 'isolate') freeze = new Freeze(victims, withinMs)
       if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
       if (kind !== 'switchover') return
-      const { error } = await moveRole(tools, { from, to: next })
+      const { error } = await tools.moveRole({ from, to: next })
       if (error !== undefined) throw new RunFailure(`the switchover failed: ${error}`)
     },
     end: () => freeze?.thaw(),

@@ -4,7 +4,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../demo/demo-report.ts'
 import { requestDrill } from '../demo/control-socket.ts'
 import { connectToDemo } from '../shared/cluster/running-demo.ts'
-import { runDemo } from '../demo/demo.ts'
+import { runDemo } from '../demo/run-demo.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -12,7 +12,7 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { formatDrillResult } from './card.ts'
 import { parseDrillKind } from './drill-kind.ts'
 import { DEMO_DRILLS } from '../demo/demo-drills.ts'
-import type { DrillKind } from '../demo/demo-drills.ts'
+import type { DrillKind } from '../demo/drill-kinds.ts'
 
 interface Options {
   readonly json?: true
@@ -45,9 +45,9 @@ async function drillRunning(
         'the host off yourself and look at baton status --watch',
     )
   }
-  const { drillCluster } = await import('./cluster-drill.ts')
+  const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../switchover/tools.ts')
-  return withTools(io, generic, { ns, reason: 'drill' }, tools => drillCluster(tools, kind, json))
+  return withTools(io, generic, { ns, reason: 'drill' }, tools => runOnCluster(tools, kind, json))
 }
 
 /** Runs the drill on the cluster that `baton demo --playground` has left running. */

@@ -1,9 +1,8 @@
 import { CREATOR_ALL_ACL, CreateMode, wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { sleep } from '@baton/runtime'
+import { sleep, minuteText } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
-import { minuteText } from '../shared/command-line/moments.ts'
-import type { Tools } from '../switchover/tools.ts'
+import type { DrillTools } from './drill-tools.ts'
 import { Refusal } from './refusal.ts'
 
 const NAME = 'BatonDrill'
@@ -46,7 +45,7 @@ export class DrillLock {
    * lock, this first waits for the lock to expire, in case that drill was killed.
    */
   static async begin(
-    { conf, runtime, nameservice }: Pick<Tools, 'conf' | 'runtime' | 'nameservice'>,
+    { conf, runtime, nameservice }: Pick<DrillTools, 'conf' | 'runtime' | 'nameservice'>,
     { namenodeId, who, say, freeWithinMs }: Drill,
   ): Promise<DrillLock> {
     const own = promoteKeys(conf, nameservice, namenodeId)

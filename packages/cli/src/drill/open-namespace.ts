@@ -6,8 +6,7 @@ import {
   webUrl,
   type WebEndpoint,
 } from '@baton/hadoop'
-import { userName } from '../shared/io/cli-io.ts'
-import type { Tools } from '../switchover/tools.ts'
+import type { DrillTools } from './drill-tools.ts'
 import { standInNamespace } from '../demo/measure/stand-in-namespace.ts'
 import { Refusal } from './refusal.ts'
 import { WebHdfs } from './web-hdfs.ts'
@@ -28,7 +27,7 @@ export interface OpenedNamespace {
  * `Refusal` if the active NameNode supports neither.
  */
 export async function openNamespace(
-  { io, runtime, conf, nameservice, completeCommands }: Tools,
+  { user, warn, runtime, conf, nameservice, completeCommands }: DrillTools,
   active: string,
 ): Promise<OpenedNamespace> {
   const ids = getNameNodeIds(conf, nameservice)
@@ -37,16 +36,16 @@ export async function openNamespace(
   const hdfs = new WebHdfs({
     access,
     nameNodes: new Map(ids.map(id => [id, webOf(id).url])),
-    user: isKerberosOn(conf) ? undefined : userName(io),
+    user: isKerberosOn(conf) ? undefined : user,
   })
   const problem = await hdfs.probe(active)
   if (problem === undefined) {
     const parent = `/tmp/baton-drill-${runtime.clock.wallTime()}`
     const clean = async (id: string): Promise<void> => {
       if (await hdfs.remove(id, parent)) return
-      io.stderr(
+      warn(
         completeCommands(
-          `${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}\n`,
+          `${parent} could not be removed. Remove it with: hdfs dfs -rm -r ${parent}`,
         ),
       )
     }

@@ -1,7 +1,6 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
-import { askHttp, HttpError, within } from '@baton/runtime'
-import { RunFailure } from '../shared/processes/until.ts'
+import { askHttp, HttpError, within, RunFailure } from '@baton/runtime'
 import type { Namespace } from '../demo/measure/writer.ts'
 
 /** While a write waits, the drill asks this often whether the NameNode is only busy. */

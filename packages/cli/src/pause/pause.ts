@@ -1,6 +1,6 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { commandCompleter, requireOffered } from '@baton/hadoop'
-import { sleep, type Address } from '@baton/runtime'
+import { sleep, minuteText, type Address } from '@baton/runtime'
 import {
   causeOfPause,
   PAUSE_MS_MAX,
@@ -12,7 +12,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { parseDuration, minuteText, parseUpcomingTime } from '../shared/command-line/moments.ts'
+import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { linesText, printJson } from '../shared/io/print.ts'

@@ -1,8 +1,13 @@
 /** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerEvent } from '@baton/zkfc'
-import { judge, findSessionLosses, measurePhases } from '../demo-report.ts'
-import type { StepFindings, TourResult } from '../demo-report.ts'
+import {
+  judge,
+  findSessionLosses,
+  measurePhases,
+  type StepFindings,
+  type TourResult,
+} from '../tour-result.ts'
 import { until, type Condition } from '../../shared/processes/until.ts'
 import type { StateWatch } from './state-watch.ts'
 import type { Writer } from './writer.ts'

@@ -3,10 +3,10 @@
  * a real process with its own files. A server that exits is not restarted, so that users can kill
  * one and watch how the ensemble reacts.
  */
-import { DiskError, formatAddress } from '@baton/runtime'
+import { DiskError, formatAddress, RunFailure } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
-import { RunFailure, until } from '../../shared/processes/until.ts'
+import { until } from '../../shared/processes/until.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import {
   OwnProcesses,

@@ -29,8 +29,3 @@ export function parseUpcomingTime(text: string, nowMs: number): number | undefin
   const found = parseTime(`${new Date(nowMs).toISOString().slice(0, 10)} ${text}`)
   return found === undefined || found > nowMs ? found : found + DAY_MS
 }
-
-/** Formats a time in UTC, as in `2026-12-21 03:00`. */
-export function minuteText(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 16).replace('T', ' ')
-}

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RunFailure } from '@baton/runtime'
 
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000
@@ -8,12 +9,6 @@ const WITHIN_MS = 30_000
  * hold yet, and any other value once it holds.
  */
 export type Condition<T> = () => Promise<T | undefined | false> | T | undefined | false
-
-/**
- * Thrown when a demo, a drill or the start of an ensemble fails. The user sees the message without
- * a stack trace.
- */
-export class RunFailure extends Error {}
 
 /**
  * Polls until `check` returns a value, and returns that value. If `withinMs` passes first, rejects

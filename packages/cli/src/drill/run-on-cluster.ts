@@ -1,0 +1,58 @@
+/** Connects the drill on a real cluster to the terminal, and to the steps of `baton switchover`. */
+import { drillCluster } from './cluster-drill.ts'
+import type { DrillTools } from './drill-tools.ts'
+import { Refusal } from './refusal.ts'
+import type { ClusterDrillKind } from '../demo/drill-kinds.ts'
+import { confirm } from '@baton/hadoop'
+import { RunFailure } from '@baton/runtime'
+import { printResult } from '../demo/demo-report.ts'
+import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
+import { runPreflight } from '../switchover/run-preflight.ts'
+import { renderPreflight } from '../switchover/render-preflight.ts'
+import { moveRole } from '../switchover/move-role.ts'
+import { fetchAllEvents, type Tools } from '../switchover/tools.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { detectPage } from '../shared/io/text-page.ts'
+import { formatDrillResult } from './card.ts'
+
+export async function runOnCluster(
+  tools: Tools,
+  kind: ClusterDrillKind,
+  json: boolean,
+): Promise<number> {
+  const { io } = tools
+  try {
+    const result = await drillCluster(toDrillTools(tools, json), kind)
+    return result === undefined
+      ? EXIT.interrupted
+      : printResult(io, result, json, formatDrillResult)
+  } catch (error) {
+    if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
+    const isBefore = error instanceof Refusal
+    io.stderr(
+      tools.completeCommands(
+        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`,
+      ),
+    )
+    return EXIT.problem
+  }
+}
+
+function toDrillTools(tools: Tools, json: boolean): DrillTools {
+  const { io, nameservice } = tools
+  const say = (line: string): void => (json ? io.stderr : io.stdout)(`${line}\n`)
+  return {
+    ...tools,
+    runPreflight: () => runPreflight(tools, undefined),
+    moveRole: move => moveRole(tools, move),
+    fetchEvents: () => fetchAllEvents(tools),
+    user: userName(io),
+    host: io.process.host,
+    localAddresses: io.localAddresses,
+    say,
+    warn: line => io.stderr(`${line}\n`),
+    showPreflight: plan => renderPreflight(nameservice, plan, detectPage(io)).forEach(say),
+    confirm: question => confirm(io, question),
+    unlessInterrupted: run => unlessInterrupted(io, run),
+  }
+}
