@@ -132,6 +132,7 @@ const NO_NODE = {
     '!node:path',
     '!node:async_hooks',
     '@baton/runtime/node',
+    '@baton/runtime/node/*',
   ],
   message: 'Use Network, Disk, Exec, Clock or Random.',
 }

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import type { ResultPromise } from 'execa'
-import { freePorts } from '../../packages/cli/src/demo/free-ports.ts'
+import { freePorts } from '@baton/runtime/node/free-ports'
 
 export { freePorts }
 

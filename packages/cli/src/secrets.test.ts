@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { run } from '../test/test-io.ts'
-import { freePorts } from './demo/free-ports.ts'
 
 const STORES = fileURLToPath(new URL('../../security/test/key-stores', import.meta.url))
 const SECRET = 'planted'

@@ -1,4 +1,4 @@
-import type { Condition } from '../shared/processes/until.ts'
+import type { Condition } from '@baton/runtime/node/until'
 import { Gauge, type Instruments } from './measure/gauge.ts'
 import type { StateWatch } from './measure/state-watch.ts'
 import { JOURNALNODES, NAMENODES, PATIENCE_MS, SERVERS } from './demo-cluster.ts'

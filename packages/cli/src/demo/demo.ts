@@ -1,6 +1,7 @@
 import { IpcClient } from '@baton/hadoop'
 import { messageOf, RunFailure, type Address, type Runtime } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
+import { until, type Condition } from '@baton/runtime/node/until'
 import {
   DemoCluster,
   JOURNALNODES,
@@ -23,7 +24,6 @@ import { StateWatch } from './measure/state-watch.ts'
 import { Writer } from './measure/writer.ts'
 import type { Narrator } from './narrator.ts'
 import { openPlayground } from './playground.ts'
-import { until, type Condition } from '../shared/processes/until.ts'
 
 /*
  * `baton demo` runs three coordination servers, three JournalNodes, two reference NameNodes and two

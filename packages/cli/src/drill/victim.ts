@@ -4,7 +4,7 @@
  */
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { execa } from 'execa'
-import { signalProcess } from '../shared/processes/own-processes.ts'
+import { signalProcess } from '@baton/runtime/node/own-processes'
 
 export interface Victim {
   readonly pid: number

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { run } from '../../test/test-io.ts'
-import { freePorts } from '../demo/free-ports.ts'
 
 /**
  * A nameservice with no running daemons. The configuration sets every port explicitly, so that the

@@ -5,9 +5,9 @@ import { ZooKeeper } from '@baton/client'
 import { OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { startServer } from '../../test/running-server.ts'
 import { run } from '../../test/test-io.ts'
-import { freePorts } from '../demo/free-ports.ts'
 
 test('a znode with 100,000 children is listed and deleted', async () => {
   const server = await startServer()

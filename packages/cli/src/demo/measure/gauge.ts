@@ -1,6 +1,7 @@
 /** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerEvent } from '@baton/zkfc'
+import { until, type Condition } from '@baton/runtime/node/until'
 import {
   judge,
   findSessionLosses,
@@ -8,7 +9,6 @@ import {
   type StepFindings,
   type TourResult,
 } from '../tour-result.ts'
-import { until, type Condition } from '../../shared/processes/until.ts'
 import type { StateWatch } from './state-watch.ts'
 import type { Writer } from './writer.ts'
 

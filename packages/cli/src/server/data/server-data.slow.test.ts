@@ -6,8 +6,8 @@ import { chown, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { run, type Ran } from '../../../test/test-io.ts'
-import { freePorts } from '../../demo/free-ports.ts'
 
 const SIDS = [1, 2, 3]
 let directory = ''

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { freePorts } from '../../demo/free-ports.ts'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { run, type Ran } from '../../../test/test-io.ts'
 import type { Signal } from '../../shared/io/cli-io.ts'
 

@@ -5,14 +5,10 @@
  */
 import { DiskError, formatAddress, RunFailure } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
+import { until } from '@baton/runtime/node/until'
+import { OwnProcesses, type OwnProcess, type ProcessEnd } from '@baton/runtime/node/own-processes'
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
-import { until } from '../../shared/processes/until.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
-import {
-  OwnProcesses,
-  type OwnProcess,
-  type ProcessEnd,
-} from '../../shared/processes/own-processes.ts'
 import type { EnsembleArguments } from '../server-arguments.ts'
 import { findListenProblem } from '../try-addresses.ts'
 import { EnsembleError, prepareEnsemble, type Member } from './ensemble-files.ts'

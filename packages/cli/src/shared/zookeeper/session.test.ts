@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseZooCfg, startServer } from '@baton/server'
 import { expect, test } from 'vitest'
-import { freePorts } from '../../demo/free-ports.ts'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { ZkSession } from './session.ts'
 
 test('zkcli reports when its connection is lost and restored, and a command waits for the reconnection unless it is interrupted', async () => {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunFailure } from '@baton/runtime'
+import { RunFailure } from '../run-failure.ts'
 
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000

@@ -5,7 +5,7 @@
  * children in order. If the command is killed, the children see their standard input end.
  */
 import { createInterface } from 'node:readline'
-import { childDirectory } from '@baton/runtime/node'
+import { childDirectory } from './child-directory.ts'
 import { execa } from 'execa'
 
 const STOP_WITHIN_MS = 10_000
