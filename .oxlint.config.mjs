@@ -21,6 +21,7 @@ const LAYERS = {
   diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
   setup: ['runtime', 'hadoop', 'server', 'diagnosis'],
   console: ['runtime', 'zkfc', 'diagnosis'],
+  'client-agent': ['hadoop', 'runtime'],
   cli: [
     'runtime',
     'jute',
@@ -34,6 +35,7 @@ const LAYERS = {
     'notifications',
     'diagnosis',
     'setup',
+    'client-agent',
     'console',
   ],
 }
@@ -56,7 +58,7 @@ const FOLDERS = {
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
-const CORES = ['packages/*/src/core/**', 'packages/cli/src/client-agent/reset-decision.ts']
+const CORES = ['packages/*/src/core/**', 'packages/client-agent/src/core/reset-decision.ts']
 
 /**
  * The files that may use Node's I/O and timers directly. All other source files use the interfaces
@@ -216,7 +218,7 @@ const config = {
     },
     {
       files: [
-        'packages/{zkfc,notifications,diagnosis,setup,console,cli}/src/**',
+        'packages/{zkfc,notifications,diagnosis,setup,client-agent,console,cli}/src/**',
         'packages/console/page/**',
       ],
       excludeFiles: [...TESTS, ...PARSERS],

@@ -3,7 +3,7 @@
  * key. This file imports most packages, so it is loaded only after a command has failed.
  */
 import { ZooKeeperError } from '@baton/client'
-import { SocketTableError } from './client-agent/socket-table.ts'
+import { SocketTableError } from '@baton/client-agent'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'

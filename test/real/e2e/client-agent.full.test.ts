@@ -135,7 +135,7 @@ describe.runIf(process.getuid?.() === 0)('baton client-agent', () => {
     const script = `
       import { once } from 'node:events'
       import net from 'node:net'
-      import { openSocketTable } from './packages/cli/src/client-agent/socket-table.ts'
+      import { openSocketTable } from './packages/client-agent/src/node/socket-table.ts'
       const table = await openSocketTable()
       const server = net.createServer(each => each.on('data', () => each.write('abc')))
       await once(server.listen(8020), 'listening')
@@ -155,7 +155,7 @@ describe.runIf(process.getuid?.() === 0)('baton client-agent', () => {
       const script = `
         import { once } from 'node:events'
         import net from 'node:net'
-        import { openSocketTable } from './packages/cli/src/client-agent/socket-table.ts'
+        import { openSocketTable } from './packages/client-agent/src/node/socket-table.ts'
         const table = await openSocketTable()
         await once(net.createServer(each => each.on('error', () => {})).listen(8020), 'listening')
         const connect = async () => {

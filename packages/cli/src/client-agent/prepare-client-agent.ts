@@ -7,9 +7,9 @@ import { addressOf, canonicalHostName, ClientProtocol, ConfigurationError } from
 import { getNameNodeIds, getNameServiceIds, openKerberosService } from '@baton/hadoop'
 import { requireOffered, suffixed, zkfcAddress, type Configuration } from '@baton/hadoop'
 import type { Address, Runtime } from '@baton/runtime'
+import type { AgentOptions } from '@baton/client-agent'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import type { AgentOptions } from './client-agent.ts'
 
 const JOURNALNODE_PORT_DEFAULT = 8485
 

@@ -3,14 +3,18 @@ import { IpcClient } from '@baton/hadoop'
 import { RepeatedWarnings } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
+import {
+  startClientAgent,
+  openSocketTable,
+  SocketTableError,
+  testKernel,
+} from '@baton/client-agent'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { INTERRUPTS, untilSignal, userName } from '../shared/io/cli-io.ts'
-import { startClientAgent } from './client-agent.ts'
 import { prepareClientAgent } from './prepare-client-agent.ts'
-import { openSocketTable, SocketTableError, testKernel } from './socket-table.ts'
 
 interface Options {
   readonly ns?: string

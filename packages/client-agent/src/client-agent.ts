@@ -9,9 +9,13 @@
 import type { ServiceState } from '@baton/hadoop'
 import { formatAddress, isSilence, NetworkError, within } from '@baton/runtime'
 import type { Address, Cancel } from '@baton/runtime'
-import { decideReset, REASONS_TO_KEEP, showsTwoActive } from './reset-decision.ts'
-import type { Evidence } from './reset-decision.ts'
-import type { ListedSocket, SocketTable } from './socket-table.ts'
+import {
+  decideReset,
+  REASONS_TO_KEEP,
+  showsTwoActive,
+  type Evidence,
+} from './core/reset-decision.ts'
+import type { ListedSocket, SocketTable } from './node/socket-table.ts'
 import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
 
 /** A new client is found by two listings and one `SILENCE_MS`, which must fit into a second. */

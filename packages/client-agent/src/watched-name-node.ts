@@ -10,7 +10,7 @@ import {
 import type { IpcClient, IpcErrorCode, ServiceState } from '@baton/hadoop'
 import { ipv6Groups, isSilence, NetworkError } from '@baton/runtime'
 import type { Address, RepeatedWarnings, Runtime } from '@baton/runtime'
-import type { ActivePeriod, ClientSocket } from './reset-decision.ts'
+import type { ActivePeriod, ClientSocket } from './core/reset-decision.ts'
 
 /** A NameNode that has left a request unanswered for this long is worth asking the others about. */
 const OVERDUE_MS = 1_000

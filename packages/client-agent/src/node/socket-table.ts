@@ -9,7 +9,7 @@ import { readdirSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 import { getSystemErrorName } from 'node:util'
 import { messageOf, type Address, type Network } from '@baton/runtime'
-import type { ClientSocket } from './reset-decision.ts'
+import type { ClientSocket } from '../core/reset-decision.ts'
 
 /** The sockets cannot be listed or destroyed on this host. The message says why. */
 export class SocketTableError extends Error {
