@@ -22,6 +22,7 @@ const LAYERS = {
   setup: ['runtime', 'hadoop', 'server', 'diagnosis'],
   console: ['runtime', 'zkfc', 'diagnosis'],
   'client-agent': ['hadoop', 'runtime'],
+  drill: ['client', 'diagnosis', 'hadoop', 'reference-namenode', 'runtime', 'zkfc'],
   cli: [
     'runtime',
     'jute',
@@ -36,6 +37,7 @@ const LAYERS = {
     'diagnosis',
     'setup',
     'client-agent',
+    'drill',
     'console',
   ],
 }
@@ -218,7 +220,7 @@ const config = {
     },
     {
       files: [
-        'packages/{zkfc,notifications,diagnosis,setup,client-agent,console,cli}/src/**',
+        'packages/{zkfc,notifications,diagnosis,setup,client-agent,drill,console,cli}/src/**',
         'packages/console/page/**',
       ],
       excludeFiles: [...TESTS, ...PARSERS],

@@ -1,6 +1,5 @@
 import type { Condition } from '@baton/runtime/node/until'
-import { Gauge, type Instruments } from './measure/gauge.ts'
-import type { StateWatch } from './measure/state-watch.ts'
+import { Gauge, type Instruments, type StateWatch } from '@baton/drill'
 import { JOURNALNODES, NAMENODES, PATIENCE_MS, SERVERS } from './demo-cluster.ts'
 import type { DemoCluster, NameNodeId, ServerName } from './demo-cluster.ts'
 

@@ -2,9 +2,9 @@
  * The faults that `baton drill` can cause on the demo cluster. Each drill has the same form as a
  * step of `baton demo`, and repairs the cluster afterwards.
  */
+import type { DrillKind } from '@baton/drill'
 import { HUNG_LIMIT_MS } from './demo-cluster.ts'
 import { ISOLATE, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
-import type { DrillKind } from './drill-kinds.ts'
 
 const HANG: TourStep = {
   name: 'active NameNode hangs (SIGSTOP)',

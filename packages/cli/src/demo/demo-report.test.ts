@@ -1,7 +1,7 @@
 import type { ControllerEvent } from '@baton/zkfc'
 import { expect, test } from 'vitest'
+import { judge, findSessionLosses, type TourFindings } from '@baton/drill'
 import { exitCodeOf, formatTable, formatSummary } from './demo-report.ts'
-import { judge, findSessionLosses, type TourFindings } from './tour-result.ts'
 
 const base = { nameserviceId: 'demo', namenodeId: 'nn1' }
 

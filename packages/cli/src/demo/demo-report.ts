@@ -1,9 +1,8 @@
 import { maxOf } from '@baton/runtime'
+import { time, type TourResult, type TourRow } from '@baton/drill'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
-import { time } from './time-text.ts'
-import type { TourResult, TourRow } from './tour-result.ts'
 
 export function exitCodeOf({ broken }: Pick<TourResult, 'broken'>): number {
   return broken.length === 0 ? 0 : 1

@@ -1,8 +1,7 @@
 /** The steps of `baton demo`. Each line that they print fits into 80 columns. */
+import { time, type Fault } from '@baton/drill'
 import { otherThan, SESSION_LEFT_MS_MIN, type NameNodeId } from './demo-cluster.ts'
-import type { Fault } from './measure/gauge.ts'
 import type { DemoActions } from './demo-actions.ts'
-import { time } from './time-text.ts'
 
 export interface TourStep extends Pick<
   Fault,

@@ -3,6 +3,15 @@ import { messageOf, RunFailure, type Address, type Runtime } from '@baton/runtim
 import type { ControllerEvent } from '@baton/zkfc'
 import { until, type Condition } from '@baton/runtime/node/until'
 import {
+  time,
+  standInNamespace,
+  StateWatch,
+  Writer,
+  type DrillKind,
+  type TourResult,
+  type Fault,
+} from '@baton/drill'
+import {
   DemoCluster,
   JOURNALNODES,
   NAMENODES,
@@ -13,15 +22,8 @@ import {
 import type { NameNodeId } from './demo-cluster.ts'
 import { openControlSocket, type SendReply } from './control-socket.ts'
 import { DEMO_DRILLS } from './demo-drills.ts'
-import type { DrillKind } from './drill-kinds.ts'
 import { DemoActions } from './demo-actions.ts'
-import { time } from './time-text.ts'
-import type { TourResult } from './tour-result.ts'
 import type { TourStep } from './demo-tour.ts'
-import type { Fault } from './measure/gauge.ts'
-import { standInNamespace } from './measure/stand-in-namespace.ts'
-import { StateWatch } from './measure/state-watch.ts'
-import { Writer } from './measure/writer.ts'
 import type { Narrator } from './narrator.ts'
 import { openPlayground } from './playground.ts'
 

@@ -1,5 +1,5 @@
 import { describeEvent, type ControllerEvent } from '@baton/zkfc'
-import { stamped } from './time-text.ts'
+import { stamped } from '@baton/drill'
 
 interface Reader {
   readonly write: (text: string) => void

@@ -1,7 +1,6 @@
 /** Formats the result of a drill as text. */
+import { time, type TourResult } from '@baton/drill'
 import { moveText } from '../demo/demo-report.ts'
-import { time } from '../demo/time-text.ts'
-import type { TourResult } from '../demo/tour-result.ts'
 
 const WIDTH = 30
 const NOT_REPORTED = "unknown: only Baton's controllers report it"

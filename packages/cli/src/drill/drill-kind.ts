@@ -1,4 +1,4 @@
-import type { DrillKind } from '../demo/drill-kinds.ts'
+import type { DrillKind } from '@baton/drill'
 import { UsageError } from '../shared/command-line/errors.ts'
 
 export const DRILL_KINDS: readonly DrillKind[] = [

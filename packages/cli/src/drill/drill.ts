@@ -1,5 +1,6 @@
 /** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
 import type { Socket } from 'node:net'
+import type { DrillKind } from '@baton/drill'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../demo/demo-report.ts'
 import { requestDrill } from '../demo/control-socket.ts'
@@ -12,7 +13,6 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { formatDrillResult } from './card.ts'
 import { parseDrillKind } from './drill-kind.ts'
 import { DEMO_DRILLS } from '../demo/demo-drills.ts'
-import type { DrillKind } from '../demo/drill-kinds.ts'
 
 interface Options {
   readonly json?: true

@@ -1,8 +1,6 @@
 /** Connects the drill on a real cluster to the terminal, and to the steps of `baton switchover`. */
-import { drillCluster } from './cluster-drill.ts'
-import type { DrillTools } from './drill-tools.ts'
-import { Refusal } from './refusal.ts'
-import type { ClusterDrillKind } from '../demo/drill-kinds.ts'
+import { drillCluster, Refusal, type DrillTools } from '@baton/drill/cluster'
+import type { ClusterDrillKind } from '@baton/drill'
 import { confirm } from '@baton/hadoop'
 import { RunFailure } from '@baton/runtime'
 import { printResult } from '../demo/demo-report.ts'

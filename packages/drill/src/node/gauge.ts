@@ -8,8 +8,8 @@ import {
   measurePhases,
   type StepFindings,
   type TourResult,
-} from '../tour-result.ts'
-import type { StateWatch } from './state-watch.ts'
+} from '../core/tour-result.ts'
+import type { StateWatch } from '../state-watch.ts'
 import type { Writer } from './writer.ts'
 
 const FLOWING_MS = 150

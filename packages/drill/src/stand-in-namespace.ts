@@ -1,7 +1,7 @@
 import { IpcClient } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
 import { within, type Address, type Runtime } from '@baton/runtime'
-import type { Namespace } from './writer.ts'
+import type { Namespace } from './node/writer.ts'
 
 const CALL = { rpcTimeoutMs: 60_000, connectTimeoutMs: 60_000 }
 /** How long the client waits for a write at least, before it tries another NameNode. */

@@ -2,7 +2,7 @@ import { CreateMode, ZooKeeper } from '@baton/client'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { startServer } from '../../test/running-server.ts'
+import { startServer } from '../../cli/test/running-server.ts'
 import { DrillLock } from './only-drill.ts'
 
 const PATH = '/hadoop-ha/ns/BatonDrill'

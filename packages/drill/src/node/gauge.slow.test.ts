@@ -2,7 +2,7 @@ import type { IpcClient } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import { Gauge, type Fault } from './gauge.ts'
-import { StateWatch } from './state-watch.ts'
+import { StateWatch } from '../state-watch.ts'
 import { Writer } from './writer.ts'
 
 const IDS = ['nn1', 'nn2', 'nn3']

@@ -3,8 +3,8 @@ import { CONTROLLER_KEYS, type Configuration } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
 import { FENCING_METHODS_KEY, parseFencingMethods, shownCommand } from '@baton/zkfc'
 import { limitsOfHang, ZKFC_KEYS } from '@baton/zkfc/settings'
-import type { ClusterDrillKind } from '../demo/drill-kinds.ts'
-import type { Victim } from './victim.ts'
+import type { ClusterDrillKind } from './drill-kinds.ts'
+import type { Victim } from '../node/victim.ts'
 
 export interface DrillPlan {
   readonly kind: ClusterDrillKind

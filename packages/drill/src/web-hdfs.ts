@@ -1,7 +1,7 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
 import { askHttp, HttpError, within, RunFailure } from '@baton/runtime'
-import type { Namespace } from '../demo/measure/writer.ts'
+import type { Namespace } from './node/writer.ts'
 
 /** While a write waits, the drill asks this often whether the NameNode is only busy. */
 const WRITE_MS = 1_000

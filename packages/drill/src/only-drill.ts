@@ -3,7 +3,7 @@ import { sleep, minuteText } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
 import type { DrillTools } from './drill-tools.ts'
-import { Refusal } from './refusal.ts'
+import { Refusal } from './core/refusal.ts'
 
 const NAME = 'BatonDrill'
 const WITHIN_MS = 5_000

@@ -7,10 +7,10 @@ import {
   type WebEndpoint,
 } from '@baton/hadoop'
 import type { DrillTools } from './drill-tools.ts'
-import { standInNamespace } from '../demo/measure/stand-in-namespace.ts'
-import { Refusal } from './refusal.ts'
+import { standInNamespace } from './stand-in-namespace.ts'
+import { Refusal } from './core/refusal.ts'
 import { WebHdfs } from './web-hdfs.ts'
-import type { Namespace } from '../demo/measure/writer.ts'
+import type { Namespace } from './node/writer.ts'
 
 export interface OpenedNamespace {
   readonly namespace: Namespace
