@@ -23,6 +23,7 @@ const LAYERS = {
   console: ['runtime', 'zkfc', 'diagnosis'],
   'client-agent': ['hadoop', 'runtime'],
   drill: ['client', 'diagnosis', 'hadoop', 'reference-namenode', 'runtime', 'zkfc'],
+  demo: ['client', 'drill', 'hadoop', 'runtime', 'server', 'zkfc'],
   cli: [
     'runtime',
     'jute',
@@ -38,6 +39,7 @@ const LAYERS = {
     'setup',
     'client-agent',
     'drill',
+    'demo',
     'console',
   ],
 }
@@ -56,6 +58,7 @@ const FOLDERS = {
   notifications: 'core',
   diagnosis: 'core status',
   console: 'web',
+  demo: 'ensemble',
   cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check',
 }
 
@@ -220,7 +223,7 @@ const config = {
     },
     {
       files: [
-        'packages/{zkfc,notifications,diagnosis,setup,client-agent,drill,console,cli}/src/**',
+        'packages/{zkfc,notifications,diagnosis,setup,client-agent,drill,demo,console,cli}/src/**',
         'packages/console/page/**',
       ],
       excludeFiles: [...TESTS, ...PARSERS],

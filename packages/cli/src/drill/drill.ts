@@ -1,10 +1,10 @@
 /** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
 import type { Socket } from 'node:net'
 import type { DrillKind } from '@baton/drill'
+import { requestDrill, DEMO_DRILLS } from '@baton/demo'
+import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../demo/demo-report.ts'
-import { requestDrill } from '../demo/control-socket.ts'
-import { connectToDemo } from '../shared/cluster/running-demo.ts'
 import { runDemo } from '../demo/run-demo.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -12,7 +12,6 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { formatDrillResult } from './card.ts'
 import { parseDrillKind } from './drill-kind.ts'
-import { DEMO_DRILLS } from '../demo/demo-drills.ts'
 
 interface Options {
   readonly json?: true

@@ -15,8 +15,8 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { limitLookups } from '@baton/runtime'
+import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { startInDemo } from '../shared/cluster/running-demo.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 
 /** How long all lookups together may delay the first status. */

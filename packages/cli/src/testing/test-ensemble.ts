@@ -11,8 +11,7 @@ import {
 } from '@baton/server'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { until } from '@baton/runtime/node/until'
-import { writeMissing } from '../server/ensemble/ensemble-files.ts'
-import { serverMode } from '../server/ensemble/server-mode.ts'
+import { writeMissing, serverMode } from '@baton/demo/ensemble'
 
 const HOST = '127.0.0.1'
 /** A test's data need not survive a power failure, and all its clients have one address. */

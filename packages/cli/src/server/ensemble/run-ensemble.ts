@@ -7,13 +7,17 @@ import { DiskError, formatAddress, RunFailure } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
 import { until } from '@baton/runtime/node/until'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '@baton/runtime/node/own-processes'
+import {
+  EnsembleError,
+  prepareEnsemble,
+  describeLogLine,
+  serverMode,
+  type Member,
+} from '@baton/demo/ensemble'
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import type { EnsembleArguments } from '../server-arguments.ts'
 import { findListenProblem } from '../try-addresses.ts'
-import { EnsembleError, prepareEnsemble, type Member } from './ensemble-files.ts'
-import { describeLogLine } from './log-line.ts'
-import { serverMode } from './server-mode.ts'
 
 const SERVE_WITHIN_MS = 60_000
 const LOCK_FILE = 'baton-ensemble.lock'

@@ -2,11 +2,11 @@ import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@bat
 import type { Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
+import { connectToDemo } from '@baton/demo/running'
+import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { findInstalledConfiguration, SITE_FILES } from './installed-configuration.ts'
-import { connectToDemo } from './running-demo.ts'
-import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 
 type Named = Pick<GenericOptions, 'conf' | 'overrides'>
 type Warn = (text: string, problem: ConfigurationProblem) => void

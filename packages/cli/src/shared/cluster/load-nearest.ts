@@ -1,8 +1,8 @@
 import type { Configuration } from '@baton/hadoop'
+import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { missingConfigurationHint, loadConfiguration } from './load-configuration.ts'
-import { connectToDemo } from './running-demo.ts'
 
 /**
  * Like `loadConfiguration`, but falls back to the configuration of a demo that is running on this

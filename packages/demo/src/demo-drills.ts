@@ -3,7 +3,7 @@
  * step of `baton demo`, and repairs the cluster afterwards.
  */
 import type { DrillKind } from '@baton/drill'
-import { HUNG_LIMIT_MS } from './demo-cluster.ts'
+import { HUNG_LIMIT_MS } from './node/demo-cluster.ts'
 import { ISOLATE, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
 const HANG: TourStep = {

@@ -21,10 +21,10 @@ import {
 } from './demo-cluster.ts'
 import type { NameNodeId } from './demo-cluster.ts'
 import { openControlSocket, type SendReply } from './control-socket.ts'
-import { DEMO_DRILLS } from './demo-drills.ts'
+import { DEMO_DRILLS } from '../demo-drills.ts'
 import { DemoActions } from './demo-actions.ts'
-import type { TourStep } from './demo-tour.ts'
-import type { Narrator } from './narrator.ts'
+import type { TourStep } from '../demo-tour.ts'
+import type { Narrator } from '../narrator.ts'
 import { openPlayground } from './playground.ts'
 
 /*

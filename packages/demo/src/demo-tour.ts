@@ -1,7 +1,7 @@
 /** The steps of `baton demo`. Each line that they print fits into 80 columns. */
 import { time, type Fault } from '@baton/drill'
-import { otherThan, SESSION_LEFT_MS_MIN, type NameNodeId } from './demo-cluster.ts'
-import type { DemoActions } from './demo-actions.ts'
+import { otherThan, SESSION_LEFT_MS_MIN, type NameNodeId } from './node/demo-cluster.ts'
+import type { DemoActions } from './node/demo-actions.ts'
 
 export interface TourStep extends Pick<
   Fault,

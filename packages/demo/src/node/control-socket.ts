@@ -8,7 +8,7 @@ import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { DrillKind, TourResult } from '@baton/drill'
-import { SOCKET } from '../shared/cluster/running-demo.ts'
+import { SOCKET } from './running-demo.ts'
 
 /** The result of a drill, or the reason why the demo did not run it. */
 type DrillEnd = { readonly result: TourResult } | { readonly refused: string }

@@ -1,0 +1,5 @@
+export { DEMO_DRILLS } from './demo-drills.ts'
+export { TOUR, type TourStep } from './demo-tour.ts'
+export { Narrator } from './narrator.ts'
+export { requestDrill } from './node/control-socket.ts'
+export { playDemo } from './node/demo.ts'
