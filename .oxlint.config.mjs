@@ -22,6 +22,7 @@ const LAYERS = {
   setup: ['runtime', 'hadoop', 'server', 'diagnosis'],
   console: ['runtime', 'zkfc', 'diagnosis'],
   'client-agent': ['hadoop', 'runtime'],
+  // The drill runs on real clusters, so it must never depend on the demo.
   drill: ['client', 'diagnosis', 'hadoop', 'reference-namenode', 'runtime', 'zkfc'],
   demo: ['client', 'drill', 'hadoop', 'runtime', 'server', 'zkfc'],
   cli: [
@@ -63,7 +64,7 @@ const FOLDERS = {
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
-const CORES = ['packages/*/src/core/**', 'packages/client-agent/src/core/reset-decision.ts']
+const CORES = ['packages/*/src/core/**']
 
 /**
  * The files that may use Node's I/O and timers directly. All other source files use the interfaces
