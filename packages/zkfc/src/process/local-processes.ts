@@ -141,6 +141,7 @@ export class ProcessScan implements LocalProcesses {
   /** The process that was found last, and the inodes of its listening sockets. */
   #owner: { readonly identity: ProcessIdentity; readonly inodes: readonly string[] } | undefined
   #stopCheck: StopCheck | undefined
+  #bootId: string | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -284,8 +285,8 @@ export class ProcessScan implements LocalProcesses {
     try {
       const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
       if (stat === undefined) return 'refused'
-      const isSameBoot = this.#proc.readNow(BOOT_ID).trim() === bootId
-      if (!isSameBoot || stat.startTicks !== startTicks) return 'gone'
+      this.#bootId ??= this.#proc.readNow(BOOT_ID).trim()
+      if (this.#bootId !== bootId || stat.startTicks !== startTicks) return 'gone'
       if (stat.state !== 'Z') return stat
       // A process that has exited stays in /proc until its parent collects the exit code.
       const hasEnded = (thread: string) => threadStateNow(this.#proc, pid, thread) === undefined

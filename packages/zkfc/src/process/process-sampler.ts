@@ -84,7 +84,7 @@ export class ProcessSampler {
       diskWaits: namesOf(({ isDisk }) => isDisk),
       requestDiskWaits: namesOf(({ isDisk, isRequest }) => isDisk && isRequest),
       ...(withHandlers && { handlerWaits: namesOf(({ isDisk }) => !isDisk) }),
-      disks: counts.split('\n').flatMap(line => diskIn(line, disks)),
+      disks: [...disks].flatMap(name => diskIn(counts, name)),
     }
   }
 
@@ -109,13 +109,13 @@ function attachSocket(pid: number): string {
 }
 
 /**
- * Parses a line of /proc/diskstats. It uses the fields 1, 5, 9, 12 and 16, which the kernel's
+ * Finds a disk in /proc/diskstats. It uses the fields 1, 5, 9, 12 and 16, which the kernel's
  * `Documentation/admin-guide/iostats.rst` describes.
  */
-function diskIn(line: string, wanted: ReadonlySet<string>): ProcessSample['disks'] {
-  const [major, minor, , ...counts] = line.trim().split(/\s+/)
-  const name = `${major}:${minor}`
-  if (!wanted.has(name)) return []
+function diskIn(table: string, name: string): ProcessSample['disks'] {
+  const line = new RegExp(`^ *${name.replace(':', ' +')} +\\S+ +(.*)`, 'm').exec(table)?.[1]
+  if (line === undefined) return []
+  const counts = line.split(/\s+/)
   const at = (field: number): number => Number(counts[field - 1] ?? 0)
   return [{ name, finishedCount: at(1) + at(5) + at(12) + at(16), waitingCount: at(9) }]
 }

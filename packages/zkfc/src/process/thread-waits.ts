@@ -16,6 +16,8 @@ const ROLES = [
 ] as const
 type Role = (typeof ROLES)[number][0] | 'other'
 
+const roleIn = (stat: string): Role => ROLES.find(([, name]) => name.test(stat))?.[0] ?? 'other'
+
 const THREADS_PER_TURN = 32
 
 export interface Wait {
@@ -37,6 +39,7 @@ export class ThreadWaits {
   readonly #folder: string
   /** A role is undefined after the first sight, when a thread may still have its parent's name. */
   #roles: ReadonlyMap<string, Role | undefined> = new Map()
+  #editLog: string | undefined
 
   constructor(proc: ProcReader, pid: number) {
     this.#proc = proc
@@ -45,6 +48,8 @@ export class ThreadWaits {
 
   async read(withHandlers: boolean): Promise<readonly Wait[]> {
     const isWanted = (role: Role): boolean => (withHandlers ? role !== 'other' : role === 'editLog')
+    const ofEditLog = withHandlers ? undefined : this.#readKnownEditLog()
+    if (ofEditLog !== undefined) return ofEditLog
     const roles = new Map<string, Role | undefined>()
     const waits: Wait[] = []
     let readCount = 0
@@ -54,13 +59,23 @@ export class ThreadWaits {
       if (known !== undefined && !isWanted(known)) continue
       if (++readCount % THREADS_PER_TURN === 0) await this.#proc.nextTurn()
       const stat = this.#read(thread, 'stat') ?? ''
-      const role = ROLES.find(([, name]) => name.test(stat))?.[0] ?? 'other'
+      const role = roleIn(stat)
       if (this.#roles.has(thread)) roles.set(thread, role)
       const wait = isWanted(role) ? this.#waitOf(thread, role, parseStat(stat)?.state) : undefined
       if (wait !== undefined) waits.push(wait)
     }
     this.#roles = roles
+    this.#editLog = [...roles].find(([, role]) => role === 'editLog')?.[0]
     return waits
+  }
+
+  /** Listing the threads is costly. Returns undefined if that is needed to find the right one. */
+  #readKnownEditLog(): readonly Wait[] | undefined {
+    if (this.#editLog === undefined) return undefined
+    const stat = this.#read(this.#editLog, 'stat') ?? ''
+    if (roleIn(stat) !== 'editLog') return undefined
+    const wait = this.#waitOf(this.#editLog, 'editLog', parseStat(stat)?.state)
+    return wait ? [wait] : []
   }
 
   #waitOf(thread: string, role: Role, state: string | undefined): Wait | undefined {
