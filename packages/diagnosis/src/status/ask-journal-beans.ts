@@ -24,6 +24,7 @@ export async function askJournalBeans(
     lastWrittenTxid: numberOf('LastWrittenTxId'),
     batchCount: numberOf('BatchesWritten'),
     writerEpoch: numberOf('LastWriterEpoch'),
+    lagCount: Number(journal['CurrentLagTxns'] ?? 0),
     isDiskFull: journal['DiskFull'] === 1,
     areTicketsOverdue: journal['TicketsOverdue'] === 1,
     isWebUnprotected: journal['WebUnprotected'] === 1,

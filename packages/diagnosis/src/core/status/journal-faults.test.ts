@@ -7,15 +7,17 @@ const told = value => ({ kind: 'answered', value })
 function sample({
   lastTxid = 9,
   epoch = 2,
+  committedTxid = 0,
   isInProgress = true,
   isDiskHung = false,
   ...beans
 } = {}) {
   const usual = { namespaces: [OURS], lastWrittenTxid: lastTxid, batchCount: 4, writerEpoch: 2 }
   const jmx = told({ ...usual, isDiskFull: false, ...beans })
-  return told({ lastTxid, epoch, committedTxid: 0, isInProgress, isDiskHung, beans: jmx })
+  return told({ lastTxid, epoch, committedTxid, isInProgress, isDiskHung, beans: jmx })
 }
 
+const AT_START = { batchCount: 0, lastWrittenTxid: 0, lagCount: 6, committedTxid: 6 }
 const OTHER = { namespaces: [{ clusterId: 'c2', namespaceId: 7 }], lastTxid: 500 }
 
 test.each([
@@ -37,8 +39,9 @@ test.each([
   ['was restarted while no NameNode is active', { batchCount: 0 }, { isActive: false }, []],
   ['was restarted between two segments', { batchCount: 0, isInProgress: false }, {}, []],
   ['has written since it cached its metrics', { batchCount: 0, lastWrittenTxid: 7 }, {}, []],
-  ['cached its metrics at its start', { batchCount: 0, lastWrittenTxid: 0 }, {}, ['restarted']],
-  ['got a new writer since then', { batchCount: 0, lastWrittenTxid: 0, epoch: 3 }, {}, []],
+  ['cached its metrics at its start', AT_START, {}, ['restarted']],
+  ['has begun a new segment since then', { ...AT_START, committedTxid: 8 }, {}, []],
+  ['got a new writer since then', { ...AT_START, epoch: 3 }, {}, []],
   ['has promised a newer epoch', { epoch: 3 }, {}, ['newerEpoch']],
   ['lacks committed edits', { lastTxid: 8 }, {}, ['outOfSync']],
   ['has an edit that is not committed yet', { lastTxid: 10 }, {}, []],
@@ -55,15 +58,4 @@ test('a JournalNode that lags but still takes edits counts for the majority', ()
   const others = ['jn1', 'jn2'].map(address => ({ address, first: sample(), last: sample() }))
   const [judged] = judgeJournalNodes([slow, ...others], { namespace: OURS, isActive: true })
   expect(judged?.answer).toMatchObject({ value: { isBehind: true, faults: [] } })
-})
-
-test('a JournalNode that takes edits has rejoined, even if its metrics date from its start', () => {
-  const [first, last] = [9, 10].map(lastTxid =>
-    sample({ lastTxid, batchCount: 0, lastWrittenTxid: 0 }),
-  )
-  const judged = judgeJournalNodes([{ address: 'jn0', first, last }], {
-    namespace: OURS,
-    isActive: true,
-  })
-  expect(judged.map(faultsOf)).toEqual([[]])
 })

@@ -57,7 +57,7 @@ export interface JournalSample extends Omit<JournalFacts, 'isBehind' | 'faults'>
   readonly beans: Answer<JournalBeans>
 }
 
-/** The values that only `/jmx` has. Hadoop caches all but `namespaces` for up to ten seconds. */
+/** The values that only `/jmx` has. Hadoop caches all but `namespaces` for a period of its metrics. */
 export interface JournalBeans {
   /** The namespaces of all formatted journals of the JournalNode. Empty if it does not say. */
   readonly namespaces: readonly Namespace[]
@@ -65,6 +65,8 @@ export interface JournalBeans {
   /** The number of batches of edits that the JournalNode has written since its start. */
   readonly batchCount: number
   readonly writerEpoch: number
+  /** By how much the committed txid exceeds `lastWrittenTxid`. */
+  readonly lagCount: number
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
   readonly isWebUnprotected?: boolean
@@ -108,11 +110,13 @@ export function judgeJournalNodes(
     const jmx = valueOf(beans)
     // The cached values are still true if the JournalNode has written nothing since.
     const isIdle = isActive && jmx?.lastWrittenTxid === lastTxid
-    // Hadoop first fills its cache before it has scanned the segments, with the txid 0. Unless a new
-    // writer or an edit has come since, assume that the JournalNode is still outside the segment.
-    const hasWritten = lastTxid > (valueOf(first)?.lastTxid ?? lastTxid)
+    // Hadoop first fills its cache before it has scanned the segments, with the txid 0. The lag is
+    // then the committed txid of that moment, which a new segment or any other edit would have raised.
     const isJustOpened =
-      isActive && !hasWritten && jmx?.lastWrittenTxid === 0 && epoch === jmx.writerEpoch
+      isActive &&
+      jmx?.lastWrittenTxid === 0 &&
+      sample.committedTxid <= jmx.lagCount &&
+      epoch === jmx.writerEpoch
     const found: Readonly<Record<JournalFault, boolean>> = {
       diskHung: sample.isDiskHung,
       otherCluster: isForeign(sample),
