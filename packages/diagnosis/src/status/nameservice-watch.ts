@@ -58,7 +58,7 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
-import { RemoteStalls } from './remote-stalls.ts'
+import { needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
@@ -321,17 +321,22 @@ export class NameserviceWatch {
     const report = reportOf(controller)
     const target = this.#parts.find(part => part.target.namenodeId === id)?.target
     const mayCollect = isLate(status) && controller?.answer.kind === 'answered'
-    // Even an earlier controller may freeze its NameNode, and would take our unread call for a client's.
-    if (report || !target || this.#isClosed || !(status.kind === 'answered' || mayCollect)) {
+    const isNeeded =
+      (status.kind === 'answered' || mayCollect) && (!report || needsObserver(report))
+    if (!isNeeded || !target || this.#isClosed) {
       this.#stalls.get(id)?.close()
       this.#stalls.delete(id)
       return { ...node, service: report?.service }
     }
     const { client: ipc, web: access } = this.#tools
     const { runtime } = this.#options
+    const mayObserve = async (): Promise<boolean> => {
+      const reply = await this.#control.getControllerStatus(target.zkfcAddress)
+      return reply.kind === 'answered' && needsObserver(reply.value)
+    }
+    const options = { runtime, ipc, target, web: { access, url: target.web }, mayDump }
     const stalls =
-      this.#stalls.get(id) ??
-      new RemoteStalls({ runtime, ipc, target, web: { access, url: target.web }, mayDump })
+      this.#stalls.get(id) ?? new RemoteStalls({ ...options, ...(report && { mayObserve }) })
     this.#stalls.set(id, stalls)
     return {
       ...node,

@@ -13,35 +13,84 @@ const clock = {
 const DROPPED = new NetworkError('ETIMEDOUT', '')
 const fails = (ms, error) => () => sleep(clock, ms).then(() => Promise.reject(error))
 const rpc = ms => async () => ({ call: () => sleep(clock, ms), close() {}, destroy() {} })
-const web = ms => async () => ({
-  send() {
-    clock.after(ms, () => this.onData(Buffer.from('HTTP/1.1 404 \r\nContent-Length: 0\r\n\r\n')))
-  },
-  resume() {},
-  destroy() {},
-})
+const web =
+  (ms, bean = {}, properties = []) =>
+  async () => ({
+    send() {
+      const body = JSON.stringify({ beans: [bean], properties })
+      const answer = `HTTP/1.1 200 \r\nContent-Length: ${body.length}\r\n\r\n${body}`
+      clock.after(ms, () => this.onData(Buffer.from(answer)))
+    },
+    resume() {},
+    destroy() {},
+  })
+const HIDDEN_RPC = fails(2000, new IpcError('connectTimeout', {}, '', { cause: DROPPED }))
+const HIDDEN_WEB = fails(10_000, DROPPED)
+const STUCK = rpc(600_000)
+
+function observe(
+  open,
+  connect,
+  { poll = fails(1000, new IpcError('timeout', {}, '')), ...more } = {},
+) {
+  vi.useFakeTimers({ now: 0 })
+  const [address, healthAddress] = [{ port: 8020 }, { port: 8021 }]
+  const stalls = new RemoteStalls({
+    runtime: { clock, logger },
+    ipc: { open, poll },
+    target: { conf: Configuration.fromEntries([]), address, healthAddress },
+    web: { access: { clock, network: { connect } }, url: 'http://nn1' },
+    ...more,
+  })
+  onTestFinished(() => {
+    stalls.close()
+    vi.useRealTimers()
+  })
+  return stalls
+}
 
 test.each([
   ['all ports answer', rpc(1), web(1), 0],
-  [
-    "a firewall hides the clients' port",
-    fails(2000, new IpcError('connectTimeout', {}, '', { cause: DROPPED })),
-    web(1),
-    2,
-  ],
-  ['a firewall hides the web port', rpc(1), fails(10_000, DROPPED), 2],
-  ['calls are slow too, as between collections', rpc(600), fails(10_000, DROPPED), 10],
+  ["a firewall hides the clients' port", HIDDEN_RPC, web(1), 2],
+  ['a firewall hides the web port', rpc(1), HIDDEN_WEB, 2],
+  ['calls are slow too, as between collections', rpc(600), HIDDEN_WEB, 10],
 ])('status waits no longer than it must if %s', async (_, open, connect, seconds) => {
-  vi.useFakeTimers({ now: 0 })
-  onTestFinished(() => void vi.useRealTimers())
-  const stalls = new RemoteStalls({
-    runtime: { clock, logger },
-    ipc: { open },
-    target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
-    web: { access: { clock, network: { connect } }, url: 'http://nn1' },
-  })
+  const stalls = observe(open, connect)
   const asked = stalls.ask(true, true).then(({ stall }) => [stall, Math.round(clock.now() / 1000)])
   await vi.advanceTimersByTimeAsync(30_000)
-  stalls.close()
   expect(await asked).toEqual([null, seconds])
+})
+
+/** The first connection falls silent after one answer. Later ones come from `open`. */
+function silentThen(open) {
+  const call = vi.fn(() => new Promise(() => {})).mockResolvedValueOnce({})
+  return vi.fn(open).mockResolvedValueOnce({ call, close() {}, destroy() {} })
+}
+const UNSYNCED = {
+  JournalTransactionInfo: 'LastAppliedOrWrittenTxId: 8',
+  NameJournalStatus: 'Written txid 7',
+}
+const unsynced = value => web(1, UNSYNCED, [{ key: 'dfs.namenode.edits.asynclogging', value }])
+
+test.each([
+  ['none', 'a firewall drops the open connection', silentThen(rpc(1)), web(1)],
+  ['none', 'a firewall begins to hide the port', silentThen(HIDDEN_RPC), web(1)],
+  ['unknown', 'a second connection waits too', silentThen(STUCK), web(1)],
+  ['unknown', 'the backlog is full', HIDDEN_RPC, web(1, { CallQueueLength: 1000 })],
+  ['unknown', 'only the service port answers', STUCK, HIDDEN_WEB, { poll: async () => ({}) }],
+  ['none', 'no port answers', STUCK, HIDDEN_WEB],
+  [
+    'none',
+    'its controller has frozen the NameNode',
+    STUCK,
+    web(1),
+    { mayObserve: async () => false },
+  ],
+  ['editLogSync', 'an edit stays unsynced', rpc(1), unsynced('true')],
+  ['none', 'the NameNode does not sync every edit', rpc(1), unsynced('false')],
+])('the stall after 15 s is "%s" if %s', async (cause, _, ...world) => {
+  const stalls = observe(...world)
+  await stalls.ask(true, false)
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect((await stalls.ask(true, false)).stall?.cause ?? 'none').toBe(cause)
 })

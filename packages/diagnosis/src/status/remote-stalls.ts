@@ -1,6 +1,7 @@
 /** Finds stalls through a NameNode's ports, where no controller of Baton reports them. */
 import { STALL_SAMPLE_MS, StallObserver } from '@baton/hadoop'
 import type { ServiceReport, StallObserverOptions } from '@baton/hadoop'
+import type { ControllerReport } from '@baton/zkfc'
 import { sleep, type Clock } from '@baton/runtime'
 
 /** The second sample comes early, because under load the first one nearly always finds a wait. */
@@ -11,15 +12,30 @@ const SILENCE_MS_MAX = 8_000
 /** Sampling ends this long after the last question. A scrape by Prometheus is more frequent. */
 const UNASKED_MS_MAX = 120_000
 
+/**
+ * A controller of release 0.5 or earlier reports no stalls. It would take our unread call at a frozen
+ * NameNode for a client's, and the work on our requests for progress of a transition.
+ */
+export function needsObserver({ service, lease, transition }: ControllerReport): boolean {
+  return service === undefined && !lease?.isFrozen && !transition
+}
+
+export interface RemoteStallsOptions extends StallObserverOptions {
+  /** Is asked before each sample but the first. If it says no, the sampling ends. */
+  readonly mayObserve?: () => Promise<boolean>
+}
+
 export class RemoteStalls {
   readonly #observer: StallObserver
   readonly #clock: Clock
+  readonly #mayObserve: RemoteStallsOptions['mayObserve']
   readonly #closed = new AbortController()
   #asked = { atMs: -Infinity, isActive: false }
   #first: Promise<void> | undefined
   #settled = Promise.resolve()
 
-  constructor(options: StallObserverOptions) {
+  constructor(options: RemoteStallsOptions) {
+    this.#mayObserve = options.mayObserve
     this.#observer = new StallObserver(options)
     this.#clock = options.runtime.clock
   }
@@ -50,7 +66,7 @@ export class RemoteStalls {
         clock.now() - beganMs > (observer.hasSeenLife ? VERDICT_MS_MAX : SILENCE_MS_MAX)
       if (isOver || observer.report.stall !== null || !observer.isSuspicious(beganMs)) onSettled()
       await next
-      if (signal.aborted) break
+      if ((await this.#mayObserve?.()) === false || signal.aborted) break
       next = sleep(clock, STALL_SAMPLE_MS, signal)
       await observer.sample(this.#asked.isActive)
     }

@@ -52,7 +52,11 @@ test.each([
   ['is idle', () => ({})],
   ['writes, with a queue at its lock', s => ({ waitingCount: 9, txid: s })],
   ['reads, with a queue at its lock', s => ({ waitingCount: 9, callCount: s })],
-  ['has a queue at its lock that shrinks once', s => ({ waitingCount: s === 6 ? 8 : 9 })],
+  [
+    'has a queue at its lock that shrinks once',
+    s => ({ waitingCount: s === 6 ? 8 : 9, callCount: 5 }),
+  ],
+  ['has a constant queue at its lock, and no NNTop', () => ({ waitingCount: 9 })],
   ['always has an edit on its way', s => ({ txid: s + 1, confirmedTxid: s })],
   ['has made one collection of 7 s', s => ({ pausedMs: 1000 * Math.max(0, s - 5) })],
 ])('a NameNode that %s does not stall, whatever its cached metrics say', (_, read) => {
@@ -60,7 +64,7 @@ test.each([
 })
 
 test.each([
-  ['namespaceLock', {}, s => ({ waitingCount: 1 + s })],
+  ['namespaceLock', {}, s => ({ waitingCount: 1 + s, callCount: 5 })],
   ['editLogSync', {}, s => ({ txid: 2 + s, confirmedTxid: 1 })],
   ['callQueue', WAITS, s => ({ callCount: s, waitingCount: 9 })],
   ['garbageCollection', {}, s => ({ pausedMs: 850 * s })],

@@ -4,6 +4,7 @@ import {
   isAdvancing,
   measureCollections,
   measureHeap,
+  SEEN_STALL_MS,
   STALL_MS,
   type Evidence,
 } from './evidence.ts'
@@ -122,8 +123,9 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
   const short = measureCollections(evidence, { nowMs, spanMs: SHORT_MS })
   const starts = [
     call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2 && call,
-    ifLasting(lock, STALL_MS),
-    ifLasting(sync, STALL_MS),
+    // Reads can keep the length of a moving queue constant. Only NNTop shows that none completes.
+    evidence.namespace?.at(-1)?.callCount !== undefined && ifLasting(lock, SEEN_STALL_MS),
+    ifLasting(sync, SEEN_STALL_MS),
     long && long.share >= STALLING_SHARE && long,
     begunMs !== undefined && short && short.share >= COLLECTING_SHARE && short,
   ].flatMap(wait => (wait ? wait.sinceMs : []))

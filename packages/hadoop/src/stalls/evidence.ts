@@ -1,7 +1,7 @@
 /*
  * What is known about a NameNode that may stall, and how each reading changes it. Any part may be
  * missing. Times are those of the observer's monotonic clock. Hadoop caches its metrics for a period
- * that the site chooses, so no verdict rests on them: only `metrics` comes from that cache.
+ * that the site chooses, so no verdict rests on them alone: only `metrics` is cached.
  */
 import type { Threads } from './threads.ts'
 
@@ -58,6 +58,8 @@ export interface CollectionReading {
 
 /** Clients that wait for this long are not served. */
 export const STALL_MS = 10_000
+/** A wait that was seen for this long has begun before its first reading, so it is a stall too. */
+export const SEEN_STALL_MS = 9_500
 /** The lock may have changed hands in a longer gap between two readings. */
 export const GAP_MS_MAX = 6_000
 /** The web port of a JVM that keeps collecting can take this long for one answer. */
@@ -71,7 +73,8 @@ export function withNamespace(evidence: Evidence, reading: NamespaceReading): Ev
   const isHeld = lock && isStill && waitingCount >= lock.waitingCount
   const begun = { sinceMs: atMs, txid }
   // Once a sync was too slow, the stall lasts until the edits of the previous reading are confirmed.
-  const awaitedTxid = sync && sync.seenAtMs - sync.sinceMs >= STALL_MS ? last?.txid : sync?.txid
+  const awaitedTxid =
+    sync && sync.seenAtMs - sync.sinceMs >= SEEN_STALL_MS ? last?.txid : sync?.txid
   const unsynced = sync && confirmedTxid < (awaitedTxid ?? 0) ? sync : begun
   return {
     ...evidence,

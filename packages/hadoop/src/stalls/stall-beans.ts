@@ -1,4 +1,6 @@
 /** Reads the beans that show a stall. None of them needs the namespace lock. */
+import { COMMON_KEYS, type Configuration } from '../conf/index.ts'
+import { fetchKeys } from '../web/running-settings.ts'
 import { nameNodeAttribute, readBean, type WebEndpoint } from '../web/jmx.ts'
 import { fetchConfirmedTxid, fetchNumber, fetchText, fetchTxid } from '../web/name-node-beans.ts'
 import { WAITING_COUNT } from '../web/held-lock.ts'
@@ -22,6 +24,13 @@ export async function fetchNamespaceReading(
   const waitingCount = (await fetchNumber(web, WAITING_COUNT, READ_MS)) ?? 0
   const confirmedTxid = syncsEveryEdit ? await fetchConfirmedTxid(web, READ_MS) : undefined
   return { txid, waitingCount, confirmedTxid }
+}
+
+/** The caller's files may lack the key, so they count only if the NameNode does not tell. */
+export async function fetchIsEditLogAsync(web: WebEndpoint, conf: Configuration): Promise<boolean> {
+  const keys = await fetchKeys(web)
+  const running = keys.ok ? keys.value.get(COMMON_KEYS.isEditLogAsync.key) : undefined
+  return running ? running.value.toLowerCase() !== 'false' : conf.read(COMMON_KEYS.isEditLogAsync)
 }
 
 /** The "cycles" of ZGC and Shenandoah run beside the application, so they are left out. */
@@ -70,9 +79,10 @@ export async function fetchTop(
 export async function fetchRpcMetrics(
   web: WebEndpoint,
   port: number,
-): Promise<Evidence['metrics']> {
+  withinMs = READ_MS,
+): Promise<NonNullable<Evidence['metrics']>> {
   const name = `Hadoop:service=NameNode,name=RpcActivityForPort${port}`
-  const { bean = {} } = await readBean(web, { name }, READ_MS)
+  const { bean = {} } = await readBean(web, { name }, withinMs)
   const { CallQueueLength = 0, NumInProcessHandler = 0 } = bean
   return { queueLength: Number(CallQueueLength), busyCount: Number(NumInProcessHandler) }
 }

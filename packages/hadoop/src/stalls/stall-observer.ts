@@ -1,7 +1,8 @@
 import { messageOf, minOf, within, type Clock, type Logger } from '@baton/runtime'
-import { clientRpcAddress, COMMON_KEYS, type HaTarget } from '../conf/index.ts'
-import type { IpcClient } from '../ipc/index.ts'
-import { fetchThreadDump, isWebRefusal } from '../web/index.ts'
+import { clientRpcAddress, type HaTarget } from '../conf/index.ts'
+import { RemoteException, type IpcClient } from '../ipc/index.ts'
+import { HAServiceProtocol } from '../protocol/index.ts'
+import { fetchThreadDump, isWebRefusal, unlessOfPeer } from '../web/index.ts'
 import type { JmxFailure, WebEndpoint } from '../web/index.ts'
 import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
@@ -9,7 +10,7 @@ import { GAP_MS_MAX, isAdvancing, measureCollections, STALL_MS } from './evidenc
 import { withCollection, withNamespace, type Evidence } from './evidence.ts'
 import type { JvmCounters } from './jvm-counters.ts'
 import { fetchHeapShare, fetchNamespaceReading, fetchPausedMs } from './stall-beans.ts'
-import { fetchRpcMetrics, fetchTop } from './stall-beans.ts'
+import { fetchIsEditLogAsync, fetchRpcMetrics, fetchTop } from './stall-beans.ts'
 import { readThreads } from './threads.ts'
 
 export interface StallObserverOptions {
@@ -33,9 +34,12 @@ export interface ServiceReport {
 export const STALL_SAMPLE_MS = 2_000
 /** A sample waits this long for its readings. Later ones count for the next sample. */
 const PROMPT_MS = 1_000
+const LATE_MS = STALL_SAMPLE_MS + PROMPT_MS
 const HEAP_EVERY_MS = 10_000
 /** A cause is kept for this long after its last evidence. */
 const CAUSE_KEPT_MS = 20_000
+/** By default, the call queue has this many places for each handler. */
+const FULL_QUEUE_MIN = 100
 const HOUR_MS = 3_600_000
 const DUMPS_PER_HOUR_MAX = 10
 const DUMP_LIMITS = { timeoutMs: 20_000, bytesMax: 4 * 1024 * 1024 }
@@ -53,6 +57,7 @@ export class StallObserver {
   #stall: (Stall & { readonly sinceMs: number }) | undefined
   #causeSeenMs = -Infinity
   #ticks: number | undefined
+  #isEditLogAsync: boolean | undefined
   #dumpsMs: readonly number[] = []
   readonly #lastMs = { sample: -Infinity, heap: -Infinity, refusal: -Infinity, slow: -Infinity }
   #lastError = ''
@@ -63,7 +68,13 @@ export class StallObserver {
     this.#options = options
     this.#clock = runtime.clock
     this.#port = address.port
-    this.#probe = new ClientProbe(ipc, runtime.clock, address)
+    this.#probe = new ClientProbe({
+      ipc,
+      address,
+      clock: runtime.clock,
+      isLocal: options.readCounters !== undefined,
+      isPortFull: () => this.#isPortFull(),
+    })
     const onRead = (_: string, failure: JmxFailure | undefined): void => this.#onRead(failure)
     this.#web = { url: web.url, access: { ...web.access, onRead }, signal: this.#closed.signal }
   }
@@ -76,7 +87,7 @@ export class StallObserver {
     return { stall: { ...stall, durationMs: Math.round(nowMs - sinceMs) }, heapWarning }
   }
 
-  /** True if the web port has answered, or the JVM's counters have moved. */
+  /** True if another port has answered, or the JVM's counters have moved. */
   get hasSeenLife(): boolean {
     return this.#evidence.aliveAtMs !== undefined
   }
@@ -88,21 +99,26 @@ export class StallObserver {
     return this.#waitsSinceMs <= atMs || isSlow || this.#collectingShare(1) >= COLLECTING_SHARE
   }
 
-  /** Takes one sample and updates `report`. Of a NameNode that is not active, only the JVM is read. */
-  async sample(isActive: boolean): Promise<void> {
+  /**
+   * Takes one sample and updates `report`. Of a NameNode that is not active, only the JVM is read.
+   * With `mayBeBrief`, a NameNode that seems well only gets the call, which is the cheapest reading.
+   */
+  async sample(isActive: boolean, mayBeBrief = false): Promise<void> {
     const nowMs = this.#clock.now()
     if (nowMs - this.#lastMs.sample > STALL_MS) this.suspend()
     if (!isActive) this.#forgetWaits()
     this.#lastMs.sample = nowMs
-    const mayRead = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
+    const isBrief = mayBeBrief && this.#seemsWell
+    const mayRead = !isBrief && (nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate)
     const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
     // Each request costs the NameNode processor time, which its controller could take for work.
     const isExplained = this.#stall && this.#evidence.threads && this.#probe.wait
     const isNamespaceDue = isExplained && !isAdvancing(this.#evidence) ? isHeapDue : mayRead
     const readings = Promise.all([
-      this.#once('collections', () => this.#readCollections(mayRead)),
+      !isBrief && this.#once('collections', () => this.#readCollections(mayRead)),
       isHeapDue && this.#once('heap', () => this.#readHeap()),
-      isActive && this.#once('call', () => this.#probe.call(isAdvancing(this.#evidence))),
+      isActive && this.#once('call', () => this.#probe.call()),
+      this.#isLate && this.#once('life', () => this.#askForLife()),
       isActive && isNamespaceDue && this.#once('namespace', () => this.#readNamespace()),
     ])
     if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
@@ -138,6 +154,7 @@ export class StallObserver {
 
   #forgetWaits(): void {
     this.#probe.reset('close')
+    this.#isEditLogAsync = undefined
     this.#add({ lock: undefined, sync: undefined, namespace: [] })
     this.#conclude(undefined)
   }
@@ -202,18 +219,41 @@ export class StallObserver {
   }
 
   async #readNamespace(): Promise<void> {
-    const isAsync = this.#options.target.conf.read(COMMON_KEYS.isEditLogAsync)
-    const reading = await fetchNamespaceReading(this.#web, isAsync)
+    if (isSeenTwice(this.#evidence.sync)) {
+      this.#isEditLogAsync ??= await fetchIsEditLogAsync(this.#web, this.#options.target.conf)
+    }
+    const reading = await fetchNamespaceReading(this.#web, this.#isEditLogAsync ?? true)
     if (reading === undefined) return this.#add({ lock: undefined, sync: undefined, namespace: [] })
-    // NNTop is costly. It is needed to find a cause, and to see a flood go on.
-    const needsTop = this.#isLate && (this.#stall?.cause ?? 'callQueue') === 'callQueue'
-    const top = needsTop ? await fetchTop(this.#web) : undefined
+    // NNTop is costly. It is needed to find a cause, and to see a flood or a held lock go on.
+    const hasQueue = reading.waitingCount > 0
+    const needsTop = hasQueue || (this.#stall?.cause ?? 'callQueue') === 'callQueue'
+    const top = needsTop && this.#isLate ? await fetchTop(this.#web) : undefined
     const atMs = this.#clock.now()
     this.#add(withNamespace(this.#evidence, { ...reading, atMs, callCount: top?.callCount }))
     if (top !== undefined) this.#add({ users: top.users })
     const isDue =
       this.#stall === undefined && atMs - this.#waitsSinceMs > STALL_MS - STALL_SAMPLE_MS
     if (isDue) this.#add({ metrics: await fetchRpcMetrics(this.#web, this.#port) })
+  }
+
+  /** If the web port is silent, the service or lifeline port can show that the JVM runs. */
+  async #askForLife(): Promise<void> {
+    const { ipc, target, readCounters } = this.#options
+    const isKnown = this.#clock.now() - (this.#evidence.aliveAtMs ?? -Infinity) < LATE_MS
+    if (isKnown || readCounters || target.healthAddress.port === this.#port) return
+    const limits = { connectTimeoutMs: PROMPT_MS, rpcTimeoutMs: PROMPT_MS }
+    const answer = await ipc
+      .poll(target.healthAddress, HAServiceProtocol.getServiceStatus, {}, limits)
+      .catch((error: unknown) => error instanceof RemoteException || unlessOfPeer(error))
+    if (answer) this.#add({ aliveAtMs: this.#clock.now() })
+  }
+
+  /** The length of the queue is cached, so it counts only while no call is seen to complete. */
+  async #isPortFull(): Promise<boolean> {
+    if (isAdvancing(this.#evidence)) return false
+    if (this.#clock.now() - (this.#probe.wait?.sinceMs ?? Infinity) > STALL_MS) return true
+    const metrics = await fetchRpcMetrics(this.#web, this.#port, PROMPT_MS)
+    return metrics.queueLength >= FULL_QUEUE_MIN
   }
 
   #onRead(failure: JmxFailure | undefined): void {
@@ -249,8 +289,21 @@ export class StallObserver {
     return minOf([this.#probe.wait, lock, sync].map(wait => wait?.sinceMs ?? Infinity))
   }
 
-  /** True if a wait has outlasted a whole sample. Under load, every sample finds some new wait. */
-  get #isLate(): boolean {
-    return this.#clock.now() - this.#waitsSinceMs > STALL_SAMPLE_MS + PROMPT_MS
+  /** Under load, every reading finds some new wait, so a single sight means nothing. */
+  get #lastingWaits(): readonly { readonly sinceMs: number }[] {
+    const { lock, sync } = this.#evidence
+    return [this.#probe.wait, ...[lock, sync].filter(isSeenTwice)].flatMap(wait => wait ?? [])
   }
+
+  get #isLate(): boolean {
+    return this.#lastingWaits.some(({ sinceMs }) => this.#clock.now() - sinceMs > LATE_MS)
+  }
+
+  get #seemsWell(): boolean {
+    return this.#lastingWaits.length === 0 && this.#collectingShare(1) < COLLECTING_SHARE / 2
+  }
+}
+
+function isSeenTwice(wait: Evidence['sync']): boolean {
+  return wait !== undefined && wait.seenAtMs > wait.sinceMs
 }

@@ -36,7 +36,7 @@ export async function fetchRunningSettings(web: WebEndpoint): Promise<RunningSet
 }
 
 /** Hadoop's `ConfServlet` substitutes variables only in JSON. Before 2.8, the query selects that. */
-async function fetchKeys({ access, url }: WebEndpoint): Promise<RunningSettings['keys']> {
+export async function fetchKeys({ access, url }: WebEndpoint): Promise<RunningSettings['keys']> {
   try {
     const question = {
       withinMs: WITHIN_MS,

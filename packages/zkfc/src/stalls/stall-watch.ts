@@ -29,7 +29,7 @@ export class StallWatch {
   async run(): Promise<void> {
     const { core, runtime } = this.#options
     const { signal } = this.#stopped
-    while (!signal.aborted) {
+    for (let mayBeBrief = false; !signal.aborted; mayBeBrief = !mayBeBrief) {
       const next = sleep(runtime.clock, STALL_SAMPLE_MS, signal)
       const { reported } = core.nameNode
       const goesOn = this.#current !== undefined && reported !== 'standby'
@@ -37,7 +37,7 @@ export class StallWatch {
       // requests for progress of a transition.
       const isInTransition = core.health.watch.transitionAt(runtime.clock.now()) !== null
       if (core.lease.isFrozen || isInTransition) this.observer.suspend()
-      else await this.observer.sample(reported === 'active' || goesOn)
+      else await this.observer.sample(reported === 'active' || goesOn, mayBeBrief)
       if (!signal.aborted) this.#record()
       await next
     }

@@ -337,8 +337,10 @@ function hanging(view: View): readonly NameNodeFacts[] {
 function hangs(view: View, node: NameNodeFacts): Found {
   const [candidate] = view.candidates
   const isRejecting = whyNot(node.status) === TOO_BUSY.why
-  const guess = isRejecting ? TOO_BUSY.why : 'its process hangs, or its host is gone'
-  const seen = reportOf(node.controller)?.silence?.text ?? guess
+  const outside = isRejecting
+    ? TOO_BUSY.why
+    : 'the cause is unknown, because a long garbage collection, a hang and a lost host look the same from here'
+  const seen = reportOf(node.controller)?.silence?.text ?? outside
   const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
   const remedy =
     candidate === undefined || view.isNewWriterRefused
