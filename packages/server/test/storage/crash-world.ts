@@ -5,7 +5,7 @@
 import { silentLogger } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimHost } from '@baton/simulation'
-import type { PersistenceRuntime } from '../../src/storage/file-txn-snap-log.ts'
+import type { PersistenceRuntime } from '../../src/storage/files/storage-options.ts'
 import { MemoryDisk } from './memory-disk.ts'
 
 export interface CrashCase {

@@ -3,7 +3,7 @@ import { encodeActiveNodeInfo, HAServiceProtocol, IpcClient, ZKFCProtocol } from
 import { AssertionFailure } from '@baton/runtime'
 import { describe, expect, test, vi } from 'vitest'
 import { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
-import type { ProcessIdentity } from '../process/local-processes.ts'
+import type { ProcessIdentity } from '../core/name-node/process-identity.ts'
 import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'
 import { World } from '../../test/support/world.ts'
 import type { NodeId } from '../../test/support/world.ts'

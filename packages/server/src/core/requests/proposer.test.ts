@@ -1,7 +1,7 @@
 import * as jute from '@baton/jute'
 import { encode, ErrorCode, OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
-import { Proposer } from './proposer.ts'
+import { Proposer, type RemoteRequest } from './proposer.ts'
 import { LearnerProposer, type ForwardedRequest } from './learner-proposer.ts'
 import { PrepRequestProcessor } from './prep-request-processor.ts'
 import type { Request } from './request.ts'

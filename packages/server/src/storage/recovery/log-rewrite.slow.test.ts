@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { FileTxnSnapLog } from '../file-txn-snap-log.ts'
-import type { PersistenceRuntime } from '../file-txn-snap-log.ts'
+import type { PersistenceRuntime } from '../files/storage-options.ts'
 import { PersistenceError } from '../files/persistence-error.ts'
 import { DataTree } from '../../core/tree/data-tree.ts'
 import { dump, TxnMaker } from '../../../test/tree/txn-maker.ts'

@@ -12,6 +12,7 @@ import {
   STANDBY,
   WON,
 } from '../../../test/support/moves.ts'
+import type { FailoverSettings } from '../settings.ts'
 
 /*
  * The guarantees of the controller. Each is tested on its own, with its conditions removed one at a
