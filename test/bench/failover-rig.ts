@@ -72,21 +72,12 @@ export class FailoverRig {
     await until('the lock is held', async () => (await this.lock.read()) !== undefined)
     await this.active('nn1')
     this.cluster.startController(kind, 'nn2')
-    await this.standbyJoined('nn2')
+    await this.cluster.untilWatches('nn2')
     return 'nn1'
   }
 
   async active(id: NameNodeId): Promise<void> {
     await until(`${id} active`, async () => (await this.probe.active()).join() === id)
-  }
-
-  /** Waits until the controller of the standby NameNode `id` watches the election's lock znode. */
-  async standbyJoined(id: NameNodeId): Promise<void> {
-    await until(
-      `the controller of ${id} watches the lock`,
-      () => /should become standby|lockHeldByOther/.test(this.controller(id).log),
-      { watch: [this.controller(id)] },
-    )
   }
 
   controller(id: NameNodeId): Child {

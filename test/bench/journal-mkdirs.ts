@@ -1,20 +1,18 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { userInfo } from 'node:os'
 import { formatAddress } from '@baton/runtime'
 import { HAServiceProtocol, IpcClient } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { canConnect, freePorts, run, Teardown, until } from '../support/child.ts'
-import { javaCommand } from '../support/java.ts'
+import { freePorts, run, Teardown, untilListens } from '../support/child.ts'
+import { javaCommand, MAIN } from '../support/java.ts'
 import type { JournalNodeKind } from '../support/journal-node-process.ts'
 import { temporaryDirectory } from '../support/paths.ts'
 import { writeSite } from '../support/site.ts'
 import { JournalRig, stopAll } from './journal-rig.ts'
 
-const NAME_NODE = 'org.apache.hadoop.hdfs.server.namenode.NameNode'
 /** Hadoop's own benchmark, from the tests jar of hadoop-hdfs. */
 const BENCHMARK = 'org.apache.hadoop.hdfs.server.namenode.NNThroughputBenchmark'
-const NAMESERVICE = 'mycluster'
 const THREADS = 64
 /**
  * The number of directories that are created before the measurement, to warm up the NameNode's JIT
@@ -85,15 +83,14 @@ class NameNode {
     const [port = 0, ...ports] = await freePorts(4)
     const nameNode = new NameNode(directory.path, port)
     nameNode.#configure(rigs, [port, ...ports])
-    await nameNode.#run(NAME_NODE, [...IS_NN1, '-format', '-nonInteractive', '-clusterId', 'c1'])
+    await nameNode.#run(MAIN.nn, [...IS_NN1, '-format', '-nonInteractive', '-clusterId', 'c1'])
     const child = teardown.start({
       name: 'namenode',
-      command: nameNode.#command(NAME_NODE, IS_NN1),
+      command: nameNode.#command(MAIN.nn, IS_NN1),
       logFile: join(directory.path, 'log'),
       cwd: directory.path,
     })
-    const listens = (): Promise<boolean> => canConnect('127.0.0.1', port)
-    await until('the NameNode', listens, { watch: [child] })
+    await untilListens(child, port)
     await nameNode.#activate()
     return nameNode
   }
@@ -126,22 +123,22 @@ class NameNode {
 
   #configure(rigs: readonly JournalRig[], ports: readonly number[]): void {
     const [rpc1 = 0, http1 = 0, rpc2 = 0, http2 = 0] = ports
-    const nodes = rigs.map(({ address }) => formatAddress(address)).join(';')
+    const { host } = this.#address
+    const directory = join(this.#directory, 'name')
     writeSite(this.#configuration, {
+      nameNodes: [
+        { id: 'nn1', host, ports: { rpc: rpc1, http: http1 }, directory },
+        { id: 'nn2', host, ports: { rpc: rpc2, http: http2 } },
+      ],
+      journalNodes: rigs.map(({ address }) => formatAddress(address)),
+      files: { 'log4j.properties': LOG4J },
       core: { 'hadoop.tmp.dir': join(this.#directory, 'tmp') },
       hdfs: {
         'dfs.ha.automatic-failover.enabled': 'false',
-        'dfs.namenode.shared.edits.dir': `qjournal://${nodes}/${NAMESERVICE}`,
         'dfs.namenode.resource.du.reserved': '1048576',
-        [`dfs.namenode.rpc-address.${NAMESERVICE}.nn1`]: `127.0.0.1:${rpc1}`,
-        [`dfs.namenode.http-address.${NAMESERVICE}.nn1`]: `127.0.0.1:${http1}`,
-        [`dfs.namenode.rpc-address.${NAMESERVICE}.nn2`]: `127.0.0.1:${rpc2}`,
-        [`dfs.namenode.http-address.${NAMESERVICE}.nn2`]: `127.0.0.1:${http2}`,
-        [`dfs.namenode.name.dir.${NAMESERVICE}.nn1`]: `file://${join(this.#directory, 'name')}`,
       },
     })
     mkdirSync(join(this.#directory, 'tmp'), { recursive: true })
-    writeFileSync(join(this.#configuration, 'log4j.properties'), LOG4J)
   }
 
   async #activate(): Promise<void> {

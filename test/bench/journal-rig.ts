@@ -5,24 +5,15 @@ import type { Address } from '@baton/runtime'
 import { canConnect, freePorts, Teardown, until } from '../support/child.ts'
 import type { Child } from '../support/child.ts'
 import { nameNodeLogIn } from '../support/hadoop-cluster.ts'
-import { javaCommand } from '../support/java.ts'
+import { javaCommand, MAIN } from '../support/java.ts'
 import type { JournalNodeKind } from '../support/journal-node-process.ts'
 import { BATON, temporaryDirectory } from '../support/paths.ts'
 import { writeSite } from '../support/site.ts'
+import type { SiteKeys } from '../support/site.ts'
 import { unitEnvironment } from '../support/systemd-unit.ts'
 
-const MAIN = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
 const HOST = '127.0.0.1'
-const NAME_NODE_KEYS = ['rpc', 'http'].flatMap(port =>
-  ['nn1', 'nn2'].map(id => `dfs.namenode.${port}-address.mycluster.${id}`),
-)
 const CLOCK_TICKS_PER_SECOND = 100
-
-/** Additional properties for core-site.xml and hdfs-site.xml. */
-export interface Site {
-  readonly core?: Readonly<Record<string, string>>
-  readonly hdfs?: Readonly<Record<string, string>>
-}
 
 /** One JournalNode, Baton's or Java's, in a temporary directory. */
 export class JournalRig {
@@ -41,7 +32,7 @@ export class JournalRig {
   private constructor(
     kind: JournalNodeKind,
     [port = 0, httpPort = 0, closedPort = 0]: readonly number[],
-    { core, hdfs }: Site,
+    { core, hdfs }: SiteKeys,
     logIn: LogIn | undefined,
   ) {
     this.logIn = logIn
@@ -51,17 +42,17 @@ export class JournalRig {
     this.kind = kind
     this.address = { host: HOST, port }
     this.httpUrl = `http://${HOST}:${httpPort}`
+    const ports = { rpc: port, http: httpPort }
+    const closed = { rpc: closedPort, http: closedPort }
     this.#site = {
+      ownJournalNode: { host: HOST, ports, directory: join(directory.path, 'edits') },
       // The sample files name hosts that do not exist, and their lookups would be measured too.
+      nameNodes: ['nn1', 'nn2'].map(id => ({ id, host: HOST, ports: closed })),
       core: { 'ha.zookeeper.quorum': undefined, ...core },
       hdfs: {
-        ...Object.fromEntries(NAME_NODE_KEYS.map(key => [key, `${HOST}:${closedPort}`])),
         'dfs.namenode.shared.edits.dir': undefined,
         'dfs.ha.automatic-failover.enabled': 'false',
         ...hdfs,
-        'dfs.journalnode.edits.dir': join(directory.path, 'edits'),
-        'dfs.journalnode.rpc-address': `${HOST}:${port}`,
-        'dfs.journalnode.http-address': `${HOST}:${httpPort}`,
         // By default, Java's JournalNode limits transfers to 50 MB/s. Turn that limit off, because
         // the benchmark measures the highest possible speed.
         'dfs.image.transfer.bandwidthPerSec': '0',
@@ -76,11 +67,11 @@ export class JournalRig {
   }
 
   /** Configures a JournalNode, but does not start it. */
-  static async create(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
+  static async create(kind: JournalNodeKind, site: SiteKeys = {}): Promise<JournalRig> {
     return new JournalRig(kind, await freePorts(3), site, await nameNodeLogIn(site))
   }
 
-  static async start(kind: JournalNodeKind, site: Site = {}): Promise<JournalRig> {
+  static async start(kind: JournalNodeKind, site: SiteKeys = {}): Promise<JournalRig> {
     const rig = await JournalRig.create(kind, site)
     try {
       await rig.restart()
@@ -110,7 +101,8 @@ export class JournalRig {
     const begunMs = performance.now()
     const child = this.#teardown.start({
       name: `journalnode-${this.kind}`,
-      command: this.kind === 'java' ? javaCommand('hadoop', MAIN, java) : [...BATON, 'journalnode'],
+      command:
+        this.kind === 'java' ? javaCommand('hadoop', MAIN.jn, java) : [...BATON, 'journalnode'],
       logFile: join(this.directory, 'log'),
       env: {
         ...unitEnvironment('baton-journalnode.service'),

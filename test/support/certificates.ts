@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
+import { siteXml } from './site.ts'
 import {
   authority,
   expired,
@@ -65,18 +66,14 @@ export function sslSite(
   { keyStore, trustStore }: StoreFiles,
   changed: Readonly<Record<string, string | undefined>> = {},
 ): string {
-  const rows = {
+  return siteXml({
     [`ssl.${side}.keystore.location`]: keyStore,
     [`ssl.${side}.keystore.password`]: PASSWORD,
     [`ssl.${side}.keystore.keypassword`]: PASSWORD,
     [`ssl.${side}.truststore.location`]: trustStore,
     [`ssl.${side}.truststore.password`]: PASSWORD,
     ...changed,
-  }
-  const properties = Object.entries(rows).map(([name, value]) =>
-    value === undefined ? '' : `<property><name>${name}</name><value>${value}</value></property>`,
-  )
-  return `<configuration>${properties.join('')}</configuration>`
+  })
 }
 
 /**

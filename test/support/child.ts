@@ -209,6 +209,11 @@ export async function canConnect(host: string, port: number): Promise<boolean> {
   })
 }
 
+/** Waits until a port accepts connections. Fails with the log of `child` if that exits first. */
+export async function untilListens(child: Child, port: number, host = '127.0.0.1'): Promise<void> {
+  await until(`${child.name} listens`, () => canConnect(host, port), { watch: [child] })
+}
+
 export async function freePort(): Promise<number> {
   const [port = 0] = await freePorts(1)
   return port

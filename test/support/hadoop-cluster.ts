@@ -1,17 +1,18 @@
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Configuration, openKerberosLogIn } from '@baton/hadoop'
 import type { LogIn } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { canConnect, freePorts, run, until } from './child.ts'
+import { freePorts, run, until, untilListens } from './child.ts'
 import type { Child, Ended, Teardown } from './child.ts'
 import type { Fabric } from './ensemble.ts'
-import { javaCommand, QUICK_JAVA } from './java.ts'
+import { javaCommand, MAIN, QUICK_JAVA } from './java.ts'
 import { JournalNodeProcess } from './journal-node-process.ts'
 import type { JournalNodeKind } from './journal-node-process.ts'
 import { NameNodeProbe } from './name-node-probe.ts'
 import { BATON, temporaryDirectory } from './paths.ts'
-import { writeSite } from './site.ts'
+import { NAMESERVICE, placeKeys, writeSite } from './site.ts'
+import type { SiteKeys } from './site.ts'
 import { startCoordination } from './zookeeper.ts'
 import type { CoordinationKind } from './zookeeper.ts'
 
@@ -19,14 +20,6 @@ export type NameNodeId = 'nn1' | 'nn2'
 export type ControllerKind = 'baton' | 'java'
 type DaemonName = NameNodeId | `zkfc-${NameNodeId}`
 
-export const MAIN = {
-  nn: 'org.apache.hadoop.hdfs.server.namenode.NameNode',
-  zkfc: 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController',
-  haadmin: 'org.apache.hadoop.hdfs.tools.DFSHAAdmin',
-  dfsadmin: 'org.apache.hadoop.hdfs.tools.DFSAdmin',
-  dfs: 'org.apache.hadoop.fs.FsShell',
-  oev: 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer',
-} as const
 /**
  * Hadoop's command-line tools. Unlike the daemons, they are started without a heap limit and
  * without a NameNode id.
@@ -51,9 +44,7 @@ const SHORT_WRITE_TIMEOUTS = Object.fromEntries(
   ].map(name => [`dfs.qjournal.${name}.timeout.ms`, '2000']),
 )
 
-const NAMESERVICE = 'mycluster'
-
-export interface ClusterOptions {
+export interface ClusterOptions extends SiteKeys {
   readonly teardown: Teardown
   /** The release of Hadoop. The default is the one in `test/real/peers/maven`. */
   readonly release?: string | undefined
@@ -63,8 +54,6 @@ export interface ClusterOptions {
   readonly connectString?: string
   /** Whether the cluster's own coordination server is Baton (the default) or Apache ZooKeeper. */
   readonly coordination?: CoordinationKind
-  readonly core?: Readonly<Record<string, string | undefined>>
-  readonly hdfs?: Readonly<Record<string, string | undefined>>
   /** Additional files for the configuration directory, by file name. */
   readonly files?: Readonly<Record<string, string>>
   /**
@@ -107,17 +96,14 @@ interface NodePorts {
 const IDS: readonly NameNodeId[] = ['nn1', 'nn2']
 export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' : 'nn1')
 
-/**
- * Matches the line that the standby's controller logs when it has found the lock znode taken and
- * begins to watch it.
- */
-const WATCHES = /should become standby|lockHeldByOther/
+/** Waits until a standby's controller, of either kind, has found the lock taken and watches it. */
+export async function untilWatchesLock(controller: Child, everyMs = 25): Promise<void> {
+  const watches = (): boolean => /should become standby|lockHeldByOther/.test(controller.log)
+  await until(`${controller.name} watches the lock`, watches, { everyMs, watch: [controller] })
+}
 
 /** Returns the NameNode's Kerberos login for this configuration, or undefined without Kerberos. */
-export async function nameNodeLogIn({
-  core,
-  hdfs,
-}: Pick<ClusterOptions, 'core' | 'hdfs'>): Promise<LogIn | undefined> {
+export async function nameNodeLogIn({ core, hdfs }: SiteKeys): Promise<LogIn | undefined> {
   const entries = Object.entries({ ...core, ...hdfs })
   const conf = Configuration.fromEntries(entries.map(([key, value = '']) => [key, value]))
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file') ?? ''
@@ -205,13 +191,12 @@ export class HadoopCluster {
       await nameNodeLogIn(options),
     )
     const indexes = options.journalNodes?.length === 0 ? [] : [0, 1, 2]
-    const { fabric } = options
     for (const index of indexes) {
       const own = {
         directory: join(directory, `jn${index + 1}`),
         teardown,
-        host: fabric?.clientAddress(index + 1).host ?? '127.0.0.1',
-        wrap: (command: readonly string[]) => fabric?.command(index + 1, command) ?? command,
+        host: cluster.#host(index + 1),
+        wrap: (command: readonly string[]) => cluster.#command(index + 1, command),
       }
       cluster.journalNodes.set(index, await JournalNodeProcess.create(own))
     }
@@ -275,8 +260,7 @@ export class HadoopCluster {
   async untilWatches(id: NameNodeId): Promise<void> {
     const controller = this.controllers.get(id)
     if (controller === undefined) throw new Error(`no controller beside ${id}`)
-    const hasRead = (): boolean => WATCHES.test(controller.log)
-    await until(`the controller of ${id} watches the lock`, hasRead, { watch: [controller] })
+    await untilWatchesLock(controller)
   }
 
   /**
@@ -323,54 +307,45 @@ export class HadoopCluster {
     return NAMESERVICE
   }
 
-  get #sharedEdits(): Readonly<Record<string, string>> {
-    const nodes = [...this.journalNodes.values()].map(({ rpc }) => `${rpc.host}:${rpc.port}`)
-    return { 'dfs.namenode.shared.edits.dir': `qjournal://${nodes.join(';')}/${NAMESERVICE}` }
+  get #journalAddresses(): readonly string[] {
+    return [...this.journalNodes.values()].map(({ rpc }) => `${rpc.host}:${rpc.port}`)
   }
 
   /**
    * Writes the configuration files. Changed properties apply to processes that start afterwards.
    */
-  configure(
-    changed: {
-      readonly core?: Readonly<Record<string, string | undefined>>
-      readonly hdfs?: Readonly<Record<string, string | undefined>>
-    } = {},
-  ): void {
-    const hdfs: Record<string, string | undefined> = {
-      ...this.#sharedEdits,
-      'dfs.namenode.resource.du.reserved': '1048576',
-      'dfs.ha.fencing.methods': 'shell(/bin/true)',
-    }
+  configure(changed: SiteKeys = {}): void {
     const { files = {} } = this.#options
     const web = this.#options.hdfs?.['dfs.http.policy'] === 'HTTPS_ONLY' ? 'https' : 'http'
-    for (const [id, ports] of Object.entries(this.ports)) {
-      const suffix = `${NAMESERVICE}.${id}`
-      hdfs[`dfs.namenode.rpc-address.${suffix}`] = `${ports.host}:${ports.rpc}`
-      hdfs[`dfs.namenode.${web}-address.${suffix}`] = `${ports.host}:${ports.http}`
-      hdfs[`dfs.namenode.name.dir.${suffix}`] = `file://${join(this.directory, 'data', id)}`
-      hdfs[`dfs.ha.zkfc.port.${suffix}`] = String(ports.zkfc)
-    }
     writeSite(this.configuration, {
+      nameNodes: Object.entries(this.ports).map(([id, { host, rpc, http, zkfc }]) => ({
+        id,
+        host,
+        ports: { rpc, [web]: http, zkfc },
+        directory: join(this.directory, 'data', id),
+      })),
+      journalNodes: this.#journalAddresses,
       core: {
         'ha.zookeeper.quorum': this.connectString,
         'hadoop.tmp.dir': join(this.directory, 'tmp'),
         ...this.#options.core,
         ...changed.core,
       },
-      hdfs: { ...hdfs, ...this.#options.hdfs, ...changed.hdfs },
+      hdfs: {
+        'dfs.namenode.resource.du.reserved': '1048576',
+        'dfs.ha.fencing.methods': 'shell(/bin/true)',
+        ...this.#options.hdfs,
+        ...changed.hdfs,
+      },
+      files,
     })
-    for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(this.configuration, name), text)
-    }
   }
 
   /** Starts a NameNode and waits until it listens. `args` are options such as `-upgrade`. */
   async startNameNode(id: NameNodeId, args: readonly string[] = []): Promise<Child> {
     const child = this.#spawn(`${id}`, id, this.#javaCommand('nn', id, args))
     this.nameNodes.set(id, child)
-    const listens = (): Promise<boolean> => canConnect(this.ports[id].host, this.ports[id].rpc)
-    await until(`NameNode ${id} listens`, listens, { watch: [child] })
+    await untilListens(child, this.ports[id].rpc, this.ports[id].host)
     return child
   }
 
@@ -460,11 +435,12 @@ export class HadoopCluster {
     // Do not pass the cluster's `dfs.http.policy` on to the JournalNodes, because they have no
     // HTTPS address in this test cluster.
     const plain = { 'dfs.http.policy': undefined }
-    const nameNodes = Object.entries(this.ports).map(([id, { host, rpc }]) => [
-      `dfs.namenode.rpc-address.${NAMESERVICE}.${id}`,
-      `${host}:${rpc}`,
-    ])
-    const own = { ...Object.fromEntries(nameNodes), ...plain, ...this.#sharedEdits }
+    const nameNodes = Object.entries(this.ports).map(([id, { host, rpc }]) => ({
+      id,
+      host,
+      ports: { rpc },
+    }))
+    const own = { ...placeKeys({ nameNodes, journalNodes: this.#journalAddresses }), ...plain }
     const hdfs = { ...SHORT_WRITE_TIMEOUTS, ...this.#options.hdfs, ...own }
     return this.#journalNode(index).start({ kind, hdfs, core: this.#options.core ?? {} })
   }

@@ -37,6 +37,18 @@ export type JavaPeer =
  */
 export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
+/** The main classes of the Java daemons and tools. */
+export const MAIN = {
+  nn: 'org.apache.hadoop.hdfs.server.namenode.NameNode',
+  jn: 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',
+  zk: 'org.apache.zookeeper.server.quorum.QuorumPeerMain',
+  zkfc: 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController',
+  haadmin: 'org.apache.hadoop.hdfs.tools.DFSHAAdmin',
+  dfsadmin: 'org.apache.hadoop.hdfs.tools.DFSAdmin',
+  dfs: 'org.apache.hadoop.fs.FsShell',
+  oev: 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer',
+} as const
+
 let archive: string | undefined
 
 export interface JavaOptions {

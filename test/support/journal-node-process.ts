@@ -6,14 +6,14 @@ import type { QuorumJournalOptions } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
 import type { Address } from '@baton/runtime'
 import { expect } from 'vitest'
-import { canConnect, freePorts, until } from './child.ts'
+import { freePorts, untilListens } from './child.ts'
 import type { Child, Teardown } from './child.ts'
 import { editOps, startOp } from './edit-ops.ts'
-import { javaCommand, QUICK_JAVA } from './java.ts'
+import { javaCommand, MAIN, QUICK_JAVA } from './java.ts'
 import { BATON } from './paths.ts'
 import { writeSite } from './site.ts'
+import type { SiteKeys } from './site.ts'
 
-const MAIN = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
 export const LAYOUT_VERSION = -67
 const PADDING = 0xff
 const NO_NAMENODES = {
@@ -31,7 +31,7 @@ export const NAMESPACE = {
 
 export type JournalNodeKind = 'baton' | 'java'
 
-export interface JournalNodeProcessOptions {
+export interface JournalNodeProcessOptions extends SiteKeys {
   /** The kind of JournalNode that `start` starts. The default is Baton. */
   readonly kind?: JournalNodeKind
   /** The release of Hadoop for a Java JournalNode. The default is the one in `test/real/peers/maven`. */
@@ -39,8 +39,6 @@ export interface JournalNodeProcessOptions {
   /** The directory for logs and configuration, and for the edits unless `edits` is given. */
   readonly directory: string
   readonly edits?: string
-  readonly core?: Readonly<Record<string, string | undefined>>
-  readonly hdfs?: Readonly<Record<string, string | undefined>>
   /** The address on which the JournalNode listens. The default is 127.0.0.1. */
   readonly host?: string
   /** Wraps the JournalNode's command, for example with `SmallDisk.command`. */
@@ -86,22 +84,21 @@ export class JournalNodeProcess {
     const options = { kind: 'baton', ...this.#options, ...changed } as const
     const { directory, teardown, kind, release, core = {}, hdfs, wrap = all => all } = options
     const conf = join(directory, 'conf')
+    const ports = { rpc: this.rpc.port, http: this.http.port }
     writeSite(conf, {
+      ownJournalNode: { host: this.rpc.host, ports, directory: this.edits },
       core,
       hdfs: {
         'dfs.namenode.shared.edits.dir': undefined,
         // Baton's JournalNode would ask the sample's NameNodes whether one is active.
         ...(kind === 'baton' && NO_NAMENODES),
-        'dfs.journalnode.edits.dir': this.edits,
-        'dfs.journalnode.rpc-address': `${this.rpc.host}:${this.rpc.port}`,
-        'dfs.journalnode.http-address': `${this.http.host}:${this.http.port}`,
         ...hdfs,
       },
     })
     this.#starts += 1
     const flags = ['-Xmx192m', ...QUICK_JAVA, `-Dhadoop.log.dir=${directory}`]
     const peer = release === undefined ? 'hadoop' : (`hadoop@${release}` as const)
-    const java = (): string[] => javaCommand(peer, MAIN, { flags, classPath: [conf] })
+    const java = (): string[] => javaCommand(peer, MAIN.jn, { flags, classPath: [conf] })
     const child = teardown.start({
       name: `${kind} journalnode ${this.rpc.port}`,
       command: wrap(kind === 'java' ? java() : [...BATON, 'journalnode']),
@@ -110,8 +107,7 @@ export class JournalNodeProcess {
       cwd: directory,
     })
     this.#child = child
-    const listens = (): Promise<boolean> => canConnect(this.rpc.host, this.rpc.port)
-    await until('the JournalNode listens', listens, { watch: [child] })
+    await untilListens(child, this.rpc.port, this.rpc.host)
     return child
   }
 

@@ -6,6 +6,7 @@ import { HadoopCluster } from './hadoop-cluster.ts'
 import type { ClusterOptions } from './hadoop-cluster.ts'
 import { Kdc, REALM } from './kdc.ts'
 import { temporaryDirectory } from './paths.ts'
+import type { SiteKeys } from './site.ts'
 import { startCoordination } from './zookeeper.ts'
 
 export interface KerberosClusterOptions extends Omit<ClusterOptions, 'connectString'> {
@@ -64,9 +65,10 @@ export async function startRealm(teardown: Teardown): Promise<Realm> {
 
 /** Returns the properties of core-site.xml and hdfs-site.xml for a cluster with Kerberos. */
 export function kerberosSite(
-  { keytabs }: Realm,
-  protection: NonNullable<KerberosClusterOptions['protection']>,
-): { readonly core: Record<string, string>; readonly hdfs: Record<string, string> } {
+  { keytabs }: Pick<Realm, 'keytabs'>,
+  protection: KerberosClusterOptions['protection'],
+  realm = REALM,
+): Required<SiteKeys> {
   return {
     core: {
       'hadoop.security.authentication': 'kerberos',
@@ -74,7 +76,7 @@ export function kerberosSite(
       'hadoop.rpc.protection': protection,
       // Map the principals of NameNodes and JournalNodes to the same user, `hdfs`. A JournalNode
       // serves edits only to a NameNode whose principal maps to the JournalNode's own user.
-      'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jn]n@${REALM})s/.*/hdfs/ DEFAULT`,
+      'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jn]n@${realm})s/.*/hdfs/ DEFAULT`,
       'hadoop.http.authentication.type': 'kerberos',
       'hadoop.http.authentication.kerberos.principal': '*',
       'hadoop.http.authentication.kerberos.keytab': keytabs.http,
@@ -82,9 +84,9 @@ export function kerberosSite(
     },
     hdfs: {
       'dfs.block.access.token.enable': 'true',
-      'dfs.namenode.kerberos.principal': `nn/_HOST@${REALM}`,
+      'dfs.namenode.kerberos.principal': `nn/_HOST@${realm}`,
       'dfs.namenode.keytab.file': keytabs.nn,
-      'dfs.journalnode.kerberos.principal': `jn/_HOST@${REALM}`,
+      'dfs.journalnode.kerberos.principal': `jn/_HOST@${realm}`,
       'dfs.journalnode.keytab.file': keytabs.jn,
       'dfs.web.authentication.kerberos.principal': '*',
       'dfs.web.authentication.kerberos.keytab': keytabs.http,

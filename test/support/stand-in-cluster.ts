@@ -4,6 +4,7 @@ import { canConnect, freePort, run, until } from './child.ts'
 import type { Child, Ended, Teardown } from './child.ts'
 import { BATON, temporaryDirectory } from './paths.ts'
 import { writeSite } from './site.ts'
+import type { SiteKeys } from './site.ts'
 import { unitSetting } from './systemd-unit.ts'
 
 /*
@@ -11,7 +12,6 @@ import { unitSetting } from './systemd-unit.ts'
  * It uses the site files and command lines of deploy/, with other hosts, ports and directories.
  */
 
-export const NAMESERVICE = 'mycluster'
 export const DAEMONS = ['baton-server', 'baton-journalnode', 'namenode', 'baton-zkfc'] as const
 export type Daemon = (typeof DAEMONS)[number]
 /** The daemons that must listen before the others start. */
@@ -26,9 +26,6 @@ const PORT_OF = {
   namenode: 8020,
   'baton-zkfc': 8019,
 } as const
-
-/** Keys that replace those of the cluster's site files. */
-export type SiteKeys = Partial<Parameters<typeof writeSite>[1]>
 
 export class StandInCluster<Host extends StandInHost = StandInHost> {
   readonly directory: string
@@ -166,30 +163,33 @@ export class StandInHost<Cluster extends StandInCluster = StandInCluster> {
 
   writeSite(keys: SiteKeys): void {
     const { cluster } = this
-    const core = {
-      'hadoop.tmp.dir': join(this.directory, 'tmp'),
-      'ha.zookeeper.quorum': cluster.connectString,
-      // Give the controller more time to see that a killed NameNode process is gone. On a busy
-      // machine, the kernel may need longer than the default limit to end the process.
-      'baton.zkfc.process-evidence.limit.ms': '5000',
-    }
-    const hdfs: Record<string, string> = {
-      [`dfs.ha.namenodes.${NAMESERVICE}`]: cluster.nameNodes.map(host => host.namenodeId).join(),
-      'dfs.ha.fencing.methods': `shell(${cluster.directory}/fence.sh ${cluster.directory} $target_namenodeid)`,
-      'dfs.ha.tail-edits.in-progress': 'true',
-      'dfs.journalnode.edits.dir': join(this.directory, 'edits'),
-      'dfs.journalnode.rpc-address': this.endpoint(8485),
-      'dfs.journalnode.http-address': this.endpoint(8480),
-      'dfs.namenode.shared.edits.dir': `qjournal://${cluster.addresses(8485).join(';')}/${NAMESERVICE}`,
-    }
-    for (const host of cluster.nameNodes) {
-      const suffix = `${NAMESERVICE}.${host.namenodeId}`
-      hdfs[`dfs.namenode.rpc-address.${suffix}`] = host.endpoint(8020)
-      hdfs[`dfs.namenode.http-address.${suffix}`] = host.endpoint(9870)
-      hdfs[`dfs.namenode.name.dir.${suffix}`] = `file://${host.directory}/name-${host.namenodeId}`
-      hdfs[`dfs.ha.zkfc.port.${suffix}`] = String(host.ports[8019])
-    }
-    writeSite(this.conf, { core: { ...core, ...keys.core }, hdfs: { ...hdfs, ...keys.hdfs } })
+    writeSite(this.conf, {
+      nameNodes: cluster.nameNodes.map(({ namenodeId: id, address, ports, directory }) => ({
+        id,
+        host: address,
+        ports: { rpc: ports[8020], http: ports[9870], zkfc: ports[8019] },
+        directory: `${directory}/name-${id}`,
+      })),
+      journalNodes: cluster.addresses(8485),
+      ownJournalNode: {
+        host: this.address,
+        ports: { rpc: this.ports[8485], http: this.ports[8480] },
+        directory: join(this.directory, 'edits'),
+      },
+      core: {
+        'hadoop.tmp.dir': join(this.directory, 'tmp'),
+        'ha.zookeeper.quorum': cluster.connectString,
+        // Give the controller more time to see that a killed NameNode process is gone. On a busy
+        // machine, the kernel may need longer than the default limit to end the process.
+        'baton.zkfc.process-evidence.limit.ms': '5000',
+        ...keys.core,
+      },
+      hdfs: {
+        'dfs.ha.fencing.methods': `shell(${cluster.directory}/fence.sh ${cluster.directory} $target_namenodeid)`,
+        'dfs.ha.tail-edits.in-progress': 'true',
+        ...keys.hdfs,
+      },
+    })
   }
 }
 

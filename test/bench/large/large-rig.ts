@@ -7,7 +7,6 @@ import { CLIENT_HOST, DATA_NODE_HOST } from '../../real/lab/hosts.ts'
 import type { Hosts } from '../../real/lab/hosts.ts'
 import type { Part } from '../../real/lab/part.ts'
 import { PLAIN_SETUP, PORTS } from '../../real/lab/schedule.ts'
-import { NAMESERVICE } from '../../real/lab/site-files.ts'
 import type { Special } from '../../real/lab/site-files.ts'
 import { MORE_PORTS } from '../../real/lab/traits.ts'
 import { canConnect, mustRun, until } from '../../support/child.ts'
@@ -15,6 +14,7 @@ import type { Child, Teardown } from '../../support/child.ts'
 import { EditWriter } from '../../support/edit-writer.ts'
 import type { ControllerKind } from '../../support/hadoop-cluster.ts'
 import { BATON, ROOT } from '../../support/paths.ts'
+import { NAMESERVICE } from '../../support/site.ts'
 
 export interface Sizes {
   readonly files: number

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { METRICS } from '../../../packages/server/src/metrics/metric-table.ts'
 import { Rig } from '../../real/e2e/rig.ts'
-import { canConnect, freePorts, until } from '../../support/child.ts'
+import { freePorts, until, untilListens } from '../../support/child.ts'
 import { Ensemble, serversOf } from '../../support/ensemble.ts'
 import { BATON, temporaryDirectory } from '../../support/paths.ts'
 import { stringsInSources } from './source-strings.ts'
@@ -34,7 +34,7 @@ export async function serverSurface(teardown) {
   const keyed = METRICS.filter(({ kind }) => ['summaries', 'counters', 'gauges'].includes(kind))
   const entries = keyed.map(({ name }) => `metric server ${name}`)
   for (const [server, { adminPort, metricsPort }] of ports) {
-    for (const port of [adminPort, metricsPort]) await untilListens(port, server.child)
+    for (const port of [adminPort, metricsPort]) await untilListens(server.child, port)
     const mntr = await until('an answer to mntr', async () => (await server.word('mntr')) || false)
     entries.push(
       ...mntr.match(/^zk_\S+/gm).map(name => `metric mntr ${name.replace(/_\d+_/, '_SID_')}`),
@@ -62,7 +62,7 @@ export async function hdfsSurface(teardown) {
     logFile: join(rig.directory, 'logs/console.log'),
     env: { HADOOP_CONF_DIR: rig.conf },
   })
-  await untilListens(consolePort, consoleProcess)
+  await untilListens(consoleProcess, consolePort)
   // Wait for a fencing rehearsal first. Some metrics are exported only after such a rehearsal,
   // after a failover, or while the cluster has a problem.
   await until('nn2 has rehearsed fencing', async () =>
@@ -80,10 +80,6 @@ export async function hdfsSurface(teardown) {
 }
 
 const get = (port, path) => fetch(`http://127.0.0.1:${port}${path}`)
-
-function untilListens(port, child) {
-  return until(`${child.name} listens`, () => canConnect('127.0.0.1', port), { watch: [child] })
-}
 
 /**
  * Finds a daemon's HTTP routes. It requests every string in the sources that looks like a path, and

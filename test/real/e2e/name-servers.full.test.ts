@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { BATON, ROOT, temporaryDirectory } from '../../support/paths.ts'
+import { siteXml } from '../../support/site.ts'
 
 /* Each program runs in namespaces of its own, with glibc's resolver and two name servers. It needs root. */
 
@@ -87,13 +88,7 @@ asRoot.each([
       'dfs.namenode.rpc-address.c.n2': 'h5.test:8020',
       'dfs.namenode.shared.edits.dir': 'qjournal://h6.test;h7.test;h8.test/c',
     }
-    const properties = Object.entries(keys).map(
-      ([key, value]) => `<property><name>${key}</name><value>${value}</value></property>`,
-    )
-    writeFileSync(
-      join(folder.path, 'hdfs-site.xml'),
-      `<configuration>${properties.join('')}</configuration>`,
-    )
+    writeFileSync(join(folder.path, 'hdfs-site.xml'), siteXml(keys))
     const [node, ...args] = [...BATON, 'status', '--conf', folder.path]
     const { result, tookMs } = await inNamespaces(`
     for (const server of [${dead}]) server.delayMs = Infinity

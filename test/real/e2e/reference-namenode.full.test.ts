@@ -9,6 +9,7 @@ import { canConnect, freePort, run, Teardown, until } from '../../support/child.
 import type { Ended } from '../../support/child.ts'
 import { JournalNodeProcess } from '../../support/journal-node-process.ts'
 import { BATON, temporaryDirectory } from '../../support/paths.ts'
+import { siteXml } from '../../support/site.ts'
 
 const CALL = { rpcTimeoutMs: 60_000 }
 const teardown = new Teardown()
@@ -35,10 +36,7 @@ function writeConf(rpcPort: number, sharedEdits: string): void {
     'dfs.ha.automatic-failover.enabled': 'true',
     'dfs.namenode.shared.edits.dir': sharedEdits,
   }
-  const xml = Object.entries(properties).map(
-    ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
-  )
-  writeFileSync(join(directory, 'hdfs-site.xml'), `<configuration>${xml.join('')}</configuration>`)
+  writeFileSync(join(directory, 'hdfs-site.xml'), siteXml(properties))
 }
 
 test('the reference NameNode exits with 2 for wrong options, and with 1 for a missing configuration', async () => {

@@ -9,8 +9,9 @@ import { LockWatch } from '../../support/lock-watch.ts'
 import type { LockState } from '../../support/lock-watch.ts'
 import { NameNodeProbe } from '../../support/name-node-probe.ts'
 import { ROOT } from '../../support/paths.ts'
-import { NAMESERVICE, StandInCluster, StandInHost } from '../../support/stand-in-cluster.ts'
-import type { SiteKeys } from '../../support/stand-in-cluster.ts'
+import { NAMESERVICE } from '../../support/site.ts'
+import type { SiteKeys } from '../../support/site.ts'
+import { StandInCluster, StandInHost } from '../../support/stand-in-cluster.ts'
 
 export { NAMESERVICE }
 export type NameNodeId = 'nn1' | 'nn2'

@@ -1,14 +1,16 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { canConnect, run, until } from '../../support/child.ts'
+import { canConnect, run, until, untilListens } from '../../support/child.ts'
 import type { Child, ChildOptions, Ended, Teardown } from '../../support/child.ts'
 import { fourLetterWord } from '../../support/four-letter-word.ts'
-import { MAIN } from '../../support/hadoop-cluster.ts'
+import { untilWatchesLock } from '../../support/hadoop-cluster.ts'
 import type { ControllerKind } from '../../support/hadoop-cluster.ts'
+import { MAIN } from '../../support/java.ts'
 import { NameNodeProbe } from '../../support/name-node-probe.ts'
 import type { NamespaceFabric } from '../../support/namespace-fabric.ts'
 import { BATON } from '../../support/paths.ts'
 import { startRelay } from '../../support/relay.ts'
+import { NAMESERVICE } from '../../support/site.ts'
 import { unitEnvironment } from '../../support/systemd-unit.ts'
 import { DATA_NODES, daemonsOf, emptyCoordinationData } from './daemons.ts'
 import { jaasFlags, java, writeData } from './daemons.ts'
@@ -19,7 +21,7 @@ import { logIn, readBean } from './probes.ts'
 import { PORTS } from './schedule.ts'
 import type { Setup } from './schedule.ts'
 import { writeSecrets } from './secrets.ts'
-import { configuration, nameNodesOf, NAMESERVICE, parentZnode } from './site-files.ts'
+import { configuration, nameNodesOf, parentZnode } from './site-files.ts'
 import { serverAddresses, stateDirectory, writeSiteFiles } from './site-files.ts'
 import type { Site, Special } from './site-files.ts'
 
@@ -183,9 +185,8 @@ export class Cluster {
     const others = nameNodes.filter(each => !firsts.includes(each)).map(controllerOf)
     for (const part of others) part.start()
     // The controller of an Observer stays out of the election.
-    for (const { name, child } of others.filter(part => part.name !== 'zkfc-observer')) {
-      const watches = (): boolean => /should become standby|lockHeldByOther/.test(child.log)
-      await until(`${name} watches the lock`, watches, { everyMs: 250, watch: [child] })
+    for (const { child } of others.filter(part => part.name !== 'zkfc-observer')) {
+      await untilWatchesLock(child, 250)
     }
   }
 
@@ -263,8 +264,7 @@ export class Cluster {
     for (const [kind, port] of Object.entries({ dns: 53, kdc: 88 })) {
       for (const part of this.partsOf(kind)) {
         part.start()
-        const listens = () => canConnect(this.address(part.host), port)
-        await until(`${part.name} listens`, listens, { watch: [part.child] })
+        await untilListens(part.child, port, this.address(part.host))
       }
     }
     await this.#connectProbes()

@@ -3,9 +3,8 @@ import { createHash } from 'node:crypto'
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
-import { MAIN } from '../../support/hadoop-cluster.ts'
 import type { ControllerKind } from '../../support/hadoop-cluster.ts'
-import { cached, classesOf, javaCommand, QUICK_JAVA } from '../../support/java.ts'
+import { cached, classesOf, javaCommand, MAIN, QUICK_JAVA } from '../../support/java.ts'
 import { sshServerCommand } from '../../support/ssh-server.ts'
 import { DATA_NODE_HOST } from './hosts.ts'
 import type { Hosts } from './hosts.ts'
@@ -15,8 +14,6 @@ import type { Site } from './site-files.ts'
 
 export const DATA_NODES = ['dn1', 'dn2', 'dn3']
 const CHEAP_JAVA = ['-Xms48m', '-Xmx256m', '-XX:CICompilerCount=1']
-const JOURNAL_NODE = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
-const ZOOKEEPER = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
 
 export interface Daemon {
   readonly name: string
@@ -68,11 +65,11 @@ export function daemonsOf(site: Site, baton: readonly string[], controllers: Con
     const zk =
       setup.zookeeper === 'baton'
         ? { command: [...baton, 'server', file], unit: 'baton-server.service' }
-        : { command: [...java(hosts, host, ZOOKEEPER, jaasFlags(site, host)), file] }
+        : { command: [...java(hosts, host, MAIN.zk, jaasFlags(site, host)), file] }
     const jn =
       setup.journal === 'baton'
         ? { command: [...baton, 'journalnode'], unit: 'baton-journalnode.service' }
-        : { command: java(hosts, host, JOURNAL_NODE) }
+        : { command: java(hosts, host, MAIN.jn) }
     return [
       { name: `zk${at + 1}`, host, ...zk },
       { name: `jn${at + 1}`, host, ...jn },

@@ -2,8 +2,8 @@
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Ended } from '../../support/child.ts'
+import { NAMESERVICE } from '../../support/site.ts'
 import type { Cluster } from './cluster.ts'
-import { NAMESERVICE } from './site-files.ts'
 
 /** Runs a command of Baton, or Hadoop's `haadmin`, for the nameservice that the schedules strike. */
 export async function operate(cluster: Cluster, host: number, line: string): Promise<Ended> {

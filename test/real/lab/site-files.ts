@@ -1,7 +1,8 @@
 /* The configuration of a site. All timeouts have their defaults. */
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { writeSite } from '../../support/site.ts'
+import { kerberosSite } from '../../support/kerberos-cluster.ts'
+import { NAMESERVICE, siteXml, writeSite } from '../../support/site.ts'
+import type { Properties, SiteKeys } from '../../support/site.ts'
 import { SERVER_LINES } from '../../support/zookeeper.ts'
 import { ALL_HOSTS, OBSERVER_HOST, OTHER_NAME_NODE_HOSTS, REALM } from './hosts.ts'
 import type { Hosts } from './hosts.ts'
@@ -10,12 +11,8 @@ import type { Setup } from './schedule.ts'
 import { PASSWORD, secret } from './secrets.ts'
 import { MORE_PORTS } from './traits.ts'
 
-type Properties = Readonly<Record<string, string | undefined>>
-
 /** What one of the special clusters adds to a site. */
-export interface Special {
-  readonly core?: Properties
-  readonly hdfs?: Properties
+export interface Special extends SiteKeys {
   /** Further files in each host's configuration folder, by name. */
   readonly files?: Readonly<Record<string, string>>
   /** Further flags for the JVMs of the NameNodes. */
@@ -38,7 +35,6 @@ export interface Site {
   readonly run: number
 }
 
-export const NAMESERVICE = 'mycluster'
 const FENCING = { sshfence: 'sshfence', true: 'shell(/bin/true)' }
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
 
@@ -75,54 +71,6 @@ export const nameservicesOf = (site: Site): string[] => [
 
 export function writeSiteFiles(site: Site): void {
   const { hosts, setup, special } = site
-  for (const host of ALL_HOSTS) {
-    const all = Object.entries({
-      ...plainKeys(site, host),
-      ...Object.assign({}, ...nameservicesOf(site).map(name => nameserviceKeys(site, name))),
-      ...(setup.kerberos !== 'none' && kerberosKeys(secret(hosts, `host${host}.keytab`))),
-      ...(setup.web === 'https' && HTTPS_KEYS),
-      ...(setup.ports === '3' && BIND_KEYS),
-      ...(setup.observer === 'yes' && OBSERVER_KEYS),
-    })
-    const isHdfs = ([key]: [string, unknown]): boolean => /^(dfs|baton)\./.test(key)
-    const folder = configuration(hosts, host)
-    writeSite(folder, {
-      core: { ...Object.fromEntries(all.filter(entry => !isHdfs(entry))), ...special.core },
-      hdfs: { ...Object.fromEntries(all.filter(isHdfs)), ...special.hdfs },
-    })
-    const files = {
-      'zoo.cfg': `${zooLines(site, host).join('\n')}\n`,
-      ...(setup.kerberos !== 'none' && { 'hadoop-policy.xml': xml(SERVICE_ACLS) }),
-      ...(setup.web === 'https' && tlsFiles(hosts)),
-      ...special.files,
-    }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-  }
-}
-
-function plainKeys(site: Site, host: number): Properties {
-  const { hosts, setup } = site
-  const methods = setup.fencing.split(',').map(method => FENCING[method])
-  return {
-    'ha.zookeeper.quorum': serverAddresses(hosts, PORTS.zookeeper).join(','),
-    'ha.zookeeper.parent-znode': parentZnode(site),
-    'hadoop.tmp.dir': '/tmp/hadoop',
-    'dfs.nameservices': nameservicesOf(site).join(','),
-    'dfs.namenode.shared.edits.dir': undefined,
-    'dfs.journalnode.edits.dir': join(hosts.disk(host), 'journal'),
-    'dfs.namenode.resource.du.reserved': '1048576',
-    'dfs.namenode.safemode.extension': '0',
-    // Without Kerberos, the laboratory's probe calls as root.
-    'dfs.permissions.superusergroup': 'root',
-    'dfs.ha.fencing.methods': methods.join('\n'),
-    'dfs.ha.fencing.ssh.private-key-files': join(hosts.directory, 'key'),
-    'baton.zkfc.state-dir': stateDirectory(site, host),
-  }
-}
-
-function nameserviceKeys(site: Site, name: string): Properties {
-  const { hosts, setup } = site
-  const nameNodes = nameNodesOf(site).filter(({ nameservice }) => nameservice === name)
   const ports = {
     rpc: PORTS.rpc,
     http: PORTS.http,
@@ -132,48 +80,81 @@ function nameserviceKeys(site: Site, name: string): Properties {
       'lifeline.rpc': MORE_PORTS.rpc[1],
     }),
   }
-  const ownKeys = nameNodes.flatMap(({ id, host }) => [
-    [`dfs.namenode.name.dir.${name}.${id}`, `file://${hosts.disk(host)}/name`],
-    ...Object.entries(ports).map(([kind, port]) => [
-      `dfs.namenode.${kind}-address.${name}.${id}`,
-      `${hosts.name(host)}:${port}`,
-    ]),
-  ])
-  const journal = `qjournal://${serverAddresses(hosts, PORTS.journal).join(';')}/${name}`
-  return {
-    ...Object.fromEntries(ownKeys),
-    [`dfs.ha.namenodes.${name}`]: nameNodes.map(({ id }) => id).join(','),
-    [`dfs.namenode.shared.edits.dir${setup.nameservices === '2' ? `.${name}` : ''}`]: journal,
-    [`dfs.client.failover.proxy.provider.${name}`]: `${PROVIDERS}.ConfiguredFailoverProxyProvider`,
+  const nameNodes = nameNodesOf(site).map(each => ({
+    ...each,
+    host: hosts.name(each.host),
+    ports,
+    directory: `${hosts.disk(each.host)}/name`,
+  }))
+  for (const host of ALL_HOSTS) {
+    const kerberos = setup.kerberos === 'none' ? {} : kerberosKeys(hosts, host)
+    writeSite(configuration(hosts, host), {
+      nameNodes,
+      journalNodes: serverAddresses(hosts, PORTS.journal),
+      core: {
+        'ha.zookeeper.quorum': serverAddresses(hosts, PORTS.zookeeper).join(','),
+        'ha.zookeeper.parent-znode': parentZnode(site),
+        'hadoop.tmp.dir': '/tmp/hadoop',
+        ...kerberos.core,
+        ...special.core,
+      },
+      hdfs: { ...hdfsKeys(site, host), ...kerberos.hdfs, ...special.hdfs },
+      files: {
+        'zoo.cfg': `${zooLines(site, host).join('\n')}\n`,
+        ...(setup.kerberos !== 'none' && { 'hadoop-policy.xml': siteXml(SERVICE_ACLS) }),
+        ...(setup.web === 'https' && tlsFiles(hosts)),
+        ...special.files,
+      },
+    })
   }
 }
 
-function kerberosKeys(keytab: string): Properties {
-  const logins = Object.entries({
-    'dfs.namenode': 'nn',
-    'dfs.journalnode': 'jn',
-    'dfs.datanode': 'dn',
-    'baton.client-agent': 'baton',
-  }).flatMap(([daemon, service]) => [
-    [`${daemon}.kerberos.principal`, `${service}/_HOST@${REALM}`],
-    [`${daemon}.keytab.file`, keytab],
-  ])
-  const webLogins = ['hadoop.http', 'dfs.web'].flatMap(prefix => [
-    [`${prefix}.authentication.kerberos.principal`, '*'],
-    [`${prefix}.authentication.kerberos.keytab`, keytab],
-  ])
+function hdfsKeys(site: Site, host: number): Properties {
+  const { hosts, setup } = site
+  const methods = setup.fencing.split(',').map(method => FENCING[method])
   return {
-    ...Object.fromEntries([...logins, ...webLogins]),
-    'hadoop.security.authentication': 'kerberos',
-    'hadoop.security.authorization': 'true',
-    'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jnd]n@${REALM})s/.*/hdfs/ DEFAULT`,
-    'hadoop.http.authentication.type': 'kerberos',
-    'hadoop.http.filter.initializers': 'org.apache.hadoop.security.AuthenticationFilterInitializer',
-    'ha.zookeeper.acl': 'sasl:nn:rwcda',
-    'dfs.block.access.token.enable': 'true',
-    // Otherwise a DataNode needs jsvc, or SASL and HTTPS.
-    'ignore.secure.ports.for.testing': 'true',
+    'dfs.nameservices': nameservicesOf(site).join(','),
+    'dfs.journalnode.edits.dir': join(hosts.disk(host), 'journal'),
+    'dfs.namenode.resource.du.reserved': '1048576',
+    'dfs.namenode.safemode.extension': '0',
+    // Without Kerberos, the laboratory's probe calls as root.
+    'dfs.permissions.superusergroup': 'root',
+    'dfs.ha.fencing.methods': methods.join('\n'),
+    'dfs.ha.fencing.ssh.private-key-files': join(hosts.directory, 'key'),
+    'baton.zkfc.state-dir': stateDirectory(site, host),
+    ...(setup.nameservices === '2' && FEDERATION_KEYS),
+    ...(setup.web === 'https' && HTTPS_KEYS),
+    ...(setup.ports === '3' && BIND_KEYS),
+    ...(setup.observer === 'yes' && OBSERVER_KEYS),
   }
+}
+
+function kerberosKeys(hosts: Hosts, host: number): SiteKeys {
+  const keytab = secret(hosts, `host${host}.keytab`)
+  const keytabs = { nn: keytab, jn: keytab, http: keytab }
+  const { core, hdfs } = kerberosSite({ keytabs }, undefined, REALM)
+  return {
+    core: {
+      ...core,
+      'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jnd]n@${REALM})s/.*/hdfs/ DEFAULT`,
+      'hadoop.http.filter.initializers':
+        'org.apache.hadoop.security.AuthenticationFilterInitializer',
+      // Otherwise a DataNode needs jsvc, or SASL and HTTPS.
+      'ignore.secure.ports.for.testing': 'true',
+    },
+    hdfs: {
+      ...hdfs,
+      'dfs.datanode.kerberos.principal': `dn/_HOST@${REALM}`,
+      'dfs.datanode.keytab.file': keytab,
+      'baton.client-agent.kerberos.principal': `baton/_HOST@${REALM}`,
+      'baton.client-agent.keytab.file': keytab,
+    },
+  }
+}
+
+const FEDERATION_KEYS = {
+  'dfs.namenode.shared.edits.dir': undefined,
+  'dfs.client.failover.proxy.provider.other': `${PROVIDERS}.ConfiguredFailoverProxyProvider`,
 }
 
 const SERVICE_ACLS = Object.fromEntries(
@@ -208,8 +189,8 @@ function tlsFiles(hosts: Hosts): Record<string, string> {
     [`ssl.${side}.truststore.password`]: PASSWORD,
   })
   return {
-    'ssl-client.xml': xml(trust('client')),
-    'ssl-server.xml': xml({
+    'ssl-client.xml': siteXml(trust('client')),
+    'ssl-server.xml': siteXml({
       ...trust('server'),
       'ssl.server.keystore.location': secret(hosts, 'web.p12'),
       'ssl.server.keystore.type': 'pkcs12',
@@ -235,11 +216,4 @@ function zooLines({ hosts, setup }: Site, host: number): string[] {
     ...serverAddresses(hosts, PORTS.quorum).map((each, at) => `server.${at + 1}=${each}:3888`),
     ...(setup.kerberos === 'none' ? [] : logins),
   ]
-}
-
-export function xml(properties: Properties): string {
-  const rows = Object.entries(properties).map(
-    ([key, value]) => `<property><name>${key}</name><value>${value}</value></property>\n`,
-  )
-  return `<configuration>\n${rows.join('')}</configuration>\n`
 }

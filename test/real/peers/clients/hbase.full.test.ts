@@ -3,13 +3,14 @@ import { afterAll, expect, test } from 'vitest'
 import { Application } from '../../../support/application.ts'
 import { Teardown, until } from '../../../support/child.ts'
 import { classesOf, javaCommand, QUICK_JAVA } from '../../../support/java.ts'
+import { siteXml } from '../../../support/site.ts'
 import { APPLICATIONS } from '../../lab/clients.ts'
 import { seconds } from '../../lab/history.ts'
 import { AGENT_HOST, fullName } from '../../lab/hosts.ts'
 import type { Hosts } from '../../lab/hosts.ts'
 import { Lab } from '../../lab/lab.ts'
 import { PORTS } from '../../lab/schedule.ts'
-import { configuration, serverAddresses, xml } from '../../lab/site-files.ts'
+import { configuration, serverAddresses } from '../../lab/site-files.ts'
 
 /*
  * HBase uses Baton's coordination servers, and an HDFS with Baton's controllers and JournalNodes. All
@@ -40,7 +41,7 @@ function withHBaseSite(hosts: Hosts) {
     'hbase.table.sanity.checks': 'false',
     'hbase.hstore.blockingStoreFiles': '1000',
   }
-  return { files: { 'hbase-site.xml': xml(keys) } }
+  return { files: { 'hbase-site.xml': siteXml(keys) } }
 }
 
 test("HBase with the client agent fails no request and loses no row when the active NameNode's host loses power", async () => {

@@ -7,6 +7,7 @@ import { afterAll, expect, test } from 'vitest'
 import { run } from '../../../support/child.ts'
 import { javaCommand } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
+import { siteXml } from '../../../support/site.ts'
 
 /*
  * A fencing script that was written for Hadoop must find the same environment variables under
@@ -53,13 +54,7 @@ test.each([
   async (release, peer, isMeant) => {
     const [javas, ours] = ['java', 'ours'].map(name => join(directory, `${name}-${release}`))
     const method = file => ({ 'dfs.ha.fencing.methods': `shell(env -0 > ${file})` })
-    const properties = Object.entries({ ...entries, ...method(javas) }).map(
-      ([key, value]) => `<property name="${key}" value="${value}"/>`,
-    )
-    writeFileSync(
-      join(directory, 'core-site.xml'),
-      `<configuration>${properties.join('')}</configuration>`,
-    )
+    writeFileSync(join(directory, 'core-site.xml'), siteXml({ ...entries, ...method(javas) }))
     const program = join(ROOT, 'test/real/peers/java/FencingEnvironment.java')
     const java = javaCommand(peer, program)
     const ended = await run([...java, directory])

@@ -7,16 +7,14 @@ import { afterEach, expect, test } from 'vitest'
 import { canConnect, freePorts, run, Teardown, until } from '../../../support/child.ts'
 import { JournalNodeProcess } from '../../../support/journal-node-process.ts'
 import type { JournalNodeKind } from '../../../support/journal-node-process.ts'
-import { javaCommand } from '../../../support/java.ts'
+import { javaCommand, MAIN } from '../../../support/java.ts'
 import { BATON, temporaryDirectory } from '../../../support/paths.ts'
-import { writeSite } from '../../../support/site.ts'
+import { NAMESERVICE, writeSite } from '../../../support/site.ts'
 
 /*
  * The reference NameNode writes a real Hadoop edit log. Both kinds of JournalNode accept it, and
  * Hadoop's offline viewer converts it to XML and back to the same bytes.
  */
-const NAMESERVICE = 'mycluster'
-const VIEWER = 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer'
 const CALL = { rpcTimeoutMs: 20_000 }
 
 const QUORUMS: readonly (readonly JournalNodeKind[])[] = [
@@ -44,7 +42,7 @@ async function startJournalNodes(
 }
 
 async function oev(args: readonly string[]): Promise<void> {
-  const { exitCode, text } = await run([...javaCommand('hadoop', VIEWER), ...args])
+  const { exitCode, text } = await run([...javaCommand('hadoop', MAIN.oev), ...args])
   expect(exitCode, text).toBe(0)
 }
 

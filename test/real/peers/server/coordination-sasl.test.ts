@@ -9,6 +9,7 @@ import { EnsembleServer } from '../../../support/ensemble-server.ts'
 import { javaCommand, QUICK_JAVA } from '../../../support/java.ts'
 import { hasKdc, Kdc, REALM } from '../../../support/kdc.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../../support/paths.ts'
+import { siteXml } from '../../../support/site.ts'
 import { SERVER_LINES } from '../../../support/zookeeper.ts'
 
 const LINES = [
@@ -133,11 +134,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
           'ha.zookeeper.quorum': connectString,
           'ha.zookeeper.acl': 'sasl:bob:rwcda',
         }
-        const properties = Object.entries(site).map(
-          ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
-        )
-        const xml = `<configuration>${properties.join('')}</configuration>`
-        writeFileSync(join(directory, 'hdfs-site.xml'), xml)
+        writeFileSync(join(directory, 'hdfs-site.xml'), siteXml(site))
         const client = `Client { ${DIGEST} username="bob" password="hunter2"; };`
         const command = [...BATON, '--conf', directory, 'zkfc', '-formatZK', '-nonInteractive']
         const ended = await run(command, { env: { HDFS_ZKFC_OPTS: jaas('zkfc', client) } })
