@@ -18,10 +18,18 @@ import { atMostEvery } from './at-most-every.ts'
 const COMPARE_EVERY_MS = 30_000
 /** A DataNode tries every 5 s to reach a NameNode that has just started. */
 const REGISTERED_WITHIN_MS = 15_000
+/** Safe mode suggests a long start, but a DataNode that is missing can also keep it on for ever. */
+const STARTED_WITHIN_MS = 30 * 60_000
 /** A DataNode that has just started registers with its NameNodes at slightly different times. */
 const CONFIRM_AFTER_MS = 3_000
 
 type Differences = Promise<readonly Difference[]>
+
+/** Returns for how long after its start a standby in this state may rightly lack DataNodes. */
+function graceMsOf(standby: NameNodeFacts): number {
+  if (isBusy(standby)) return Infinity
+  return valueOf(standby.safeMode) === '' ? REGISTERED_WITHIN_MS : STARTED_WITHIN_MS
+}
 
 export class StandbyComparison {
   readonly #tools: Pick<NameNodeTools, 'web' | 'clock' | 'lastAnswers'>
@@ -55,18 +63,16 @@ export class StandbyComparison {
           differences: [unread(`the settings and the DataNodes of ${silent.id}`, why)],
         }
       }
-      const isReady = valueOf(node.safeMode) === '' && !isBusy(node)
-      const key = `comparison of ${node.id} with ${active.id}, ${isReady}`
+      const key = `comparison of ${node.id} with ${active.id}, ${graceMsOf(node)}`
       const read =
-        earlier.get(key) ??
-        atMostEvery(clock, COMPARE_EVERY_MS, () => this.#compare(active, node, isReady))
+        earlier.get(key) ?? atMostEvery(clock, COMPARE_EVERY_MS, () => this.#compare(active, node))
       this.#readers.set(key, read)
       return { ...node, differences: await lastAnswers.orLast(key, read(), () => true) }
     })
     return Promise.all(compared)
   }
 
-  async #compare(active: NameNodeFacts, standby: NameNodeFacts, isReady: boolean): Differences {
+  async #compare(active: NameNodeFacts, standby: NameNodeFacts): Differences {
     const { web: access, clock } = this.#tools
     const read = async ({ id, webUrl: url = '' }: NameNodeFacts) => ({
       id,
@@ -81,9 +87,8 @@ export class StandbyComparison {
     if (first === undefined)
       return [...settings, unread('the DataNodes', 'a web port did not list them')]
     if (first.length === 0) return settings
-    const isSettled =
-      isReady && !(ofStandby.jvm.ok && ofStandby.jvm.value.uptimeMs < REGISTERED_WITHIN_MS)
-    if (!isSettled) {
+    const uptimeMs = ofStandby.jvm.ok ? ofStandby.jvm.value.uptimeMs : REGISTERED_WITHIN_MS
+    if (uptimeMs < graceMsOf(standby)) {
       const text = `it is starting or busy, and does not hear these DataNodes now: ${listNames(first)}`
       return [...settings, { kind: 'other', text }]
     }
