@@ -61,6 +61,14 @@ test('baton check finds no problem in the sample configuration files that Baton 
   expect(await check()).toEqual({ rc: 0, findings: [] })
 })
 
+test('baton check does not compare the named files with the installed Hadoop of another cluster', async () => {
+  for (const file of ['core-site.xml', 'hdfs-site.xml']) copy(file, `home/etc/hadoop/${file}`)
+  edit('home/etc/hadoop/core-site.xml', 'zk1.example.com', 'other.example.com')
+  const io = { env: { HADOOP_HOME: join(root, 'home') } }
+  const { stdout } = await run(['check', '--offline', '--json', join(root, 'nn1')], { io })
+  expect(JSON.parse(stdout).findings).toEqual([])
+})
+
 test("baton check skips this host's zoo.cfg while it is the unchanged sample, and checks it once it is edited", async () => {
   const defaultZooCfg = join(root, 'zk1/zoo.cfg')
   const look = async () => {

@@ -64,8 +64,9 @@ export async function runCheck({
   // name is taken as the configuration of this host.
   const isNamed = (arg: string): boolean => /^[\w.-]+=/.test(arg)
   const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
-  const own = { conf: ownConf, overrides }
-  const named = await readFiles(io, own, [...confs.filter(isNamed), ...others, ...args])
+  const paths = [...confs.filter(isNamed), ...others, ...args]
+  const own = { conf: ownConf, overrides, skipsInstalled: paths.length > 0 }
+  const named = await readFiles(io, own, paths)
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())

@@ -30,6 +30,7 @@ export function checkCommand(): BatonCommand {
     )
     .notes(`
 To copy them here: mkdir conf; for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
+Beside such copies, this host's files count only from --conf DIR, HADOOP_CONF_DIR or /etc/hadoop/conf.
 
 Each finding says how serious it is, which key and files it is about, why, and what to do. The
 command changes nothing. Run it as the controllers' user (sudo -u hdfs baton check) to check also who

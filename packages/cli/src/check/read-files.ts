@@ -4,8 +4,11 @@ import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ChangedMembershipFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
 import { parseMyId, withMyId, type ServerConfig } from '@baton/server'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import type { GenericOptions } from '../shared/command-line/generic-options.ts'
-import { loadConfiguration, findConfiguration } from '../shared/cluster/load-configuration.ts'
+import {
+  loadConfiguration,
+  findConfiguration,
+  type Named,
+} from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
 import type { Files, Found, Refusal, Server, Site } from '@baton/diagnosis/check'
@@ -44,11 +47,7 @@ interface Draft {
  * Reads all configuration files that `baton check` compares. `own` selects this host's
  * configuration, and `named` lists further paths from the command line.
  */
-export async function readFiles(
-  io: CliIo,
-  own: Pick<GenericOptions, 'conf' | 'overrides'>,
-  named: readonly string[],
-): Promise<Files> {
+export async function readFiles(io: CliIo, own: Named, named: readonly string[]): Promise<Files> {
   const { disk } = await io.runtime()
   const draft: Draft = { io, disk, sites: [], servers: [], refusals: [], problems: [] }
   const { directory, files = [] } = await findConfiguration(disk, io, own)
@@ -111,7 +110,7 @@ async function requireSite(disk: Disk, directory: string): Promise<void> {
 async function readSite(
   { io, sites, problems }: Draft,
   { name, path }: NamedPath,
-  options: Pick<GenericOptions, 'conf' | 'overrides'>,
+  options: Named,
   isHere: boolean,
 ): Promise<void> {
   const warn = (_text: string, problem: ConfigurationProblem): void => {

@@ -5,12 +5,12 @@ import { sleep, softwareText } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { printJson, table } from '../shared/io/print.ts'
-import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
+import { findDefaultServers } from './default-servers.ts'
 import {
   askEnsemble,
   askMember,
@@ -260,22 +260,12 @@ function formatIds({ servers }: QuorumVerifier): string {
 
 // Connecting to the ensemble
 
-const FALLBACK = 'localhost:2181'
-
 async function withClient(
   given: Invocation<Options>,
   task: (zk: ZooKeeper, reach: ServerAccess) => Promise<number>,
 ): Promise<number> {
-  const { server = (await configuredServers(given)) || FALLBACK, authFile } = given.options
+  const { server = await findDefaultServers(given.io, given), authFile } = given.options
   return withSession({ ...given, server, authFile }, (zk, runtime, sasl) =>
     task(zk, { runtime, sasl, named: parseConnectString(server).servers }),
   )
-}
-
-async function configuredServers({
-  io,
-  ...generic
-}: Invocation<Options>): Promise<string | undefined> {
-  const conf = await loadNearest(io, generic, () => {})
-  return conf.getTrimmed('ha.zookeeper.quorum')
 }

@@ -8,7 +8,11 @@ import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { findInstalledConfiguration, SITE_FILES } from './installed-configuration.ts'
 
-type Named = Pick<GenericOptions, 'conf' | 'overrides'>
+export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
+  /** True if the command has found something else to work on, which comes before the installed Hadoop. */
+  readonly skipsInstalled?: boolean
+}
+
 type Warn = (text: string, problem: ConfigurationProblem) => void
 
 const NOTHING_READ =
@@ -102,13 +106,14 @@ export interface ConfigurationPaths {
 export async function findConfiguration(
   disk: Disk,
   io: CliIo,
-  { conf: named, overrides }: Named,
+  { conf: named, overrides, skipsInstalled }: Named,
 ): Promise<ConfigurationPaths> {
   const fromEnvironment = io.env['HADOOP_CONF_DIR']
   const otherwise = fromEnvironment === '' ? undefined : fromEnvironment
   if (named === undefined) {
     const directory = otherwise ?? (await defaultDirectory(disk, io.defaultConfDirectory))
-    return directory === undefined ? installedDirectory(io, overrides) : { directory }
+    if (directory !== undefined) return { directory }
+    return skipsInstalled ? {} : installedDirectory(io, overrides)
   }
   if ((await disk.stat(named))?.isDirectory !== false) return { directory: named }
   return { files: [named], ...(otherwise === undefined ? {} : { directory: otherwise }) }

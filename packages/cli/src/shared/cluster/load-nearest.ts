@@ -1,8 +1,7 @@
 import type { Configuration } from '@baton/hadoop'
 import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../io/cli-io.ts'
-import type { GenericOptions } from '../command-line/generic-options.ts'
-import { missingConfigurationHint, loadConfiguration } from './load-configuration.ts'
+import { missingConfigurationHint, loadConfiguration, type Named } from './load-configuration.ts'
 
 /**
  * Like `loadConfiguration`, but falls back to the configuration of a demo that is running on this
@@ -10,7 +9,7 @@ import { missingConfigurationHint, loadConfiguration } from './load-configuratio
  */
 export async function loadNearest(
   io: CliIo,
-  options: Pick<GenericOptions, 'conf' | 'overrides'>,
+  options: Named,
   warn?: (text: string) => void,
 ): Promise<Configuration> {
   const isNoneRead = (await missingConfigurationHint(io, options)) !== ''
