@@ -3,7 +3,7 @@
  * server id comes from the file `myid` in the data directory.
  */
 import { textOfFile } from '@baton/security'
-import { isLoopback, formatAddress, readFile, type Disk } from '@baton/runtime'
+import { isLoopback, formatAddress, readFile, shellWord, type Disk } from '@baton/runtime'
 import { ConfigError } from './config-error.ts'
 import type { ServerConfig } from './config.ts'
 import { isWildcard } from '../core/membership/server-line.ts'
@@ -69,7 +69,7 @@ function myIdCommands(
   dataDir: string,
   isMade: boolean,
 ): readonly string[] {
-  const directory = /^[\w./-]+$/.test(dataDir) ? dataDir : `'${dataDir.replaceAll("'", "'\\''")}'`
+  const directory = shellWord(dataDir)
   const servers = [...verifier.servers.values()].sort((one, other) => one.sid - other.sid)
   return servers.map(({ sid, quorumAddress }) => {
     const first = isMade ? '' : `mkdir -p ${directory} && `
