@@ -20,7 +20,7 @@ export type { HaServiceTarget } from './config/ha-service-target.ts'
 export * from './process/local-processes.ts'
 export { PAUSES_ZNODE, pausesHolding } from './storage/pause-store.ts'
 export * from './storage/session-store.ts'
-export { Zkfc } from './daemon/zkfc.ts'
+// `Zkfc` itself is in `@baton/zkfc/daemon`, so that short commands do not load the controller.
 export type { StopMode, ZkfcOptions } from './daemon/zkfc.ts'
 export { tryController, tryControllerSettings } from './daemon/prepare-controller.ts'
 export { asStartError, logIn, resolveTargets } from './daemon/start-checks.ts'

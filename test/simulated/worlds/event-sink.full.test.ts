@@ -1,6 +1,6 @@
 import { RedisEventSink } from '@baton/notifications'
 import { SimRandom } from '@baton/simulation'
-import { Zkfc } from '@baton/zkfc'
+import { Zkfc } from '@baton/zkfc/daemon'
 import { expect, test } from 'vitest'
 import { FakeStore } from '../../../packages/notifications/test/fake-store.ts'
 import { noLocalProcesses } from '../../../packages/zkfc/test/support/no-local-processes.ts'

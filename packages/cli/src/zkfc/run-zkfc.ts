@@ -1,8 +1,18 @@
 import { confirm, localIdentity, promoteKeys } from '@baton/hadoop'
 import type { Identity } from '@baton/hadoop'
 import type { Cancel } from '@baton/runtime'
-import { asStartError, formatZk, logIn, readZkfcConfig, resolveTargets } from '@baton/zkfc'
-import { StartError, whyNoLogin, withZooKeeperLogin, Zkfc, type ZkfcOptions } from '@baton/zkfc'
+import {
+  asStartError,
+  formatZk,
+  logIn,
+  readZkfcConfig,
+  resolveTargets,
+  StartError,
+  whyNoLogin,
+  withZooKeeperLogin,
+  type ZkfcOptions,
+} from '@baton/zkfc'
+import { Zkfc } from '@baton/zkfc/daemon'
 import { GENERIC_USAGE } from '../haadmin/haadmin-usage.ts'
 
 /** The usage text of `hdfs zkfc`, unchanged. */
