@@ -1,11 +1,9 @@
 /** Finds the NameNodes that Hadoop's scripts have started on this host. */
+import { readFileSync } from 'node:fs'
 import type { DetachedNameNode } from '@baton/diagnosis/check'
-import { atMost } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { list, read } from '../shared/io/readable-files.ts'
+import { list, notReadable, read } from '../shared/io/readable-files.ts'
 import { showUnit } from '../shared/processes/show-unit.ts'
-
-const OPEN_FILES_MAX = 64
 
 interface NameNodeProcess {
   readonly pid: string
@@ -14,13 +12,19 @@ interface NameNodeProcess {
 
 export async function listNameNodeProcesses(proc = '/proc'): Promise<readonly NameNodeProcess[]> {
   const pids = (await list(proc)).filter(name => /^\d+$/.test(name))
-  const admit = atMost(OPEN_FILES_MAX)
-  const all = await Promise.all(
-    pids.map(pid =>
-      admit(async () => ({ pid, words: (await read(`${proc}/${pid}/cmdline`)).split('\0') })),
-    ),
-  )
-  return all.filter(({ words }) => words.includes('-Dproc_namenode'))
+  return pids
+    .map(pid => ({ pid, words: readWords(`${proc}/${pid}/cmdline`) }))
+    .filter(({ words }) => words.includes('-Dproc_namenode'))
+}
+
+/** Reads synchronously, because the thread pool takes much longer for a host's many processes. */
+function readWords(file: string): readonly string[] {
+  try {
+    return readFileSync(file, 'utf8').split('\0')
+  } catch (error) {
+    notReadable(error)
+    return []
+  }
 }
 
 /**
