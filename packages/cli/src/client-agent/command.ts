@@ -32,6 +32,9 @@ The agent resets a socket only if all of these conditions hold:
 - The socket's user does not listen on the RPC port of a NameNode, controller or JournalNode on this
   host. This protects the connections of these daemons.
 
+The agent resets only connections to a NameNode's RPC port. It usually does so within 3 s of a failover.
+If the new active NameNode answers slowly, this can take 80 s longer.
+
 Hadoop 3.4 audits the agent's question about safe mode. A DataNode keeps connecting to a dead
 NameNode, so its host's agent keeps asking, unless DataNodes use dfs.namenode.servicerpc-address. To
 omit these lines, add safemode_get to dfs.namenode.audit.log.debug.cmdlist on the NameNodes.

@@ -25,6 +25,14 @@ controller's systemd unit and its -D options do not apply.
 --really refuses the active NameNode, its host, and a host without which the JournalNodes or the
 coordination servers have no majority. It starts nothing again afterwards.
 
+baton status shows one of these results for each method:
+  proven          its check has passed, or sshfence has passed the rehearsal "commands"
+  partly tried    sshfence has passed the rehearsal "login", or the check proves only a part
+  not tried       no rehearsal has tested the method
+  WOULD FAIL      the rehearsal has failed
+  CHECK REFUSED   Baton does not run the check, because it might fence
+  FENCES NOTHING  the method only reports success, like shell(/bin/true)
+
 A check must not call the fencing script. As a check, Baton refuses a fencing command with words added
 or left out, such as SCRIPT --check, but runs one with a changed word or another name. Your own check
 counts as "partly tried" if it prints the line BATON_FENCING_PROOF=partly.`)

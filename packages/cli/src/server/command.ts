@@ -70,7 +70,12 @@ first one. The next start uses the data in --dir. --json prints one object per l
 (with connectString and servers), ended (with id, exitCode and signal) or stopped.
 
 Like zkServer.sh, it reads -Dzookeeper.* and -Djute.* in SERVER_JVMFLAGS and JVMFLAGS, from the
-environment and from java.env beside zoo.cfg. Keys in zoo.cfg take precedence.
+environment and from scripts beside zoo.cfg ($ZOOCFGDIR). Keys in zoo.cfg take precedence.
+
+It reads three scripts, in this order: Debian's "environment" (where JAVA_OPTS counts too),
+zookeeper-env.sh and java.env. /etc/default/zookeeper and @ files only cause a warning. If a script has
+more than assignments, the server runs it with bash; other commands never do. The server does not start
+if the script fails, takes over 20 s, or belongs to another user and lies in a shared directory.
 
 SIGTERM and SIGINT stop it.
 

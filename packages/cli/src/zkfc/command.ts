@@ -14,7 +14,19 @@ export function zkfcCommand(): BatonCommand {
     .notes(`
 Signals: after SIGTERM, SIGINT and SIGHUP, the active NameNode stays active for a restart, or another one
 takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes over. Without a terminal
-(nohup), SIGHUP has no effect.`)
+(nohup), SIGHUP has no effect.
+
+Hadoop's scripts can start Baton's controllers and JournalNodes: see "With Hadoop's scripts" in
+deploy/migrate.md. Of the JVM flags, only those for logins, ACLs, the trust store and krb5.conf then
+apply. The steps differ if you did not unpack the archive:
+- With the .deb or .rpm, link /usr/share/doc/baton-ha/manual/shellprofile.d/baton.sh, and leave Baton's
+  systemd units off.
+- With npm, or if you copy baton.sh instead of linking it, set BATON_PROGRAM=/path/to/baton in
+  hadoop-env.sh.
+
+If a monitor searches the list of processes for a Java class, put that name into an unused key in the
+unit's ExecStart=, directly after "baton": -D monitored.as=DFSZKFailoverController. This works for all
+of Baton's daemons.`)
     .exitCodes(`
 0 after a stop or a format; 1 for a wrong configuration, a port in use, a second instance or
 another error; 2 -formatZK was not confirmed; 3 -formatZK was never run; 4 fencing is missing or wrong
