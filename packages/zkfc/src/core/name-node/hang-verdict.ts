@@ -193,12 +193,8 @@ function isDeadlocked(samples: readonly NameNodeSample[]): boolean {
   return dumps.length > 1 && first !== '' && dumps.every(dump => dump === first)
 }
 
-/** True if the use of the CPU or a disk between two samples would keep a NameNode busy for `spanMs`. */
-export function works(
-  first: NameNodeSample,
-  last: NameNodeSample,
-  spanMs = last.atMs - first.atMs,
-): boolean {
+function works(first: NameNodeSample, last: NameNodeSample): boolean {
+  const spanMs = last.atMs - first.atMs
   return (
     last.cpuMs - first.cpuMs >= spanMs * BUSY_SHARE ||
     last.readBytes - first.readBytes >= spanMs * BUSY_READ_BYTES_PER_MS

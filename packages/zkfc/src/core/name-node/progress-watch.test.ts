@@ -243,18 +243,6 @@ describe('what the samples cost the NameNode', () => {
   })
 })
 
-test.each([
-  ['an idle NameNode', 0, 12_000, 46],
-  ['a NameNode that has stopped working', 20_000, 35_000, 69],
-])('a costly thread dump does not put off the verdict on %s', (_, workMs, dumpMs, seconds) => {
-  beside.answers = silent
-  const { now: startMs } = beside
-  const cpuAt = ms => Math.min(ms, workMs) + ms / 50 + (ms > dumpMs ? 1500 : 0)
-  beside.sample = now => ({ cpuMs: cpuAt(now - startMs) })
-  beside.run(90_000)
-  expect(beside.verdicts[0]).toBe(`notResponding: silence @${seconds}`)
-})
-
 describe('an active NameNode that must not be killed', () => {
   test('an active NameNode whose process is busy stays active, even if it answers no request', () => {
     beside.answers = silent

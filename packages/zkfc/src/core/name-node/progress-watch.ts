@@ -2,7 +2,7 @@ import type { ProgressSample } from '@baton/hadoop'
 import { minOf } from '@baton/runtime'
 import { HANG_PROOFS } from '../events.ts'
 import type { EventDetails } from '../events.ts'
-import { GAP_MAX_MS, isComputing, isStuck, judgeSilence, works } from './hang-verdict.ts'
+import { GAP_MAX_MS, isComputing, isStuck, judgeSilence } from './hang-verdict.ts'
 import type { NameNodeSample } from './hang-verdict.ts'
 import type { ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
@@ -500,25 +500,13 @@ export class ProgressWatch {
     if (sample.diskWaits.length > 0) this.onAsked('disk')
   }
 
-  /**
-   * Work earns a whole health timeout, so after a rest it must be enough for that time. A thread
-   * dump or a few questions are not, and so watching a NameNode does not put off its verdict.
-   */
-  #earnsPatience(samples: readonly NameNodeSample[]): boolean {
-    const { workedMs, advancedMs } = this.state
-    const [first, last] = [samples.find(({ atMs }) => atMs >= workedMs), samples.at(-1)]
-    if (first === undefined || last === undefined) return false
-    const goesOn = last.atMs - workedMs <= GAP_MAX_MS || advancedMs > first.atMs
-    return goesOn || works(first, last, this.#settings.healthTimeoutMs)
-  }
-
   #judge(identity: ProcessIdentity | null, isPaused: boolean): Hang | undefined {
     const s = this.state
     const { now: nowMs } = this.#context
     const sinceMs = this.#sinceMs
     const samples = this.#samplesOfSilence
     const verdict = judgeSilence(samples, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
-    if (verdict.kind === 'busy' && this.#earnsPatience(samples)) s.workedMs = nowMs
+    if (verdict.kind === 'busy') s.workedMs = nowMs
     if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return undefined
     const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
     const hasSuccessor = successorSample?.hasSuccessor === true
