@@ -9,7 +9,7 @@ import { parseDuration, parseTime } from '../shared/command-line/moments.ts'
 
 export function historyCommand(): BatonCommand {
   return new BatonCommand('history')
-    .description('list which NameNode became active when, and why')
+    .description('list the failovers and stalls, with their causes')
     .addOption(nameserviceOption('only this nameservice'))
     .option('--since <time>', 'only the changes since this time, or in this period', parseSince)
     .option('--limit <count>', 'show at most this many changes', countParser('--limit'), 20)

@@ -65,7 +65,10 @@ export function renderStalls(stalls: readonly PastStall[], hasSeveral: boolean):
     timeText(atMs),
     hasSeveral ? `${nameserviceId}: ${text}` : text,
   ])
-  return rows.length === 0 ? '' : `\n${table([['TIME (UTC)', 'STALL'], ...rows])}`
+  const [newest] = stalls
+  if (newest === undefined) return ''
+  const advice = plain(`If the newest stall lasts or returns, ${newest.advice}`)
+  return `\n${table([['TIME (UTC)', 'STALL'], ...rows])}${advice}\n`
 }
 
 function noneForText(change: RoleChange, now: number, outage: string | undefined): string {

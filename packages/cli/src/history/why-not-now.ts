@@ -25,7 +25,7 @@ export async function explainWhyNot(
 ): Promise<boolean> {
   const runtime = await io.runtime()
   const [nameservices, stopped] = await Promise.all([
-    queryStatusOnce(io, conf, ns),
+    queryStatusOnce(io, conf, ns, { isPatient: true, mayDump: false }),
     stoppedControllers(own, runtime),
   ])
   const silent = nameservices.flatMap(({ nameservice, nameNodes }) =>

@@ -70,9 +70,10 @@ export async function queryStatusOnce(
   io: CliIo,
   conf: Configuration,
   named: string | undefined,
+  stalls?: StallQuery,
 ): Promise<readonly NameserviceStatus[]> {
   try {
-    return await withWatches(io, conf, named, queryStatuses)
+    return await withWatches(io, conf, named, watches => queryStatuses(watches, stalls))
   } catch (error) {
     if (error instanceof ConfigurationError || error instanceof GssError) return []
     throw error

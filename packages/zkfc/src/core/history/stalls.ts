@@ -2,7 +2,7 @@ import { ageText } from '@baton/runtime'
 import type { ControllerEvent, StallRecord } from '../events.ts'
 
 /** One stall in the history. */
-export interface PastStall extends Pick<StallRecord, 'cause' | 'why' | 'durationMs'> {
+export interface PastStall extends Pick<StallRecord, 'cause' | 'why' | 'advice' | 'durationMs'> {
   readonly nameserviceId: string
   readonly namenodeId: string
   /** The start, in ms since 1970. */
@@ -33,12 +33,12 @@ export function listStalls(events: readonly ControllerEvent[]): readonly PastSta
     const last = stalls[at]
     if (last?.end === 'open') stalls[at] = { ...last, end: 'unseen' }
     if (record === undefined) continue
-    const { sinceMs: atMs, cause, why, symptom, durationMs, phase } = record
+    const { sinceMs: atMs, cause, why, advice, symptom, durationMs, phase } = record
     const end = phase === 'ended' ? 'seen' : 'open'
     const length = `${end === 'seen' ? '' : 'at least '}${ageText(durationMs)}`
     const text = `${namenodeId} ${symptom} for ${length}: ${why}`
     const index = last?.atMs === atMs ? at : stalls.length
-    stalls[index] = { nameserviceId, namenodeId, atMs, durationMs, end, cause, why, text }
+    stalls[index] = { nameserviceId, namenodeId, atMs, durationMs, end, cause, why, advice, text }
     newest.set(key, index)
   }
   return stalls
