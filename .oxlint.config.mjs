@@ -167,7 +167,7 @@ const PARSERS = [
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
-  'packages/zkfc/src/process/{java-deadlock,thread-waits}.ts',
+  'packages/zkfc/src/process/{java-deadlock,stuck-handlers,thread-waits}.ts',
 ]
 
 const config = {

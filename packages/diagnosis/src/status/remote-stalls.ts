@@ -52,6 +52,8 @@ export class RemoteStalls {
   }
 
   close(): void {
+    // The NameNode may be frozen by now, and an ordinary close would then stay unread.
+    if (this.#mayObserve) this.#observer.suspend()
     this.#closed.abort()
     this.#observer.close()
   }

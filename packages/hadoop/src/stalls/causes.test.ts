@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { captured } from '../../test/stalls/captured.ts'
 import { findHeapWarning, findStall } from './causes.ts'
-import { withCollection, withNamespace } from './evidence.ts'
+import { measureHandlers, withCollection, withNamespace } from './evidence.ts'
 import { parseJvmCounters } from './jvm-counters.ts'
 import { readThreads } from './threads.ts'
 
@@ -100,6 +100,19 @@ test.each([
 test('the counters of a JVM that collects in vain show a full heap', () => {
   const read = s => parseJvmCounters(captured(s < 6 ? 'heap.perf' : 'gc.perf'))
   expect(judge({}, s => ({ ...read(s), pausedMs: 900 * s })).cause).toBe('fullHeap')
+})
+
+test('two stuck handlers are a stall even while others are free, and an old dump is dated', () => {
+  const threads = { handlerCount: 64, most: { activity: 'logging', count: 2 } }
+  const stuck = startsMs => ({
+    threads,
+    stuckAtDumpCount: 2,
+    handlers: measureHandlers(startsMs, 12_000),
+  })
+  expect(judge(stuck([0, 2000])).why).toBe('2 of 64 handlers wait for logging')
+  expect(judge({ ...stuck([0, 0]), dumpedAtMs: -60_000 }).why).toMatch(/dump .* earlier/)
+  expect(judge(stuck([0, 8000]))).toBeUndefined()
+  expect(findStall({ ...stuck([0, 0]), aliveAtMs: 0 }, 12_000)).toBeUndefined()
 })
 
 test('a process without any sign of life is no stall', () => {

@@ -7,6 +7,7 @@ import {
   SEEN_STALL_MS,
   STALL_MS,
   type Evidence,
+  type Wait,
 } from './evidence.ts'
 import type { Activity } from './threads.ts'
 
@@ -39,6 +40,7 @@ const STALLING_SHARE = 0.8
 export const COLLECTING_SHARE = 0.5
 const FULL_SHARE = 0.9
 const SHORT_MS = 4_000
+const OLD_DUMP_MS = 60_000
 
 export const HEAP_ADVICE =
   'stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh. Restart the standby first. Once it can take over, restart the active NameNode, after baton switchover if it still answers'
@@ -94,20 +96,19 @@ const CAUSES = {
     find: signs =>
       signs.call &&
       isAdvancing(signs) &&
-      `calls arrive faster than it completes them, and fill its call queue${describeUsers(signs)}`,
+      `calls arrive faster than it completes them, and fill its call queue${describeUsers(signs)}${doMostWaitFor(signs, 'other') ? describePlace(signs) : ''}`,
     symptom: 'kept clients waiting',
     advice:
-      'stop or slow down the jobs of the heaviest user. A switchover does not help, because the calls follow the active role',
+      'if most handlers wait in a plug-in or for another service, repair that. Otherwise stop or slow down the jobs of the heaviest user. A switchover does not help, because the calls follow the active role',
   },
   unknown: {
     find: signs => {
-      const { threads, call, metrics } = signs
-      const handlers = threads?.most && `; ${countHandlers(signs)} in ${threads.most.place}`
+      const { call, metrics } = signs
       const busy = metrics?.busyCount ? `${metrics.busyCount} busy handlers and ` : ''
       const queue = call?.isRejected
         ? '; it rejects calls as too busy'
         : metrics?.queueLength && `; its last metrics show ${busy}a queue of ${metrics.queueLength}`
-      return `the cause is unknown${handlers ?? ''}${queue ? queue + describeUsers(signs) : ''}`
+      return `the cause is unknown${describePlace(signs)}${queue ? queue + describeUsers(signs) : ''}`
     },
     advice: 'read the log of the NameNode, and check the processors, memory and disks of its host',
   },
@@ -118,11 +119,12 @@ export const STALL_CAUSES = Object.keys(CAUSES) as readonly StallCause[]
 
 /** Returns the stall of an active NameNode, if any. `begunMs` is the start of a stall in progress. */
 export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): Stall | undefined {
-  const { call, lock, sync, aliveAtMs = -Infinity } = evidence
+  const { call, lock, sync, handlers, dumpedAtMs = nowMs, aliveAtMs = -Infinity } = evidence
   const long = measureCollections(evidence, { nowMs, spanMs: STALL_MS })
   const short = measureCollections(evidence, { nowMs, spanMs: SHORT_MS })
   const starts = [
     call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2 && call,
+    handlers && aliveAtMs > handlers.sinceMs + STALL_MS / 2 && ifLasting(handlers, SEEN_STALL_MS),
     // Reads can keep the length of a moving queue constant. Only NNTop shows that none completes.
     evidence.namespace?.at(-1)?.callCount !== undefined && ifLasting(lock, SEEN_STALL_MS),
     ifLasting(sync, SEEN_STALL_MS),
@@ -138,11 +140,17 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
     collecting: share >= COLLECTING_SHARE ? describeCollecting(share) : undefined,
   }
   const durationMs = Math.round(nowMs - (begunMs ?? minOf(starts)))
-  const usual = isAdvancing(signs) ? CAUSES.callQueue.symptom : 'served no client'
+  const usual =
+    isAdvancing(signs) || !(call ?? signs.lock) ? CAUSES.callQueue.symptom : 'served no client'
   return STALL_CAUSES.flatMap(cause => {
     const { find, symptom = usual, advice }: Row = CAUSES[cause]
-    const why = find(signs)
-    return why ? { cause, durationMs, symptom, why, advice } : []
+    const found = find(signs)
+    if (!found) return []
+    // A stall gets only one dump, and may outlast what that has shown.
+    const isOld =
+      nowMs - dumpedAtMs > OLD_DUMP_MS && found !== find({ ...signs, threads: undefined })
+    const why = isOld ? `${found} (in a thread dump ${ageText(nowMs - dumpedAtMs)} earlier)` : found
+    return { cause, durationMs, symptom, why, advice }
   })[0]
 }
 
@@ -163,7 +171,7 @@ export function describeStall({ symptom, durationMs, why }: Stall): string {
   return `${symptom} for ${ageText(durationMs)}: ${why}`
 }
 
-function ifLasting<T extends Evidence['sync']>(wait: T, leastMs: number): T | undefined {
+function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | undefined {
   return wait && wait.seenAtMs - wait.sinceMs >= leastMs ? wait : undefined
 }
 
@@ -184,13 +192,21 @@ function findLockWaiters(signs: Signs): string | undefined {
   return count === undefined ? undefined : count === 1 ? 'a thread waits' : `${count} threads wait`
 }
 
-function doMostWaitFor({ threads }: Signs, activity: Activity): boolean {
-  return threads?.most?.activity === activity && threads.most.count > threads.handlerCount / 2
+function doMostWaitFor(
+  { threads, stuckAtDumpCount = Infinity }: Signs,
+  activity: Activity,
+): boolean {
+  if (threads?.most?.activity !== activity) return false
+  return threads.most.count > Math.min(threads.handlerCount, stuckAtDumpCount) / 2
 }
 
 function countHandlers({ threads }: Signs): string {
   const [count, all] = [threads?.most?.count, threads?.handlerCount]
   return `${count === all ? 'all' : `${count} of`} ${all} handlers ${count === 1 ? 'waits' : 'wait'}`
+}
+
+function describePlace(signs: Signs): string {
+  return signs.threads?.most ? `; ${countHandlers(signs)} in ${signs.threads.most.place}` : ''
 }
 
 function describeUsers({ users = [] }: Signs): string {

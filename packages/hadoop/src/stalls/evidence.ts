@@ -11,9 +11,11 @@ export interface Evidence {
   /** Present while a call at the clients' port waits, or is rejected as too busy. */
   readonly call?: { readonly sinceMs: number; readonly isRejected: boolean } | undefined
   /** Present while threads wait for the namespace lock, and nothing shows that it changes hands. */
-  readonly lock?: (Wait & { readonly waitingCount: number }) | undefined
+  readonly lock?: (EditWait & { readonly waitingCount: number }) | undefined
   /** Present while no majority of the JournalNodes has confirmed the edit `txid`. */
-  readonly sync?: Wait | undefined
+  readonly sync?: EditWait | undefined
+  /** Present while `count` handlers sleep in the middle of a call. */
+  readonly handlers?: (Wait & { readonly count: number }) | undefined
   /** The last readings, the oldest first. */
   readonly namespace?: readonly NamespaceReading[]
   readonly collections?: readonly CollectionReading[]
@@ -22,12 +24,17 @@ export interface Evidence {
   readonly users?: readonly UserCalls[] | undefined
   readonly metrics?: { readonly queueLength: number; readonly busyCount: number } | undefined
   readonly threads?: Threads | undefined
+  readonly dumpedAtMs?: number
+  readonly stuckAtDumpCount?: number | undefined
 }
 
-interface Wait {
+export interface Wait {
   readonly sinceMs: number
   /** The time of the last reading that has shown the wait. */
   readonly seenAtMs: number
+}
+
+interface EditWait extends Wait {
   readonly txid: number
 }
 
@@ -83,6 +90,15 @@ export function withNamespace(evidence: Evidence, reading: NamespaceReading): Ev
       waitingCount > 0 ? { ...(isHeld ? lock : begun), seenAtMs: atMs, waitingCount } : undefined,
     sync: confirmedTxid < txid ? { ...unsynced, seenAtMs: atMs } : undefined,
   }
+}
+
+/** One stuck handler is no stall: its call, such as `refreshNodes`, may concern nobody else. */
+export function measureHandlers(
+  startsMs: readonly number[],
+  seenAtMs: number,
+): Evidence['handlers'] {
+  const [, sinceMs] = startsMs.toSorted((a, b) => a - b)
+  return sinceMs === undefined ? undefined : { sinceMs, seenAtMs, count: startsMs.length }
 }
 
 function hasAdvanced(before: NamespaceReading, after: NamespaceReading): boolean {

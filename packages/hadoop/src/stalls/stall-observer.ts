@@ -7,7 +7,7 @@ import type { JmxFailure, WebEndpoint } from '../web/index.ts'
 import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
 import { GAP_MS_MAX, isAdvancing, measureCollections, STALL_MS } from './evidence.ts'
-import { withCollection, withNamespace, type Evidence } from './evidence.ts'
+import { measureHandlers, withCollection, withNamespace, type Evidence } from './evidence.ts'
 import type { JvmCounters } from './jvm-counters.ts'
 import { fetchHeapShare, fetchNamespaceReading, fetchPausedMs } from './stall-beans.ts'
 import { fetchIsEditLogAsync, fetchRpcMetrics, fetchTop } from './stall-beans.ts'
@@ -21,6 +21,10 @@ export interface StallObserverOptions {
   readonly mayDump: boolean
   /** Only a program on the NameNode's host can read these. */
   readonly readCounters?: () => Promise<JvmCounters | undefined>
+  /** Returns since when each handler has slept that is in the middle of a call. */
+  readonly findStuckHandlers?: (nowMs: number) => Promise<readonly number[] | undefined>
+  /** Lets a controller tell the cost of a dump from the NameNode's own work. */
+  readonly runDump?: (dump: () => Promise<void>) => Promise<void>
 }
 
 /** Whether a NameNode serves its clients. */
@@ -118,6 +122,7 @@ export class StallObserver {
       !isBrief && this.#once('collections', () => this.#readCollections(mayRead)),
       isHeapDue && this.#once('heap', () => this.#readHeap()),
       isActive && this.#once('call', () => this.#probe.call()),
+      isActive && !isBrief && this.#once('handlers', () => this.#readHandlers(nowMs)),
       this.#isLate && this.#once('life', () => this.#askForLife()),
       isActive && isNamespaceDue && this.#once('namespace', () => this.#readNamespace()),
     ])
@@ -125,10 +130,11 @@ export class StallObserver {
     if (!isActive || this.#closed.signal.aborted) return
     const found = this.#find()
     if (found !== undefined && this.#needsDump(found)) {
+      const { runDump = dump => dump() } = this.#options
       await within(
         this.#clock,
         STALL_SAMPLE_MS,
-        this.#once('dump', () => this.#dump()),
+        this.#once('dump', () => runDump(() => this.#dump())),
       )
     }
     this.#conclude(this.#find() ?? found)
@@ -136,7 +142,9 @@ export class StallObserver {
 
   /** Uses a dump that was taken during the present wait, which saves another one. */
   takeDump(text: string): void {
-    if (this.#isLate) this.#add({ threads: readThreads(text, this.#port) })
+    if (!this.#isLate) return
+    const [dumpedAtMs, stuckAtDumpCount] = [this.#clock.now(), this.#evidence.handlers?.count]
+    this.#add({ threads: readThreads(text, this.#port), dumpedAtMs, stuckAtDumpCount })
   }
 
   /** Leaves no trace at the clients' port, and lets the next sample begin anew. */
@@ -155,7 +163,7 @@ export class StallObserver {
   #forgetWaits(): void {
     this.#probe.reset('close')
     this.#isEditLogAsync = undefined
-    this.#add({ lock: undefined, sync: undefined, namespace: [] })
+    this.#add({ lock: undefined, sync: undefined, handlers: undefined, namespace: [] })
     this.#conclude(undefined)
   }
 
@@ -211,6 +219,11 @@ export class StallObserver {
     this.#add(withCollection(this.#evidence, { ...counters, pausedMs, atMs: this.#clock.now() }))
   }
 
+  async #readHandlers(nowMs: number): Promise<void> {
+    const startsMs = (await this.#options.findStuckHandlers?.(nowMs)) ?? []
+    this.#add({ handlers: measureHandlers(startsMs, nowMs) })
+  }
+
   async #readHeap(): Promise<void> {
     this.#lastMs.heap = this.#clock.now()
     const share = await fetchHeapShare(this.#web)
@@ -223,7 +236,11 @@ export class StallObserver {
       this.#isEditLogAsync ??= await fetchIsEditLogAsync(this.#web, this.#options.target.conf)
     }
     const reading = await fetchNamespaceReading(this.#web, this.#isEditLogAsync ?? true)
-    if (reading === undefined) return this.#add({ lock: undefined, sync: undefined, namespace: [] })
+    if (reading === undefined) {
+      const gapMs = this.#clock.now() - (this.#evidence.namespace?.at(-1)?.atMs ?? -Infinity)
+      if (gapMs > GAP_MS_MAX) this.#add({ lock: undefined, sync: undefined, namespace: [] })
+      return
+    }
     // NNTop is costly. It is needed to find a cause, and to see a flood or a held lock go on.
     const hasQueue = reading.waitingCount > 0
     const needsTop = hasQueue || (this.#stall?.cause ?? 'callQueue') === 'callQueue'
@@ -291,8 +308,10 @@ export class StallObserver {
 
   /** Under load, every reading finds some new wait, so a single sight means nothing. */
   get #lastingWaits(): readonly { readonly sinceMs: number }[] {
-    const { lock, sync } = this.#evidence
-    return [this.#probe.wait, ...[lock, sync].filter(isSeenTwice)].flatMap(wait => wait ?? [])
+    const { lock, sync, handlers } = this.#evidence
+    return [this.#probe.wait, handlers, ...[lock, sync].filter(isSeenTwice)].flatMap(
+      wait => wait ?? [],
+    )
   }
 
   get #isLate(): boolean {

@@ -229,6 +229,8 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
         jvm = process.identity ?? jvm
         return jvm && readJvmCounters(jvm)
       },
+      findStuckHandlers: async nowMs => jvm && localProcesses.findStuckHandlers?.(jvm, nowMs),
+      runDump: dump => (jvm ? process.runUncounted(jvm, dump) : dump()),
     })
 
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.

@@ -104,6 +104,8 @@ export interface LocalProcesses {
    * absent where processes cannot be sampled at all.
    */
   sample?(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined>
+  /** Returns since when each RPC handler has slept that is in the middle of a call. It never rejects. */
+  findStuckHandlers?(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]>
   /**
    * Takes a thread dump, which halts all threads for a moment. Resolves to undefined if the JVM was
    * not asked, and never rejects.
@@ -220,6 +222,10 @@ export class ProcessScan implements LocalProcesses {
 
   sample(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined> {
     return this.#sampler.sample(identity, withHandlers)
+  }
+
+  findStuckHandlers(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]> {
+    return this.#sampler.findStuckHandlers(identity, nowMs)
   }
 
   dumpThreads(identity: ProcessIdentity): Promise<JavaDump | undefined> {

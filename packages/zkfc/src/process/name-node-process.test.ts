@@ -109,6 +109,25 @@ test('a slow thread dump is not repeated meanwhile, is recorded, and counts in t
   for (const answer of answers) answer({ text: '' })
   await process.sample({})
   await process.sample({})
-  expect(samples).toEqual([{}, {}, { deadlock: [] }, {}])
+  expect(samples.map(one => one.deadlock)).toEqual([undefined, undefined, [], undefined])
   expect(events).toMatchObject([{ isAttach: true }])
+})
+
+test('the samples leave out the CPU time of a dump for a stall, but not a collection during it', async () => {
+  let cpuMs = 0
+  const seen = []
+  const process = new NameNodeProcess({
+    runtime: { clock: { now: () => 0 } },
+    localProcesses: { sample: async () => ({ cpuMs }) },
+    step: ({ sample }) => seen.push(sample.cpuMs),
+  })
+  const use = ms => {
+    cpuMs += ms
+    return process.sample({})
+  }
+  await use(100)
+  await process.runUncounted({}, () => use(1500))
+  await use(100)
+  await process.runUncounted({}, () => use(9000))
+  expect(seen).toEqual([100, 100, 200, 7200])
 })

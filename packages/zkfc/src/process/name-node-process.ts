@@ -40,6 +40,8 @@ export interface NameNodeProcessOptions {
 const RECHECK_MS = 30_000
 /** A sample waits this long for a successor or a dump. More would leave a gap in the proof of a hang. */
 const SAMPLE_LIMIT_MS = 1000
+/** Beyond this, the NameNode has begun to work during a dump, for example to collect garbage. */
+const DUMP_CPU_MS_MAX = 2000
 
 /** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
@@ -59,6 +61,9 @@ export class NameNodeProcess {
   #isDumping = false
   /** The result of a thread dump until a sample reports it. A large JVM needs seconds for a dump. */
   #deadlock: readonly string[] | undefined
+  /** The CPU time of the dumps that have explained stalls, and the total before a running one. */
+  #dumpsCpuMs = 0
+  #cpuBeforeDumpMs: number | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
 
@@ -179,6 +184,7 @@ export class NameNodeProcess {
     const checked = isThorough ? this.#successors.run(SAMPLE_LIMIT_MS) : undefined
     const sample = await localProcesses.sample?.(identity, withHandlers)
     if (sample === undefined) return step({ kind: 'processSampled', id })
+    const cpuMs = sample.cpuMs - this.#uncountedMs(sample.cpuMs)
     const [ofWeb] = await Promise.all([
       withTxid && (sample.isStopped ? { isWebSilent: false } : sampleTxid(web)),
       withThreads && !sample.isStopped
@@ -187,10 +193,28 @@ export class NameNodeProcess {
     ])
     const deadlock = this.#deadlock
     this.#deadlock = undefined
-    const more = { ...ofWeb, ...(deadlock && { deadlock }) }
+    const more = { cpuMs, ...ofWeb, ...(deadlock && { deadlock }) }
     await checked
     const facts = this.#successors.take()
     step({ kind: 'processSampled', id, sample: { ...sample, ...more }, ...(facts && { facts }) })
+  }
+
+  /** Keeps the CPU time of `dump` out of the samples, where it would pass for work and earn patience. */
+  async runUncounted(identity: ProcessIdentity, dump: () => Promise<void>): Promise<void> {
+    const read = async (): Promise<number | undefined> =>
+      (await this.#options.localProcesses.sample?.(identity, false))?.cpuMs
+    this.#cpuBeforeDumpMs = await read()
+    try {
+      await dump()
+    } finally {
+      this.#dumpsCpuMs = this.#uncountedMs((await read()) ?? 0)
+      this.#cpuBeforeDumpMs = undefined
+    }
+  }
+
+  #uncountedMs(cpuMs: number): number {
+    const runningMs = Math.max(0, cpuMs - (this.#cpuBeforeDumpMs ?? cpuMs))
+    return this.#dumpsCpuMs + Math.min(runningMs, DUMP_CPU_MS_MAX)
   }
 
   /** Takes a thread dump, and records the attach. Each dump halts all threads, so none may pile up. */

@@ -2,6 +2,7 @@ import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
 import { ifReadable, ifThere, numberAfter, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
+import { HandlerScan } from './stuck-handlers.ts'
 import { ThreadWaits, type Wait } from './thread-waits.ts'
 
 /** One sample of the NameNode's process, read from /proc. */
@@ -37,6 +38,7 @@ export class ProcessSampler {
   readonly #proc: ProcReader
   readonly #dumpJavaThreads: DumpJavaThreads
   #known: Known | undefined
+  #handlers: { readonly startTicks: string; readonly scan: HandlerScan } | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -46,6 +48,18 @@ export class ProcessSampler {
   /** Implements `LocalProcesses.sample`. */
   sample(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined> {
     return ifReadable(() => this.#sample(identity, withHandlers))
+  }
+
+  /** Implements `LocalProcesses.findStuckHandlers`. */
+  async findStuckHandlers(
+    { pid, startTicks }: ProcessIdentity,
+    nowMs: number,
+  ): Promise<readonly number[]> {
+    if (this.#handlers?.startTicks !== startTicks) {
+      this.#handlers = { startTicks, scan: new HandlerScan(this.#proc, pid) }
+    }
+    const { scan } = this.#handlers
+    return (await ifReadable(() => scan.scan(nowMs))) ?? []
   }
 
   /** Implements `LocalProcesses.dumpThreads`. */

@@ -82,6 +82,7 @@ export async function startStallingCluster(teardown, setup) {
       'dfs.namenode.inode.attributes.provider.class': 'StallingAttributes',
       'dfs.qjournal.write-txns.timeout.ms': '120000',
       'baton.zkfc.notify': `printf '%s\\n' "$BATON_NEWS" >> ${news}`,
+      ...setup.hdfs,
       ...(hasPorts && Object.fromEntries(addresses)),
     },
   }

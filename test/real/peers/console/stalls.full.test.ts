@@ -118,6 +118,19 @@ for (const [name, setup] of Object.entries(RELEASES)) {
   })
 }
 
+describe('with more handlers than clients', () => {
+  useCluster({ hasPorts: true, hdfs: { 'dfs.namenode.handler.count': '200' } })
+
+  test.each([
+    ['logging', '40 of 200 handlers wait for logging'],
+    ['groupLookups', '20 of 200 handlers wait for group lookups'],
+  ])('the controller names the cause %s', async (kind, sentence) => {
+    cause(kind)
+    await expectStall(sentence)
+    expect((await cluster.baton('explain', ['--why-not'])).stdout).toContain(sentence)
+  })
+})
+
 describe("with Hadoop's controllers and backoff", () => {
   const core = { 'ipc.backoff.enable': 'true', 'ipc.server.handler.queue.size': '2' }
   useCluster({ controller: 'java', hasPorts: true, core })
