@@ -25,10 +25,10 @@ controller's systemd unit and its -D options do not apply.
 --really refuses the active NameNode, its host, and a host without which the JournalNodes or the
 coordination servers have no majority. It starts nothing again afterwards.
 
-baton status shows one of these results for each method:
-  proven          its check has passed, or sshfence has passed the rehearsal "commands"
+baton status shows one of these results for the fencing of each NameNode:
+  proven          a check has passed, or sshfence has passed the rehearsal "commands"
   partly tried    sshfence has passed the rehearsal "login", or the check proves only a part
-  not tried       no rehearsal has tested the method
+  not tried       no rehearsal has tested the methods
   WOULD FAIL      the rehearsal has failed
   CHECK REFUSED   Baton does not run the check, because it might fence
   FENCES NOTHING  the method only reports success, like shell(/bin/true)

@@ -31,6 +31,9 @@ A JournalNode counts only if it would accept the next edit and a new writer, and
 only if its disk has room. The advice names the systemd units of this host, and assumes that the other
 hosts have the same. Members of the group systemd-journal also see why a unit keeps restarting.
 
+Hadoop's controller logs a harmless stack trace about ControlProtocol whenever this command or
+baton check asks it.
+
 Colours are used only on a terminal, and not with NO_COLOR.`)
     .exitCodes(`
 0 a failover would work, even if there are warnings; 1 a NameNode is active, but it cannot serve or a
