@@ -77,6 +77,10 @@ zookeeper-env.sh and java.env. /etc/default/zookeeper and @ files only cause a w
 more than assignments, the server runs it with bash; other commands never do. The server does not start
 if the script fails, takes over 20 s, or belongs to another user and lies in a shared directory.
 
+An invalid value that ZooKeeper tolerates causes a warning: a switch then counts as false, and a number
+as the default or the nearest valid one. But enforce.auth.enabled and sessionRequireClientSASLAuth must
+be true or false, because a typing error would admit everybody.
+
 SIGTERM and SIGINT stop it.
 
 Under load, clients take turns, with these exceptions. A single txn is never interrupted, even if it
