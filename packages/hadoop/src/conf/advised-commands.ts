@@ -2,8 +2,9 @@
  * Makes the commands in advice act on the cluster that the advice is about.
  *
  * Rules and daemons write a command in its short form, such as `baton resume`, because they do not
- * know how the reader finds the cluster. The program that shows the advice adds the nameservice and
- * the configuration. That also works for advice from a daemon of an earlier release.
+ * know how the reader finds the cluster. The program that shows the advice adds the nameservice,
+ * the configuration and the account. That also works for advice from a daemon of an earlier
+ * release.
  */
 import { shellWord } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
@@ -31,7 +32,7 @@ export function commandCompleter(
   conf: Configuration,
   nameservice: string | undefined,
 ): CompleteCommands {
-  const { directory, file, isFromEnvironment } = conf.origin
+  const { directory, file, isFromEnvironment, account = 'hdfs' } = conf.origin
   const complete = (text: string, { option, pattern }: (typeof PATTERNS)[number]): string =>
     text.replace(pattern, (all, sudo: string | undefined, program, command, at: number) => {
       // sudo removes HADOOP_CONF_DIR from the environment.
@@ -46,7 +47,7 @@ export function commandCompleter(
       if (rest.startsWith(' -conf ')) return all
       return `${sudo ?? ''}hdfs${add('--config ', named)} ${command}${add('-conf ', file)}${selection}`
     })
-  return text => PATTERNS.reduce(complete, text)
+  return text => PATTERNS.reduce(complete, text.replaceAll('sudo -u hdfs ', `sudo -u ${account} `))
 }
 
 /** Returns true if `program` finds this nameservice in the site files without an option. */

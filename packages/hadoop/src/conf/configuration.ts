@@ -29,6 +29,8 @@ export interface ConfigurationOrigin {
   readonly isFromEnvironment?: boolean
   /** The file that is read after the site files. */
   readonly file?: string | undefined
+  /** The account that runs the NameNodes, if it is known. */
+  readonly account?: string | undefined
 }
 
 /** Supplies the values for `${...}` variables, and receives warnings. */

@@ -27,6 +27,12 @@ export async function findInstalledConfiguration(io: CliIo): Promise<string | un
   return directory !== undefined && (await hasSettings(directory)) ? directory : undefined
 }
 
+/** Returns the NameNodes' account, if the steps of `baton init` have set up a controller here. */
+export async function findInstalledAccount(): Promise<string | undefined> {
+  const dropIn = await read('/etc/systemd/system/baton-zkfc.service.d/10-baton-init.conf')
+  return /^User=([\w.@-]+)$/m.exec(dropIn)?.[1]
+}
+
 /** Returns the folder that the environment names, or else the one whose `bin/hdfs` is in PATH. */
 export async function findHadoopHome(env: CliIo['env']): Promise<string | undefined> {
   const named = env['HADOOP_HOME'] || env['HADOOP_PREFIX']

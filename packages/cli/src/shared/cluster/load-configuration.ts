@@ -6,7 +6,11 @@ import { connectToDemo } from '@baton/demo/running'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
-import { findInstalledConfiguration, SITE_FILES } from './installed-configuration.ts'
+import {
+  findInstalledAccount,
+  findInstalledConfiguration,
+  SITE_FILES,
+} from './installed-configuration.ts'
 
 export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
   /** True if the command has found something else to work on, which comes before the installed Hadoop. */
@@ -65,7 +69,7 @@ export async function readConfiguration(
     warn,
     parsed,
     ...paths,
-    origin: originOf(io, paths),
+    origin: { ...originOf(io, paths), account: await findInstalledAccount() },
   })
 }
 
