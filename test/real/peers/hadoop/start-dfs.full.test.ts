@@ -108,7 +108,8 @@ function writeScripts(): void {
 
 async function configure(connectString: string): Promise<void> {
   const [rpc, http, zkfc, journalRpc, journalHttp] = await freePorts(5)
-  const own = '127.0.0.${env.TEST_HOST}'
+  // Hadoop 2 does not expand environment variables. Its test uses only one host.
+  const own = isHadoop2 ? '127.0.0.4' : '127.0.0.${env.TEST_HOST}'
   const journalNodes = HOSTS.map(host => `127.0.0.${host}:${journalRpc}`).join(';')
   const nameNodes = NAMENODE_HOSTS.flatMap(host => [
     [`dfs.namenode.rpc-address.mycluster.nn${host}`, `127.0.0.${host}:${rpc}`],
