@@ -98,13 +98,21 @@ has_ended() { ! runs "$1" && ! kill -0 "${@:2}" 2>/dev/null; } # DAEMON PID...
 stop_daemon() {
   runs "$1" || return 0
   say "Stopping the $1"
-  local unit pids
+  local pids
   mapfile -t pids < <(pids_of "$1")
-  unit=$(running_unit "$1")
-  if [[ -n $unit ]]; then logged systemctl stop "$unit"; fi
-  # The daemon may end by itself meanwhile, so only the wait below decides.
-  pids_of "$1" | xargs -r kill 2>>"$LOG" || true
-  await 120 "The $1 does not stop." has_ended "$1" "${pids[@]}"
+  STOPPING=("$1" "$(running_unit "$1")" "${pids[@]}")
+  finish_stop
+}
+
+# A clean-up calls this too, because it must not take a daemon that is exiting for one that runs.
+finish_stop() {
+  [[ -v STOPPING ]] || return 0
+  local daemon=${STOPPING[0]} unit=${STOPPING[1]}
+  # A unit's command may fail, and the daemon may end by itself, so only the wait below decides.
+  if [[ -n $unit ]]; then systemctl stop "$unit" >>"$LOG" 2>&1 || true; fi
+  pids_of "$daemon" | xargs -r kill 2>>"$LOG" || true
+  await 120 "The $daemon does not stop." has_ended "$daemon" "${STOPPING[@]:2}"
+  unset STOPPING
 }
 
 # A DataNode reads the list of NameNodes when it starts.

@@ -20,6 +20,11 @@ import {
 const LIMIT_MS = 1_800_000
 const COMMANDS_PER_HOST_MAX = 5
 const PATIENTLY = { timeout: 180_000, interval: 2000 }
+/** Makes a daemon exit slowly, and hangs up the step, which runs this through xargs. */
+const SLOW_KILL = `#!/bin/sh
+rm "$0"; kill -STOP "$@"; kill "$@"; (sleep 3; kill -CONT "$@") 9>&- &
+kill -HUP $(ps -o ppid= -p $PPID)
+`
 
 const made = temporaryDirectory('deb')
 afterAll(() => made.remove())
@@ -147,6 +152,11 @@ test.runIf(canBoot)(
     await expectRefusal(convert, 'Returning to the single NameNode')
     await first.mustRun('rm /usr/local/bin/cp')
     expect(await describeHosts([first], hadoop)).toEqual([before[0]])
+
+    // A signal ends the step while the NameNode is still exiting.
+    await first.write('/usr/local/bin/kill', SLOW_KILL, 0o755)
+    await expectRefusal(convert, 'Starting the namenode')
+    await client.write('interrupted')
 
     await type(convert)
     await first.mustRun('ls /var/lib/baton-init/backup-*/srv/hadoop/dfs/name/current/fsimage_*')
@@ -321,7 +331,8 @@ test.runIf(canBoot)(
     expect(units).toEqual(['zkfc', 'zkfc', ...Array(3).fill('journalnode,server')])
     for (const host of [first, second]) {
       await expectSameNameNode(host)
-      await host.mustRun('runuser -u hadoop -- baton fence test; baton status')
+      await host.mustRun('runuser -u hadoop -- baton fence test')
+      expect(await host.mustRun('baton status')).toContain('sudo -u hadoop baton')
     }
     for (const host of [first, second])
       expect(await host.property('hadoop-hdfs-namenode', 'NRestarts')).toBe('0')
