@@ -126,7 +126,7 @@ async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> 
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
     ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcFiles(here, io))),
-    ...(here === undefined
+    ...(here === undefined || nameNodesOf(here.conf).length === 0
       ? []
       : applyRules(UNIT_RULES, {
           units: await nameNodeUnits(),
