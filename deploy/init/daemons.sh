@@ -47,6 +47,7 @@ refuses() { [[ $(connect "$1" "$2") == *'Connection refused'* ]]; }
 pids_of() { pgrep --ns $$ --nslist pid -f -- "^[^ ]*(java|jsvc)[^ ]* (.* )?-Dproc_$1( |\$)" "${@:2}"; }
 runs() { pids_of "$1" >/dev/null; }
 main_pid_of() { pids_of "$1" | head -n 1; }
+seconds_of() { ps -o etimes= -p "$(main_pid_of "$1")"; }
 owner_of() { stat -c %U "/proc/$(main_pid_of "$1")"; }
 
 # Lists the storage directories that a daemon really uses, whatever its files say.
@@ -207,6 +208,15 @@ is_nn1_active() {
 is_nn1_single() { baton status --json 2>>"$LOG" | grep -q '"without-ha"'; }
 
 can_fail_over() { baton status >>"$LOG" 2>&1; }
+
+# baton status allows a standby 15 s to hear the DataNodes, and exits with 0 despite a difference.
+await_equal_standby() {
+  say "Comparing nn2 with nn1"
+  while runs namenode && (($(seconds_of namenode) < 20)); do sleep 1; done
+  baton status --json 2>>"$LOG" | grep -q '"standby-differs"' || return 0
+  baton status | sed -n '/^WARNING nn2/,/^$/p' >&2
+  fail "nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs \"step prepare\". To accept the difference, run: systemctl start baton-zkfc"
+}
 
 await_service() {
   await 300 "nn1 does not become active. baton status says why." is_nn1_active

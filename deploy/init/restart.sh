@@ -110,6 +110,29 @@ check_restart() {
   [[ $conf != /* || $conf -ef $CONF ]] || refuse "The $1 reads $conf, not $CONF. Correct CONF in $HERE/plan.sh."
   describe "$1" | replace "$SCRATCH/$1" 600 root
   check_start "$1" "$SCRATCH/$1"
+  check_unedited_scripts "$1" "$SCRATCH/$1"
+}
+
+# A flag that was removed from a script looks like one from a shell, and would return at the restart.
+# Beside its replacement, such as another collector, it can keep the JVM from starting.
+check_unedited_scripts() { # DAEMON RECORD
+  local unit owner locked home inherited enabled path started
+  # shellcheck disable=SC1090
+  . "$2"
+  printf '%s\n' "${inherited[@]}" | grep -qE "^(HADOOP|\w+_${1^^})_OPTS=(.* )?-[^D]" || return 0
+  # Both times are rounded to seconds.
+  started=$(($(date +%s) - $(seconds_of "$1") + 1))
+  while read -r path; do
+    if [[ ! -f $path ]] || (($(stat -Lc %Y "$path") <= started)) || grep -qsxF "$(readlink -m "$path")" "$STATE/replaced"; then continue; fi
+    refuse "$path has changed since the $1 started, so nothing shows that it would start again. Restart the $1 yourself. After a restart of the NameNode, run baton init again."
+  done < <(sourced_scripts | sort -u)
+}
+
+# Lists hadoop-env.sh, hdfs-env.sh, and the scripts that they read.
+sourced_scripts() {
+  # shellcheck disable=SC2016
+  as_before bash -Tc 'HADOOP_HOME=$0; exec 4>&1 >&2; trap "echo \"\$BASH_SOURCE\" >&4" DEBUG
+    for file in "$HADOOP_CONF_DIR"/{hadoop,hdfs}-env.sh; do [[ ! -e $file ]] || . "$file"; done' "$home" 2>>"$LOG"
 }
 
 # Refuses unless `start_as_before` would work.

@@ -120,6 +120,7 @@ restore_files() {
     old=$STATE/before$path
     if [[ -e $old ]]; then
       replace "$path" "$(stat -c %a "$old")" "$(stat -c %u:%g "$old")" <"$old"
+      touch -r "$old" "$path"
     else
       set_aside "$path"
     fi

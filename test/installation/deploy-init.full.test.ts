@@ -11,11 +11,12 @@ const HDFS = `. "$HADOOP_CONF_DIR/hadoop-env.sh"
   exec bash -c "$0"`
 
 /** The shell that runs this stands for the running DataNode. */
-const RESTART = `set -eu; . ./daemons.sh; . ./restart.sh
-  LOG=$HADOOP_CONF_DIR/log owner=anybody
+const AS_DATANODE = `set -eu; . ./daemons.sh; . ./restart.sh
+  LOG=$HADOOP_CONF_DIR/log owner=anybody home=
   main_pid_of() { echo $$; }
   run_as() { env -i "PATH=$PATH" "HADOOP_CONF_DIR=$HADOOP_CONF_DIR" "\${@:2}"; }
-  mapfile -d '' inherited < <(inherited_by datanode $owner)
+  mapfile -d '' inherited < <(inherited_by datanode $owner)`
+const RESTART = `${AS_DATANODE}
   as_before bash -c "$HDFS" 'echo $HADOOP_OPTS'`
 
 test.each([
@@ -40,6 +41,30 @@ test.each([
   })
   expect(stdout).toMatch(new RegExp(`^${flags}$`))
 })
+
+test.each([
+  ['-XX:+UseParallelGC', '1 minute', true],
+  ['-XX:+UseParallelGC', '1 minute ago', false],
+  ['-XX:+UseG1GC', '1 minute', false],
+])(
+  'a daemon with %s and a script for G1, dated %s, is refused: %s',
+  async (flag, date, isRefused) => {
+    const { path, remove } = temporaryDirectory('edited')
+    onTestFinished(remove)
+    writeFileSync(join(path, 'hadoop-env.sh'), `. ${path}/site.sh\n`)
+    writeFileSync(join(path, 'site.sh'), 'export HADOOP_OPTS+=" -XX:+UseG1GC"\n')
+    const script = `. ./state.sh; ${AS_DATANODE}
+    touch -d '${date}' ${path}/site.sh
+    declare -p inherited owner home >${path}/record
+    check_unedited_scripts datanode ${path}/record; echo "\${OBSTACLES[*]}"`
+    const { stdout } = await execa('bash', ['-c', script], {
+      cwd: join(ROOT, 'deploy/init'),
+      stdin: 'ignore',
+      env: { HADOOP_CONF_DIR: path, HADOOP_OPTS: flag },
+    })
+    expect(stdout.includes('site.sh has changed')).toBe(isRefused)
+  },
+)
 
 test('a daemon has stopped only when its process is gone, and not just its command line', async () => {
   const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null

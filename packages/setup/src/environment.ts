@@ -31,10 +31,13 @@ const UNCARRIED_VARIABLES = [
   /^(?:HADOOP|HDFS|YARN|MAPRED)_(?:\w+_)?(?:HOME|PREFIX|DIR|PROCESSED|LOGGER|LOGFILE|IDENT_STRING|OS_TYPE|USER|SLAVES|WORKERS|NAMES)$/,
 ]
 
+/** Hadoop's scripts set these values by themselves. */
+const DEFAULT_VARIABLES: Variables = { MALLOC_ARENA_MAX: '4' }
+
 const ROOT_LOGGER = '-Dhadoop.root.logger'
 
 /** Any flag or variable may be secret, so they are in a file that only the NameNode's account reads. */
-const PRIVATE_FILE = '/etc/baton/namenode.env'
+export const PRIVATE_FILE = '/etc/baton/namenode.env'
 const FLAGS_VARIABLE = 'BATON_NAMENODE_OPTS'
 
 /**
@@ -54,6 +57,7 @@ const LAST_LINES = `
 # Added by baton init: the flags in ${PRIVATE_FILE} override the rest of ${ENV_FILE}.
 for baton_flag in \${${FLAGS_VARIABLE}-}; do
   [[ $baton_flag != -Xm* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
+    [[ $baton_flag =~ ^-(java)?agent && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS" == *" \${baton_flag%%=*}"* ]] ||
     export HDFS_NAMENODE_OPTS="$HDFS_NAMENODE_OPTS $baton_flag"
 done
 `
@@ -163,12 +167,15 @@ export function carryEnvironment(site: Site, first: Environment, isStandby: bool
   const missing = [...wanted].filter(
     ([name, flag]) => own.get(name) !== flag && (name !== ROOT_LOGGER || own.has(name)),
   )
-  const flags = new Map(
-    missing.filter(([name]) => !staysBehind(name) && !needsShell(own.get(name))),
-  )
+  // A second flag would not override an agent, but load it again.
+  const keepsOwn = (name: string): boolean =>
+    needsShell(own.get(name)) || (own.has(name) && /^-(?:java)?agent/.test(name))
+  const flags = new Map(missing.filter(([name]) => !staysBehind(name) && !keepsOwn(name)))
 
   const before = evaluate(site.installation, scriptOf(site))
-  const lacking = Object.entries(first.variables).filter(([name, value]) => before[name] !== value)
+  const lacking = Object.entries(first.variables).filter(
+    ([name, value]) => (before[name] ?? DEFAULT_VARIABLES[name]) !== value,
+  )
   const after = evaluate(site.installation, scriptOf(site), Object.fromEntries(lacking))
   const applies = (name: string, value = ''): boolean =>
     after[name]?.includes(value) || !after[name] || needsShell(after[name])

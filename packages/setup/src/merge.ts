@@ -6,7 +6,7 @@
 import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
-import { carryEnvironment } from './environment.ts'
+import { carryEnvironment, PRIVATE_FILE } from './environment.ts'
 import { incompleteFolder, readInheritance, type Inheritance } from './inheritance.ts'
 import { withOpenPolicy } from './kerberos.ts'
 import { hasData, requireValid } from './plan.ts'
@@ -92,7 +92,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (carried) files.set('tools.env', carried.toolsFile)
   if (carried) files.set('namenode.env', environment?.variablesFile ?? textFile(''))
   const notes = listed(
-    `${role} gets these flags and variables of the first NameNode`,
+    `${role} gets these settings of the existing NameNode from ${PRIVATE_FILE}, whose flags override ${ENV_FILE}`,
     environment?.added,
   )
   if (further === undefined) return { files, notes }

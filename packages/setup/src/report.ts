@@ -77,6 +77,9 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
     kind === 'conversion' &&
     !knowsDataNodes &&
     "The NameNode's web port did not list its DataNodes. If one of their hosts has no step below, run baton init again with --workers.",
+  ({ kind }) =>
+    kind === 'conversion' &&
+    '"step prepare" stops a SecondaryNameNode, and nothing then writes checkpoints. So finish the conversion on the same day.',
   () =>
     `If further hosts have clients, copy the folder "${OTHERS}" to each, and run its "step prepare".`,
   ({ kind, oldAddress, nameservice }) =>

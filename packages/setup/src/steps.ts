@@ -78,7 +78,7 @@ export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
   const steps = [
     ...copies,
     ...all.map(host => step(host, 'check', 'list the obstacles, and change nothing')),
-    ...all.slice(1).map(host => step(host, 'prepare', `${prepare(host)}; a DataNode restarts`)),
+    ...all.slice(1).map(host => step(host, 'prepare', `${prepare(host)}; restart any DataNode`)),
     step(first, 'convert', 'checkpoint, back up and restart the NameNode; HDFS IS DOWN meanwhile'),
     standby,
     status,

@@ -24,6 +24,7 @@ export function initCommand(): BatonCommand {
     .examples(
       ['baton init host1 host2 host3', 'on host1, as root'],
       ['baton init host1 host2 host3 host4 host5', 'keeps the quorums off host1 and host2'],
+      ['baton init a b --journalnodes a,b,c,d,e --servers a,b,c,d,e', 'quorums of five'],
       ['baton init --conf /opt/hadoop/etc/hadoop -ns prod host1 host2 host3'],
       ['baton init -D dfs.journalnode.edits.dir=/ssd/journal host1 host2 host3'],
     )

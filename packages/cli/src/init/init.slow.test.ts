@@ -392,6 +392,16 @@ test.each([
   expect(notes.includes('A REBOOT MAY DELETE')).toBe(name.startsWith('/tmp'))
 })
 
+test('the standby keeps its own options for an agent, because it must not load it twice', async () => {
+  for (const host of ['conf', 'h2']) {
+    write(`${host}/core-site.xml`, site(SINGLE))
+    write(`${host}/hadoop-env.sh`, `export HDFS_NAMENODE_OPTS=-javaagent:/a.jar=/${host}.yml`)
+  }
+  await init()
+  expect(await mergeStandby()).toMatch(/NOT carried.*-javaagent/)
+  expect(read('merged/namenode.env')).toBe('')
+})
+
 test('a folder of release 0.5.0 can still be merged', async () => {
   for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
   await init()

@@ -57,7 +57,10 @@ export function reportLines(report: Report): readonly string[] {
       ),
     ],
     ['Notes:', noteLines(report.notes)],
-    ['Steps. Go on only if a step succeeds. Repeating one does no harm.', stepLines(report.steps)],
+    [
+      'Steps, as root. Go on only if a step succeeds. Repeating one does no harm.',
+      stepLines(report.steps),
+    ],
     ['The way back, which keeps all files in HDFS:', stepLines(report.wayBack)],
   ]
   return [

@@ -357,14 +357,20 @@ test.runIf(canBoot)(
 )
 
 test.runIf(canBoot)(
-  'the conversion and the way back work with init scripts',
+  'the conversion and the way back work with init scripts, and a weaker standby is refused',
   async () => {
     const hosts = await boot()
     const hadoop = await startFromInitScripts(hosts)
     const client = clientOn(hosts[0], hadoop)
     const before = await describeHosts(hosts, hadoop)
     const { steps, wayBack } = await init(hosts)
-    await type(...withoutChecks(steps))
+    await type(...withoutChecks(steps).slice(0, -2))
+    const file = `${hadoop.conf}/hdfs-site.xml`
+    const key = '<name>dfs.permissions.enabled</name><value>false</value>'
+    await hosts[1].mustRun(`sed -i '1a <property>${key}</property>' ${file}`)
+    await expectRefusal(steps.at(-2), 'permission checks', 'its controller was not started')
+    await hosts[1].mustRun(`sed -i 2d ${file}; systemctl restart hadoop-hdfs-namenode`)
+    await type(...steps.slice(-2))
     await expectSameNameNode(hosts[1], 'hdfs')
     await hosts[0].mustRun(`${hadoop.asSuperuser} baton switchover nn2`)
     await client.write('on-nn2')
