@@ -85,7 +85,8 @@ function scriptedFlags(site: Site): ReadonlyMap<string, string> {
   return byName([
     isHadoop2 ? '-Xmx1000m -Djava.net.preferIPv4Stack=true' : '',
     '-Dhadoop.policy.file=hadoop-policy.xml -Dhadoop.security.logger=INFO,RFAS',
-    `-Dhdfs.audit.logger=${env['HDFS_AUDIT_LOGGER'] || 'INFO,NullAppender'}`,
+    // In Hadoop 2, only a line in hadoop-env.sh turns this variable into a flag.
+    isHadoop2 ? '' : `-Dhdfs.audit.logger=${env['HDFS_AUDIT_LOGGER'] || 'INFO,NullAppender'}`,
     env['HADOOP_ROOT_LOGGER'] ? `${ROOT_LOGGER}=${env['HADOOP_ROOT_LOGGER']}` : '',
     size('-Xmx', env['HADOOP_HEAPSIZE_MAX'] || env['HADOOP_HEAPSIZE']),
     size('-Xms', env['HADOOP_HEAPSIZE_MIN']),

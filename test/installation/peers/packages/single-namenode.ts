@@ -125,7 +125,8 @@ while pkill -u hdfs -f Dproc_${daemon}; do sleep 1; done
       await host.write(`/etc/init.d/hadoop-hdfs-${daemon}`, scriptOf(daemon), 0o755)
     await host.mustRun('rm /usr/lib/systemd/system/hadoop-hdfs-*; systemctl daemon-reload')
   }
-  await hosts[0].write('/etc/profile.d/site.sh', `export ${FROM_SHELL}\n`)
+  const audit = isHadoop2 ? 'HADOOP_OPTS=-Dhdfs.audit.logger=INFO,RFAAUDIT' : ''
+  await hosts[0].write('/etc/profile.d/site.sh', `export ${FROM_SHELL} ${audit}\n`)
   return startFromUnits(hosts)
 }
 
