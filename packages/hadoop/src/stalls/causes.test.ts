@@ -109,10 +109,15 @@ test('two stuck handlers are a stall even while others are free, and an old dump
     stuckAtDumpCount: 2,
     handlers: measureHandlers(startsMs, 12_000),
   })
-  expect(judge(stuck([0, 2000])).why).toBe('2 of 64 handlers wait for logging')
-  expect(judge({ ...stuck([0, 0]), dumpedAtMs: -60_000 }).why).toMatch(/dump .* earlier/)
-  expect(judge(stuck([0, 8000]))).toBeUndefined()
-  expect(findStall({ ...stuck([0, 0]), aliveAtMs: 0 }, 12_000)).toBeUndefined()
+  const still = () => ({ callCount: 5 })
+  expect(judge(stuck([0, 2000]), still).why).toBe('2 of 64 handlers wait for logging')
+  expect(judge({ ...stuck([0, 0]), dumpedAtMs: -60_000 }, still).why).toMatch(/dump .* earlier/)
+  expect(judge(stuck([0, 8000]), still)).toBeUndefined()
+  // The handlers are those of the service port: clients are served, or none of them calls.
+  expect(judge(stuck([0, 0]), s => ({ callCount: s }))).toBeUndefined()
+  expect(judge({ ...stuck([0, 0]), threads: { handlerCount: 64 } }, still)).toBeUndefined()
+  const stopped = { ...stuck([0, 0]), namespace: [still()], aliveAtMs: 0 }
+  expect(findStall(stopped, 12_000)).toBeUndefined()
 })
 
 test('a process without any sign of life is no stall', () => {

@@ -119,14 +119,12 @@ export const STALL_CAUSES = Object.keys(CAUSES) as readonly StallCause[]
 
 /** Returns the stall of an active NameNode, if any. `begunMs` is the start of a stall in progress. */
 export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): Stall | undefined {
-  const { call, lock, sync, handlers, dumpedAtMs = nowMs, aliveAtMs = -Infinity } = evidence
+  const { call, lock, sync, dumpedAtMs = nowMs, aliveAtMs = -Infinity } = evidence
   const long = measureCollections(evidence, { nowMs, spanMs: STALL_MS })
   const short = measureCollections(evidence, { nowMs, spanMs: SHORT_MS })
   const starts = [
     call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2 && call,
-    handlers && aliveAtMs > handlers.sinceMs + STALL_MS / 2 && ifLasting(handlers, SEEN_STALL_MS),
-    // Reads can keep the length of a moving queue constant. Only NNTop shows that none completes.
-    evidence.namespace?.at(-1)?.callCount !== undefined && ifLasting(lock, SEEN_STALL_MS),
+    ...findWaitsBesideFreeHandlers(evidence, nowMs),
     ifLasting(sync, SEEN_STALL_MS),
     long && long.share >= STALLING_SHARE && long,
     begunMs !== undefined && short && short.share >= COLLECTING_SHARE && short,
@@ -140,8 +138,7 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
     collecting: share >= COLLECTING_SHARE ? describeCollecting(share) : undefined,
   }
   const durationMs = Math.round(nowMs - (begunMs ?? minOf(starts)))
-  const usual =
-    isAdvancing(signs) || !(call ?? signs.lock) ? CAUSES.callQueue.symptom : 'served no client'
+  const usual = isAdvancing(signs) ? CAUSES.callQueue.symptom : 'served no client'
   return STALL_CAUSES.flatMap(cause => {
     const { find, symptom = usual, advice }: Row = CAUSES[cause]
     const found = find(signs)
@@ -169,6 +166,19 @@ export function findHeapWarning(evidence: Evidence, nowMs: number): string | und
 /** Returns words such as "served no client for 24 s: all 10 handlers wait for group lookups". */
 export function describeStall({ symptom, durationMs, why }: Stall): string {
   return `${symptom} for ${ageText(durationMs)}: ${why}`
+}
+
+/**
+ * Reads can keep the length of a moving queue at the lock constant, and stuck handlers may be those
+ * of the service port. So these waits count only if NNTop shows that no client's call completes.
+ */
+function findWaitsBesideFreeHandlers(evidence: Evidence, nowMs: number): (Wait | undefined)[] {
+  const { lock, handlers, threads, aliveAtMs = -Infinity, servedAtMs = -Infinity } = evidence
+  const hasTop = evidence.namespace?.at(-1)?.callCount !== undefined
+  if (!hasTop || nowMs - servedAtMs < SEEN_STALL_MS) return []
+  const mayBeClients = threads === undefined || (threads.most?.count ?? 0) > 1
+  const areStuck = handlers && mayBeClients && aliveAtMs > handlers.sinceMs + STALL_MS / 2
+  return (areStuck ? [lock, handlers] : [lock]).map(wait => ifLasting(wait, SEEN_STALL_MS))
 }
 
 function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | undefined {

@@ -16,6 +16,8 @@ export interface Evidence {
   readonly sync?: EditWait | undefined
   /** Present while `count` handlers sleep in the middle of a call. */
   readonly handlers?: (Wait & { readonly count: number }) | undefined
+  /** When NNTop last showed that a call had completed. */
+  readonly servedAtMs?: number
   /** The last readings, the oldest first. */
   readonly namespace?: readonly NamespaceReading[]
   readonly collections?: readonly CollectionReading[]
@@ -85,6 +87,7 @@ export function withNamespace(evidence: Evidence, reading: NamespaceReading): Ev
   const unsynced = sync && confirmedTxid < (awaitedTxid ?? 0) ? sync : begun
   return {
     ...evidence,
+    ...(last && hasServed(last, reading) && { servedAtMs: atMs }),
     namespace: [...namespace.slice(-2), reading],
     lock:
       waitingCount > 0 ? { ...(isHeld ? lock : begun), seenAtMs: atMs, waitingCount } : undefined,
@@ -102,7 +105,11 @@ export function measureHandlers(
 }
 
 function hasAdvanced(before: NamespaceReading, after: NamespaceReading): boolean {
-  return after.txid !== before.txid || (after.callCount ?? 0) > (before.callCount ?? Infinity)
+  return after.txid !== before.txid || hasServed(before, after)
+}
+
+function hasServed(before: NamespaceReading, after: NamespaceReading): boolean {
+  return (after.callCount ?? 0) > (before.callCount ?? Infinity)
 }
 
 /** True if calls keep completing. A single step could be a roll that the standby has asked for. */

@@ -137,7 +137,7 @@ export class StallObserver {
         this.#once('dump', () => runDump(() => this.#dump())),
       )
     }
-    this.#conclude(this.#find() ?? found)
+    this.#conclude(this.#find())
   }
 
   /** Uses a dump that was taken during the present wait, which saves another one. */
@@ -241,8 +241,8 @@ export class StallObserver {
       if (gapMs > GAP_MS_MAX) this.#add({ lock: undefined, sync: undefined, namespace: [] })
       return
     }
-    // NNTop is costly. It is needed to find a cause, and to see a flood or a held lock go on.
-    const hasQueue = reading.waitingCount > 0
+    // NNTop is costly. It is needed to find a cause, and to see whether any call completes.
+    const hasQueue = reading.waitingCount > 0 || this.#evidence.handlers !== undefined
     const needsTop = hasQueue || (this.#stall?.cause ?? 'callQueue') === 'callQueue'
     const top = needsTop && this.#isLate ? await fetchTop(this.#web) : undefined
     const atMs = this.#clock.now()

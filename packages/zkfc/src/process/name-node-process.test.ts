@@ -113,15 +113,16 @@ test('a slow thread dump is not repeated meanwhile, is recorded, and counts in t
   expect(events).toMatchObject([{ isAttach: true }])
 })
 
-test('the samples leave out the CPU time of a dump for a stall, but not a collection during it', async () => {
-  let cpuMs = 0
+test('the samples leave out the CPU time of a dump for a stall, but no other work', async () => {
+  let [cpuMs, nowMs] = [0, 0]
   const seen = []
   const process = new NameNodeProcess({
-    runtime: { clock: { now: () => 0 } },
+    runtime: { clock: { now: () => nowMs } },
     localProcesses: { sample: async () => ({ cpuMs }) },
     step: ({ sample }) => seen.push(sample.cpuMs),
   })
-  const use = ms => {
+  const use = (ms, tookMs = 0) => {
+    nowMs += tookMs
     cpuMs += ms
     return process.sample({})
   }
@@ -129,5 +130,7 @@ test('the samples leave out the CPU time of a dump for a stall, but not a collec
   await process.runUncounted({}, () => use(1500))
   await use(100)
   await process.runUncounted({}, () => use(9000))
-  expect(seen).toEqual([100, 100, 200, 7200])
+  await process.runUncounted({}, () => use(1900, 3000))
+  await process.runUncounted({}, () => use(110, 2000))
+  expect(seen).toEqual([100, 100, 200, 9200, 11_100, 11_210])
 })

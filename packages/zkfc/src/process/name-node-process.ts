@@ -40,8 +40,10 @@ export interface NameNodeProcessOptions {
 const RECHECK_MS = 30_000
 /** A sample waits this long for a successor or a dump. More would leave a gap in the proof of a hang. */
 const SAMPLE_LIMIT_MS = 1000
-/** Beyond this, the NameNode has begun to work during a dump, for example to collect garbage. */
-const DUMP_CPU_MS_MAX = 2000
+/** A dump that takes more time or CPU time may have met the NameNode's own work, so it counts. */
+const DUMP_MS_MAX = 2000
+/** This share of a CPU counts even during a dump, so that a barely busy NameNode stays busy. */
+const COUNTED_SHARE = 0.1
 
 /** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
@@ -63,7 +65,7 @@ export class NameNodeProcess {
   #deadlock: readonly string[] | undefined
   /** The CPU time of the dumps that have explained stalls, and the total before a running one. */
   #dumpsCpuMs = 0
-  #cpuBeforeDumpMs: number | undefined
+  #beforeDump: { readonly atMs: number; readonly cpuMs: number } | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
 
@@ -203,18 +205,23 @@ export class NameNodeProcess {
   async runUncounted(identity: ProcessIdentity, dump: () => Promise<void>): Promise<void> {
     const read = async (): Promise<number | undefined> =>
       (await this.#options.localProcesses.sample?.(identity, false))?.cpuMs
-    this.#cpuBeforeDumpMs = await read()
+    this.#beforeDump = {
+      cpuMs: (await read()) ?? Infinity,
+      atMs: this.#options.runtime.clock.now(),
+    }
     try {
       await dump()
     } finally {
       this.#dumpsCpuMs = this.#uncountedMs((await read()) ?? 0)
-      this.#cpuBeforeDumpMs = undefined
+      this.#beforeDump = undefined
     }
   }
 
   #uncountedMs(cpuMs: number): number {
-    const runningMs = Math.max(0, cpuMs - (this.#cpuBeforeDumpMs ?? cpuMs))
-    return this.#dumpsCpuMs + Math.min(runningMs, DUMP_CPU_MS_MAX)
+    if (this.#beforeDump === undefined) return this.#dumpsCpuMs
+    const tookMs = this.#options.runtime.clock.now() - this.#beforeDump.atMs
+    const costMs = Math.max(0, Math.round(cpuMs - this.#beforeDump.cpuMs - tookMs * COUNTED_SHARE))
+    return this.#dumpsCpuMs + (Math.max(tookMs, costMs) > DUMP_MS_MAX ? 0 : costMs)
   }
 
   /** Takes a thread dump, and records the attach. Each dump halts all threads, so none may pile up. */
