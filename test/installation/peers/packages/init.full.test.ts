@@ -227,7 +227,8 @@ test.runIf(canBoot)(
     await client.write('new')
     await expectRefusal(
       steps.find(({ command }) => command.includes('-format')),
-      'Not formatting',
+      // Hadoop 3's script refuses before the JVM can.
+      HADOOP_HOME === '' || isHadoop2 ? 'Not formatting' : 'namenode is running as process',
     )
     await client.readAll()
   },
