@@ -113,13 +113,12 @@ check_restart() {
   check_unedited_scripts "$1" "$SCRATCH/$1"
 }
 
-# A flag that was removed from a script looks like one from a shell, and would return at the restart.
-# Beside its replacement, such as another collector, it can keep the JVM from starting.
+# A new flag is untried, and a removed one looks like one from a shell, and would return at the
+# restart. Either can keep the JVM from starting, as a second collector does.
 check_unedited_scripts() { # DAEMON RECORD
   local unit owner locked home inherited enabled path started
   # shellcheck disable=SC1090
   . "$2"
-  printf '%s\n' "${inherited[@]}" | grep -qE "^(HADOOP|\w+_${1^^})_OPTS=(.* )?-[^D]" || return 0
   # Both times are rounded to seconds.
   started=$(($(date +%s) - $(seconds_of "$1") + 1))
   while read -r path; do

@@ -43,28 +43,24 @@ test.each([
 })
 
 test.each([
-  ['-XX:+UseParallelGC', '1 minute', true],
-  ['-XX:+UseParallelGC', '1 minute ago', false],
-  ['-XX:+UseG1GC', '1 minute', false],
-])(
-  'a daemon with %s and a script for G1, dated %s, is refused: %s',
-  async (flag, date, isRefused) => {
-    const { path, remove } = temporaryDirectory('edited')
-    onTestFinished(remove)
-    writeFileSync(join(path, 'hadoop-env.sh'), `. ${path}/site.sh\n`)
-    writeFileSync(join(path, 'site.sh'), 'export HADOOP_OPTS+=" -XX:+UseG1GC"\n')
-    const script = `. ./state.sh; ${AS_DATANODE}
+  ['next minute', true],
+  ['last minute', false],
+])('a daemon with a script of the %s is refused: %s', async (date, isRefused) => {
+  const { path, remove } = temporaryDirectory('edited')
+  onTestFinished(remove)
+  writeFileSync(join(path, 'hadoop-env.sh'), `. ${path}/site.sh\n`)
+  writeFileSync(join(path, 'site.sh'), 'export HADOOP_OPTS+=" -XX:+UseG1GC"\n')
+  const script = `. ./state.sh; ${AS_DATANODE}
     touch -d '${date}' ${path}/site.sh
     declare -p inherited owner home >${path}/record
     check_unedited_scripts datanode ${path}/record; echo "\${OBSTACLES[*]}"`
-    const { stdout } = await execa('bash', ['-c', script], {
-      cwd: join(ROOT, 'deploy/init'),
-      stdin: 'ignore',
-      env: { HADOOP_CONF_DIR: path, HADOOP_OPTS: flag },
-    })
-    expect(stdout.includes('site.sh has changed')).toBe(isRefused)
-  },
-)
+  const { stdout } = await execa('bash', ['-c', script], {
+    cwd: join(ROOT, 'deploy/init'),
+    stdin: 'ignore',
+    env: { HADOOP_CONF_DIR: path },
+  })
+  expect(stdout.includes('site.sh has changed')).toBe(isRefused)
+})
 
 test('a daemon has stopped only when its process is gone, and not just its command line', async () => {
   const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null

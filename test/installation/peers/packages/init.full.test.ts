@@ -319,9 +319,9 @@ test.runIf(canBoot)(
     await first.mustRun('systemctl daemon-reload; mkdir /srv/hadoop/dfs/name/previous')
     await expectRefusal(steps[4], 'systemd cannot run', 'is not finalized')
     await first.mustRun(`rm -r ${forbid} /srv/hadoop/dfs/name/previous; systemctl daemon-reload`)
-    await third.mustRun('chmod -x /opt/hadoop/bin/hdfs')
+    await third.mustRun('chmod -x /opt/hadoop/bin/hdfs /usr/bin/hdfs')
     await expectRefusal(steps[10], 'the datanode could not be started again')
-    await third.mustRun('chmod +x /opt/hadoop/bin/hdfs')
+    await third.mustRun('chmod +x /opt/hadoop/bin/hdfs /usr/bin/hdfs')
     await type(...steps.slice(4, 9))
     expect(await describeHosts(hosts, hadoop)).toEqual(before)
 
