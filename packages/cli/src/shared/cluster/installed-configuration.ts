@@ -2,11 +2,14 @@
 import { existsSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { delimiter, isAbsolute, join } from 'node:path'
+import { readFile, type Disk } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import { notReadable, read } from '../io/readable-files.ts'
 import { showUnit } from '../processes/show-unit.ts'
 
 export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
+const DROP_IN = '/etc/systemd/system/baton-zkfc.service.d/10-baton-init.conf'
+const DROP_IN_BYTES_MAX = 1_048_576
 
 /** Looks where `hdfs` looks without HADOOP_CONF_DIR, and then in the unit of the controller. */
 export async function findInstalledConfiguration(io: CliIo): Promise<string | undefined> {
@@ -28,9 +31,9 @@ export async function findInstalledConfiguration(io: CliIo): Promise<string | un
 }
 
 /** Returns the NameNodes' account, if the steps of `baton init` have set up a controller here. */
-export async function findInstalledAccount(): Promise<string | undefined> {
-  const dropIn = await read('/etc/systemd/system/baton-zkfc.service.d/10-baton-init.conf')
-  return /^User=([\w.@-]+)$/m.exec(dropIn)?.[1]
+export async function findInstalledAccount(disk: Disk): Promise<string | undefined> {
+  const dropIn = await readFile(disk, DROP_IN, DROP_IN_BYTES_MAX).catch(notReadable)
+  return /^User=([\w.@-]+)$/m.exec(new TextDecoder().decode(dropIn))?.[1]
 }
 
 /** Returns the folder that the environment names, or else the one whose `bin/hdfs` is in PATH. */

@@ -69,7 +69,7 @@ export async function readConfiguration(
     warn,
     parsed,
     ...paths,
-    origin: { ...originOf(io, paths), account: await findInstalledAccount() },
+    origin: { ...originOf(io, paths), account: await findInstalledAccount(disk) },
   })
 }
 
