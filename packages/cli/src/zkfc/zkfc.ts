@@ -63,7 +63,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
     return await runZkfc(generic.rest, {
       runtime,
       conf,
-      reload: () => readConfiguration(io, generic, () => {}, parsed),
+      reload: () => readConfiguration(io, generic, () => {}, { parsed }),
       hadGenericOptions: hadGenericOptions(generic),
       env: io.env,
       user: userName(io),

@@ -43,17 +43,18 @@ export async function loadConfiguration(
   options: Named,
   warn: Warn = text => io.stderr(`WARN: ${text}\n`),
 ): Promise<Configuration> {
-  const conf = await readConfiguration(io, options, warn)
+  const account = await findInstalledAccount((await io.runtime()).disk)
+  const conf = await readConfiguration(io, options, warn, { account })
   for (const problem of unknownKeyWarnings(conf)) warn(problem.text, problem)
   return conf
 }
 
-/** Like `loadConfiguration`, but does not warn about misspelled keys. */
+/** Like `loadConfiguration`, but reads only Hadoop's files, and does not warn about misspelled keys. */
 export async function readConfiguration(
   io: CliIo,
   options: Named,
   warn: Warn,
-  parsed?: ParsedFiles,
+  { parsed, account }: { readonly parsed?: ParsedFiles; readonly account?: string | undefined },
 ): Promise<Configuration> {
   const { disk } = await io.runtime()
   const paths = await findConfiguration(disk, io, options)
@@ -69,7 +70,7 @@ export async function readConfiguration(
     warn,
     parsed,
     ...paths,
-    origin: { ...originOf(io, paths), account: await findInstalledAccount(disk) },
+    origin: { ...originOf(io, paths), account },
   })
 }
 
