@@ -1,7 +1,7 @@
 import { ifReadableNow, type ProcReader } from './proc-files.ts'
 
 /** A routine scan reads this many handlers for the first time, and as many for the second time. */
-const STEP = 100
+const STEP = 40
 /** An idle handler wakes up every second (Hadoop `CallQueueManager.take`). */
 const STUCK_MS = 1_900
 /** The kernel keeps 15 characters of a thread's name. */
@@ -44,7 +44,9 @@ export class HandlerScan {
 
   async #list(): Promise<readonly string[]> {
     const names = await this.#read(this.#proc.listNow(this.#folder), 'comm')
-    return names.flatMap(([thread, name]) => (name === HANDLER_NAME ? thread : []))
+    const handlers = names.flatMap(([thread, name]) => (name === HANDLER_NAME ? thread : []))
+    // The handlers of one port have consecutive ids. This order gives each scan some of every port.
+    return handlers.sort((a, b) => (Number(a) % STEP) - (Number(b) % STEP))
   }
 
   async #read(threads: readonly string[], file: string): Promise<[string, string][]> {

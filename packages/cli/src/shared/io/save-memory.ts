@@ -7,6 +7,9 @@ import { setFlagsFromString } from 'node:v8'
 const V8_FLAGS = [
   // The young generation keeps its size. `--max-semi-space-size` would have no effect after the start.
   '--semi-space-growth-factor=1',
+  // It is then so small that waking other threads costs more than collecting it.
+  '--no-parallel-scavenge',
+  '--no-concurrent-array-buffer-sweeping',
   // The optimizing compilers take 14 MB on Node 24, and a process that mostly waits gains little.
   '--no-turbofan',
   '--no-maglev',

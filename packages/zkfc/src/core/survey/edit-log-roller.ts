@@ -8,7 +8,8 @@ import { QUERY_MS } from './facts.ts'
 import type { Surveyed } from './facts.ts'
 import type { Surveys } from './surveys.ts'
 
-const EVERY_MS = 3_000
+/** Each round opens a connection to the web port of every JournalNode. */
+const EVERY_MS = 5_000
 /**
  * A NameNode logs every request to `/jmx`. So unless a JournalNode was restarted, it is asked only
  * this often whether it skips one for another reason.
