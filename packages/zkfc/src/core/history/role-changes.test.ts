@@ -633,3 +633,16 @@ test.each([
   ].sort(([one], [other]) => one - other)
   expect(roleChanges(buildEvents(rows), NODES).at(-1).why).toContain(why)
 })
+
+test('controllers that fail in turn make one change, also if the loser notices the lock first', () => {
+  const rows = [
+    ...NN1_ACTIVE,
+    ...FENCING_FAILS,
+    [9400, 'nn1', 'lockAcquired'],
+    [9500, 'nn1', 'retryScheduled', RETRY],
+    [11_000, 'nn1', 'lockHeldByOther'],
+    [11_001, 'nn2', 'lockAcquired'],
+    [11_300, 'nn2', 'failoverEnded', { ok: true, steps: [] }],
+  ]
+  expect(roleChanges(buildEvents(rows), NODES).map(({ endedAt }) => endedAt)).toEqual([10, 11_300])
+})

@@ -167,6 +167,7 @@ const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
   lockHeldByOther: false,
   lockLost: false,
   electionLeft: false,
+  retryScheduled: false,
 }
 
 /**
