@@ -1992,3 +1992,9 @@ test('during a pause, the advice is to wait for a dump before a resume or a kill
   const waits = expect.stringMatching(/^if a dump or a snapshot holds nn1, wait/)
   expect(remedies.filter(remedy => /end the pause|kill -9/.test(remedy))).toEqual([waits, waits])
 })
+
+test('status does not advise deleting the breadcrumb once another controller has replaced it', () => {
+  const nameNodes = [nn1, failing({ ...FAILURE, kind: 'oldAddress' })]
+  const { findings } = buildStatus({ ...well, nameNodes })
+  expect(findings.map(({ remedy }) => remedy).join()).not.toContain('delete the breadcrumb')
+})

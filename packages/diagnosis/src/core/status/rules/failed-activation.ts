@@ -14,11 +14,17 @@ export interface Failing {
   readonly retryInMs: number | undefined
 }
 
-export function failuresIn({ nameNodes }: View): readonly Failing[] {
+export function failuresIn({ nameNodes, active, electionState }: View): readonly Failing[] {
+  const winner = active.find(
+    ({ id }) => id === electionState?.lock?.namenodeId && id === electionState.breadcrumb,
+  )
   return nameNodes.flatMap(node => {
     const report = reportOf(node.controller)
     if (!report?.failure) return []
     const { failure, retryAtMs, atMs } = report
+    // A controller reports its failure until its next try. If another has taken over meanwhile, the
+    // breadcrumb is a new one, which nobody may be advised to delete.
+    if (failure.kind === 'oldAddress' && winner !== undefined && winner.id !== node.id) return []
     return [{ node, failure, retryInMs: retryAtMs === null ? undefined : retryAtMs - atMs }]
   })
 }
