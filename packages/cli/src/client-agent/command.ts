@@ -17,8 +17,12 @@ after a crash of that process, instead of waiting for two minutes or more. The a
 same if the host answers, but it has seen the NameNode fall silent and lose the active role.
 
 It needs the configuration of a client, CAP_NET_ADMIN, and a kernel with CONFIG_INET_DIAG_DESTROY,
-which it tests at its start. With Kerberos it reads baton.client-agent.keytab.file and
-baton.client-agent.kerberos.principal. SIGTERM and SIGINT stop it. See deploy/clients.md.
+which it tests at its start. The NameNodes need getHAServiceState in their client protocol. SIGTERM and
+SIGINT stop the agent. See deploy/clients.md.
+
+With Kerberos, each host needs libgssapi_krb5, and a keytab that the user baton can read. Set
+baton.client-agent.keytab.file and baton.client-agent.kerberos.principal. On the NameNodes,
+hadoop.security.auth_to_local must map that principal, and security.client.protocol.acl must admit it.
 
 The agent resets a socket only if all of these conditions hold:
 - Exactly one other NameNode has finished becoming active, and is not in safe mode.
@@ -30,7 +34,8 @@ The agent resets a socket only if all of these conditions hold:
   the old host answers, that must hold for the last five minutes. Attempts to connect to a silent host
   are exempt.
 - The socket's user does not listen on the RPC port of a NameNode, controller or JournalNode on this
-  host. This protects the connections of these daemons.
+  host. This protects the connections of these daemons. If your JournalNodes do not use port 8485, set
+  dfs.journalnode.rpc-address or dfs.namenode.shared.edits.dir in the agent's hdfs-site.xml.
 
 The agent resets only connections to a NameNode's RPC port. It usually does so within 3 s of a failover.
 If the new active NameNode answers slowly, this can take 80 s longer.

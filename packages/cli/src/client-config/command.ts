@@ -19,7 +19,8 @@ export function clientConfigCommand(): BatonCommand {
 The command changes no file. Copy the settings to the hosts of your applications. Without --fast, they
 shorten no timeout of a call, and a connected client waits 2 minutes for a dead host (16 before
 Hadoop 3.4). baton client-agent ends that wait safely. Where the kernel is too old for it, --fast
-shortens the wait to about 14 s, with a sysctl and a key on the NameNodes. See deploy/clients.md.
+shortens the wait to about 14 s, with a sysctl and a key on the NameNodes. Ordinary Kubernetes pods can
+neither set nor inherit this sysctl. See deploy/clients.md.
 
 A JVM keeps the connect timeout of its first configuration. If you pass the settings later, as in a
 session of a shared service, leave out ipc.client.connect.max.retries.on.timeouts, or a dead DataNode

@@ -26,7 +26,8 @@ page. Lines before the first section apply to all hosts. A comment needs a line 
   ip = bmc1.example.com
 
 The agent gets the time limit as power_timeout. fence_aws before 4.17 always waits for an orderly
-shutdown, so it is especially likely to need --timeout 90.`)
+shutdown, so it is especially likely to need --timeout 90. When you add an option to the method, add it
+to both sides of the method's line in baton.fencing.shell.checks too.`)
     .exitCodes('0 the power is off; 1 it may be on; 2 for wrong arguments or configuration.')
     .runsLazily(async () => (await import('./agent.ts')).switchOff)
 }

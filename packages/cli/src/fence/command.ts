@@ -15,6 +15,12 @@ export function fenceCommand(): BatonCommand {
     .notes(`
 deploy/fencing.md explains how to set up fencing, and what the lease is. These are the rarer cases.
 
+The controllers read dfs.ha.fencing.* and baton.fencing.* every 5 s and before each fence. If a file is
+broken, they keep the previous settings.
+
+For sshfence, Baton accepts every key that the system's ssh can read. Hadoop's controller needs an ECDSA
+key in PEM format.
+
 Use shell(ssh ...) instead of sshfence for a NameNode behind a forwarded port, for an account with a
 forced command, or for two NameNodes with the same port number on one host.
 
@@ -29,8 +35,9 @@ When the controller waits, or cancels a method:
   methods only if the old host does not answer.
 
 A script declares its time limit by containing or printing a line like BATON_FENCING_LIMIT_SECONDS=90.
-The controller adds 5 s to that. If you set baton.fencing.shell.timeout.ms, only that limit applies. If
-the controller itself is killed, the script keeps running, unless systemd ends it.
+The controller adds 5 s to that, and counts from the moment when the lease has fenced the NameNode. The
+total limit of 300 s still applies. If you set baton.fencing.shell.timeout.ms, only that limit applies.
+If the controller itself is killed, the script keeps running, unless systemd ends it.
 
 A script's environment has every configuration key in two spellings, such as dfs_namenode_rpc_address
 and dfs_namenode_rpc-address. Secrets are left out, unless baton.fencing.shell.pass-secrets is true.`)

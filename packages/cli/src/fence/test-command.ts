@@ -33,6 +33,11 @@ baton status shows one of these results for the fencing of each NameNode:
   CHECK REFUSED   Baton does not run the check, because it might fence
   FENCES NOTHING  the method only reports success, like shell(/bin/true)
 
+Hadoop's controllers do not rehearse. If you run them, baton status runs the rehearsals itself.
+
+A check gets the same variables as its method. The checks baton fence agent-status and ipmi-check.sh
+only read whether the power is on, so their best result is "partly tried".
+
 A check must not call the fencing script. As a check, Baton refuses a fencing command with words added
 or left out, such as SCRIPT --check, but runs one with a changed word or another name. Your own check
 counts as "partly tried" if it prints the line BATON_FENCING_PROOF=partly.`)
