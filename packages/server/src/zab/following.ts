@@ -58,6 +58,13 @@ const BACKLOG_BYTES_MAX = 64 * 1024 * 1024
 /** Each commit counts for this much besides its txn, which limits their number too. */
 const COMMIT_BYTES = 4096
 const WARN_OF_CONNECT_MS = 1_500
+/**
+ * How long the elected server's quorum port may stay closed. A Java server opens it only to lead, and
+ * may have found a better candidate since our election. Its changed vote proves nothing, because it
+ * can still lead. ZooKeeper's `Learner` gives up after 0.4 s in 3.9, and after 4 s in 3.4. Leaving too
+ * early is costly, because a leader without followers waits for `initLimit`.
+ */
+const REFUSED_MS_MAX = 2_000
 const CONNECT_TIMEOUT_MS_MAX = 5_000
 /** The packets with which a leader continues this server's history, instead of replacing it. */
 const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketType.trunc])
@@ -66,7 +73,7 @@ const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketT
 const CONNECT_WARNINGS: Readonly<Record<string, string>> = {
   ECONNREFUSED:
     "the elected leader does not accept connections at the quorum port in this server's " +
-    'server.N line; compare that line with those of the other servers',
+    'server.N line; if this repeats, compare that line with those of the other servers',
   ENOTFOUND:
     "the host name in the elected leader's server.N line does not resolve; check the name and " +
     'the name servers',
@@ -242,7 +249,7 @@ export class Following implements PeerRole {
 
   /**
    * Connects to the leader's quorum port. A new leader may not have opened that port yet, so failed
-   * attempts are repeated until `initLimit` has passed.
+   * attempts are repeated until `initLimit` has passed, and refused ones for `REFUSED_MS_MAX`.
    */
   async #connect(): Promise<void> {
     const { runtime, quorum, quorumNetwork } = this.#context
@@ -253,11 +260,12 @@ export class Following implements PeerRole {
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       if (this.#run.isClosed) return
-      if (runtime.clock.now() < this.#deadlineMs) {
+      const isRefused = error.code === 'ECONNREFUSED'
+      if (runtime.clock.now() < (isRefused ? this.#begunMs + REFUSED_MS_MAX : this.#deadlineMs)) {
         this.#cancelRetry = runtime.clock.after(quorum.leaderConnectRetryMs, () => {
           void this.#connect()
         })
-        if (error.code === 'ECONNREFUSED') this.#onRefused()
+        if (isRefused) this.#onRefused()
         // A failed authentication has already been logged.
         if (error.code !== 'EACCES') this.#warnOfFailedConnect(error)
         return
