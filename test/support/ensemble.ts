@@ -149,15 +149,13 @@ export class Ensemble {
 
   /**
    * Restarts a server as Baton or as Apache ZooKeeper (`kind`) on the same data directory, and
-   * waits until it serves clients.
+   * waits until all running servers serve clients. If it was the leader, they had an election.
    */
-  async replace(sid: number, kind: CoordinationKind): Promise<Mode> {
+  async replace(sid: number, kind: CoordinationKind): Promise<void> {
     const server = this.server(sid)
     if (server.isRunning) await server.stop()
     server.start(kind)
-    const [mode] = await this.serving([server])
-    if (mode === undefined) throw new Error(`server ${sid} has no mode`)
-    return mode
+    await this.serving([server, ...this.others(sid).filter(other => other.isRunning)])
   }
 
   async stop(): Promise<void> {
