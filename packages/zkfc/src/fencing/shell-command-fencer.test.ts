@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { NodeExec } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NodeFencer } from './index.ts'
+import { NodeFencer, requiresOperator } from './index.ts'
 import type { FenceResult } from './index.ts'
 import { abbreviate } from './shell-command-fencer.ts'
 import {
@@ -214,3 +214,13 @@ describe('with a real bash', () => {
     expect(lines.some(line => /still running after/.test(line.message))).toBe(true)
   })
 })
+
+test.each(['/opt/always-fail.sh', '/bin/true,/opt/always-fail.sh', 'sudo /opt/always-fail.sh'])(
+  'shell(%s) leaves the failover to a person, even if a lease has expired',
+  command => {
+    const conf = configuration({ 'dfs.ha.fencing.methods': `shell(${command})` })
+    const [method] = NodeFencer.create(conf, fencingRuntime(new FakeExec(() => ({})))).methods
+    expect(method.leasePolicy).toBe('requiresOperator')
+    expect(requiresOperator(method.text)).toBe(true)
+  },
+)

@@ -104,10 +104,13 @@ export class ShellCommandFencer implements FenceMethod {
       const fields = { key: FENCING_METHODS_KEY, line: line.number }
       runtime.logger.warn(fields, atLine(line, warning))
     }
-    const shown = shownCommand(argument)
+    const neverFences = commands.some(command => NEVER_FENCES.test(command.trim()))
+    const program = shownCommand(argument)
+    // `baton status` knows only the method's name, which must therefore not hide this script.
+    const shown = neverFences && !NEVER_FENCES.test(program) ? `${program}/always-fail.sh` : program
     this.text = `shell(${shown})`
     this.javaText = `${line.className}(${shown})`
-    this.leasePolicy = NEVER_FENCES.test(commands[0]) ? 'requiresOperator' : 'runsToItsEnd'
+    this.leasePolicy = neverFences ? 'requiresOperator' : 'runsToItsEnd'
     this.#commands = commands
     this.#check = parseChecks(conf, lines).find(({ method }) => method === line.text)?.command
     this.#runtime = runtime
