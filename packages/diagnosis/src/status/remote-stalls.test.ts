@@ -72,6 +72,18 @@ const UNSYNCED = {
 }
 const unsynced = value => web(1, UNSYNCED, [{ key: 'dfs.namenode.edits.asynclogging', value }])
 
+/** No client calls. `lengthAt` gives the length of the queue at the namespace lock. */
+const queue = lengthAt =>
+  web(1, {
+    JournalTransactionInfo: 'LastAppliedOrWrittenTxId: 8',
+    TopUserOpCounts: '{"windows":[]}',
+    get FsLockQueueLength() {
+      return lengthAt(clock.now())
+    },
+  })
+const CONSTANT_QUEUE = queue(() => 13)
+const MOVING_QUEUE = queue(ms => (ms % 6000 > 5000 ? 12 : 13))
+
 test.each([
   ['none', 'a firewall drops the open connection', silentThen(rpc(1)), web(1)],
   ['none', 'a firewall begins to hide the port', silentThen(HIDDEN_RPC), web(1)],
@@ -86,6 +98,10 @@ test.each([
     web(1),
     { mayObserve: async () => false },
   ],
+  ['namespaceLock', 'the queue at the lock never shrinks', rpc(1), CONSTANT_QUEUE],
+  ['none', 'the queue shrinks only between the samples', rpc(1), MOVING_QUEUE],
+  ['none', 'a controller gets the lock', rpc(1), CONSTANT_QUEUE, { countLockGrants: clock.now }],
+  ['namespaceLock', 'a controller waits too', rpc(1), CONSTANT_QUEUE, { countLockGrants: () => 7 }],
   ['editLogSync', 'an edit stays unsynced', rpc(1), unsynced('true')],
   ['none', 'the NameNode does not sync every edit', rpc(1), unsynced('false')],
 ])('the stall after 15 s is "%s" if %s', async (cause, _, ...world) => {

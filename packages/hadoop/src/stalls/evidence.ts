@@ -52,6 +52,8 @@ export interface NamespaceReading {
   readonly confirmedTxid?: number | undefined
   /** How many calls NNTop has counted lately. It rises only if a call completes. */
   readonly callCount?: number | undefined
+  /** How many of the controller's own requests have got the namespace lock. */
+  readonly lockGrantCount?: number | undefined
 }
 
 export interface CollectionReading {
@@ -79,7 +81,8 @@ export function withNamespace(evidence: Evidence, reading: NamespaceReading): Ev
   const { atMs, txid, waitingCount, confirmedTxid = txid } = reading
   const last = namespace.at(-1)
   const isStill = last && atMs - last.atMs <= GAP_MS_MAX && !hasAdvanced(last, reading)
-  const isHeld = lock && isStill && waitingCount >= lock.waitingCount
+  const wasGranted = reading.lockGrantCount !== last?.lockGrantCount
+  const isHeld = lock && isStill && !wasGranted && waitingCount >= lock.waitingCount
   const begun = { sinceMs: atMs, txid }
   // Once a sync was too slow, the stall lasts until the edits of the previous reading are confirmed.
   const awaitedTxid =

@@ -2,7 +2,7 @@ import { messageOf, minOf, within, type Clock, type Logger } from '@baton/runtim
 import { clientRpcAddress, type HaTarget } from '../conf/index.ts'
 import { RemoteException, type IpcClient } from '../ipc/index.ts'
 import { HAServiceProtocol } from '../protocol/index.ts'
-import { fetchThreadDump, isWebRefusal, unlessOfPeer } from '../web/index.ts'
+import { fetchThreadDump, isLockHeld, isWebRefusal, unlessOfPeer } from '../web/index.ts'
 import type { JmxFailure, WebEndpoint } from '../web/index.ts'
 import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
@@ -23,6 +23,8 @@ export interface StallObserverOptions {
   readonly readCounters?: () => Promise<JvmCounters | undefined>
   /** Returns since when each handler has slept that is in the middle of a call. */
   readonly findStuckHandlers?: (nowMs: number) => Promise<readonly number[] | undefined>
+  /** Returns how many of a controller's own requests have got the namespace lock. */
+  readonly countLockGrants?: () => number
   /** Lets a controller tell the cost of a dump from the NameNode's own work. */
   readonly runDump?: (dump: () => Promise<void>) => Promise<void>
 }
@@ -246,11 +248,29 @@ export class StallObserver {
     const needsTop = hasQueue || (this.#stall?.cause ?? 'callQueue') === 'callQueue'
     const top = needsTop && this.#isLate ? await fetchTop(this.#web) : undefined
     const atMs = this.#clock.now()
-    this.#add(withNamespace(this.#evidence, { ...reading, atMs, callCount: top?.callCount }))
+    const counts = { callCount: top?.callCount, lockGrantCount: this.#options.countLockGrants?.() }
+    this.#add(withNamespace(this.#evidence, { ...reading, ...counts, atMs }))
+    if (!counts.lockGrantCount) void this.#once('lock', () => this.#watchLockQueue())
     if (top !== undefined) this.#add({ users: top.users })
     const isDue =
       this.#stall === undefined && atMs - this.#waitsSinceMs > STALL_MS - STALL_SAMPLE_MS
     if (isDue) this.#add({ metrics: await fetchRpcMetrics(this.#web, this.#port) })
+  }
+
+  /**
+   * NNTop counts neither block reports nor most failed calls, and their queue at the lock can have the
+   * same length in every sample. Between two samples it shrinks now and then, unless the lock is held.
+   */
+  async #watchLockQueue(): Promise<void> {
+    const isInDoubt = ({ lock }: Evidence): boolean =>
+      lock !== undefined && isSeenTwice(lock) && this.#clock.now() - lock.sinceMs < STALL_MS
+    while (this.#stall === undefined && isInDoubt(this.#evidence)) {
+      // If our own call waits too, the queue is not needed to show a stall.
+      if (this.#clock.now() - (this.#probe.wait?.sinceMs ?? Infinity) > PROMPT_MS) return
+      const isHeld = await isLockHeld(this.#web)
+      if (isHeld === undefined) return
+      if (!isHeld) this.#add({ lock: undefined })
+    }
   }
 
   /** If the web port is silent, the service or lifeline port can show that the JVM runs. */

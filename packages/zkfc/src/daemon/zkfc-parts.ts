@@ -230,6 +230,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
         return jvm && readJvmCounters(jvm)
       },
       findStuckHandlers: async nowMs => jvm && localProcesses.findStuckHandlers?.(jvm, nowMs),
+      countLockGrants: () => nameNode.lockGrantCount,
       runDump: dump => (jvm ? process.runUncounted(jvm, dump) : dump()),
     })
 

@@ -31,6 +31,8 @@ export class HaServiceClient {
   #opening: AbortController | undefined
   /** Ends the repetitions of a rejected step-down, which must not overtake the next transition. */
   #steppingDown: AbortController | undefined
+  /** How many requests of `askNamespace` have got the namespace lock. */
+  lockGrantCount = 0
 
   constructor(
     ipc: IpcClient,
@@ -111,7 +113,7 @@ export class HaServiceClient {
   askNamespace(id: number): void {
     void this.#ipc
       .call(this.#address, NamenodeProtocol.versionRequest, {}, NO_TIMEOUT)
-      .catch(unlessOfPeer)
+      .then(() => (this.lockGrantCount += 1), unlessOfPeer)
       .then(() => this.#step({ kind: 'namespaceAnswered', id }))
   }
 
