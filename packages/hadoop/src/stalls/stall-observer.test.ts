@@ -111,3 +111,15 @@ test('once a dump has explained a stall, the beans are read only every 10 s', as
   node.readCount = 0
   expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 6])
 })
+
+test.each([
+  ['a moment is the same stall, without a second dump', 0, 26_000, 1],
+  ['an unobserved hour is a new stall', 3_600_000, 12_000, 2],
+])('a stall that is found again after %s', async (_, gapMs, ...expected) => {
+  const { node, observer, run, skip } = await start()
+  await run(14, TOO_BUSY)
+  observer.suspend()
+  skip(gapMs)
+  expect(await run(14, TOO_BUSY)).toBe('logging')
+  expect([observer.report.stall.durationMs, node.dumpCount]).toEqual(expected)
+})

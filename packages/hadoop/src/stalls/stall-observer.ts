@@ -61,6 +61,8 @@ export class StallObserver {
   readonly #pending = new Map<string, Promise<void>>()
   #evidence: Evidence = {}
   #stall: (Stall & { readonly sinceMs: number }) | undefined
+  /** Set from a suspension during a stall until the samples show whether that stall goes on. */
+  #interruptedMs: number | undefined
   #causeSeenMs = -Infinity
   #ticks: number | undefined
   #isEditLogAsync: boolean | undefined
@@ -88,9 +90,14 @@ export class StallObserver {
   get report(): ServiceReport {
     const nowMs = this.#clock.now()
     const heapWarning = findHeapWarning(this.#evidence, nowMs) ?? null
-    if (this.#stall === undefined) return { stall: null, heapWarning }
+    if (this.#stall === undefined || this.isStallUndecided) return { stall: null, heapWarning }
     const { sinceMs, ...stall } = this.#stall
     return { stall: { ...stall, durationMs: Math.round(nowMs - sinceMs) }, heapWarning }
+  }
+
+  /** True if the last stall was interrupted by `suspend`, and may not be over. */
+  get isStallUndecided(): boolean {
+    return this.#interruptedMs !== undefined
   }
 
   /** True if another port has answered, or the JVM's counters have moved. */
@@ -111,10 +118,12 @@ export class StallObserver {
    */
   async sample(isActive: boolean, mayBeBrief = false): Promise<void> {
     const nowMs = this.#clock.now()
-    if (nowMs - this.#lastMs.sample > STALL_MS) this.suspend()
-    if (!isActive) this.#forgetWaits()
+    const isOutdated =
+      nowMs - Math.max(this.#lastMs.sample, this.#interruptedMs ?? -Infinity) > STALL_MS
+    if (isOutdated) this.suspend()
+    if (isOutdated || !isActive) this.#forgetStall()
     this.#lastMs.sample = nowMs
-    const isBrief = mayBeBrief && this.#seemsWell
+    const isBrief = mayBeBrief && !this.isStallUndecided && this.#seemsWell
     const mayRead = !isBrief && (nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate)
     const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
     // Each request costs the NameNode processor time, which its controller could take for work.
@@ -149,16 +158,22 @@ export class StallObserver {
     this.#add({ threads: readThreads(text, this.#port), dumpedAtMs, stuckAtDumpCount })
   }
 
-  /** Leaves no trace at the clients' port, and lets the next sample begin anew. */
+  /** Leaves no trace at the clients' port, and measures all waits anew. It does not end a stall. */
   suspend(): void {
     this.#probe.reset('destroy')
     // The JVM counts a freeze as part of the collection that it has interrupted.
     this.#add({ collections: [] })
+    if (this.#stall !== undefined) this.#interruptedMs = this.#clock.now()
     this.#forgetWaits()
   }
 
   close(): void {
     this.#closed.abort()
+    this.#forgetStall()
+  }
+
+  #forgetStall(): void {
+    this.#interruptedMs = undefined
     this.#forgetWaits()
   }
 
@@ -176,6 +191,8 @@ export class StallObserver {
 
   /** The evidence fades before a stall is over, so only a deeper cause replaces a recent one. */
   #conclude(found: Stall | undefined): void {
+    if (found === undefined && this.#mayStallGoOn) return
+    this.#interruptedMs = undefined
     const known = this.#stall
     const rank = ({ cause }: Stall): number => STALL_CAUSES.indexOf(cause)
     const isRecent = this.#clock.now() - this.#causeSeenMs < CAUSE_KEPT_MS
@@ -332,6 +349,13 @@ export class StallObserver {
     return [this.#probe.wait, handlers, ...[lock, sync].filter(isSeenTwice)].flatMap(
       wait => wait ?? [],
     )
+  }
+
+  /** A wait that the first samples after a suspension find needs time to count as a stall again. */
+  get #mayStallGoOn(): boolean {
+    if (this.#interruptedMs === undefined) return false
+    const resumedByMs = this.#interruptedMs + GAP_MS_MAX
+    return this.#clock.now() < resumedByMs || this.isSuspicious(resumedByMs)
   }
 
   get #isLate(): boolean {

@@ -1,6 +1,8 @@
 import { ClientProtocol, Configuration, implement, IpcClient, IpcServer } from '@baton/hadoop'
+import { NetworkError, silentLogger as logger, sleep } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { listStalls } from '../core/history/stalls.ts'
 import { carryOut } from '../daemon/effects.ts'
 import { StallWatch } from './stall-watch.ts'
 
@@ -33,4 +35,51 @@ test.each([
   await stalls.observer.sample(true)
   act(stalls)
   expect(ends).toEqual(['reset'])
+})
+
+const clock = {
+  now: () => Date.now(),
+  wallTime: () => Date.now(),
+  after(ms, run) {
+    const timer = setTimeout(run, ms)
+    return () => clearTimeout(timer)
+  },
+}
+
+// The stall begins at 0 s, and the interruption lasts from 21 s to 41 s.
+test.each([
+  ['a step-down', { transition: {} }, 'standby', 71, 40],
+  ['a failed step-down', { transition: {} }, 'active', 71, 71],
+  ['a failed step-down, during which it ends', { transition: {} }, 'active', 41, 40],
+  ['a freeze', { isFrozen: true }, 'active', 71, 71],
+])('a stall is one entry in spite of %s', async (_, interruption, role, endsAt, seconds) => {
+  vi.useFakeTimers({ now: 0 })
+  onTestFinished(() => void vi.useRealTimers())
+  const usual = { reported: 'active', isFrozen: false, transition: null }
+  const [state, events] = [{ ...usual }, []]
+  const call = (_method, _request, { signal }) =>
+    sleep(clock, Math.max(0, endsAt * 1000 + 500 - clock.now()), signal)
+  const connect = () => Promise.reject(new NetworkError('ECONNREFUSED', ''))
+  const stalls = new StallWatch({
+    runtime: { clock, logger },
+    core: {
+      nameNode: state,
+      lease: state,
+      health: { watch: { transitionAt: () => state.transition } },
+    },
+    events: { send: event => events.push(event) },
+    ipc: { open: async () => ({ call, close() {}, destroy() {} }) },
+    target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
+    web: { access: { clock, network: { connect } }, url: 'http://nn1' },
+    readCounters: async () => ({ ticks: clock.now(), pausedMs: 0 }),
+  })
+  onTestFinished(() => stalls.stop())
+  void stalls.run()
+  await vi.advanceTimersByTimeAsync(21_000)
+  Object.assign(state, interruption)
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect(listStalls(events)).toMatchObject([{ end: 'open' }])
+  Object.assign(state, usual, { reported: role })
+  await vi.advanceTimersByTimeAsync(40_000)
+  expect(listStalls(events)).toMatchObject([{ atMs: 0, end: 'seen', durationMs: seconds * 1000 }])
 })

@@ -38,7 +38,7 @@ export class StallWatch {
       const isInTransition = core.health.watch.transitionAt(runtime.clock.now()) !== null
       if (core.lease.isFrozen || isInTransition) this.observer.suspend()
       else await this.observer.sample(reported === 'active' || goesOn, mayBeBrief)
-      if (!signal.aborted) this.#record()
+      if (!signal.aborted) this.#record(isInTransition)
       await next
     }
   }
@@ -49,13 +49,19 @@ export class StallWatch {
     this.observer.close()
   }
 
-  #record(): void {
+  #record(isInTransition: boolean): void {
     const { clock, logger } = this.#options.runtime
     const { stall, heapWarning } = this.observer.report
     if (heapWarning !== null && stall === null && !this.#hasWarned) {
       logger.warn({}, `the NameNode may soon stall: ${heapWarning}. To fix this, ${HEAP_ADVICE}`)
     }
     this.#hasWarned = heapWarning !== null
+    if (this.#current && this.observer.isStallUndecided) {
+      // A NameNode serves nobody while it steps down, which can take as long as a held lock.
+      const durationMs = Math.round(clock.wallTime() - this.#current.sinceMs)
+      if (isInTransition) this.#current.last = { ...this.#current.last, durationMs }
+      return
+    }
     if (stall === null) {
       if (this.#current)
         this.#send({ ...this.#current.last, sinceMs: this.#current.sinceMs, phase: 'ended' })
