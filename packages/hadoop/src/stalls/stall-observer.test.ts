@@ -12,7 +12,7 @@ const TOO_BUSY = new RemoteException('RetriableException', 'Server too busy', { 
 const DUMP = String(captured('audit.stacks'))
 
 /** Observes a NameNode that has no beans, with a clock that only `run` advances. */
-async function start() {
+async function start(options = {}) {
   const node = { error: undefined, collectingShare: 0, dumpCount: 0, callCount: 0, readCount: 0 }
   const server = createServer(({ url }, response) => {
     node.readCount += 1
@@ -33,6 +33,7 @@ async function start() {
     web: { access: runtime, url: `http://127.0.0.1:${server.address().port}` },
     mayDump: true,
     readCounters: async () => ({ ticks: nowMs, pausedMs, oldShare: 0 }),
+    ...options,
   })
   const skip = ms => {
     nowMs += ms
@@ -123,3 +124,17 @@ test.each([
   expect(await run(14, TOO_BUSY)).toBe('logging')
   expect([observer.report.stall.durationMs, node.dumpCount]).toEqual(expected)
 })
+
+test.each([
+  ['logging', true],
+  ['unknown', false],
+])(
+  'a stall with the cause %s costs no request while the controller measures work',
+  async (cause, mayDump) => {
+    const { node, run } = await start({ mayDump, isWorkMeasured: () => true })
+    await run(12, TOO_BUSY)
+    node.readCount = 0
+    expect([await run(80, TOO_BUSY), node.readCount]).toEqual([cause, 0])
+    expect(await run(2)).toBeUndefined()
+  },
+)

@@ -25,6 +25,8 @@ export interface StallObserverOptions {
   readonly findStuckHandlers?: (nowMs: number) => Promise<readonly number[] | undefined>
   /** Returns how many of a controller's own requests have got the namespace lock. */
   readonly countLockGrants?: () => number
+  /** True while the NameNode's use of the processor decides how long its controller waits for it. */
+  readonly isWorkMeasured?: () => boolean
   /** Lets a controller tell the cost of a dump from the NameNode's own work. */
   readonly runDump?: (dump: () => Promise<void>) => Promise<void>
 }
@@ -46,6 +48,8 @@ const HEAP_EVERY_MS = 10_000
 const CAUSE_KEPT_MS = 20_000
 /** By default, the call queue has this many places for each handler. */
 const FULL_QUEUE_MIN = 100
+/** With these causes the NameNode works, whether or not it answers our requests. */
+const BUSY_CAUSES: ReadonlySet<string> = new Set(['fullHeap', 'garbageCollection', 'callQueue'])
 const HOUR_MS = 3_600_000
 const DUMPS_PER_HOUR_MAX = 10
 const DUMP_LIMITS = { timeoutMs: 20_000, bytesMax: 4 * 1024 * 1024 }
@@ -124,7 +128,8 @@ export class StallObserver {
     if (isOutdated || !isActive) this.#forgetStall()
     this.#lastMs.sample = nowMs
     const isBrief = mayBeBrief && !this.isStallUndecided && this.#seemsWell
-    const mayRead = !isBrief && (nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate)
+    const isAdmitted = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
+    const mayRead = !isBrief && isAdmitted && !this.#mustKeepQuiet
     const isHeapDue = mayRead && nowMs - this.#lastMs.heap >= HEAP_EVERY_MS
     // Each request costs the NameNode processor time, which its controller could take for work.
     const isExplained = this.#stall && this.#evidence.threads && this.#probe.wait
@@ -356,6 +361,16 @@ export class StallObserver {
     if (this.#interruptedMs === undefined) return false
     const resumedByMs = this.#interruptedMs + GAP_MS_MAX
     return this.#clock.now() < resumedByMs || this.isSuspicious(resumedByMs)
+  }
+
+  /** Our requests would pass for work. The waiting call shows without them when the stall ends. */
+  get #mustKeepQuiet(): boolean {
+    if (!this.#stall || !this.#probe.wait || this.isStallUndecided) return false
+    // Without the JVM's counters, only a request can show that a dump is safe.
+    const isDumpAwaited =
+      this.#options.mayDump && !this.#evidence.threads && this.#ticks === undefined
+    if (isDumpAwaited || BUSY_CAUSES.has(this.#stall.cause)) return false
+    return this.#options.isWorkMeasured?.() === true
   }
 
   get #isLate(): boolean {

@@ -231,6 +231,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       },
       findStuckHandlers: async nowMs => jvm && localProcesses.findStuckHandlers?.(jvm, nowMs),
       countLockGrants: () => nameNode.lockGrantCount,
+      isWorkMeasured: () => owner.core.health.leftMsAt(runtime.clock.now()) !== null,
       runDump: dump => (jvm ? process.runUncounted(jvm, dump) : dump()),
     })
 
