@@ -10,13 +10,15 @@ const clock = {
     return () => clearTimeout(timer)
   },
 }
+const requests = []
 const DROPPED = new NetworkError('ETIMEDOUT', '')
 const fails = (ms, error) => () => sleep(clock, ms).then(() => Promise.reject(error))
 const rpc = ms => async () => ({ call: () => sleep(clock, ms), close() {}, destroy() {} })
 const web =
   (ms, bean = {}, properties = []) =>
   async () => ({
-    send() {
+    send(request) {
+      requests.push(String(Buffer.from(request)))
       const body = JSON.stringify({ beans: [bean], properties })
       const answer = `HTTP/1.1 200 \r\nContent-Length: ${body.length}\r\n\r\n${body}`
       clock.after(ms, () => this.onData(Buffer.from(answer)))
@@ -34,6 +36,7 @@ function observe(
   { poll = fails(1000, new IpcError('timeout', {}, '')), ...more } = {},
 ) {
   vi.useFakeTimers({ now: 0 })
+  requests.length = 0
   const [address, healthAddress] = [{ port: 8020 }, { port: 8021 }]
   const stalls = new RemoteStalls({
     runtime: { clock, logger },
@@ -109,4 +112,15 @@ test.each([
   await stalls.ask(true, false)
   await vi.advanceTimersByTimeAsync(15_000)
   expect((await stalls.ask(true, false)).stall?.cause ?? 'none').toBe(cause)
+})
+
+test('a NameNode whose last edit is confirmed is asked about its journal again only after a new edit', async () => {
+  const bean = { ...UNSYNCED, NameJournalStatus: 'Written txid 8' }
+  const stalls = observe(rpc(1), web(1, bean))
+  await stalls.ask(true, false)
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect(requests.filter(text => text.includes('NameJournalStatus'))).toHaveLength(1)
+  bean.JournalTransactionInfo = 'LastAppliedOrWrittenTxId: 9'
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect((await stalls.ask(true, false)).stall.cause).toBe('editLogSync')
 })

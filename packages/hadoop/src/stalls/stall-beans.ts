@@ -18,10 +18,12 @@ const NAME_LENGTH_MAX = 100
 export async function fetchNamespaceReading(
   web: WebEndpoint,
   syncsEveryEdit: boolean,
+  last: NamespaceReading | undefined,
 ): Promise<Omit<NamespaceReading, 'atMs'> | undefined> {
   const txid = await fetchTxid(web, READ_MS)
   if (txid === undefined) return undefined
   const waitingCount = (await fetchNumber(web, WAITING_COUNT, READ_MS)) ?? 0
+  if (last?.confirmedTxid === txid) return { txid, waitingCount, confirmedTxid: txid }
   const confirmedTxid = syncsEveryEdit ? await fetchConfirmedTxid(web, READ_MS) : undefined
   return { txid, waitingCount, confirmedTxid }
 }

@@ -259,9 +259,10 @@ export class StallObserver {
     if (isSeenTwice(this.#evidence.sync)) {
       this.#isEditLogAsync ??= await fetchIsEditLogAsync(this.#web, this.#options.target.conf)
     }
-    const reading = await fetchNamespaceReading(this.#web, this.#isEditLogAsync ?? true)
+    const last = this.#evidence.namespace?.at(-1)
+    const reading = await fetchNamespaceReading(this.#web, this.#isEditLogAsync ?? true, last)
     if (reading === undefined) {
-      const gapMs = this.#clock.now() - (this.#evidence.namespace?.at(-1)?.atMs ?? -Infinity)
+      const gapMs = this.#clock.now() - (last?.atMs ?? -Infinity)
       if (gapMs > GAP_MS_MAX) this.#add({ lock: undefined, sync: undefined, namespace: [] })
       return
     }
