@@ -18,3 +18,21 @@ test.each([
   for (; nowMs <= 40_000; nowMs += 4000) found = await scan.scan(nowMs)
   expect(found).toHaveLength(count)
 })
+
+test('a routine scan reads 80 handlers from all ports, and repeats the 40 that the last scan began', async () => {
+  const scans = []
+  const readNow = path => {
+    if (path.endsWith('comm')) return 'IPC Server hand\n'
+    scans.at(-1).push(Number(path.split('/')[4]))
+    return `${scans.length} 0 1`
+  }
+  const listNow = () => Array.from({ length: 400 }, (_, at) => String(at))
+  const scan = new HandlerScan({ readNow, listNow, nextTurn: async () => {} }, 1)
+  while (scans.length < 10) await scan.scan(4000 * scans.push([]))
+  const repeated = scans.map(threads => threads.slice(0, 40))
+  expect(scans.map(threads => threads.slice(40))).toEqual([...repeated.slice(1), repeated[0]])
+  expect(new Set(repeated.flat()).size).toBe(400)
+  // Each of four ports has 100 consecutive threads.
+  const countPorts = threads => new Set(threads.map(id => Math.floor(id / 100))).size
+  expect(repeated.map(countPorts)).toEqual(Array(10).fill(4))
+})
