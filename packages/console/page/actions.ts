@@ -17,7 +17,7 @@ export function actions(nameservice: string, found: readonly Action[], toggled: 
     nameservice,
     toggled,
     noun: 'action',
-    title: 'Freezes, kills and takeovers by the lease',
+    title: 'Automatic actions',
   })
 }
 
@@ -26,7 +26,11 @@ export function stalls(
   all: ConsoleHistory['stalls'],
   toggled: Toggled,
 ): Child {
-  return section(all, { nameservice, toggled, noun: 'stall', title: 'Stalls' })
+  const advised = all.map(({ atMs, text, advice }, at) => ({
+    atMs,
+    text: at === 0 ? `${text}. If this stall lasts or returns, ${advice}` : text,
+  }))
+  return section(advised, { nameservice, toggled, noun: 'stall', title: 'Stalls' })
 }
 
 function section(

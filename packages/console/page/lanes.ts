@@ -60,6 +60,9 @@ export function lanes(
     'section',
     { class: 'lanes' },
     element('h2', {}, 'Active NameNode over time'),
+    isKnown && stalls.length > 0
+      ? element('p', { class: 'none' }, 'Amber marks the stalls that are listed below.')
+      : undefined,
     isKnown
       ? [element('ul', {}, rows), element('p', { class: 'axis', 'aria-hidden': 'true' }, ends)]
       : element(

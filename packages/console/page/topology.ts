@@ -163,6 +163,7 @@ function nameNode(node: NameNodeStatus): Part {
     lagText(behindTxns ?? 0),
     fencingText(node),
   ]
+  if (node.stall) return { ...known, grade: 'missing', state: `${state}, stalled`, facts }
   const grade = state === 'active' ? 'active' : isServing ? 'well' : 'missing'
   return { ...known, grade, state, facts }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { renderServices, renderSoftware } from './render.ts'
+import { render, renderServices, renderSoftware } from './render.ts'
 
 test('a JournalNode without data counts as answering, and a silent one does not', () => {
   const blank = { lastTxid: null, epoch: null, faults: [] }
@@ -35,4 +35,18 @@ test('in the middle of a migration, the status shows which members are Java and 
     'JournalNode          unknown                m2:8485',
     'coordination server  Java 3.9.5             all 3',
   ])
+})
+
+test.each([
+  ['healthy', { isHealthy: true }],
+  ['STALLED', { isHealthy: true, stall: {} }],
+  ['UNHEALTHY', { isHealthy: false, stall: {} }],
+])('the health column says %s for %j', (word, facts) => {
+  const unknown = { controller: null, fencing: null, lastTxid: null, software: {} }
+  const status = {
+    ...{ verdict: {}, findings: [], actions: [], hostLoss: null },
+    ...{ coordinationServers: [], journalNodes: [] },
+    nameNodes: [{ id: 'nn1', state: 'active', ...unknown, ...facts }],
+  }
+  expect(render([status], {}).join('\n')).toMatch(new RegExp(`^nn1 +active +${word} `, 'm'))
 })

@@ -89,7 +89,7 @@ function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly st
       ({ atMs, text }) =>
         `  ${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`,
     )
-  return ['', 'recent automatic actions (the command explain says more):', ...lines]
+  return ['', 'recent automatic actions (the commands history and explain say more):', ...lines]
 }
 
 export function renderFinding(
@@ -113,7 +113,7 @@ interface Column {
 const COLUMNS: readonly Column[] = [
   { title: 'NAMENODE', cell: ({ id }) => id },
   { title: 'STATE', cell: stateText },
-  { title: 'HEALTH', cell: ({ isHealthy }) => choose(isHealthy, 'healthy', 'UNHEALTHY') },
+  { title: 'HEALTH', cell: healthText },
   { title: 'CONTROLLER', cell: controllerText },
   { title: 'FENCING', cell: fencingText },
   { title: 'LAST TXID', cell: txidText },
@@ -145,6 +145,11 @@ function stateText({ state, isInSafeMode, isReady, isBusy, isWithoutHa }: NameNo
   if (isInSafeMode === true) return `${state}, safe mode`
   if (state === 'standby' && isReady === false) return 'standby, not ready'
   return isBusy ? `${state}, busy` : state
+}
+
+/** A NameNode can pass its health check while it serves no client. */
+function healthText({ isHealthy, stall }: NameNodeStatus): string {
+  return stall && isHealthy !== false ? 'STALLED' : choose(isHealthy, 'healthy', 'UNHEALTHY')
 }
 
 function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceStatus): string {

@@ -99,6 +99,8 @@ for (const [name, setup] of Object.entries(RELEASES)) {
       await page.locator('.stalls summary').click()
       expect(await page.locator('.stalls li').last().innerText()).toContain(SENTENCES.callQueue)
       expect(await page.locator('.lane .stall').count()).toBe(stalls.length)
+      expect(await page.locator('.lanes').innerText()).toContain('marks the stalls')
+      expect(await page.locator('.stalls li').first().innerText()).toContain(stalls[0].advice)
     })
 
     test("the standby's nearly full heap is a warning", async () => {
@@ -142,6 +144,9 @@ describe("with Hadoop's controllers and backoff", () => {
     cause('logging')
     await expectStall('the cause is unknown; it rejects calls as too busy')
     await expect.poll(() => page.locator('h1').innerText()).toContain('has served no client')
+    expect(await page.locator('.part.missing .state').allInnerTexts()).toContainEqual(
+      expect.stringMatching(/nn1\s+active, stalled/),
+    )
     expect(dumpCount()).toBe(before)
     await expectStall(SENTENCES.logging, '--thread-dump')
     await expect.poll(dumpCount).toBe(before + 1)

@@ -32,6 +32,7 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'namenode-down': [BLANK_JOURNAL, { causes: ['heap-nearly-full'], applies: isSlowedByHeap }],
   'namenode-stalls': [{ causes: ['journal-majority'] }],
   'heap-nearly-full': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
+  'not-told': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
   'controller-down': [BLANK_JOURNAL],
   'not-formatted': [BLANK_JOURNAL],
   'host-loss': [

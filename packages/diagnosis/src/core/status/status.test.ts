@@ -1998,3 +1998,17 @@ test('status does not advise deleting the breadcrumb once another controller has
   const { findings } = buildStatus({ ...well, nameNodes })
   expect(findings.map(({ remedy }) => remedy).join()).not.toContain('delete the breadcrumb')
 })
+
+test.each([
+  ['garbageCollection', ['namenode-stalls']],
+  ['logging', ['namenode-stalls', 'not-told']],
+])(
+  'only garbage collection explains the silent web port of a stalled NameNode: %s',
+  (cause, rules) => {
+    const service = { stall: { cause, durationMs: 12_000, advice: '' } }
+    const stalled = nameNode('nn1', 'active', { service, lastTxid: NO_ANSWER })
+    const { findings, nameNodes } = buildStatus({ ...well, nameNodes: [stalled, nn2] })
+    expect(listCauses(findings).map(({ rule }) => rule)).toEqual(rules)
+    expect(nameNodes[0].isHealthy).toBe(true)
+  },
+)
