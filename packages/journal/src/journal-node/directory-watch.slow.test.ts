@@ -111,8 +111,8 @@ test('a roll moves foreign segments out of the way, and a restart then keeps all
     expect(cluster.content('jn1', `${finalizedName(a, b)}.kept.1`)).toEqual(segment(a, b))
 })
 
-test('copies continue a journal that was started from an old backup', async () => {
-  const { cluster, sim, put, offered } = await start()
+test('copies continue a journal that was started from an old backup, once its open segment is gone', async () => {
+  const { cluster, sim, put, lose, offered } = await start()
   for (const host of ALL) await cluster.restart(host)
   const next = await cluster.writer()
   await next.read(1)
@@ -122,6 +122,8 @@ test('copies continue a journal that was started from an old backup', async () =
       put(finalizedName(first, first + 9), segment(first, first + 9), host)
   }
   await sim.runFor(1_100)
+  expect(offered()).toBe('1-5 6-10 11-15 26-35')
+  await lose(inProgressName(16), ALL)
   expect(offered()).toBe('1-5 6-10 11-15 16-25 26-35')
   await next.run(journal => journal.recoverUnfinalizedSegments())
   expect((await next.read(1)).lastTxid).toBe(35)
@@ -163,17 +165,30 @@ test('an unreadable copy is used when its owner has been corrected', async () =>
   expect(offered()).toBe('1-5 6-10 11-15')
 })
 
-test('a finalized copy supersedes an old open segment', async () => {
-  const { cluster, sim, writer, put, lose, offered } = await start()
+test('a finalized copy of an old open segment is used only after that file is moved away', async () => {
+  const { cluster, sim, writer, warnings, put, lose, offered } = await start()
   await lose(SECOND)
   put(inProgressName(6), segment(6, 8))
   await cluster.restart('jn1')
   await writer.read(11)
   await sim.runFor(1_000)
   put(SECOND, segment(6, 10))
+  await sim.runFor(3_000)
+  expect(offered()).not.toContain('6-10')
+  expect(warnings).toEqual([expect.stringContaining('move the in-progress file away')])
+  await lose(inProgressName(6))
   await sim.runFor(1_100)
   expect(offered()).toBe('1-5 6-10 11-15')
-  expect(cluster.content('jn1', `${inProgressName(6)}.superseded`)).toEqual(segment(6, 8))
+})
+
+test("a segment that Hadoop's syncer has left beside an open one is fetched again", async () => {
+  const { cluster, sim, writer, put, offered } = await start({ isSynced: true })
+  put(inProgressName(6), segment(6, 8))
+  await cluster.restart('jn1')
+  expect((await writer.read(1)).lastTxid).toBe(15)
+  await sim.runFor(5_000)
+  expect(offered()).toBe('1-5 6-10 11-15')
+  expect(cluster.content('jn1', `${SECOND}.kept.1`)).toEqual(cluster.content('jn1', SECOND))
 })
 
 test('a file that replaces a segment is served, and is reported if it is damaged', async () => {

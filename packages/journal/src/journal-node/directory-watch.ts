@@ -14,9 +14,11 @@ import type { JournalState } from '../core/journal-node/journal-state.ts'
 import { describeMisfit, isFinalized } from '../core/journal-node/segment-fit.ts'
 import { findSegment } from '../core/journal-node/segment-list.ts'
 import { describeDiskError } from './storage/disk-doubt.ts'
+import { inProgressName } from './storage/jn-files.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import { isFileOf } from './storage/outside-changes.ts'
 import type { UnknownFile } from './storage/outside-changes.ts'
+import { describeBesideOpen } from './storage/segment-conflicts.ts'
 import { nameOf, toSegment, type SegmentFile } from './storage/segment-files.ts'
 
 interface WatchedJournal {
@@ -44,7 +46,7 @@ const INTERVAL_SECONDS_MAX = 60
 /** Readers that miss a segment can cause this many times as many listings. */
 const MISS_SPEEDUP = 5
 const ADVICE =
-  'If it is not an intact part of this log, move it away now: it can prevent the next failover or start. Otherwise the next writer gets it, unless baton journal verify reports a conflict'
+  'If it is not an intact part of this log, move it away now: it can prevent the next failover or start. Run baton journal verify to look for conflicts'
 
 export class DirectoryWatch {
   readonly #journal: WatchedJournal
@@ -179,6 +181,9 @@ export class DirectoryWatch {
     if (file.name !== nameOf(file)) return `must be named ${nameOf(file)}`
     const misfit = describeMisfit(this.#journal.state, toSegment(file))
     if (misfit !== undefined) return misfit
+    // `verify` finds this too, but its result would outlast the in-progress file.
+    if (await this.#journal.storage.outsideChanges.stat(inProgressName(file.firstTxid)))
+      return describeBesideOpen(file.firstTxid)
     return (refusal.damage ??= await this.#findDamage(file))
   }
 

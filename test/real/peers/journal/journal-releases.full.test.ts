@@ -123,6 +123,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     const next = open()
     await next.recoverUnfinalizedSegments()
     await segment(next)
+    await until('it has fetched the segment', () => !listJournalFiles(node).includes(unfinished))
     await untilItHas(node, 12)
     await untilItHas(node, 34)
     expectFinalizedAlike(nodes, JOURNAL)

@@ -1,16 +1,10 @@
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { createServer } from 'node:net'
-import { join } from 'node:path'
-import { IpcClient } from '@baton/hadoop'
 import { verifyJournal } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { SimRandom } from '@baton/simulation'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
-import { JournalNodeProcess } from '../../../support/journal-node-process.ts'
-import { temporaryDirectory } from '../../../support/paths.ts'
-import { RepairedQuorum } from './repaired-quorum.ts'
+import { RepairedQuorum, startQuorums } from './repaired-quorum.ts'
 
 /*
  * Takes three of Hadoop's JournalNodes and three of Baton's through the same random writes, failovers
@@ -42,29 +36,10 @@ const REPAIRS = [
 
 const teardown = new Teardown()
 const runtime = createNodeRuntime()
-const client = new IpcClient(runtime, { user: 'hdfs' })
-let quorums, refusing
+let quorums
 
 beforeAll(async () => {
-  const { path, remove } = temporaryDirectory('journal-repairs')
-  teardown.add(remove)
-  teardown.add(() => client.close())
-  const server = createServer(socket => socket.destroy())
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  teardown.add(() => void server.close())
-  refusing = { host: '127.0.0.1', port: server.address().port }
-  const start = async (kind, index) => {
-    const hdfs = {
-      'dfs.journalnode.enable.sync': 'false',
-      'dfs.ha.tail-edits.in-progress': 'false',
-    }
-    const directory = join(path, kind + index)
-    const node = await JournalNodeProcess.create({ kind, directory, teardown, hdfs })
-    await node.start()
-    return node
-  }
-  const startAll = kind => Promise.all([0, 1, 2].map(index => start(kind, index)))
-  quorums = await Promise.all(['java', 'baton'].map(startAll))
+  quorums = await startQuorums(teardown)
 })
 
 afterAll(() => teardown.run())
@@ -119,7 +94,7 @@ async function checkRefusal(baton, kept, story) {
 }
 
 test.each(SEEDS)("Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)", async seed => {
-  const both = quorums.map(nodes => new RepairedQuorum({ seed, nodes, client, refusing }))
+  const both = quorums.map(quorum => new RepairedQuorum({ seed, ...quorum }))
   const [java, baton] = both
   let story = ''
   try {

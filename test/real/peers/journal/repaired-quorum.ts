@@ -3,13 +3,21 @@
  * that an operator does to its files. A writer reaches only two JournalNodes, so that no race decides
  * which majority answers.
  */
+import { once } from 'node:events'
 import * as fs from 'node:fs'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { QJournalProtocol, RemoteException } from '@baton/hadoop'
+import { IpcClient, QJournalProtocol, RemoteException } from '@baton/hadoop'
 import { EditLogError, QuorumError, readOp } from '@baton/journal'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { editOp } from '../../../support/edit-ops.ts'
-import { journalWriter, writeSegment } from '../../../support/journal-node-process.ts'
+import {
+  JournalNodeProcess,
+  journalWriter,
+  writeSegment,
+} from '../../../support/journal-node-process.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
 
 const IS_SEGMENT = /^edits_(\d+-\d+|inprogress_\d+)$/
 
@@ -32,6 +40,31 @@ function decode(bytes, at = 0) {
   for (let op; (op = readOp(bytes, at)).kind === 'op'; at = op.end)
     edits.push({ txid: op.txid, step: op.end - at > 17 ? bytes[at + 13] : undefined })
   return edits
+}
+
+/** Starts three of Hadoop's JournalNodes and three of Baton's. Returns the options for each quorum. */
+export async function startQuorums(teardown) {
+  const { path, remove } = temporaryDirectory('journal-repairs')
+  teardown.add(remove)
+  const client = new IpcClient(createNodeRuntime(), { user: 'hdfs' })
+  teardown.add(() => client.close())
+  const server = createServer(socket => socket.destroy())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  teardown.add(() => void server.close())
+  const refusing = { host: '127.0.0.1', port: server.address().port }
+  const start = async (kind, index) => {
+    const hdfs = {
+      'dfs.journalnode.enable.sync': 'false',
+      'dfs.ha.tail-edits.in-progress': 'false',
+    }
+    const directory = join(path, kind + index)
+    const node = await JournalNodeProcess.create({ kind, directory, teardown, hdfs })
+    await node.start()
+    return node
+  }
+  const startAll = kind => Promise.all([0, 1, 2].map(index => start(kind, index)))
+  const quorums = await Promise.all(['java', 'baton'].map(startAll))
+  return quorums.map(nodes => ({ nodes, client, refusing }))
 }
 
 export class RepairedQuorum {
@@ -180,6 +213,14 @@ export class RepairedQuorum {
       copyTree(root, this.root(node))
       fs.rmSync(root, { recursive: true, force: true, maxRetries: 5 })
     }
+  }
+
+  /** Makes the JournalNodes load the journal, so that they count as running. */
+  async load() {
+    const { client, nodes } = this.options
+    const request = { jid: { identifier: this.#id } }
+    for (const { rpc } of nodes)
+      await client.call(rpc, QJournalProtocol.getJournalState, request, { rpcTimeoutMs: 60_000 })
   }
 
   backUp() {

@@ -27,7 +27,7 @@ export function verifyNewestCopies({ state: { segments, unused } }: JournalConte
     .map(segment => ({ kind: 'verifyCopy', segment }))
 }
 
-/** Begins to use a verified copy if it fits. A finalized segment goes before an in-progress one. */
+/** Begins to use a verified copy if it fits. `verifyCopy` refuses one beside open edits. */
 export function adoptIfFitting(j: JournalContext, segment: Segment): Plan {
   if (describeMisfit(j.state, segment) !== undefined) return []
   if (overlapping(j.state, segment).some(isFinalized)) return []

@@ -1,7 +1,7 @@
 /**
  * Decides whether segments can be parts of one history. A running JournalNode, a starting one and
- * `baton journal verify` all use `areRivals`. It judges by txids; `segment-conflicts.ts` also
- * compares the edits of two files that begin at the same txid.
+ * `baton journal verify` all use `areRivals`. It judges by txids; `segment-conflicts.ts` has the
+ * further rules for two files that begin at the same txid.
  */
 import { maxOf } from '@baton/runtime'
 import type { Segment } from './inputs-and-effects.ts'
@@ -39,9 +39,7 @@ export function areRivals(one: Segment, other: Segment, progress: Progress): boo
   if (open.firstTxid === finalized.firstTxid && endOf(open) <= endOf(finalized)) {
     // The writer may continue this segment on the other JournalNodes, and a recovery would prefer
     // the finalized file to their edits. Hadoop's JournalNode refuses to recover such a pair too.
-    const { committedTxid, newestTxid } = progress
-    const isCommitted = committedTxid >= endOf(finalized) && committedTxid > endOf(open)
-    return !isCommitted && newestTxid <= open.firstTxid
+    return progress.committedTxid < endOf(finalized) && progress.newestTxid <= open.firstTxid
   }
   // The last edits of the open segment would be dropped. A majority must have gone on without it.
   return progress.committedTxid <= endOf(open) && progress.openTxid <= open.firstTxid

@@ -24,7 +24,7 @@ import {
 import type { EditsFile } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { cleanUpLeftovers } from './left-over-segments.ts'
+import { cleanUpLeftovers, usableFiles } from './left-over-segments.ts'
 import { toSegment, nameOf } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
@@ -68,12 +68,13 @@ export class JournalLoader {
     const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     const committedTxid = decodeCommitted(committed)
     let files = await this.#segments.listAll()
-    let isChanged = await cleanUpLeftovers(this.#directory, this.#segments, files, committedTxid)
-    const decisions = await this.#dropFinalized(await this.#readDecisions(), files)
-    for (const decision of decisions) if (await this.#finish(decision)) isChanged = true
-    if (isChanged) files = await this.#segments.listAll()
+    if (await cleanUpLeftovers(this.#directory, this.#segments, files, committedTxid))
+      files = await this.#segments.listAll()
+    const decisions = await this.#dropFinalized(await this.#readDecisions(), usableFiles(files))
+    for (const decision of decisions)
+      if (await this.#finish(decision)) files = await this.#segments.listAll()
     await this.#removeFetched(files)
-    const segments = await this.#readDurable(this.#segments.inOrder(files))
+    const segments = await this.#readDurable(this.#segments.inOrder(usableFiles(files)))
     const accepted: PersistedRecoveryPaxosData[] = []
     for (const decision of decisions) {
       for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)

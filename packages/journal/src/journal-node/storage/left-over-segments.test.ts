@@ -61,30 +61,40 @@ const SYNCED = { ...finalized(4, 9), 'committed-txid': encodeCommitted(9) }
 
 const ROWS: readonly Row[] = [
   {
-    what: 'serves a finalized segment that the syncer downloaded instead of its in-progress copy',
-    java: 'serves the finalized one, refuses prepareRecovery and /getJournal for this txid',
+    what: 'keeps to its in-progress segment beside a finalized copy that the syncer downloaded',
+    java: 'lists the finalized one, but refuses prepareRecovery and /getJournal for this txid',
     files: { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 6) },
-    served: ['1-3', '4-9'],
-    made: [`${inProgressName(4)}.superseded`],
+    served: ['1-3', '4-6+'],
   },
   {
-    what: 'serves the finalized copy even if the in-progress copy has extra edits',
-    java: 'also serves the finalized copy',
+    what: 'keeps to an in-progress segment that has more edits than the finalized copy',
+    java: 'serves neither',
     files: { ...finalized(4, 6), ...inProgress(4, 9), ...inProgress(7, 8) },
-    served: ['4-6', '7-8+'],
-    made: [`${inProgressName(4)}.superseded`],
+    served: ['4-9+', '7-8+'],
   },
   {
-    what: 'serves the finalized copy even if the other copy has a recovery decision',
-    java: 'also prefers the finalized copy to the recovery decision',
+    what: 'keeps the recovery decision of an in-progress segment beside a finalized copy',
+    java: 'refuses to recover this segment',
     files: { ...SYNCED, ...inProgress(4, 6), ...decision(4, 6) },
+    served: ['4-6+'],
+    accepted: [4],
+  },
+  {
+    what: 'serves a finalized copy beside an empty in-progress segment',
+    java: 'lists the finalized one',
+    files: { ...SYNCED, [inProgressName(4)]: encodeHeader(-67) },
     served: ['4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
-    what: 'refuses a truncated finalized copy beside an in-progress copy',
+    what: 'refuses a truncated finalized segment that would replace abandoned edits',
     java: 'trusts the file name and loses the missing edits',
-    files: { [finalizedName(4, 9)]: edits(4, 8), ...inProgress(4, 9), ...finalized(10, 11) },
+    files: {
+      [finalizedName(4, 9)]: edits(4, 8),
+      ...inProgress(1, 5),
+      ...finalized(10, 11),
+      ...inProgress(12, 12),
+    },
     served: /0009 can be read up to txid 8 only.* Move it away, then restart/,
   },
   {
@@ -263,13 +273,21 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
   })
 }
 
-test('an in-progress segment that a finalized copy replaced stays ignored after that copy is moved away', async () => {
+test('an in-progress segment that a finalized one replaced stays ignored after that one is moved away', async () => {
   const world = new StorageWorld()
-  put(world, { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 8) })
+  put(world, { ...finalized(1, 2), ...SYNCED, ...inProgress(3, 8) })
   await world.open()
   const path = `${CURRENT}/${finalizedName(4, 9)}`
   world.disk.remove(path, path, world.host)
   const { stored } = await world.open()
+  expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 2, isInProgress: false }])
+})
+
+test('a rollback discards an in-progress segment and the finalized copy beside it', async () => {
+  const world = new StorageWorld()
+  put(world, { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 6) })
+  const { storage } = await world.open()
+  const { stored } = await world.perform(storage, { kind: 'discard', startTxid: 4 })
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 

@@ -1,17 +1,17 @@
 /**
  * Cleans up segments that Hadoop's JournalNode or an operator has left behind, so that no finalized
- * file shares a txid with another. Files are only renamed here; a later purge removes them.
+ * segment that is in use shares a txid with another. Files are only renamed here.
  */
 import { maxOf, withFile } from '@baton/runtime'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
+import { inProgressName, STALE, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { findOverlaps } from './segment-conflicts.ts'
 import { toSegment, type SegmentFiles } from './segment-files.ts'
 
 /**
- * Returns true if it has renamed any of `files`. If two files conflict, or the finalized copy of an
+ * Returns true if it has renamed any of `files`. If two files conflict, or the replacement of an
  * in-progress segment is damaged, it rejects and keeps both.
  */
 export async function cleanUpLeftovers(
@@ -22,6 +22,12 @@ export async function cleanUpLeftovers(
 ): Promise<boolean> {
   const isRestored = await restoreStaleSegment(directory, files)
   return (await setAsideUnfinished(directory, segments, files, committedTxid)) || isRestored
+}
+
+/** Leaves out the finalized files that lie beside an in-progress one (`segment-conflicts.ts`). */
+export function usableFiles(files: readonly EditsFile[]): readonly EditsFile[] {
+  const open = new Set(files.filter(file => file.kind === 'inProgress').map(file => file.firstTxid))
+  return files.filter(({ kind, firstTxid }) => kind !== 'finalized' || !open.has(firstTxid))
 }
 
 /**
@@ -50,8 +56,8 @@ async function restoreStaleSegment(
 }
 
 /**
- * Renames the in-progress segments that a finalized one replaces to `*.superseded`. Hadoop's
- * `JournalNodeSyncer` leaves such pairs behind. The finalized segment is verified first.
+ * Renames an in-progress segment to `*.superseded` if its abandoned edits reach into a finalized one,
+ * or if it is empty beside one. Hadoop leaves such pairs. The finalized segment is verified first.
  */
 async function setAsideUnfinished(
   directory: JournalDirectory,
@@ -74,7 +80,6 @@ async function setAsideUnfinished(
   if (conflicts[0] !== undefined) throw directory.inconsistent(conflicts[0])
   for (const finalized of superseded.values()) await segments.checkFinalized(finalized)
   // The oldest goes first, because a later one may be the proof that it was abandoned.
-  for (const txid of [...superseded.keys()].sort((a, b) => a - b))
-    await directory.moveAside(inProgressName(txid), SUPERSEDED)
+  for (const txid of [...superseded.keys()].sort((a, b) => a - b)) await segments.supersede(txid)
   return superseded.size > 0
 }

@@ -7,9 +7,9 @@ import type { Admit, Clock, Disk, DiskFile, Result } from '@baton/runtime'
 import type { Listing, Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, parseEditsName, segmentName, VERSION_FILE } from './jn-files.ts'
+import { parseEditsName, segmentName, VERSION_FILE } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { differsFromOpen } from './segment-conflicts.ts'
+import { describeBesideOpen, hasOpenEdits } from './segment-conflicts.ts'
 import { nameOf, toSegment } from './segment-files.ts'
 import type { FinalizedFile, SegmentFile, SegmentFiles } from './segment-files.ts'
 
@@ -157,8 +157,8 @@ export class OutsideChanges {
       const { lastTxid, why = 'ends' } = await scanFile({ read }, firstTxid, named.lastTxid)
       if (lastTxid < (named.lastTxid ?? firstTxid))
         return fail(`can be read up to txid ${lastTxid} only, then it ${why}`)
-      if (!isInProgress && (await differsFromOpen(directory, named)))
-        return fail(`has other edits than ${inProgressName(firstTxid)}`)
+      if (!isInProgress && (await hasOpenEdits(directory, firstTxid)))
+        return fail(describeBesideOpen(firstTxid))
       await asReader(() => opened.sync())
       return succeed({ ...named, lastTxid })
     })

@@ -42,12 +42,15 @@ test.each([
   ['', '1-6', {}, '1-6'],
   ['1-3', '7-9 10-11+', {}, '1-3 7-9 10-11+'],
   ['4-6+', '4-9', {}, 'conflict'],
-  ['4-6+', '4-9 10-12', {}, '4-9 10-12'],
-  ['4-6+', '4-9', { otherTxid: 7, committedTxid: 9 }, '4-9'],
+  ['4-6+', '4-9 10-12', {}, '4-6+ 10-12'],
+  ['4-6+', '4-9', { otherTxid: 7, committedTxid: 9 }, '4-6+'],
+  ['4-6+', '4-6', { committedTxid: 6 }, '4-6+'],
+  ['4-6+ 10-11+', '4-9', { committedTxid: 10 }, '4-6+ 10-11+'],
   ['4-6+', '4-9', { otherTxid: 6, committedTxid: 9 }, 'conflict'],
   ['4-6+ 10-11+', '4-9', { otherTxid: 4 }, 'conflict'],
   ['4-7+', '4-6', { committedTxid: 7 }, 'conflict'],
-  ['4-7+', '4-6', { committedTxid: 8 }, '4-6'],
+  ['4-7+', '4-6', { committedTxid: 8 }, '4-7+'],
+  ['4-7+', '4-6 7-9', { committedTxid: 8 }, '7-9'],
   ['4-7+', '7-9', {}, 'conflict'],
   ['4-9+ 7-9+', '9-9 10-11+', {}, '9-9 10-11+'],
   ['4-9+', '7-8+', {}, '4-9+ 7-8+'],
@@ -84,9 +87,9 @@ test('neither a download nor an earlier verification lets other edits replace an
     expect.stringContaining('other edits'),
     undefined,
   ])
-  put('4-9', 6)
+  put('4-9', 7)
   expect((await world.perform(storage, { kind: 'adopt', segment })).message).toContain(
-    'other edits',
+    'lies beside',
   )
 })
 

@@ -1,8 +1,16 @@
-/** Finds the files in a journal's directory that hold two histories for one txid. It only reads. */
+/**
+ * Finds the files in a journal's directory that hold two histories for one txid. It only reads.
+ *
+ * A finalized file is never used while an in-progress file with the same first txid has edits. It may
+ * be a download of Hadoop's syncer, or a copy from another log that begins alike, and nothing in the
+ * directory tells which. Hadoop's JournalNode neither recovers nor serves it either. No majority
+ * depends on such a file, and the syncer fetches the segment from the other JournalNodes.
+ */
 import { unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
+import { hasTxns } from '../../core/journal-node/journal-state.ts'
 import { areRivals, shareTxids } from '../../core/journal-node/segment-fit.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import { inProgressName, segmentName } from './jn-files.ts'
@@ -39,7 +47,7 @@ export async function findOverlaps(
         areRivals(earlier, later, { committedTxid, openTxid, newestTxid }) ||
         (isSameStart && (await differsFromOpen(directory, finalized)))
       if (isConflict) found.conflicts.push(describeConflict(earlier, later))
-      else if (open.isInProgress && (isSameStart || shareTxids(earlier, later)))
+      else if (open.isInProgress && (isSameStart ? !hasTxns(open) : shareTxids(earlier, later)))
         found.superseded.set(open.firstTxid, finalized)
     }
     reaching.push(later)
@@ -53,6 +61,20 @@ function describeConflict(earlier: Segment, later: Segment): string {
     ' disagree about the edits from there on. Move the file that was copied in out of the' +
     ' directory, or the one that the other JournalNodes lack, and restart this JournalNode. If' +
     ' the copy restores lost edits of this log, move the shorter file instead'
+  )
+}
+
+/** True if the in-progress file that begins at this txid exists and has an edit. */
+export async function hasOpenEdits(directory: JournalDirectory, txid: number): Promise<boolean> {
+  const path = directory.path(inProgressName(txid))
+  const scanning = withFile(directory.disk, path, 'read', file => scanFile(file, txid, txid))
+  return (await scanning.catch(unlessMissing))?.lastTxid === txid
+}
+
+export function describeBesideOpen(txid: number): string {
+  return (
+    `lies beside ${inProgressName(txid)}, so the segment is fetched from another JournalNode. If` +
+    ' none has it, and the copy restores lost edits of this log, move the in-progress file away'
   )
 }
 

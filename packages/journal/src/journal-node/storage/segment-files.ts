@@ -16,7 +16,7 @@ import {
 } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { differsFromOpen } from './segment-conflicts.ts'
+import { describeBesideOpen, hasOpenEdits } from './segment-conflicts.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { Scan } from '../../edit-log/segment-scanner.ts'
 
@@ -148,8 +148,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Returns the segments among `all` in the order of their first txids. Throws if two files start at
-   * the same txid; `cleanUpLeftovers` resolves such pairs at startup.
+   * Returns the segments among `all` in the order of their first txids. Throws if two files of one
+   * kind start at the same txid.
    */
   inOrder(all: readonly EditsFile[]): SegmentFile[] {
     const files = all
@@ -157,7 +157,7 @@ export class SegmentFiles {
       .sort((a, b) => a.firstTxid - b.firstTxid)
     files.forEach((file, at) => {
       const other = files[at + 1]
-      if (other?.firstTxid !== file.firstTxid) return
+      if (other?.firstTxid !== file.firstTxid || other.kind !== file.kind) return
       const both = `${nameOf(file)} and ${nameOf(other)}`
       const text = `More than one log segment starting at txid ${file.firstTxid}: ${both}`
       const advice = 'compare with the other JournalNodes, then move the wrong one away'
@@ -293,16 +293,24 @@ export class SegmentFiles {
     await directory.syncNames(directory.current)
     if (!segment.isInProgress && this.has(firstTxid)) {
       // A recovery may have replaced the in-progress segment since the verification.
-      if (await differsFromOpen(directory, segment))
-        throw new JournalError('io', `${path} has other edits than ${inProgressName(firstTxid)}`)
+      if (await hasOpenEdits(directory, firstTxid))
+        throw new JournalError('io', `${path} ${describeBesideOpen(firstTxid)}`)
       await this.supersede(firstTxid)
     }
     this.added(toFile(segment))
   }
 
+  /** Moves an in-progress file aside. Unused copies beside it go first, or they would come into use. */
   async supersede(firstTxid: number): Promise<void> {
-    if ((await this.find(firstTxid))?.kind === 'inProgress')
-      await this.#directory.moveAside(inProgressName(firstTxid), SUPERSEDED)
+    const directory = this.#directory
+    const name = inProgressName(firstTxid)
+    if (await hasOpenEdits(directory, firstTxid)) {
+      for (const file of await this.listAll()) {
+        if (file.kind === 'finalized' && file.firstTxid === firstTxid)
+          await directory.keepAside(nameOf(file))
+      }
+    }
+    if (await directory.exists(directory.path(name))) await directory.moveAside(name, SUPERSEDED)
     this.removed(firstTxid)
   }
 
