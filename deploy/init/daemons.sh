@@ -209,11 +209,21 @@ is_nn1_single() { baton status --json 2>>"$LOG" | grep -q '"without-ha"'; }
 
 can_fail_over() { baton status >>"$LOG" 2>&1; }
 
-# baton status allows a standby 15 s to hear the DataNodes, and exits with 0 despite a difference.
+# Sets `status`. The exit code shows neither whether the NameNodes were compared, nor a difference.
+read_comparison() {
+  status=$(baton status --json 2>>"$LOG") || true
+  [[ $status == *'"differences":'* ]]
+}
+
+# baton status allows a standby 15 s to hear the DataNodes.
 await_equal_standby() {
+  local status
   say "Comparing nn2 with nn1"
   while runs namenode && (($(seconds_of namenode) < 20)); do sleep 1; done
-  baton status --json 2>>"$LOG" | grep -q '"standby-differs"' || return 0
+  await 60 "nn2 could not be compared with nn1, so its controller was not started. See baton status, and $LOG. To do without the comparison, run: systemctl start baton-zkfc" \
+    read_comparison
+  sed -n 's/^ *"text": "\(.* could not be compared: .*\)"$/- Check this by hand: \1/p' <<<"$status"
+  [[ $status == *'"standby-differs"'* ]] || return 0
   baton status | sed -n '/^WARNING nn2/,/^$/p' >&2
   fail "nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs \"step prepare\". To accept the difference, run: systemctl start baton-zkfc"
 }

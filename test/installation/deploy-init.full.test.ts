@@ -83,3 +83,26 @@ test.each([
   const { stdout } = await execa('bash', ['-c', script], { cwd: join(ROOT, 'deploy/init') })
   expect(stdout.includes('could not be removed')).toBe(isReported)
 })
+
+const UNREAD = { kind: 'unread', text: 'the DataNodes could not be compared: no list' }
+test.each([
+  ['fails', undefined, 1, 'could not be compared with nn1'],
+  ['reaches only one NameNode', { findings: [] }, 1, 'could not be compared with nn1'],
+  ['warns', { rule: 'standby-differs', differences: [{}] }, 1, 'would not serve the same HDFS'],
+  ['cannot read a part', { differences: [UNREAD] }, 0, UNREAD.text],
+  ['finds no difference', { differences: [] }, 0, 'Comparing'],
+])('the step for the standby knows whether to go on if status %s', async (_, json, code, text) => {
+  // Without the controller of nn2, baton status never exits with 0.
+  const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null
+    runs() { false; }
+    sleep() { SECONDS=$((SECONDS + 30)); }
+    baton() { echo "$STATUS"; false; }
+    await_equal_standby 2>&1`
+  const { exitCode, stdout } = await execa('bash', ['-c', script], {
+    cwd: join(ROOT, 'deploy/init'),
+    env: { STATUS: JSON.stringify(json, undefined, 2) ?? '' },
+    reject: false,
+  })
+  expect(stdout).toContain(text)
+  expect(exitCode).toBe(code)
+})
