@@ -13,6 +13,7 @@ export function drillCommand(): BatonCommand {
       )
       // --cluster is the former name of -ns.
       .addOption(new Option('--cluster <nameserviceId>').hideHelp())
+      .option('--allow-differences', 'begin even if the standby lacks a protection or DataNodes')
       .addOption(jsonOption())
       .examples(
         ['baton drill kill', 'the active NameNode is killed (kill -9)'],

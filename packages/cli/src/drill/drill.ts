@@ -15,6 +15,7 @@ import { parseDrillKind } from './drill-kind.ts'
 
 interface Options {
   readonly json?: true
+  readonly allowDifferences?: true
   readonly ns?: string
   readonly cluster?: string
 }
@@ -27,7 +28,7 @@ export async function runDrill({
 }: Invocation<Options>): Promise<number> {
   const kind = parseDrillKind(word)
   const { json = false, ns = options.cluster } = options
-  if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
+  if (ns !== undefined) return drillRunning(io, generic, { ...options, kind, ns })
   const demo = await connectToDemo()
   if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
   return runDemo(io, { verbose: true, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
@@ -36,7 +37,7 @@ export async function runDrill({
 async function drillRunning(
   io: CliIo,
   generic: GenericOptions,
-  { kind, json, ns }: { readonly kind: DrillKind; readonly json: boolean; readonly ns: string },
+  { kind, ns, ...options }: Options & { readonly kind: DrillKind; readonly ns: string },
 ): Promise<number> {
   if (kind === 'power-off') {
     throw new InputError(
@@ -46,7 +47,9 @@ async function drillRunning(
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../switchover/tools.ts')
-  return withTools(io, generic, { ns, reason: 'drill' }, tools => runOnCluster(tools, kind, json))
+  return withTools(io, generic, { ns, reason: 'drill' }, tools =>
+    runOnCluster(tools, kind, options),
+  )
 }
 
 /** Runs the drill on the cluster that `baton demo --playground` has left running. */

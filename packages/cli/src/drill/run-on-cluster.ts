@@ -5,7 +5,7 @@ import { confirm } from '@baton/hadoop'
 import { RunFailure } from '@baton/runtime'
 import { printResult } from '../demo/demo-report.ts'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
-import { runPreflight } from '../switchover/run-preflight.ts'
+import { runPreflight, type Overrides } from '../switchover/run-preflight.ts'
 import { renderPreflight } from '../switchover/render-preflight.ts'
 import { moveRole } from '../switchover/move-role.ts'
 import { fetchAllEvents, type Tools } from '../switchover/tools.ts'
@@ -16,11 +16,11 @@ import { formatDrillResult } from './card.ts'
 export async function runOnCluster(
   tools: Tools,
   kind: ClusterDrillKind,
-  json: boolean,
+  { json = false, ...overrides }: Overrides & { readonly json?: boolean },
 ): Promise<number> {
   const { io } = tools
   try {
-    const result = await drillCluster(toDrillTools(tools, json), kind)
+    const result = await drillCluster(toDrillTools(tools, json, overrides), kind)
     return result === undefined
       ? EXIT.interrupted
       : printResult(io, result, json, formatDrillResult)
@@ -36,12 +36,12 @@ export async function runOnCluster(
   }
 }
 
-function toDrillTools(tools: Tools, json: boolean): DrillTools {
+function toDrillTools(tools: Tools, json: boolean, overrides: Overrides): DrillTools {
   const { io, nameservice } = tools
   const say = (line: string): void => (json ? io.stderr : io.stdout)(`${line}\n`)
   return {
     ...tools,
-    runPreflight: () => runPreflight(tools, undefined),
+    runPreflight: () => runPreflight(tools, undefined, overrides),
     moveRole: move => moveRole(tools, move),
     fetchEvents: () => fetchAllEvents(tools),
     user: userName(io),

@@ -20,6 +20,8 @@ import {
 const LIMIT_MS = 1_800_000
 const COMMANDS_PER_HOST_MAX = 5
 const PATIENTLY = { timeout: 180_000, interval: 2000 }
+const NO_PERMISSIONS =
+  '<property><name>dfs.permissions.enabled</name><value>false</value></property>'
 /** Makes a daemon exit slowly, and hangs up the step, which runs this through xargs. */
 const SLOW_KILL = `#!/bin/sh
 rm "$0"; kill -STOP "$@"; kill "$@"; (sleep 3; kill -CONT "$@") 9>&- &
@@ -206,9 +208,15 @@ test.runIf(canBoot)(
     const stranger = `baton zkcli -server ${NAMES[2]}:2181 ls /hadoop-ha/mycluster`
     await expectRefusal({ host: hosts[2], command: stranger }, 'Insufficient permission')
 
+    // nn1 returns without permission checks, so the way back needs the operator's consent.
+    const file = `${hadoop.conf}/hdfs-site.xml`
+    await hosts[0].mustRun(`sed -i '1a ${NO_PERMISSIONS}' ${file}`)
     await failOver(steps.at(-1), hadoop)
+    await hosts[0].mustRun(`sed -i 2d ${file}`)
     await client.write('on-nn2')
-    await type(...wayBack)
+    const [undo2, ...rest] = wayBack
+    await expectRefusal(undo2, 'permission checks', 'step undo --allow-differences')
+    await type({ ...undo2, command: `${undo2.command} --allow-differences` }, ...rest)
     expect(await describeHosts(hosts, hadoop)).toEqual(before)
     await client.readAll()
   },
@@ -367,8 +375,7 @@ test.runIf(canBoot)(
     const { steps, wayBack } = await init(hosts)
     await type(...withoutChecks(steps).slice(0, -2))
     const file = `${hadoop.conf}/hdfs-site.xml`
-    const key = '<name>dfs.permissions.enabled</name><value>false</value>'
-    await hosts[1].mustRun(`sed -i '1a <property>${key}</property>' ${file}`)
+    await hosts[1].mustRun(`sed -i '1a ${NO_PERMISSIONS}' ${file}`)
     await expectRefusal(steps.at(-2), 'permission checks', 'its controller was not started')
     await hosts[1].mustRun(`sed -i 2d ${file}; systemctl restart hadoop-hdfs-namenode`)
     await type(...steps.slice(-2))

@@ -8,7 +8,9 @@ import { javaCommand, QUICK_JAVA } from '../../../support/java.ts'
 
 const teardown = new Teardown()
 const PROVIDER = 'hadoop.security.key.provider.path'
-const javaFlags = [...QUICK_JAVA, '-Dhdfs.audit.logger=INFO,RFAAUDIT']
+/** A drill needs WebHDFS, which fails on Java 17 without this flag of Hadoop's scripts. */
+const OPENS = '--add-opens=java.base/java.lang=ALL-UNNAMED'
+const javaFlags = [...QUICK_JAVA, OPENS, '-Dhdfs.audit.logger=INFO,RFAAUDIT']
 let cluster
 
 beforeAll(async () => {
@@ -88,4 +90,14 @@ test('--allow-differences moves the role, and the way back needs no flag', async
     )
     expect(await cluster.active()).toBe(args[0])
   }
+})
+
+test('a drill names --allow-differences, and runs with it', async () => {
+  const drill = (...flags) =>
+    cluster.baton('drill', ['switchover', '-ns', 'mycluster', ...flags], 'Y')
+  expect((await drill()).text).toContain('add --allow-differences')
+  expect(await cluster.active()).toBe('nn1')
+  const { exitCode, text } = await drill('--allow-differences')
+  expect(exitCode, text).toBe(0)
+  expect(await cluster.active()).toBe('nn2')
 })

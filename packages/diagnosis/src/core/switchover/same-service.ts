@@ -19,7 +19,7 @@ export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
         ? { name, value: 'differs, which --allow-differences accepts', isOk: null }
         : {
             name,
-            value: `differs: see below. To accept that, run baton switchover ${id} --allow-differences`,
+            value: 'differs: see below. To accept that, add --allow-differences',
             isOk: false,
           },
     )
