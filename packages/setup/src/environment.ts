@@ -46,16 +46,23 @@ const FLAGS_VARIABLE = 'BATON_NAMENODE_OPTS'
  * Hadoop 2 has the command in its arguments, and Hadoop 3 in HADOOP_USER_PARAMS.
  */
 const FIRST_LINES = `# Added by baton init: a NameNode gets the variables that the first NameNode ran with.
+# Before you change a JVM flag of the NameNode here, see whether ${PRIVATE_FILE} overrides it.
 if [[ -O ${PRIVATE_FILE} ]] && [[ " $* \${HADOOP_USER_PARAMS[*]-} " == *" namenode "* ]]; then
   . ${PRIVATE_FILE}
 fi
 
 `
 
-/** A unit may set a flag too, and an agent that is loaded twice can end the JVM. The heap must come last. */
+/**
+ * A unit may set a flag too, and an agent that is loaded twice can end the JVM. The heap must come
+ * last, but never lowers the script's own: the operator may have raised that, together with -Xms.
+ */
 const LAST_LINES = `
-# Added by baton init: the flags in ${PRIVATE_FILE} override the rest of ${ENV_FILE}.
+# Added by baton init: the flags in ${PRIVATE_FILE} override the rest of ${ENV_FILE},
+# except for a larger -Xmx in HDFS_NAMENODE_OPTS.
 for baton_flag in \${${FLAGS_VARIABLE}-}; do
+  [[ "$baton_flag $HDFS_NAMENODE_OPTS" =~ ^-Xmx([0-9]+[kmgtKMGT]?).*-Xmx([0-9]+[kmgtKMGT]?) ]] &&
+    (($(numfmt --from=iec "\${BASH_REMATCH[1]^^}") < $(numfmt --from=iec "\${BASH_REMATCH[2]^^}"))) && continue
   [[ $baton_flag != -Xm* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
     [[ $baton_flag =~ ^-(java)?agent && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS" == *" \${baton_flag%%=*}"* ]] ||
     export HDFS_NAMENODE_OPTS="$HDFS_NAMENODE_OPTS $baton_flag"

@@ -92,7 +92,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (carried) files.set('tools.env', carried.toolsFile)
   if (carried) files.set('namenode.env', environment?.variablesFile ?? textFile(''))
   const notes = listed(
-    `${role} gets these settings of the existing NameNode from ${PRIVATE_FILE}, whose flags override ${ENV_FILE}`,
+    `${role} gets these settings of the existing NameNode from ${PRIVATE_FILE}, whose flags override ${ENV_FILE}, except for a larger -Xmx of the NameNode`,
     environment?.added,
   )
   if (further === undefined) return { files, notes }

@@ -402,6 +402,25 @@ test('the standby keeps its own options for an agent, because it must not load i
   expect(read('merged/namenode.env')).toBe('')
 })
 
+test('a heap that is raised in hadoop-env.sh later overrides the carried one', async () => {
+  for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
+  write('conf/hadoop-env.sh', 'export HDFS_NAMENODE_OPTS=-Xmx8g')
+  write('h2/hadoop-env.sh', 'export HDFS_NAMENODE_OPTS="-Xmx1g"')
+  await init()
+  await mergeStandby()
+  const script = read('merged/conf/hadoop-env.sh').replaceAll('/etc/baton', at('merged'))
+  for (const [edited, heap] of [
+    ['-Xms16g -Xmx16g', '16g'],
+    ['-Xmx1g -Xmx9000M', '9000M'],
+    ['-Xmx16g -Xmx900m', '8g'],
+    ['', '8g'],
+  ]) {
+    const text = `${script.replace('-Xmx1g', edited)}\necho $HDFS_NAMENODE_OPTS`
+    const { stdout, stderr } = await execa('bash', ['-c', text, 'hdfs', 'namenode'])
+    expect([/.*-Xmx(\S+)/.exec(stdout)[1], stderr]).toEqual([heap, ''])
+  }
+})
+
 test('a folder of release 0.5.0 can still be merged', async () => {
   for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
   await init()

@@ -43,7 +43,7 @@ const SHORT_MS = 4_000
 const OLD_DUMP_MS = 60_000
 
 export const HEAP_ADVICE =
-  'stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh. Restart the standby first. Once it can take over, restart the active NameNode, after baton switchover if it still answers'
+  'stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh, and in /etc/baton/namenode.env if it is set there. Restart the standby first. Once it can take over, restart the active NameNode, after baton switchover if it still answers'
 
 /** The first row that applies is the cause. */
 const CAUSES = {
