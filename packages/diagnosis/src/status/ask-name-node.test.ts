@@ -13,10 +13,11 @@ const { network } = createNodeRuntime()
 const clock = { now: () => 0, after: () => () => {} }
 
 /** Serves the beans of a NameNode whose DataNodes have all been silent for `silentSeconds`. */
-async function nameNode([countedStale, silentSeconds]: readonly number[]) {
+async function nameNode([countedStale, silentSeconds, liveCount = COUNT]: readonly number[]) {
   const nodes = Array.from({ length: COUNT }, (_, at) => [at, { lastContact: silentSeconds }])
   const bean = {
-    NumLiveDataNodes: COUNT,
+    BlocksTotal: 1,
+    NumLiveDataNodes: liveCount,
     NumStaleDataNodes: countedStale,
     LiveNodes: JSON.stringify(Object.fromEntries(nodes)),
   }
@@ -35,4 +36,11 @@ test.each([
   const tools = { web: { clock, network }, lastAnswers: new LastAnswers(clock) }
   const contacts = await dataNodeReader(tools, targets, clock)()
   expect(contacts.map(contact => contact?.heardCount)).toEqual(heard)
+})
+
+test('only a NameNode without DataNodes is asked for its number of blocks', async () => {
+  const targets = await Promise.all([0, COUNT].map(liveCount => nameNode([0, 0, liveCount])))
+  const tools = { web: { clock, network }, lastAnswers: new LastAnswers(clock) }
+  const contacts = await dataNodeReader(tools, targets, clock)()
+  expect(contacts.map(contact => contact.blockCount)).toEqual([1, undefined])
 })

@@ -1,11 +1,12 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
-import type { Checkpoint, DataNodeContact } from '@baton/hadoop'
+import type { Checkpoint } from '@baton/hadoop'
 import {
   askServiceStatus,
   COMMON_KEYS,
   fetchCheckpoint,
   fetchDataNodeContact,
   fetchNameNodeSoftware,
+  fetchNumber,
   fetchPendingReportCount,
   fetchSafeModeByRpc,
   HAServiceProtocol,
@@ -22,7 +23,7 @@ import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'
 import { isBusy, isLate } from '../core/status/answers.ts'
-import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS, type DataNodeFacts, type NameNodeFacts } from '../core/status/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
 
 export interface NameNodeTools {
@@ -94,19 +95,22 @@ export function askCheckpoint(
 
 /** The list of DataNodes can be large, so a status that is polled every second reuses it. */
 const DATANODES_EVERY_MS = 5_000
+const BLOCK_COUNT = nameNodeAttribute('FSNamesystemState', 'BlocksTotal')
 
 /** Returns a function that queries the contact of each NameNode with the DataNodes. */
 export function dataNodeReader(
   { web, lastAnswers }: Pick<NameNodeTools, 'web' | 'lastAnswers'>,
   targets: readonly Pick<HaServiceTarget, 'conf' | 'web'>[],
   clock: Pick<Clock, 'now'>,
-): () => Promise<readonly (DataNodeContact | undefined)[]> {
+): () => Promise<readonly (DataNodeFacts | undefined)[]> {
   const createQueries = (mustList: boolean) =>
     targets.map(({ conf, web: url }) => {
       const staleIntervalMs = readStaleIntervalMs(conf)
-      const ask = atMostEvery(clock, DATANODES_EVERY_MS, () =>
-        fetchDataNodeContact({ access: web, url }, staleIntervalMs, mustList),
-      )
+      const ask = atMostEvery(clock, DATANODES_EVERY_MS, async () => {
+        const contact = await fetchDataNodeContact({ access: web, url }, staleIntervalMs, mustList)
+        if (contact?.liveCount !== 0) return contact
+        return { ...contact, blockCount: await fetchNumber({ access: web, url }, BLOCK_COUNT) }
+      })
       const key = `${mustList ? 'list' : 'count'} of DataNodes at ${url}`
       return () => lastAnswers.orLast(key, ask(), () => true)
     })

@@ -172,7 +172,7 @@ export interface NameNodeFacts {
   /** The NameNode's safe mode message, or an empty text if it is not in safe mode. */
   readonly safeMode: Answer<string>
   /** The NameNode's contact with the DataNodes. Undefined if its web port does not report it. */
-  readonly dataNodes?: DataNodeContact | undefined
+  readonly dataNodes?: DataNodeFacts | undefined
   /** How a standby differs from the active NameNode. */
   readonly differences?: readonly Difference[]
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */
@@ -312,4 +312,9 @@ export interface JournalFacts {
   readonly areTicketsOverdue?: boolean
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
+}
+
+export interface DataNodeFacts extends DataNodeContact {
+  /** The number of blocks in the namespace. It is read only if no DataNode is live. */
+  readonly blockCount?: number | undefined
 }

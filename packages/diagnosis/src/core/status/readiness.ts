@@ -99,12 +99,14 @@ export function describeLostDataNodes(
   { nameNodes }: Cluster,
 ): string | undefined {
   if (isBusy(active)) return undefined
-  const { liveCount = 0, heardCount, lostNames = [] } = active.dataNodes ?? {}
+  const { liveCount = 0, heardCount, lostNames = [], blockCount = 0 } = active.dataNodes ?? {}
   // Safe mode would hide the obstacle.
   const all = nameNodes.map(toServingFacts)
   const kind = findObstacle({ ...toServingFacts(active), safeMode: '' }, all)?.kind
   if (kind === 'fewDataNodes') return 'too few DataNodes reach it'
-  const hadSome = kind === 'noDataNodes' || liveCount + lostNames.length > 0
+  // A restarted NameNode remembers no DataNodes, only blocks. Safe mode has a finding of its own.
+  const missesBlocks = blockCount > 0 && valueOf(active.safeMode) === ''
+  const hadSome = kind === 'noDataNodes' || missesBlocks || liveCount + lostNames.length > 0
   return heardCount === 0 && hadSome ? 'no DataNode reaches it' : undefined
 }
 

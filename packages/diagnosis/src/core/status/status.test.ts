@@ -1541,12 +1541,26 @@ test("a method that fences nothing lets the standby take over from Hadoop's cont
 })
 
 const reached = (heardCount: number) => ({ dataNodes: { liveCount: 3, heardCount } })
+const rebooted = blockCount => ({ dataNodes: { liveCount: 0, heardCount: 0, blockCount } })
 const starting = { safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 7') }
 const manual = { safeMode: tell('Safe mode is ON. It was turned on manually.') }
 test.each([
   ['no DataNode reaches the standby', {}, reached(0), ['error not-ready nn2']],
   ['no DataNode reaches the active NameNode', reached(0), {}, ['error active-cannot-serve nn1']],
   ['all DataNodes are down', reached(0), reached(0), ['error active-without-datanodes nn1']],
+  [
+    'no DataNode has returned after a reboot',
+    rebooted(1),
+    rebooted(1),
+    ['error active-without-datanodes nn1'],
+  ],
+  ['there are neither DataNodes nor blocks', rebooted(0), rebooted(0), []],
+  [
+    'safe mode waits for the first DataNode',
+    { ...rebooted(7), ...starting },
+    { ...rebooted(7), ...starting },
+    ['error not-ready nn2', 'warning active-in-safe-mode nn1'],
+  ],
   [
     'all DataNodes have been declared dead',
     { dataNodes: { liveCount: 0, heardCount: 0, lostNames: ['dn1'] } },
@@ -2012,3 +2026,9 @@ test.each([
     expect(nameNodes[0].isHealthy).toBe(true)
   },
 )
+
+test('the advice to start the unit of a NameNode says that systemd may be faster', () => {
+  const setup = { units: { namenode: { name: 'nn' } } }
+  const { findings } = buildStatus({ ...well, setup, nameNodes: [nn1, { ...nn2, status: silent }] })
+  expect(findings[0].remedy).toContain('systemctl start nn. systemd may')
+})

@@ -132,7 +132,9 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
           dataNodes === undefined ? [] : [`${dataNodes.heardCount} to ${id}`],
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
-        const remedy = `start the DataNodes if they are down. Otherwise ${adviseConnection(view, node)}`
+        const start =
+          node.dataNodes?.liveCount === 0 && adviseStartOfDataNodes(view, node.dataNodes)
+        const remedy = `${start ? `${start}if none appears, ` : 'start the DataNodes if they are down. Otherwise '}${adviseConnection(view, node)}`
         return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
       }),
   },

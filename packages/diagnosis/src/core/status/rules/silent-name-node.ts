@@ -36,9 +36,11 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
     if (instead !== undefined && pod === undefined) return adviseBootstrap(view, node) + instead
     // A NameNode opens its web port first, and its RPC port when it has loaded the namespace.
     if (causeOf(lastTxid) !== 'starting') {
+      const unit = view.setup?.units.namenode
+      const note = unit && !unit.staysActive ? ' systemd may do that by itself.' : ''
       return (
         instead ??
-        `${adviseBootstrap(view, node)}on ${host}: ${start}. If it exits again, check its log`
+        `${adviseBootstrap(view, node)}on ${host}: ${start}.${note} If it exits again, check its log`
       )
     }
     const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
