@@ -9,6 +9,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { DiskError } from '@baton/runtime'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { withNames } from '../../test/check/name-servers.ts'
 import { run as runProgram } from '../../test/test-io.ts'
@@ -78,6 +79,20 @@ test("baton check skips this host's zoo.cfg while it is the unchanged sample, an
   const before = await look()
   edit('zk1/zoo.cfg', 'server.1=zk1.example.com:2888', 'server.1=zk9.example.com:28x8')
   expect(await look()).toBeGreaterThan(before)
+})
+
+test("baton check says that it has skipped a server whose data only the server's user may read", async () => {
+  edit('zk1/zoo.cfg', 'zk1.example.com', 'first')
+  edit('zk1/zoo.cfg', /^dataDir=.*/m, `dataDir=${root}/private`)
+  const runtime = await NAMES.runtime()
+  const stat = runtime.disk.stat.bind(runtime.disk)
+  runtime.disk.stat = path =>
+    path.includes('/private/') ? Promise.reject(new DiskError('EACCES', path)) : stat(path)
+  const io = { runtime: async () => runtime, defaultZooCfg: join(root, 'zk1/zoo.cfg') }
+  const { rc, stdout } = await run(['check', '--offline'], { io })
+  expect(stdout).toMatch(/NOTICE the start of the coordination server was not checked.*myid/)
+  expect(stdout).not.toMatch(/EACCES|checked for a start/)
+  expect(rc).toBe(0)
 })
 
 test('baton check reports a configured fencing script that does not exist on this host', async () => {

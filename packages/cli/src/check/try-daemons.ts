@@ -232,6 +232,7 @@ function filesIn({ conf, directory }: Site): Trial['filesOf'] {
 
 async function runTrials(io: CliIo, trials: readonly Trial[]): Promise<Tried> {
   const refusals: Refusal[] = []
+  const daemons = new Set(trials.filter(({ isHere }) => isHere).map(({ daemon }) => daemon.name))
   for (const { daemon, filesOf, doubt, run } of trials) {
     try {
       await run()
@@ -241,18 +242,21 @@ async function runTrials(io: CliIo, trials: readonly Trial[]): Promise<Tried> {
           !daemon.accounts.includes(io.processUser) &&
           (code === 'EACCES' || (await namesForbiddenFile(why)))
         const named = files.length === 0 || files[0] === 'default' ? filesOf(key) : files
+        const isSkipped = isOtherUser && error instanceof DiskError
+        if (isSkipped) daemons.delete(daemon.name)
         refusals.push({
           daemon: daemon.name,
           key,
           files: named,
-          why,
+          why: isSkipped
+            ? `the start of ${daemon.name} was not checked, because it normally runs as another user, and this one has no access to ${error.path}`
+            : why,
           doubt: isOtherUser ? 'otherUser' : doubt,
         })
       }
     }
   }
-  const daemons = trials.filter(({ isHere }) => isHere).map(({ daemon }) => daemon.name)
-  return { daemons: [...new Set(daemons)], refusals }
+  return { daemons: [...daemons], refusals }
 }
 
 type Problem = Pick<Refusal, 'key' | 'files' | 'why'> & { readonly code?: string | undefined }
