@@ -361,7 +361,9 @@ export class StallObserver {
   get #mayStallGoOn(): boolean {
     if (this.#interruptedMs === undefined) return false
     const resumedByMs = this.#interruptedMs + GAP_MS_MAX
-    return this.#clock.now() < resumedByMs || this.isSuspicious(resumedByMs)
+    // A NameNode that is merely slow stays suspicious, and must not keep the stall open.
+    const graceMs = this.isSuspicious(resumedByMs) ? STALL_MS + LATE_MS : 0
+    return this.#clock.now() < resumedByMs + graceMs
   }
 
   /** Our requests would pass for work. The waiting call shows without them when the stall ends. */

@@ -52,13 +52,14 @@ test.each([
   ['a failed step-down', { transition: {} }, 'active', 71, 71],
   ['a failed step-down, during which it ends', { transition: {} }, 'active', 41, 40],
   ['a freeze', { isFrozen: true }, 'active', 71, 71],
+  ['a freeze, after which calls stay slow', { isFrozen: true, slowMs: 1500 }, 'active', 41, 21],
 ])('a stall is one entry in spite of %s', async (_, interruption, role, endsAt, seconds) => {
   vi.useFakeTimers({ now: 0 })
   onTestFinished(() => void vi.useRealTimers())
   const usual = { reported: 'active', isFrozen: false, transition: null }
-  const [state, events] = [{ ...usual }, []]
+  const [state, events] = [{ ...usual, slowMs: 0 }, []]
   const call = (_method, _request, { signal }) =>
-    sleep(clock, Math.max(0, endsAt * 1000 + 500 - clock.now()), signal)
+    sleep(clock, Math.max(state.slowMs, endsAt * 1000 + 500 - clock.now()), signal)
   const connect = () => Promise.reject(new NetworkError('ECONNREFUSED', ''))
   const stalls = new StallWatch({
     runtime: { clock, logger },
