@@ -215,12 +215,15 @@ describe('with a real bash', () => {
   })
 })
 
-test.each(['/opt/always-fail.sh', '/bin/true,/opt/always-fail.sh', 'sudo /opt/always-fail.sh'])(
-  'shell(%s) leaves the failover to a person, even if a lease has expired',
-  command => {
-    const conf = configuration({ 'dfs.ha.fencing.methods': `shell(${command})` })
-    const [method] = NodeFencer.create(conf, fencingRuntime(new FakeExec(() => ({})))).methods
-    expect(method.leasePolicy).toBe('requiresOperator')
-    expect(requiresOperator(method.text)).toBe(true)
-  },
-)
+test.each([
+  '/opt/always-fail.sh',
+  '/bin/true,/opt/always-fail.sh',
+  'sudo /opt/always-fail.sh',
+  '"/opt/always-fail.sh"',
+  '/opt/always-fail.sh;',
+])('shell(%s) leaves the failover to a person, even if a lease has expired', command => {
+  const conf = configuration({ 'dfs.ha.fencing.methods': `shell(${command})` })
+  const [method] = NodeFencer.create(conf, fencingRuntime(new FakeExec(() => ({})))).methods
+  expect(method.leasePolicy).toBe('requiresOperator')
+  expect(requiresOperator(method.text)).toBe(true)
+})

@@ -76,7 +76,7 @@ const SCRIPT_PROBLEMS: Readonly<Record<number, string>> = {
 const LAST_LINE_LENGTH_MAX = 300
 
 /** Matches the shipped `always-fail.sh` in any directory. */
-const NEVER_FENCES = /(^|\/)always-fail\.sh(\s|$)/
+const NEVER_FENCES = /(^|\/)always-fail\.sh(?![\w.-])/
 
 export class ShellCommandFencer implements FenceMethod {
   readonly text: string
