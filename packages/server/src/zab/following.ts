@@ -65,6 +65,8 @@ const WARN_OF_CONNECT_MS = 1_500
  * early is costly, because a leader without followers waits for `initLimit`.
  */
 const REFUSED_MS_MAX = 2_000
+/** `Learner` retries this often, so a site can wait longer with `leaderConnectDelayDuringRetryMs`. */
+const REFUSED_RETRIES_MIN = 4
 const CONNECT_TIMEOUT_MS_MAX = 5_000
 /** The packets with which a leader continues this server's history, instead of replacing it. */
 const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketType.trunc])
@@ -261,7 +263,8 @@ export class Following implements PeerRole {
       if (!(error instanceof NetworkError)) throw error
       if (this.#run.isClosed) return
       const isRefused = error.code === 'ECONNREFUSED'
-      if (runtime.clock.now() < (isRefused ? this.#begunMs + REFUSED_MS_MAX : this.#deadlineMs)) {
+      const refusedMs = Math.max(REFUSED_MS_MAX, REFUSED_RETRIES_MIN * quorum.leaderConnectRetryMs)
+      if (runtime.clock.now() < (isRefused ? this.#begunMs + refusedMs : this.#deadlineMs)) {
         this.#cancelRetry = runtime.clock.after(quorum.leaderConnectRetryMs, () => {
           void this.#connect()
         })
