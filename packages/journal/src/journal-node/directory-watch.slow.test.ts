@@ -181,6 +181,23 @@ test('a finalized copy of an old open segment is used only after that file is mo
   expect(offered()).toBe('1-5 6-10 11-15')
 })
 
+test('a copy fills the gap of a superseded segment only after that file is moved away', async () => {
+  const { cluster, sim, writer, warnings, put, lose, offered } = await start()
+  const superseded = `${inProgressName(6)}.superseded`
+  await lose(SECOND)
+  put(inProgressName(6), segment(6, 12))
+  await cluster.restart('jn1')
+  await writer.read(11)
+  await sim.runFor(1_000)
+  put(SECOND, segment(6, 10))
+  await (await cluster.writer()).run(journal => journal.recoverUnfinalizedSegments())
+  await sim.runFor(3_000)
+  expect(offered()).toBe('1-5 11-15 16-20')
+  expect(warnings.at(-1)).toContain(`lies beside ${superseded}`)
+  await lose(superseded)
+  expect(offered()).toBe('1-5 6-10 11-15 16-20')
+})
+
 test("a segment that Hadoop's syncer has left beside an open one is fetched again", async () => {
   const { cluster, sim, writer, put, offered } = await start({ isSynced: true })
   put(inProgressName(6), segment(6, 8))

@@ -14,11 +14,10 @@ import type { JournalState } from '../core/journal-node/journal-state.ts'
 import { describeMisfit, isFinalized } from '../core/journal-node/segment-fit.ts'
 import { findSegment } from '../core/journal-node/segment-list.ts'
 import { describeDiskError } from './storage/disk-doubt.ts'
-import { inProgressName } from './storage/jn-files.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
 import { isFileOf } from './storage/outside-changes.ts'
 import type { UnknownFile } from './storage/outside-changes.ts'
-import { describeBesideOpen } from './storage/segment-conflicts.ts'
+import { describeBesideOpen, namesOfOpen } from './storage/segment-conflicts.ts'
 import { nameOf, toSegment, type SegmentFile } from './storage/segment-files.ts'
 
 interface WatchedJournal {
@@ -182,8 +181,8 @@ export class DirectoryWatch {
     const misfit = describeMisfit(this.#journal.state, toSegment(file))
     if (misfit !== undefined) return misfit
     // `verify` finds this too, but its result would outlast the in-progress file.
-    if (await this.#journal.storage.outsideChanges.stat(inProgressName(file.firstTxid)))
-      return describeBesideOpen(file.firstTxid)
+    for (const name of namesOfOpen(file.firstTxid))
+      if (await this.#journal.storage.outsideChanges.stat(name)) return describeBesideOpen(name)
     return (refusal.damage ??= await this.#findDamage(file))
   }
 

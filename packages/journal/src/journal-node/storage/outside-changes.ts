@@ -9,7 +9,7 @@ import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import { parseEditsName, segmentName, VERSION_FILE } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { describeBesideOpen, hasOpenEdits } from './segment-conflicts.ts'
+import { describeBesideOpen, hasOpenEdits, namesOfOpen } from './segment-conflicts.ts'
 import { nameOf, toSegment } from './segment-files.ts'
 import type { FinalizedFile, SegmentFile, SegmentFiles } from './segment-files.ts'
 
@@ -152,13 +152,13 @@ export class OutsideChanges {
     const { firstTxid, isInProgress } = named
     const path = directory.path(segmentName(named))
     return withFile(directory.unwatchedDisk, path, 'read', async opened => {
+      for (const name of isInProgress ? [] : namesOfOpen(firstTxid))
+        if (await hasOpenEdits(directory, firstTxid, name)) return fail(describeBesideOpen(name))
       const read: DiskFile['read'] = async (at, length) =>
         signal?.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
       const { lastTxid, why = 'ends' } = await scanFile({ read }, firstTxid, named.lastTxid)
       if (lastTxid < (named.lastTxid ?? firstTxid))
         return fail(`can be read up to txid ${lastTxid} only, then it ${why}`)
-      if (!isInProgress && (await hasOpenEdits(directory, firstTxid)))
-        return fail(describeBesideOpen(firstTxid))
       await asReader(() => opened.sync())
       return succeed({ ...named, lastTxid })
     })

@@ -13,7 +13,7 @@ import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { hasTxns } from '../../core/journal-node/journal-state.ts'
 import { areRivals, shareTxids } from '../../core/journal-node/segment-fit.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, segmentName } from './jn-files.ts'
+import { inProgressName, segmentName, SUPERSEDED } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 
 const CHUNK_BYTES = 1024 * 1024
@@ -64,16 +64,29 @@ function describeConflict(earlier: Segment, later: Segment): string {
   )
 }
 
+/**
+ * The files that keep a running JournalNode from adopting a copy that begins at this txid. Another
+ * copy may have superseded the open segment. A starting JournalNode cannot heed the second name,
+ * because it also lies beside segments that were fetched.
+ */
+export function namesOfOpen(txid: number): readonly string[] {
+  return [inProgressName(txid), inProgressName(txid) + SUPERSEDED]
+}
+
 /** True if the in-progress file that begins at this txid exists and has an edit. */
-export async function hasOpenEdits(directory: JournalDirectory, txid: number): Promise<boolean> {
-  const path = directory.path(inProgressName(txid))
+export async function hasOpenEdits(
+  directory: JournalDirectory,
+  txid: number,
+  name = inProgressName(txid),
+): Promise<boolean> {
+  const path = directory.path(name)
   const scanning = withFile(directory.disk, path, 'read', file => scanFile(file, txid, txid))
   return (await scanning.catch(unlessMissing))?.lastTxid === txid
 }
 
-export function describeBesideOpen(txid: number): string {
+export function describeBesideOpen(name: string): string {
   return (
-    `lies beside ${inProgressName(txid)}, so the segment is fetched from another JournalNode. If` +
+    `lies beside ${name}, so the segment is fetched from another JournalNode. If` +
     ' none has it, and the copy restores lost edits of this log, move the in-progress file away'
   )
 }

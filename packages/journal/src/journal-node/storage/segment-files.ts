@@ -294,7 +294,7 @@ export class SegmentFiles {
     if (!segment.isInProgress && this.has(firstTxid)) {
       // A recovery may have replaced the in-progress segment since the verification.
       if (await hasOpenEdits(directory, firstTxid))
-        throw new JournalError('io', `${path} ${describeBesideOpen(firstTxid)}`)
+        throw new JournalError('io', `${path} ${describeBesideOpen(inProgressName(firstTxid))}`)
       await this.supersede(firstTxid)
     }
     this.added(toFile(segment))
