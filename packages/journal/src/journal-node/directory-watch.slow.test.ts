@@ -181,9 +181,9 @@ test('a finalized copy of an old open segment is used only after that file is mo
   expect(offered()).toBe('1-5 6-10 11-15')
 })
 
-test('a copy fills the gap of a superseded segment only after that file is moved away', async () => {
+test('a copy fills the gap of an overlapped segment only after that file is moved away', async () => {
   const { cluster, sim, writer, warnings, put, lose, offered } = await start()
-  const superseded = `${inProgressName(6)}.superseded`
+  const overlapped = `${inProgressName(6)}.overlapped`
   await lose(SECOND)
   put(inProgressName(6), segment(6, 12))
   await cluster.restart('jn1')
@@ -193,20 +193,30 @@ test('a copy fills the gap of a superseded segment only after that file is moved
   await (await cluster.writer()).run(journal => journal.recoverUnfinalizedSegments())
   await sim.runFor(3_000)
   expect(offered()).toBe('1-5 11-15 16-20')
-  expect(warnings.at(-1)).toContain(`lies beside ${superseded}`)
-  await lose(superseded)
+  expect(warnings.at(-1)).toContain(`lies beside ${overlapped}`)
+  await cluster.restart('jn1')
+  await writer.read(11)
+  await sim.runFor(3_000)
+  expect(offered()).toBe('1-5 11-15 16-20')
+  await lose(overlapped)
   expect(offered()).toBe('1-5 6-10 11-15 16-20')
 })
 
-test("a segment that Hadoop's syncer has left beside an open one is fetched again", async () => {
-  const { cluster, sim, writer, put, offered } = await start({ isSynced: true })
-  put(inProgressName(6), segment(6, 8))
-  await cluster.restart('jn1')
-  expect((await writer.read(1)).lastTxid).toBe(15)
-  await sim.runFor(5_000)
-  expect(offered()).toBe('1-5 6-10 11-15')
-  expect(cluster.content('jn1', `${SECOND}.kept.1`)).toEqual(cluster.content('jn1', SECOND))
-})
+test.each([8, 12])(
+  "a segment that Hadoop's syncer has left beside open edits up to txid %i is fetched again, once",
+  async lastTxid => {
+    const { cluster, sim, writer, put, offered } = await start({ isSynced: true })
+    put(inProgressName(6), segment(6, lastTxid))
+    for (let starts = 0; starts < 2; starts++) {
+      await cluster.restart('jn1')
+      expect((await writer.read(1)).lastTxid).toBe(15)
+      await sim.runFor(5_000)
+      expect(offered()).toBe('1-5 6-10 11-15')
+    }
+    expect(cluster.content('jn1', `${SECOND}.kept.1`)).toEqual(cluster.content('jn1', SECOND))
+    expect(cluster.segments('jn1')).not.toContain(`${SECOND}.kept.2`)
+  },
+)
 
 test('a file that replaces a segment is served, and is reported if it is damaged', async () => {
   const { cluster, sim, disk, writer, warnings, put } = await start()

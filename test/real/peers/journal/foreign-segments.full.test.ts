@@ -87,6 +87,20 @@ describe.each(['running', 'stopped'])('a %s JournalNode', state => {
   )
 })
 
+test('a restart between two foreign segments gives neither of them to a writer', async () => {
+  for (const options of quorums) {
+    const quorum = new RepairedQuorum({ seed: ++seed, ...options })
+    onTestFinished(() => quorum.close())
+    const [first, second] = await writeForeignLog(quorum, [2, 9])
+    await writeOwnLog(quorum, 5)
+    await quorum.copySegments({ nodes: [0], files: [second] })
+    await quorum.load()
+    quorum.restart()
+    await quorum.copySegments({ nodes: [0], files: [first] })
+    expect(await failOverTwice(quorum)).toBe('refused, refused')
+  }
+})
+
 test("even a log's own segments continue a backup only after its open segment is removed", async () => {
   const nodes = [0, 1, 2]
   for (const options of quorums) {

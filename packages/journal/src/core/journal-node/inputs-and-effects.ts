@@ -186,7 +186,7 @@ export type StorageOperation =
   | { readonly kind: 'verifyCopy'; readonly segment: Segment }
   /** Begins to use a verified file in `current`. An in-progress copy of it is moved aside. */
   | { readonly kind: 'adopt'; readonly segment: Segment }
-  /** Renames an in-progress segment to `*.superseded`. */
+  /** Moves aside an in-progress segment that reaches into a finalized one. */
   | { readonly kind: 'supersede'; readonly txid: number }
   /** Renames an operator's file to `*.kept.N`, which no purge removes. */
   | { readonly kind: 'keepAside'; readonly segment: Segment }

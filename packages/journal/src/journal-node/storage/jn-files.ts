@@ -25,6 +25,8 @@ export const CORRUPT = '.corrupt'
 export const TRASH = '.trash'
 /** The suffix of an in-progress segment that a finalized copy has replaced. */
 export const SUPERSEDED = '.superseded'
+/** The suffix of an in-progress segment that reaches into a later one, until it is replaced. */
+export const OVERLAPPED = '.overlapped'
 /** The suffix that a purge by Hadoop's JournalNode gives to in-progress segments. */
 export const STALE = '.stale'
 

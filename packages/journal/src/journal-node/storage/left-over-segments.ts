@@ -4,7 +4,7 @@
  */
 import { maxOf, withFile } from '@baton/runtime'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, STALE, TRASH } from './jn-files.ts'
+import { inProgressName, OVERLAPPED, STALE, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { findOverlaps } from './segment-conflicts.ts'
@@ -26,7 +26,9 @@ export async function cleanUpLeftovers(
 
 /** Leaves out the finalized files that lie beside an in-progress one (`segment-conflicts.ts`). */
 export function usableFiles(files: readonly EditsFile[]): readonly EditsFile[] {
-  const open = new Set(files.filter(file => file.kind === 'inProgress').map(file => file.firstTxid))
+  const isOpen = (file: EditsFile): boolean =>
+    file.kind === 'inProgress' || (file.kind === 'aside' && file.suffix === OVERLAPPED)
+  const open = new Set(files.filter(isOpen).map(file => file.firstTxid))
   return files.filter(({ kind, firstTxid }) => kind !== 'finalized' || !open.has(firstTxid))
 }
 
@@ -56,7 +58,7 @@ async function restoreStaleSegment(
 }
 
 /**
- * Renames an in-progress segment to `*.superseded` if its abandoned edits reach into a finalized one,
+ * Moves an in-progress segment aside if its abandoned edits reach into a finalized one,
  * or if it is empty beside one. Hadoop leaves such pairs. The finalized segment is verified first.
  */
 async function setAsideUnfinished(

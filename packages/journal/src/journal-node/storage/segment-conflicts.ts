@@ -13,7 +13,7 @@ import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { hasTxns } from '../../core/journal-node/journal-state.ts'
 import { areRivals, shareTxids } from '../../core/journal-node/segment-fit.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, segmentName, SUPERSEDED } from './jn-files.ts'
+import { inProgressName, OVERLAPPED, segmentName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 
 const CHUNK_BYTES = 1024 * 1024
@@ -64,13 +64,9 @@ function describeConflict(earlier: Segment, later: Segment): string {
   )
 }
 
-/**
- * The files that keep a running JournalNode from adopting a copy that begins at this txid. Another
- * copy may have superseded the open segment. A starting JournalNode cannot heed the second name,
- * because it also lies beside segments that were fetched.
- */
+/** The files that keep a copy out of use. The segment that overlaps the second may be foreign too. */
 export function namesOfOpen(txid: number): readonly string[] {
-  return [inProgressName(txid), inProgressName(txid) + SUPERSEDED]
+  return [inProgressName(txid), inProgressName(txid) + OVERLAPPED]
 }
 
 /** True if the in-progress file that begins at this txid exists and has an edit. */

@@ -10,6 +10,7 @@ import {
   EMPTY,
   finalizedName,
   inProgressName,
+  OVERLAPPED,
   parseEditsName,
   segmentName,
   SUPERSEDED,
@@ -269,7 +270,7 @@ export class SegmentFiles {
   async finalize(firstTxid: number, endTxid: number): Promise<void> {
     const directory = this.#directory
     const file = { kind: 'finalized', firstTxid, lastTxid: endTxid } as const
-    await directory.keepAside(nameOf(file))
+    await this.makeWayFor(file)
     this.forget(firstTxid)
     this.#finalizing = file
     try {
@@ -300,18 +301,30 @@ export class SegmentFiles {
     this.added(toFile(segment))
   }
 
-  /** Moves an in-progress file aside. Unused copies beside it go first, or they would come into use. */
+  /** Moves an in-progress file aside. If it has edits, it still keeps copies out of use. */
   async supersede(firstTxid: number): Promise<void> {
     const directory = this.#directory
     const name = inProgressName(firstTxid)
-    if (await hasOpenEdits(directory, firstTxid)) {
-      for (const file of await this.listAll()) {
-        if (file.kind === 'finalized' && file.firstTxid === firstTxid)
-          await directory.keepAside(nameOf(file))
-      }
-    }
-    if (await directory.exists(directory.path(name))) await directory.moveAside(name, SUPERSEDED)
+    const suffix = (await hasOpenEdits(directory, firstTxid)) ? OVERLAPPED : SUPERSEDED
+    if (await directory.exists(directory.path(name))) await directory.moveAside(name, suffix)
     this.removed(firstTxid)
+  }
+
+  /**
+   * Prepares for a finalized file from a writer or a peer, which no overlapped file may hide at the
+   * next start. The copies that it has hidden go first, or they would come into use.
+   */
+  async makeWayFor(finalized: FinalizedFile): Promise<void> {
+    const directory = this.#directory
+    const open = directory.path(inProgressName(finalized.firstTxid))
+    await directory.keepAside(nameOf(finalized))
+    if (!(await directory.exists(open + OVERLAPPED))) return
+    for (const file of await this.listAll()) {
+      if (file.kind === 'finalized' && file.firstTxid === finalized.firstTxid)
+        await directory.keepAside(nameOf(file))
+    }
+    await directory.rename(open + OVERLAPPED, open + SUPERSEDED)
+    await directory.syncNames(directory.current)
   }
 
   async keepAside(segment: Segment): Promise<void> {

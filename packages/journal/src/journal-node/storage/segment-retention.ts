@@ -206,9 +206,10 @@ export async function addFinalized(
   // that of the finalized copy.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)
   if (existing === undefined) {
-    await directory.keepAside(name)
+    const file = { kind: 'finalized', firstTxid, lastTxid } as const
+    await segments.makeWayFor(file)
     await directory.rename(staged, directory.path(name))
-    segments.added({ kind: 'finalized', firstTxid, lastTxid })
+    segments.added(file)
   } else {
     await directory.rename(staged, directory.path(inProgressName(firstTxid)))
     await directory.syncNames(current)
