@@ -210,9 +210,10 @@ is_nn1_single() { baton status --json 2>>"$LOG" | grep -q '"without-ha"'; }
 can_fail_over() { baton status >>"$LOG" 2>&1; }
 
 # Sets `status`. The exit code shows neither whether the NameNodes were compared, nor a difference.
+# If a starting or busy standby lacks DataNodes, the comparison has no result yet.
 read_comparison() {
   status=$(baton status --json 2>>"$LOG") || true
-  [[ $status == *'"differences":'* ]]
+  [[ $status == *'"differences":'* && $status != *'does not hear these DataNodes now'* ]]
 }
 
 # baton status allows a standby 15 s to hear the DataNodes.
@@ -220,7 +221,7 @@ await_equal_standby() {
   local status
   say "Comparing nn2 with nn1"
   while runs namenode && (($(seconds_of namenode) < 20)); do sleep 1; done
-  await 60 "nn2 could not be compared with nn1, so its controller was not started. See baton status, and $LOG. To do without the comparison, run: systemctl start baton-zkfc" \
+  await 60 "nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See baton status, and $LOG. To do without the comparison, run: systemctl start baton-zkfc" \
     read_comparison
   sed -n 's/^ *"text": "\(.* could not be compared: .*\)"$/- Check this by hand: \1/p' <<<"$status"
   [[ $status == *'"standby-differs"'* ]] || return 0

@@ -84,10 +84,12 @@ test.each([
   expect(stdout.includes('could not be removed')).toBe(isReported)
 })
 
+const BUSY = { text: 'it is starting or busy, and does not hear these DataNodes now: dn1' }
 const UNREAD = { kind: 'unread', text: 'the DataNodes could not be compared: no list' }
 test.each([
   ['fails', undefined, 1, 'could not be compared with nn1'],
   ['reaches only one NameNode', { findings: [] }, 1, 'could not be compared with nn1'],
+  ['finds nn2 too busy to hear a DataNode', { differences: [BUSY] }, 1, 'could not be compared'],
   ['warns', { rule: 'standby-differs', differences: [{}] }, 1, 'would not serve the same HDFS'],
   ['cannot read a part', { differences: [UNREAD] }, 0, UNREAD.text],
   ['finds no difference', { differences: [] }, 0, 'Comparing'],

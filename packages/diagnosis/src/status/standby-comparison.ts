@@ -89,6 +89,7 @@ export class StandbyComparison {
     if (first.length === 0) return settings
     const uptimeMs = ofStandby.jvm.ok ? ofStandby.jvm.value.uptimeMs : REGISTERED_WITHIN_MS
     if (uptimeMs < graceMsOf(standby)) {
+      // deploy/init/daemons.sh waits while it finds this text.
       const text = `it is starting or busy, and does not hear these DataNodes now: ${listNames(first)}`
       return [...settings, { kind: 'other', text }]
     }
