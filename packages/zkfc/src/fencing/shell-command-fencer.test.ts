@@ -218,7 +218,7 @@ describe('with a real bash', () => {
 test.each([
   '/opt/always-fail.sh',
   '/bin/true,/opt/always-fail.sh',
-  'sudo /opt/always-fail.sh',
+  'sudo always-fail.sh',
   '"/opt/always-fail.sh"',
   '/opt/always-fail.sh;',
 ])('shell(%s) leaves the failover to a person, even if a lease has expired', command => {

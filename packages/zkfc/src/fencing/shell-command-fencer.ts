@@ -76,7 +76,7 @@ const SCRIPT_PROBLEMS: Readonly<Record<number, string>> = {
 const LAST_LINE_LENGTH_MAX = 300
 
 /** Matches the shipped `always-fail.sh` in any directory. */
-const NEVER_FENCES = /(^|\/)always-fail\.sh(?![\w.-])/
+const NEVER_FENCES = /(?<![\w.-])always-fail\.sh(?![\w.-])/
 
 export class ShellCommandFencer implements FenceMethod {
   readonly text: string
@@ -104,7 +104,7 @@ export class ShellCommandFencer implements FenceMethod {
       const fields = { key: FENCING_METHODS_KEY, line: line.number }
       runtime.logger.warn(fields, atLine(line, warning))
     }
-    const neverFences = commands.some(command => NEVER_FENCES.test(command.trim()))
+    const neverFences = commands.some(command => NEVER_FENCES.test(command))
     const program = shownCommand(argument)
     // `baton status` knows only the method's name, which must therefore not hide this script.
     const shown = neverFences && !NEVER_FENCES.test(program) ? `${program}/always-fail.sh` : program
