@@ -102,7 +102,7 @@ function keepNativeParts(program, processor) {
   for (const name of others) rmSync(join(folder, name))
   if (others.length === parts.length) {
     throw new Error(
-      `Kerberos would not work on ${processor}: run npm ci with a network, then again`,
+      `Kerberos would not work on ${processor}: run npm ci with a network, or choose another --processor`,
     )
   }
 }
