@@ -58,6 +58,7 @@ function decision(startTxId: number, endTxId: number): Record<string, Uint8Array
 
 /** Hadoop's syncer downloads only segments that it knows to be committed. */
 const SYNCED = { ...finalized(4, 9), 'committed-txid': encodeCommitted(9) }
+const OVERLAPPED = inProgress(4, 7, '.overlapped')
 
 const ROWS: readonly Row[] = [
   {
@@ -162,6 +163,19 @@ const ROWS: readonly Row[] = [
     java: 'also ignores these segments',
     files: { ...finalized(1, 3), ...inProgress(6, 8, '.stale'), ...inProgress(9, 9, '.trash') },
     served: ['1-3'],
+  },
+  {
+    what: 'serves the segment that was written in place of an overlapped one after a rollback',
+    java: 'also serves it',
+    files: { ...OVERLAPPED, ...finalized(4, 6), ...inProgress(9, 9, '.trash') },
+    served: ['4-6'],
+    made: [`${inProgressName(4)}.superseded`],
+  },
+  {
+    what: 'uses no copy of an overlapped segment if a rollback has kept the next segment',
+    java: 'serves no copy beside an in-progress segment',
+    files: { ...OVERLAPPED, ...finalized(4, 6), ...finalized(7, 8), ...inProgress(9, 9, '.trash') },
+    served: ['7-8'],
   },
   {
     what: 'keeps a recovery decision that matches its segment',

@@ -4,7 +4,7 @@
  */
 import { maxOf, withFile } from '@baton/runtime'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { inProgressName, OVERLAPPED, STALE, TRASH } from './jn-files.ts'
+import { inProgressName, OVERLAPPED, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { findOverlaps } from './segment-conflicts.ts'
@@ -21,7 +21,8 @@ export async function cleanUpLeftovers(
   committedTxid: number,
 ): Promise<boolean> {
   const isRestored = await restoreStaleSegment(directory, files)
-  return (await setAsideUnfinished(directory, segments, files, committedTxid)) || isRestored
+  const isSetAside = await setAsideUnfinished(directory, segments, files, committedTxid)
+  return (await supersedeRolledBack(directory, files)) || isSetAside || isRestored
 }
 
 /** Leaves out the finalized files that lie beside an in-progress one (`segment-conflicts.ts`). */
@@ -55,6 +56,29 @@ async function restoreStaleSegment(
   await directory.rename(path + STALE, path)
   await directory.syncNames(directory.current)
   return true
+}
+
+/**
+ * Supersedes an overlapped segment if a rollback has discarded the segments after it. Otherwise it
+ * would hide the new segment that Hadoop's JournalNode or an older release finalizes at its txid.
+ */
+async function supersedeRolledBack(
+  directory: JournalDirectory,
+  files: readonly EditsFile[],
+): Promise<boolean> {
+  const aside = files.filter(file => file.kind === 'aside')
+  const rolledBack = aside.filter(
+    ({ suffix, firstTxid }) =>
+      suffix === OVERLAPPED &&
+      aside.some(file => file.suffix === TRASH && file.firstTxid > firstTxid) &&
+      !files.some(file => file.kind === 'finalized' && file.firstTxid > firstTxid),
+  )
+  for (const { firstTxid } of rolledBack) {
+    const path = directory.path(inProgressName(firstTxid))
+    await directory.rename(path + OVERLAPPED, path + SUPERSEDED)
+    await directory.syncNames(directory.current)
+  }
+  return rolledBack.length > 0
 }
 
 /**
