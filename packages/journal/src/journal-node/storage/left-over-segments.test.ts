@@ -313,3 +313,10 @@ test('verification does not report a leftover in-progress segment as a problem',
   expect(verified?.problems).toEqual([])
   expect(verified?.segments).toHaveLength(5)
 })
+
+test('verification reports a copy that an overlapped segment keeps out of use', async () => {
+  const world = new StorageWorld()
+  put(world, { ...finalized(1, 3), ...OVERLAPPED, ...finalized(4, 6), ...finalized(7, 8) })
+  const { problems } = await world.run(({ disk }) => verifyJournal(disk, DIRECTORY))
+  expect(problems).toEqual([expect.stringMatching(/0006 is not used: it lies beside .*overlapped/)])
+})

@@ -12,12 +12,14 @@ import {
   decodeCommitted,
   decodeEpoch,
   decodePaxosFile,
+  inProgressName,
+  OVERLAPPED,
   parseEditsName,
   PROMISED_FILE,
   WRITER_FILE,
 } from './jn-files.ts'
 import { JournalDirectory } from './journal-directory.ts'
-import { findOverlaps } from './segment-conflicts.ts'
+import { describeBesideOpen, findOverlaps } from './segment-conflicts.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 
 export interface VerifiedSegment {
@@ -75,10 +77,12 @@ class Verifier {
     }
     const bytes = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     const committed = decodeCommitted(bytes)
-    for (const name of await this.#directory.names(current)) await this.#readSegment(name)
+    const names = new Set(await this.#directory.names(current))
+    for (const name of names) await this.#readSegment(name)
     this.#segments.sort((a, b) => a.firstTxid - b.firstTxid)
     const { conflicts } = await findOverlaps(this.#directory, this.#segments, committed)
     for (const conflict of conflicts) this.#problems.push(conflict)
+    this.#checkUnused(names)
     this.#checkGaps()
     if (committed !== INVALID_TXID) this.#checkEnd(committed)
     await this.#readDecisions()
@@ -132,6 +136,15 @@ class Verifier {
       this.#problems.push(`${text}; then it ${why ?? 'ends'}`)
     } finally {
       await file.close()
+    }
+  }
+
+  /** A copy beside an overlapped segment only seems to fill its gap. */
+  #checkUnused(names: ReadonlySet<string>): void {
+    for (const { name, firstTxid, isInProgress } of this.#segments) {
+      const overlapped = inProgressName(firstTxid) + OVERLAPPED
+      if (!isInProgress && names.has(overlapped))
+        this.#problems.push(`${name} is not used: it ${describeBesideOpen(overlapped)}`)
     }
   }
 
