@@ -1,8 +1,9 @@
-/** Tests a follower of a Java server, which opens its quorum port only once it leads. */
+/** Tests elections whose winner has a closed quorum port. A Java server opens it only to lead. */
+import { NetworkError } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { NOTIFICATION_VERSION } from './core/election/vote.ts'
 import { QuorumCnxnManager } from './election/quorum-cnxn-manager.ts'
-import { withEnsemble } from '../test/support/ensemble-world.ts'
+import { aFollower, withEnsemble } from '../test/support/ensemble-world.ts'
 
 const FIRST_VOTE = {
   state: 'looking',
@@ -48,6 +49,42 @@ test.each([
         expect((world.client.clock.now() - begunMs) / 1_000).toBeCloseTo(seconds, 0)
       },
       { config },
+    )
+  },
+)
+
+/** Makes a server's connections to quorum ports fail as behind a firewall that rejects them. */
+function rejectQuorumPorts({ network }, isClosed) {
+  const connect = network.connect.bind(network)
+  network.connect = (address, options) =>
+    address.port === 2888 && isClosed()
+      ? Promise.reject(new NetworkError('ECONNREFUSED', address, 'the port is closed'))
+      : connect(address, options)
+}
+
+test.each([
+  ['process is killed', (world, sid) => world.kill(sid)],
+  ['host loses its power', (world, sid) => world.sim.host(`s${sid}`).crash()],
+])(
+  "if the leader's %s, and the next leader's quorum port stays closed for 8 s, the servers serve a second later",
+  async (_, lose) => {
+    let isClosed = false
+    const prepare = runtime => rejectQuorumPorts(runtime, () => isClosed)
+    await withEnsemble(
+      async world => {
+        const { leader } = await aFollower(world)
+        const others = world.sids.filter(sid => sid !== leader)
+        isClosed = true
+        lose(world, leader)
+        await world.sleep(8_000)
+        expect(await Promise.all(others.map(sid => world.mode(sid)))).not.toContain('follower')
+        isClosed = false
+        await world.until('the other servers serve', 1_000, async () => {
+          const modes = await Promise.all(others.map(sid => world.mode(sid)))
+          return modes.includes('leader') && modes.includes('follower')
+        })
+      },
+      { prepare },
     )
   },
 )

@@ -162,6 +162,20 @@ test.each([
     const proposal = { leader: 2, zxid: 5, peerEpoch: 1 }
     const election = { ...state, state: 'leading', round: 3, proposal, early: new Map(early) }
     const core = new FastLeaderElection({ sid: 2, verifier: ensemble(5) }, election)
-    expect(core.isOutvoted(ensemble(5))).toBe(outvoted)
+    expect(core.isOutvoted(ensemble(5), [])).toBe(outvoted)
   },
 )
+
+test('absent servers do not keep an elected server waiting once a follower votes again', () => {
+  const isOutvoted = (early, absent) => {
+    const proposal = { leader: 2, zxid: 5, peerEpoch: 1 }
+    const state = { ...initialElectionState(), state: 'leading', round: 3, proposal, early }
+    const core = new FastLeaderElection({ sid: 2, verifier: ensemble(3) }, state)
+    return core.isOutvoted(ensemble(3), absent)
+  }
+  const votesAgain = new Map([[1, { ballot: ballot(1, 4), at: 0 }]])
+  expect(isOutvoted(votesAgain, [3])).toBe(true)
+  expect(isOutvoted(votesAgain, [])).toBe(false)
+  // A follower that voted before this server's election began counts as absent too.
+  expect(isOutvoted(new Map(), [1, 3])).toBe(false)
+})

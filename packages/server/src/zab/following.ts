@@ -62,7 +62,7 @@ const WARN_OF_CONNECT_MS = 1_500
  * How long the elected server's quorum port may stay closed. A Java server opens it only to lead, and
  * may have found a better candidate since our election. Its changed vote proves nothing, because it
  * can still lead. ZooKeeper's `Learner` gives up after 0.4 s in 3.9, and after 4 s in 3.4. Leaving too
- * early is costly, because a leader without followers waits for `initLimit`.
+ * early is costly, because a Java leader without followers waits for `initLimit`.
  */
 const REFUSED_MS_MAX = 2_000
 /** `Learner` retries this often, so a site can wait longer with `leaderConnectDelayDuringRetryMs`. */

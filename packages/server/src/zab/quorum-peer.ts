@@ -314,10 +314,11 @@ export class QuorumPeer {
   #stepElection(input: ElectionInput): void {
     this.#run.step(input)
     const role = this.#role
-    // If this server was elected but the voters have since chosen another leader, give up now
-    // instead of waiting for followers until `initLimit`.
+    // If this server was elected but its followers are voting again, give up now instead of
+    // waiting for them until `initLimit`.
     if (!(role instanceof Leading) || role.epoch > 0) return
-    if (!this.#election.isOutvoted(this.#lists.all)) return
+    const absent = this.absent().map(({ sid }) => sid)
+    if (!this.#election.isOutvoted(this.#lists.all, absent)) return
     this.#metrics.disloyalVoterCount++
     this.#endRole('the other servers are electing another leader', role)
   }

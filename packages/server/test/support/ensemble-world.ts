@@ -24,6 +24,8 @@ export interface EnsembleOptions {
   readonly jvmFlags?: OtherSettings['jvmFlags']
   /** Returns the clock that a server gets instead of that of its process. */
   readonly clock?: (clock: Clock, sid: number) => Clock
+  /** Is called with the runtime of each server before that server starts. */
+  readonly prepare?: (runtime: Runtime) => void
   /** Returns additional lines of zoo.cfg and the JAAS file for one server. */
   readonly own?: (sid: number) => { readonly config: string; readonly jaas: string }
 }
@@ -39,6 +41,7 @@ export class EnsembleWorld {
   readonly #settings: OtherSettings
   readonly #own: EnsembleOptions['own']
   readonly #clock: EnsembleOptions['clock']
+  readonly #prepare: EnsembleOptions['prepare']
 
   constructor(sim: Simulation, client: Runtime, options: EnsembleOptions) {
     this.sim = sim
@@ -47,6 +50,7 @@ export class EnsembleWorld {
     this.#settings = { jvmFlags }
     this.#own = options.own
     this.#clock = options.clock
+    this.#prepare = options.prepare
     this.sids = options.sids ?? Array.from({ length: voters + observers }, (_, at) => at + 1)
     const servers = this.sids.map((sid, at) => {
       const role = at >= voters ? ':observer' : ''
@@ -64,6 +68,7 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
 
   start(sid: number): void {
     const process = this.sim.host(`s${sid}`).spawn(`server${sid}`, async runtime => {
+      this.#prepare?.(runtime)
       await runtime.disk.makeDirectory('/data')
       const write = async (path: string, text: string): Promise<void> => {
         const file = await runtime.disk.open(path, 'write')

@@ -107,19 +107,21 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * True if this server was elected, but so many voters have since switched to a better vote that
-   * no quorum is left to follow it. Their later ballots are in `early`.
+   * True if this server was elected, but so many voters have since switched to a better vote, or
+   * begun a new round, that no quorum is left to follow it. Their later ballots are in `early`.
+   * Once a voter has left, the `absent` servers are not expected to take its place.
    */
-  isOutvoted(verifier: QuorumVerifier): boolean {
+  isOutvoted(verifier: QuorumVerifier, absent: readonly number[]): boolean {
     const { state, round, proposal, early } = this.state
     if (state !== 'leading') return false
-    const left = [...verifier.voters].filter(sid => {
+    const loyal = [...verifier.voters].filter(sid => {
       const ballot = early.get(sid)?.ballot
       if (ballot === undefined || ballot.leader === proposal.leader) return true
       if (ballot.electionEpoch !== round) return ballot.electionEpoch < round
       return !isLaterVote(ballot, proposal)
     })
-    return !verifier.containsQuorum(new Set(left))
+    if (loyal.length === verifier.voters.size) return false
+    return !verifier.containsQuorum(new Set(loyal.filter(sid => !absent.includes(sid))))
   }
 
   get wakeAt(): number {
