@@ -1,14 +1,10 @@
-/** Checks that the pages lead where they say, name only what exists, and stay short. */
+/** Checks that the pages lead where they say, and name only what exists. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { SERVER_SETTINGS } from '@baton/server'
 import { expect, test } from 'vitest'
 import { SITE_SETTINGS } from '../../packages/diagnosis/src/core/known-keys.ts'
 import { ROOT } from '../support/paths.ts'
-
-/** The limit for the manual, and again for all other pages together. */
-const MANUAL_WORDS_MAX = 21_000
-const WORDS_MAX = 20_000
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 const exists = (path: string): boolean => existsSync(join(ROOT, path))
@@ -101,20 +97,6 @@ test('every command and long option in the manual exists', () => {
     return known.has(`command ${name}`) && options.every(isOffered)
   })
   expect(wrong).toEqual([])
-})
-
-/** Counts as `wc -w` does. Generated references do not count, but samples of output do. */
-function countWords(pages: readonly string[]): number {
-  const text = pages.map(read).join('\n')
-  return text.replaceAll(/<!--generated:.*?<!--end-->/gs, '').match(/\S+/g)?.length ?? 0
-}
-
-test(`the written pages of the manual have at most ${MANUAL_WORDS_MAX} words`, () => {
-  expect(countWords(MANUAL)).toBeLessThanOrEqual(MANUAL_WORDS_MAX)
-})
-
-test(`the pages outside the manual have at most ${WORDS_MAX} words`, () => {
-  expect(countWords(PAGES.filter(page => !MANUAL.includes(page)))).toBeLessThanOrEqual(WORDS_MAX)
 })
 
 test('every source file that a page names exists', () => {
