@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { check, COSTLY_FAILURES } from './check.ts'
+import { check, COSTLY_FAILURES, TOTAL_OUTAGE } from './check.ts'
 import type { History } from './history.ts'
 import { formatPrices, formatTable, formatViolations } from './results.ts'
 import { parseSchedule } from './schedule.ts'
@@ -44,6 +44,11 @@ const replacedIn = (...failure) => ({
   endings: [ended('nn1', 11)],
   periods: FAILOVER,
   strikes: [strike(...failure)],
+})
+const frozenUntil = (to, ...strikes) => ({
+  ...waits([4, to]),
+  periods: [active('nn1', -4, 4), { ...active('nn1', 4, to), state: 'frozen' }],
+  strikes: strikes.map(failure => strike(0, 45, failure)),
 })
 const BOTH = [active('nn1', -4, 30), active('nn2', 12, 60)]
 const STALE = application({ marks: [1_000, 15_000], reads: [[20_000, 1]] })
@@ -164,6 +169,16 @@ test.for([
   ],
   ['a clearly longer wait', ['longerWait'], waits([0, 20], [25, 45]), waits([0, 20])],
   ['a slightly longer wait', [], waits([0, 30], [1, 30]), waits([0, 20])],
+  ['a freeze while all servers are cut off', [], frozenUntil(47, 'drop servers all')],
+  ['a freeze while both quorums are stopped', [], frozenUntil(47, 'stop jn', 'kill zk')],
+  ['a freeze that outlasts that outage', ['longerWait'], frozenUntil(70, 'drop servers all')],
+  ['a freeze while only the journal is lost', ['longerWait'], frozenUntil(47, 'stop jn')],
+  ['a freeze while one host is cut off', ['longerWait'], frozenUntil(47, 'cut host1 servers')],
+  [
+    'a wait without a freeze in that outage',
+    ['longerWait'],
+    { ...frozenUntil(47, 'drop servers all'), periods: [] },
+  ],
   ['a longer wait during a pause', [], { ...waits([0, 40]), strikes: [strike(0, 40, 'pause')] }],
 ])('the checker judges %s as %j', ([, kinds, baton, hadoop = {}]) => {
   expect(check(schedule, history(baton), history(hadoop)).map(({ kind }) => kind)).toEqual(kinds)
@@ -294,7 +309,9 @@ test('the table counts ended NameNodes by cause, apart for idle and busy cluster
   ])
 })
 
-test('the checker excuses the end of a NameNode only in cases that the manual names', () => {
+test('the checker excuses a wait or the end of a NameNode only in cases that the manual names', () => {
   const page = readFileSync(new URL('../../../deploy/failover.md', import.meta.url), 'utf8')
-  expect(COSTLY_FAILURES.filter(({ sentence }) => !page.includes(sentence))).toEqual([])
+  expect(
+    [...COSTLY_FAILURES, TOTAL_OUTAGE].filter(({ sentence }) => !page.includes(sentence)),
+  ).toEqual([])
 })

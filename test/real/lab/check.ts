@@ -1,5 +1,5 @@
 /* Judges the history of a run with Baton's controllers, alone and beside Hadoop's. */
-import { activeIn, endedNameNodes, seconds, twoActive, waitMs } from './history.ts'
+import { activeIn, endedNameNodes, overlaps, seconds, twoActive, waitMs } from './history.ts'
 import type { Ending, History, Interval, Strike } from './history.ts'
 import { CRITERIA } from './limits.ts'
 import { failureOf, isFlawless } from './schedule.ts'
@@ -55,6 +55,17 @@ export const COSTLY_FAILURES = [
     secondsMin: 45,
   },
 ]
+
+/**
+ * The only wait that the checker excuses: a NameNode stays frozen while all JournalNodes and all
+ * coordination servers are unreachable. `sentence` quotes `deploy/failover.md`.
+ */
+export const TOTAL_OUTAGE = {
+  sentence: 'While no majority of the JournalNodes and no majority of the coordination servers',
+  ofJournal: /^(kill|stop) jn$/,
+  ofEnsemble: /^(kill|stop) zk$/,
+  ofBoth: /^(cut|drop) (servers (all|namenodes)|(all|namenodes) servers|all all)$/,
+}
 
 export interface Violation {
   readonly kind: keyof typeof RULES | keyof typeof COMPARISONS | keyof typeof CRITERIA
@@ -151,8 +162,9 @@ const COMPARISONS = {
     if (baton.strikes.some(({ step }) => step.action === 'pause')) return []
     // The history lacks a wait that never ended.
     if (hadoop.unsettled !== undefined) return []
+    const excused = frozenInTotalOutage(baton)
     return Object.entries({ an: undefined, "the agent's": ['agent'] }).flatMap(([which, names]) => {
-      const [ours, theirs] = [waitMs(baton, names), waitMs(hadoop, names)]
+      const [ours, theirs] = [waitMs(baton, names, excused), waitMs(hadoop, names, excused)]
       if (ours <= Math.max(theirs + LONGER_WAIT_MS, theirs * 1.5)) return []
       return [`${which} application waited ${seconds(ours)}, and ${seconds(theirs)} with Hadoop's`]
     })
@@ -173,6 +185,18 @@ export function check({ setup, limits }: Schedule, baton: History, hadoop?: Hist
 }
 
 export const needsHadoop = ({ kind }: Violation): boolean => !(kind in RULES)
+
+/** Returns the times of a `TOTAL_OUTAGE` in which a NameNode was frozen. */
+function frozenInTotalOutage({ strikes, periods }: History): Interval[] {
+  const during = (failure: RegExp): Interval[] =>
+    strikes.filter(({ step }) => failure.test(failureOf(step)))
+  const { ofJournal, ofEnsemble, ofBoth } = TOTAL_OUTAGE
+  const outages = [...during(ofBoth), ...overlaps(during(ofJournal), during(ofEnsemble))]
+  const isSuspended = (nameNode: string): boolean =>
+    during(new RegExp(`^stop (nn|host)${nameNode.slice(-1)}$`)).length > 0
+  const frozen = periods.filter(each => each.state === 'frozen' && !isSuspended(each.nameNode))
+  return overlaps(outages, frozen)
+}
 
 function endedOnlyIn(history: History, other: History): Ending[] {
   const alsoEnded = new Set(endedNameNodes(other).map(({ part }) => part))

@@ -106,16 +106,28 @@ export const endedNameNodes = ({ endings }: History): Ending[] =>
 
 /** Returns the times in which two NameNodes were active. */
 export function twoActive(history: History): Interval[] {
-  const overlaps = activeIn(history).flatMap((a, index, all) =>
-    all.slice(index + 1).map(b => ({ from: Math.max(a.from, b.from), to: Math.min(a.to, b.to) })),
-  )
-  return overlaps.filter(({ from, to }) => to > from)
+  return activeIn(history).flatMap((one, index, all) => overlaps([one], all.slice(index + 1)))
 }
 
-/** Returns for how long an application had a step that waited, as the mean of those with `names`. */
-export function waitMs({ applications }: History, names = ['default', 'advised']): number {
+/** Returns the times that lie in an interval of each list. */
+export function overlaps(some: readonly Interval[], others: readonly Interval[]): Interval[] {
+  return some
+    .flatMap(a => others.map(b => ({ from: Math.max(a.from, b.from), to: Math.min(a.to, b.to) })))
+    .filter(({ from, to }) => to > from)
+}
+
+/**
+ * Returns for how long an application had a step that waited, as the mean of those with `names`.
+ * The times in `leftOut` do not count.
+ */
+export function waitMs(
+  { applications }: History,
+  names = ['default', 'advised'],
+  leftOut: readonly Interval[] = [],
+): number {
   const chosen = applications.filter(({ name }) => names.includes(name))
-  return sum(chosen.map(({ waits }) => coveredMs(waits))) / Math.max(1, chosen.length)
+  const times = chosen.map(({ waits }) => coveredMs(waits) - coveredMs(overlaps(waits, leftOut)))
+  return sum(times) / Math.max(1, chosen.length)
 }
 
 /** Returns the time that lies in at least one of the intervals. */
