@@ -1,0 +1,152 @@
+/** Records how a daemon was started, verifies that this would work again, and does it. */
+import { dirname, resolve } from 'node:path'
+import type { Variables } from '../machine.ts'
+import { must, waitFor } from './commands.ts'
+import { processesOf, propertyOf, type Daemon, type DaemonKind } from './daemons.ts'
+import type { Account, Host } from './host.ts'
+import { systemctl, unitOf } from './systemd.ts'
+
+const START_WITHIN_MS = 60_000
+
+/** This is stored as JSON, and later releases must read it. The variables may be secret. */
+export type StartRecord = { readonly kind: DaemonKind; readonly user: string } & (
+  | { readonly by: 'unit'; readonly unit: string }
+  | ({ readonly by: 'script' } & Launch)
+  | ({ readonly by: 'command'; readonly output: string; readonly pidFile?: string } & Launch)
+)
+
+interface Launch {
+  readonly account: Account
+  readonly command: readonly string[]
+  readonly env: Variables
+  readonly cwd: string
+  readonly openFilesMax?: number
+  /** The directories for the log and the pid file. A reboot removes those below /run. */
+  readonly directories: readonly string[]
+}
+
+/** Hadoop's script, and the environment with which it starts a daemon as that runs now. */
+interface Script {
+  readonly launcher: readonly string[]
+  readonly variables: Variables
+}
+
+/** Detaches the daemon as `hdfs --daemon start` and `zkServer.sh start` do. */
+const DETACH = `output=$1 pid_file=$2; shift 2
+: >>"$output" || output=/dev/null
+nohup "$@" </dev/null >>"$output" 2>&1 &
+[ -z "$pid_file" ] || printf %s "$!" >"$pid_file"`
+
+/**
+ * Prefers the daemon's unit, and then Hadoop's script, because both follow later changes of the
+ * installation. Otherwise the record has the command line of the process.
+ */
+export async function recordStart(
+  host: Host,
+  daemon: Daemon,
+  script?: Script,
+): Promise<StartRecord> {
+  const { kind, user, starter, process } = daemon
+  if (starter.by === 'unit') return { kind, user, by: 'unit', unit: starter.unit.name }
+  const { pid, uid, gid, args, env, cwd } = process
+  const pidFile = await findPidFile(host, daemon)
+  const stdout = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
+  const isFile = stdout.startsWith('/') && !stdout.startsWith('/dev/') && (await host.stat(stdout))
+  const output = isFile ? stdout : '/dev/null'
+  const limit = /^Max open files +(\d+)/m.exec((await host.read(`/proc/${pid}/limits`)) ?? '')
+  const common = {
+    kind,
+    user,
+    account: { uid, gid },
+    cwd,
+    directories: [pidFile, output].flatMap(path =>
+      path && path !== '/dev/null' ? dirname(path) : [],
+    ),
+    ...(limit && { openFilesMax: Number(limit[1]) }),
+  }
+  return script === undefined
+    ? { ...common, by: 'command', command: args, env, output, ...(pidFile && { pidFile }) }
+    : {
+        ...common,
+        by: 'script',
+        command: [...script.launcher, 'start', kind],
+        env: script.variables,
+      }
+}
+
+/** The scripts do not tell a daemon where its pid file is, so this looks in their usual places. */
+async function findPidFile(host: Host, daemon: Daemon): Promise<string | undefined> {
+  const { pid, env } = daemon.process
+  const zooCfg = daemon.kind === 'server' ? await host.read(daemon.conf) : undefined
+  const directories = [
+    env['HADOOP_PID_DIR'],
+    env['ZOOPIDFILE'] && dirname(env['ZOOPIDFILE']),
+    /^\s*dataDir\s*=\s*(.*\S)/m.exec(zooCfg ?? '')?.[1],
+    propertyOf(daemon, 'hadoop.log.dir'),
+    '/tmp',
+    ...(await host.list('/run'))
+      .filter(name => /hadoop|hdfs|zoo/i.test(name))
+      .map(name => `/run/${name}`),
+  ]
+  for (const directory of directories.filter(one => one !== undefined)) {
+    const base = resolve(daemon.process.cwd, directory)
+    for (const name of (await host.list(base)).filter(one => one.endsWith('.pid'))) {
+      const path = `${base}/${name}`
+      const isOwn = (await host.stat(path))?.uid === daemon.process.uid
+      if (isOwn && (await host.read(path))?.trim() === String(pid)) return path
+    }
+  }
+  return undefined
+}
+
+export function describeStart(record: StartRecord): string {
+  if (record.by === 'unit') return `with ${record.unit}`
+  const how = record.by === 'script' ? `"${record.command.join(' ')}"` : 'its recorded command line'
+  return `as ${record.user} with ${how}`
+}
+
+/** Returns sentences that say why `startAsRecorded` would fail. */
+export async function startProblems(host: Host, record: StartRecord): Promise<readonly string[]> {
+  if (record.by === 'unit') {
+    const { name, isLoaded, file, program } = await unitOf(host, record.unit)
+    if (!isLoaded || file === '' || !(await host.stat(file))) {
+      return [`${name} is masked, temporary or removed.`]
+    }
+    const isMissing = program.startsWith('/') && !(await host.stat(program))
+    return isMissing ? [`${name} runs ${program}, which does not exist.`] : []
+  }
+  const { account, env, command, user } = record
+  const [program = ''] = command
+  const options = { as: account, env, cwd: await workingDirectory(host, record) }
+  const test = 'path=$(command -v "$0") && test -x "$path"'
+  const { code } = await host.run(['/bin/sh', '-c', test, program], options)
+  return code === 0 ? [] : [`${user} cannot run ${program}.`]
+}
+
+/** Starts the daemon unless one of its kind runs, and waits until its process exists. */
+export async function startAsRecorded(host: Host, record: StartRecord): Promise<void> {
+  const runs = async (): Promise<boolean> => (await processesOf(host, record.kind)).length > 0
+  if (await runs()) return
+  if (record.by === 'unit') {
+    await host.run(['systemctl', 'reset-failed', record.unit])
+    // The unit of an init script may count as active without a process.
+    await systemctl(host, 'restart', record.unit)
+  } else {
+    const { account, env, openFilesMax } = record
+    for (const directory of record.directories) {
+      if (!/^(?:\/var)?\/run\/[^/]+$/.test(directory) || (await host.stat(directory))) continue
+      await must(host, ['install', '-d', '-o', `${account.uid}`, '-g', `${account.gid}`, directory])
+    }
+    const command =
+      record.by === 'script'
+        ? record.command
+        : ['/bin/sh', '-c', DETACH, 'sh', record.output, record.pidFile ?? '', ...record.command]
+    const cwd = await workingDirectory(host, record)
+    await must(host, command, { as: account, env, cwd, ...(openFilesMax && { openFilesMax }) })
+  }
+  await waitFor(host, START_WITHIN_MS, `The ${record.kind} does not start. See its log.`, runs)
+}
+
+async function workingDirectory(host: Host, { cwd }: Launch): Promise<string> {
+  return cwd !== '' && (await host.stat(cwd)) ? cwd : '/'
+}

@@ -1,0 +1,25 @@
+import { waitFor } from './commands.ts'
+import type { Daemon } from './daemons.ts'
+import type { Host, HostProcess } from './host.ts'
+
+const STOP_WITHIN_MS = 120_000
+
+/** Stops a daemon through its unit or with SIGTERM, and waits until its process is gone. */
+export async function stopDaemon(host: Host, { kind, process, starter }: Daemon): Promise<void> {
+  // A unit's command may fail, and the daemon may end by itself, so only the wait below decides.
+  if (starter.by === 'unit') await host.run(['systemctl', 'stop', starter.unit.name])
+  if (await exists(host, process)) await host.run(['sh', '-c', 'kill "$0"', String(process.pid)])
+  await waitFor(
+    host,
+    STOP_WITHIN_MS,
+    `The ${kind} (process ${process.pid}) has not stopped within ${STOP_WITHIN_MS / 1000} s.`,
+    async () => !(await exists(host, process)),
+  )
+}
+
+/** An exiting JVM loses its command line before it closes its ports and locks. */
+async function exists(host: Host, { pid }: HostProcess): Promise<boolean> {
+  const status = await host.read(`/proc/${pid}/status`)
+  const isZombie = /^State:\tZ/m.test(status ?? '') && /^Threads:\t1$/m.test(status ?? '')
+  return status !== undefined && !isZombie
+}

@@ -1,0 +1,93 @@
+/** Asks and tells systemd about units, and writes the syntax of its files. */
+import type { Variables } from '../machine.ts'
+import { must } from './commands.ts'
+import type { Host } from './host.ts'
+
+export const UNIT_DIRECTORY = '/etc/systemd/system'
+
+export interface Unit {
+  readonly name: string
+  /** False if the unit is missing or masked. */
+  readonly isLoaded: boolean
+  /** The file of the unit. It is empty for a temporary unit. */
+  readonly file: string
+  /** True also while the unit starts or stops, or waits for its restart. */
+  readonly isActive: boolean
+  readonly isEnabled: boolean
+  readonly isInitScript: boolean
+  /** 0 if the unit has no main process. */
+  readonly mainPid: number
+  /** How often systemd has restarted the service by itself. */
+  readonly restarts: number
+  readonly type: string
+  /** The value of `Restart=`. */
+  readonly restart: string
+  /** The program of the first `ExecStart=`. */
+  readonly program: string
+  /** The services that systemd stops together with this unit. */
+  readonly dependents: readonly string[]
+}
+
+const PROPERTIES =
+  'Id,LoadState,FragmentPath,Transient,ActiveState,UnitFileState,WantedBy,SourcePath,MainPID,' +
+  'NRestarts,Type,Restart,ExecStart,RequiredBy,BoundBy,ConsistsOf'
+
+export function systemctl(host: Host, ...words: readonly string[]): Promise<string> {
+  return must(host, ['systemctl', ...words])
+}
+
+export function hasSystemd(host: Host): Promise<boolean> {
+  return host.stat('/run/systemd/system').then(Boolean)
+}
+
+export async function unitOf(host: Host, name: string): Promise<Unit> {
+  const shown = await systemctl(host, 'show', `--property=${PROPERTIES}`, '--', name)
+  const value = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? ''
+  const isInitScript = value('SourcePath').includes('/init.d/')
+  return {
+    name: value('Id') || name,
+    isLoaded: value('LoadState') === 'loaded',
+    file: value('Transient') === 'yes' ? '' : value('FragmentPath'),
+    isActive: !['inactive', 'failed'].includes(value('ActiveState')),
+    isEnabled: isInitScript ? value('WantedBy') !== '' : value('UnitFileState') === 'enabled',
+    isInitScript,
+    mainPid: Number(value('MainPID')),
+    restarts: Number(value('NRestarts')),
+    type: value('Type'),
+    restart: value('Restart'),
+    program: /path=([^;]*) ;/.exec(value('ExecStart'))?.[1] ?? '',
+    dependents: ['RequiredBy', 'BoundBy', 'ConsistsOf']
+      .flatMap(key => value(key).split(' '))
+      .filter(one => one.endsWith('.service')),
+  }
+}
+
+/** Lists the names of the installed services, without templates. */
+export async function listServices(host: Host): Promise<readonly string[]> {
+  const listed = await systemctl(host, 'list-unit-files', '--no-legend', '--type=service')
+  return listed.match(/^\S*[^@\s]\.service/gm) ?? []
+}
+
+export function dropInPath(unit: string, name: string): string {
+  return `${UNIT_DIRECTORY}/${unit}.d/${name}.conf`
+}
+
+/** Quotes a word for `Environment=` or a list of paths. */
+export function unitWord(text: string): string {
+  const escaped = text.replaceAll('%', '%%')
+  if (/^[\w%./:=@,+-]+$/.test(text)) return escaped
+  return `"${escaped.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
+}
+
+/** Quotes a word for `ExecStart=`, where systemd also expands variables. */
+export function commandWord(text: string): string {
+  return unitWord(text).replaceAll('$', () => '$$')
+}
+
+/** Returns the text of a file for `EnvironmentFile=`. */
+export function environmentFile(variables: Variables): string {
+  return Object.entries(variables)
+    .filter(([name, value]) => value !== undefined && /^[A-Za-z_]\w*$/.test(name))
+    .map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`)
+    .join('')
+}

@@ -1,0 +1,175 @@
+/** The host that this program runs on. */
+import { randomUUID } from 'node:crypto'
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import {
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  readlink,
+  rename,
+  rmdir,
+  stat,
+  unlink,
+} from 'node:fs/promises'
+import { hostname, uptime } from 'node:os'
+import { dirname } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { shellWord } from '@baton/runtime'
+import { execa } from 'execa'
+import type { Host, HostFile, HostProcess, Ran, RunOptions } from '../host/host.ts'
+
+const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ESRCH', 'EACCES', 'EPERM', 'EINVAL']
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+const RUN_WITHIN_MS = 300_000
+/** The unit of the times in /proc, which is the same on all processors that Baton supports. */
+const TICK_MS = 10
+
+export function createNodeHost(): Host {
+  return {
+    name: hostname(),
+    processes: async () => listProcesses(),
+    read: path => readFile(path, 'utf8').catch(unlessUnreadable),
+    list: async directory => (await readdir(directory).catch(unlessUnreadable)) ?? [],
+    readLink: path => readlink(path).catch(unlessUnreadable),
+    stat: path =>
+      stat(path).then(
+        ({ uid, gid, mode, mtimeMs }) => ({ uid, gid, mode: mode & 0o7777, modifiedAtMs: mtimeMs }),
+        unlessUnreadable,
+      ),
+    write,
+    remove,
+    run,
+    ifKilled,
+    now: Date.now,
+    sleep,
+  }
+}
+
+function unlessUnreadable(error: unknown): undefined {
+  if (UNREADABLE.includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
+  throw error
+}
+
+/** Reads synchronously, because the thread pool takes much longer for a host's many processes. */
+function listProcesses(): readonly HostProcess[] {
+  const bootedAtMs = Date.now() - uptime() * 1000
+  const ownRoot = readlinkSync('/proc/self/ns/pid')
+  const pids = readdirSync('/proc').filter(name => /^\d+$/.test(name))
+  return pids.flatMap(pid => {
+    const read = (name: string, how = (path: string) => readFileSync(path, 'utf8')): string => {
+      try {
+        return how(`/proc/${pid}/${name}`)
+      } catch (error) {
+        return unlessUnreadable(error) ?? ''
+      }
+    }
+    const [cmdline, status] = [read('cmdline'), read('status')]
+    const id = (name: string): number =>
+      Number(new RegExp(`^${name}:\t(\\d+)`, 'm').exec(status)?.[1])
+    const namespace = read('ns/pid', readlinkSync)
+    const isInContainer = namespace === '' ? /^NSpid:\t\d+\t/m.test(status) : namespace !== ownRoot
+    if (cmdline === '' || status === '' || isInContainer) return []
+    const variables = read('environ').matchAll(/([^=\0]+)=([^\0]*)/g)
+    const groups = read('cgroup')
+    const [, cgroup = ''] =
+      /^\d+:name=systemd:(.*)$/m.exec(groups) ?? /^0::(.*)$/m.exec(groups) ?? []
+    const startTicks = read('stat')
+      .replace(/^.*\) /s, '')
+      .split(' ')[19]
+    return {
+      pid: Number(pid),
+      parentPid: id('PPid'),
+      uid: id('Uid'),
+      gid: id('Gid'),
+      args: cmdline.replace(/\0$/, '').split('\0'),
+      env: Object.fromEntries([...variables].map(match => match.slice(1))),
+      cwd: read('cwd', readlinkSync),
+      cgroup,
+      startedAtMs: bootedAtMs + Number(startTicks) * TICK_MS,
+    }
+  })
+}
+
+async function write({ path, text, mode, owner }: HostFile): Promise<void> {
+  const directory = dirname(path)
+  // Other accounts must reach their files, whatever the operator's umask is.
+  const umask = process.umask(0o022)
+  await mkdir(directory, { recursive: true }).finally(() => process.umask(umask))
+  const temporary = `${directory}/.${randomUUID()}.tmp`
+  const file = await open(temporary, 'wx', 0o600)
+  try {
+    await file.writeFile(text)
+    if (owner !== undefined) await file.chown(owner.uid, owner.gid)
+    await file.chmod(mode)
+    await file.sync()
+    await rename(temporary, path)
+  } finally {
+    await file.close()
+    await unlink(temporary).catch(unlessUnreadable)
+  }
+  const folder = await open(directory)
+  await folder.sync().finally(() => folder.close())
+}
+
+async function remove(path: string): Promise<void> {
+  const isAmong = (codes: readonly string[]) => (error: NodeJS.ErrnoException) => {
+    if (!codes.includes(error.code ?? '')) throw error
+    return error.code
+  }
+  const code = await unlink(path).catch(isAmong(['ENOENT', 'EISDIR']))
+  if (code === 'EISDIR') await rmdir(path).catch(isAmong(['ENOTEMPTY', 'EBUSY']))
+}
+
+/**
+ * The environment of another account may have variables such as LD_PRELOAD, which no process of
+ * root may get, and secrets, which no command line may show. So a shell of that account reads the
+ * variables from its standard input.
+ */
+async function run(command: readonly string[], options: RunOptions = {}): Promise<Ran> {
+  const { as, env = { PATH, LC_ALL: 'C' }, cwd = '/', openFilesMax } = options
+  const exports = Object.entries(env)
+    .filter(([name, value]) => value !== undefined && /^[A-Za-z_]\w*$/.test(name))
+    .map(([name, value = '']) => `export ${name}=${shellWord(value)}`)
+  const script = [
+    `cd ${shellWord(cwd)} 2>/dev/null`,
+    'unset OLDPWD',
+    ...exports.filter(line => !/^export (?:SHELLOPTS|BASHOPTS|E?UID|PPID|PWD)=/.test(line)),
+    `exec ${command.map(shellWord).join(' ')} </dev/null`,
+  ].join('\n')
+  const isOther =
+    as !== undefined && (as.uid !== process.getuid?.() || as.gid !== process.getgid?.())
+  const [program = '', ...args] = [
+    ...(isOther && openFilesMax
+      ? ['sh', '-c', `ulimit -n ${openFilesMax} 2>/dev/null; exec "$@"`, 'sh']
+      : []),
+    ...(isOther ? ['setpriv', `--reuid=${as.uid}`, `--regid=${as.gid}`, '--init-groups'] : []),
+    '/bin/sh',
+  ]
+  const ran = await execa(program, args, {
+    input: `${script}\n`,
+    env: { PATH },
+    extendEnv: false,
+    cwd: '/',
+    detached: true,
+    reject: false,
+    timeout: options.timeoutMs ?? RUN_WITHIN_MS,
+    stripFinalNewline: false,
+  })
+  const stderr = ran.exitCode === undefined ? `${ran.stderr ?? ''}${ran.shortMessage}` : ran.stderr
+  return { code: ran.exitCode ?? -1, stdout: ran.stdout ?? '', stderr }
+}
+
+/** The shell reads a line if this program has finished, and the end of its input if it was killed. */
+function ifKilled(command: readonly string[]): () => void {
+  const guard = execa('sh', ['-c', 'read -r _ || exec "$@"', 'sh', ...command], {
+    env: { PATH },
+    extendEnv: false,
+    cwd: '/',
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+    cleanup: false,
+    reject: false,
+  })
+  return () => guard.stdin.end('\n')
+}
