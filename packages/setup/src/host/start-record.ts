@@ -53,7 +53,7 @@ export async function recordStart(
   const stdout = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
   const isFile = stdout.startsWith('/') && !stdout.startsWith('/dev/') && (await host.stat(stdout))
   const output = isFile ? stdout : '/dev/null'
-  const limit = /^Max open files +(\d+)/m.exec((await host.read(`/proc/${pid}/limits`)) ?? '')
+  const openFilesMax = await openFilesMaxOf(host, pid)
   const common = {
     kind,
     user,
@@ -62,7 +62,7 @@ export async function recordStart(
     directories: [pidFile, output].flatMap(path =>
       path && path !== '/dev/null' ? dirname(path) : [],
     ),
-    ...(limit && { openFilesMax: Number(limit[1]) }),
+    ...(openFilesMax > 0 && { openFilesMax }),
   }
   return script === undefined
     ? { ...common, by: 'command', command: args, env, output, ...(pidFile && { pidFile }) }
@@ -72,6 +72,12 @@ export async function recordStart(
         command: [...script.launcher, 'start', kind],
         env: script.variables,
       }
+}
+
+/** Returns 0 if the limit is unknown. */
+export async function openFilesMaxOf(host: Host, pid: number): Promise<number> {
+  const limits = (await host.read(`/proc/${pid}/limits`)) ?? ''
+  return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? 0)
 }
 
 /** The scripts do not tell a daemon where its pid file is, so this looks in their usual places. */

@@ -1,0 +1,193 @@
+/**
+ * Learns what Hadoop's script would start, by running the script with a stand-in for `java`. Only
+ * that shows the combined effect of hadoop-env.sh, hdfs-env.sh, the shell profiles and the caller's
+ * variables. The run is harmless beside a running daemon.
+ */
+import { fail, succeed, type Result } from '@baton/runtime'
+import type { Variables } from '../machine.ts'
+import { propertyOf, type Daemon } from './daemons.ts'
+import { allFlags, compareFlags, lackedFlags, type Jvm } from './flags.ts'
+import type { Account, Host } from './host.ts'
+
+const MARK = 'BATON_STAND_IN'
+
+/**
+ * Bash reads these functions before each script. hadoop-env.sh usually overwrites JAVA_HOME, so the
+ * stand-in takes the place of the `exec` that would start Java. Hadoop 3's handlers would refuse to
+ * run beside the daemon, or would overwrite its pid file, so they are replaced for good.
+ */
+const STAND_IN = `exec() {
+  [[ " $* " == *" -Dproc_"* ]] || { builtin exec "$@"; return; }
+  type -P "$1" >/dev/null || { echo "$1 is not executable" >&2; exit 1; }
+  export HADOOP_PID_DIR HADOOP_LOG_DIR
+  printf '%s\\0' '' ${MARK} "\${@:2}" ${MARK}
+  builtin exec env -0 -u BASH_ENV
+}
+hadoop_daemon_handler() { hadoop_java_exec "$2" "$3"; }
+hadoop_secure_daemon_handler() { hadoop_java_exec "$2" "$3"; }
+readonly -f hadoop_daemon_handler hadoop_secure_daemon_handler`
+
+const WITH_STAND_IN = `file=$(mktemp -p /tmp) || exit; trap 'rm -f "$file"' EXIT
+printf '%s\\n' "$0" >"$file"; BASH_ENV=$file "$@"`
+
+/** A login, systemd or the shell sets these variables for one session or one start. */
+const SESSION_VARIABLE =
+  /^(?:_|SHLVL|SHELLOPTS|(?:OLD)?PWD|MAIL|HOSTNAME|DISPLAY|EDITOR|PAGER|STY|KRB5CCNAME|PS\d|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|[A-Z]+_DIRECTORY)$|^(?:SSH_|XDG_|SUDO_|DBUS_|LS_|LESS|HIST|MOTD_|TMUX|(?:COLOR)?TERM|BASH|SELINUX_|SYSTEMD_|MEMORY_PRESSURE_|which_)|\W/
+/** Hadoop's scripts build these variables. Given to them again, the results would be wrong. */
+const BUILT_VARIABLE = /^(?:CLASSPATH|\w+_ENV_PROCESSED|(?:HADOOP|HDFS|YARN|MAPRED)_\w*OPTS)$/
+const LOGIN_VARIABLES = ['PATH', 'HOME', 'USER', 'LOGNAME', 'JAVA_HOME']
+
+export interface Launch {
+  readonly hdfs: string
+  /** The command of `hdfs`, such as `namenode`. */
+  readonly kind: string
+  readonly account: Account
+  readonly variables: Variables
+}
+
+export interface Script {
+  readonly hdfs: string
+  /** The words before `start` and the daemon's kind, which start the daemon in the background. */
+  readonly launcher: readonly string[]
+  /** The whole environment for the script. It may be secret. */
+  readonly variables: Variables
+  /** How the script's JVM would differ from the running one, as in "-Xmx would change". */
+  readonly differences: readonly string[]
+  /** The JVM that the script would start, unless the script fails. */
+  readonly jvm: Jvm | undefined
+}
+
+export function isSessionVariable(name: string): boolean {
+  return SESSION_VARIABLE.test(name)
+}
+
+/** Returns the JVM that the script would start. */
+export async function tryScript(host: Host, launch: Launch): Promise<Result<Jvm>> {
+  const { hdfs, kind, account, variables } = launch
+  // If an unusual script starts the real Java anyway, -help keeps it from becoming a daemon.
+  const { stdout, stderr } = await host.run(
+    ['bash', '-c', WITH_STAND_IN, STAND_IN, hdfs, kind, '-help'],
+    { as: account, env: variables, timeoutMs: 60_000 },
+  )
+  const [, args, environment] = stdout.split(`\0${MARK}\0`)
+  if (args === undefined || environment === undefined) {
+    const said = `${stdout}\n${stderr}`
+      .split('\n')
+      .filter(line => line && !line.includes('_daemon_handler'))
+    return fail(
+      `"${hdfs} ${kind}" does not get as far as starting Java: ${said.slice(-3).join(' ')}`,
+    )
+  }
+  const words = args.split('\0')
+  const pairs = [...environment.matchAll(/([^=\0]+)=([^\0]*)/g)].map(match => match.slice(1))
+  return succeed({
+    flags: words.slice(
+      0,
+      words.findLastIndex(word => word.startsWith('org.apache.')),
+    ),
+    env: Object.fromEntries(pairs),
+  })
+}
+
+/** Returns the command that starts a daemon in the background. Hadoop 2 lacks `hdfs --daemon`. */
+export async function launcherOf(
+  host: Host,
+  hdfs: string,
+  home?: string,
+): Promise<readonly string[]> {
+  for (const root of [hdfs.replace(/\/bin\/hdfs$/, ''), ...(home ? [home] : [])]) {
+    const script = `${root}/sbin/hadoop-daemon.sh`
+    if ((await host.stat(script)) && !(await host.stat(`${root}/libexec/hadoop-functions.sh`)))
+      return [script]
+  }
+  return [hdfs, '--daemon']
+}
+
+async function findHdfs(host: Host, { process, hadoopHome }: Daemon): Promise<string | undefined> {
+  for (const home of [process.env['HADOOP_HDFS_HOME'], hadoopHome]) {
+    if (home && (await host.stat(`${home}/bin/hdfs`))) return `${home}/bin/hdfs`
+  }
+  return undefined
+}
+
+/**
+ * Finds the variables with which Hadoop's script starts a daemon as it runs now, with the flags
+ * `added`. What the host's own scripts provide is left to them, so that later edits take effect.
+ * Returns undefined if the host has no such script.
+ */
+export async function scriptFor(
+  host: Host,
+  daemon: Daemon,
+  options: { readonly added?: readonly string[]; readonly hdfs?: string } = {},
+): Promise<Script | undefined> {
+  const hdfs = options.hdfs ?? (await findHdfs(host, daemon))
+  if (hdfs === undefined) return undefined
+  const { kind, process } = daemon
+  const launcher = await launcherOf(host, hdfs, daemon.hadoopHome)
+  const run = (variables: Variables) => tryScript(host, { hdfs, kind, account: process, variables })
+  const running = allFlags({ flags: daemon.flags, env: process.env })
+  const wanted = [...running, ...(options.added ?? [])]
+  const plain = await plainVariables(daemon, run)
+
+  const attempt = async ([first, second]: readonly string[]): Promise<Script> => {
+    // A space keeps a script from applying its default, which the daemon's shell may have replaced.
+    const variables = { ...plain, ...(first && { [first]: ' ' }), ...(second && { [second]: ' ' }) }
+    let jvm = await run(variables)
+    if (first && jvm.ok) {
+      Object.assign(variables, {
+        [first]: lackedFlags(wanted, allFlags(jvm.value)).join(' ') || ' ',
+      })
+      jvm = await run(variables)
+    }
+    if (!jvm.ok) return { hdfs, launcher, variables, differences: [jvm.reason], jvm: undefined }
+    const [before, after] = [process.env['JAVA_HOME'], jvm.value.env['JAVA_HOME']]
+    const differences = [
+      ...compareFlags(running, allFlags(jvm.value)),
+      ...(before && before !== after ? ['JAVA_HOME would change'] : []),
+    ]
+    return { hdfs, launcher, variables, differences, jvm: jvm.value }
+  }
+  const flaws = ({ differences, jvm }: Script): number =>
+    2 * differences.length +
+    (lackedFlags(options.added ?? [], jvm ? allFlags(jvm) : []).length > 0 ? 1 : 0)
+
+  // A host's scripts may overwrite either variable, so the lacking flags are tried in both.
+  const older = `HADOOP_${kind.toUpperCase()}_OPTS`
+  const own =
+    launcher.length === 1 || process.env[older] ? older : `HDFS_${kind.toUpperCase()}_OPTS`
+  let best = await attempt([])
+  for (const names of [[own], ['HADOOP_OPTS'], [own, 'HADOOP_OPTS'], ['HADOOP_OPTS', own]]) {
+    if (flaws(best) === 0 || best.jvm === undefined) break
+    const next = await attempt(names)
+    if (next.jvm !== undefined && flaws(next) < flaws(best)) best = next
+  }
+  return best
+}
+
+/** Returns the daemon's variables without its flags, and without those that the script sets anyway. */
+async function plainVariables(
+  daemon: Daemon,
+  run: (variables: Variables) => Promise<Result<Jvm>>,
+): Promise<Variables> {
+  const { env } = daemon.process
+  const least = {
+    USER: daemon.user,
+    PATH: '/usr/local/bin:/usr/bin:/bin',
+    ...Object.fromEntries(LOGIN_VARIABLES.filter(name => env[name]).map(name => [name, env[name]])),
+    HADOOP_CONF_DIR: daemon.conf,
+  }
+  const scripted = await run(least)
+  const lacking = Object.entries({
+    ...env,
+    // In the foreground, Hadoop would not write its usual log file.
+    HADOOP_LOGFILE: propertyOf(daemon, 'hadoop.log.file'),
+    HADOOP_ROOT_LOGGER: propertyOf(daemon, 'hadoop.root.logger'),
+  }).filter(
+    ([name, value]) =>
+      value &&
+      !isSessionVariable(name) &&
+      !BUILT_VARIABLE.test(name) &&
+      !(scripted.ok && scripted.value.env[name] === value),
+  )
+  return { ...Object.fromEntries(lacking), ...least }
+}
