@@ -116,10 +116,11 @@ function moveText({ from, to, isOver }: Failover): string {
   return `${from ?? 'none'} → ${to ?? (isOver ? 'none' : '…')}`
 }
 
-function whyText({ why, fencing, failedCount }: Failover): string {
+function whyText({ why, fencing, failedCount, clientWait }: Failover): string {
   const more = [
     fencing ?? '',
     failedCount === 0 ? '' : `${countText(failedCount, 'attempt')} failed`,
+    clientWait ?? '',
   ]
   return [why, ...more]
     .filter(text => text !== '')

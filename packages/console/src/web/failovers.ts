@@ -2,6 +2,7 @@
 import { durationText } from '@baton/runtime'
 import {
   describeChange,
+  describeClientWait,
   describeWithoutId,
   describeFencing,
   fencingOutput,
@@ -76,6 +77,8 @@ export interface Failover {
   readonly fencedBy: string | null
   /** Names every method that has acted on the old active NameNode. Null if none has. */
   readonly fencing: string | null
+  /** Says how long applications may wait after a takeover from a silent host. Otherwise null. */
+  readonly clientWait: string | null
   /** The freezes, kills and takeovers by the lease, the oldest first. A kill may come much later. */
   readonly actions: readonly AutomaticAction[]
   /** True for a requested handover of the role that has needed no fencing and has not failed. */
@@ -182,6 +185,7 @@ function toFailover(change: RoleChange): Failover {
     why,
     fencedBy,
     fencing: describeFencing(change) ?? null,
+    clientWait: describeClientWait(change) ?? null,
     actions,
     isPlanned: isSmooth && events.some(isRequest),
     failedCount,

@@ -266,6 +266,23 @@ export interface EventBase {
   /** The cause, as a phrase for the operator. */
   readonly cause?: string
   readonly durationMs?: number
+  /** Present if the event shows that this controller's NameNode does not serve. Since 0.7. */
+  readonly outage?: Outage
+}
+
+/** Why and since when a NameNode does not serve, as far as its own controller knows. */
+export interface Outage {
+  readonly why?: string
+  readonly start?: OutageStart
+}
+
+export interface OutageStart {
+  /** In ms since 1970. */
+  readonly at: number
+  /** `least`: the outage began at `at` or earlier. `most`: it began at `at` or later. */
+  readonly precision: 'exact' | 'least' | 'most'
+  /** With `least`, the earliest time at which it can have begun, if that is known. */
+  readonly earliestAt?: number
 }
 
 export type EventOf<K extends EventKind> = EventBase & { readonly kind: K } & EventDetails[K]

@@ -5,6 +5,7 @@ import type { CoreEvent } from '../core/inputs-and-effects.ts'
 import { describeEvent } from '../core/events.ts'
 import type { ControllerEvent, EventKind, EventListener } from '../core/events.ts'
 import { actionIn } from '../core/history/automatic-actions.ts'
+import { OutageRecorder } from '../core/history/outage-recorder.ts'
 import { RoleNews } from '../core/history/role-news.ts'
 import type { NewsLine } from '../core/history/role-news.ts'
 
@@ -23,13 +24,14 @@ const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
   eventsDropped: 'warn',
 }
 
-/** Adds the time and the NameNode's id to each event, logs it, and passes it to the listeners. */
+/** Adds the time, the NameNode's id and any outage to each event, logs it, and passes it to the listeners. */
 export class EventSender {
   readonly #runtime: Pick<Runtime, 'clock'>
   readonly #logger: Logger
   readonly #identity: Identity
   readonly #listeners: readonly EventListener[]
   readonly #news: CoreRunner<ControllerEvent | 'tick', NewsLine>
+  readonly #outages = new OutageRecorder()
 
   /** `nodes` are the ids of all NameNodes of the nameservice. */
   constructor(
@@ -58,7 +60,7 @@ export class EventSender {
   send(details: CoreEvent): void {
     const { nameserviceId, namenodeId } = this.#identity
     const at = this.#runtime.clock.wallTime()
-    const event: ControllerEvent = { at, nameserviceId, namenodeId, ...details }
+    const event = this.#outages.record({ at, nameserviceId, namenodeId, ...details })
     this.#logger[logLevelOf(event)]({ event }, describeEvent(event))
     for (const listener of this.#listeners) {
       try {

@@ -115,7 +115,7 @@ for (const [name, setup] of Object.entries(RELEASES)) {
       onTestFinished(begin.newUsers('nn2'))
       await expectStall('nn2 is active, but has served no client')
       const { stdout } = await cluster.baton('explain', [])
-      expect(stdout).toContain(`nn1 had stalled: ${SENTENCES.groupLookups}`)
+      expect(stdout).toMatch(RegExp(`nn1 had stalled since .*: ${SENTENCES.groupLookups}`))
     })
   })
 }

@@ -1,7 +1,8 @@
 import { durationText } from '@baton/runtime'
-import type { ControllerEvent, EventKind } from '../events.ts'
-import { methodsThatActed } from '../fencing/fence-results.ts'
+import { timeOfDay, type ControllerEvent, type EventKind } from '../events.ts'
+import { HOST_IS_SILENT, methodsThatActed } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
+import { find } from './change-cause.ts'
 import { isServingAgain } from './role-changes.ts'
 import type { RoleChange, WithoutActive } from './role-changes.ts'
 
@@ -16,6 +17,7 @@ export function describeChange(change: RoleChange): string {
       ? []
       : [`No NameNode was active for ${withoutActiveText(withoutActive)}`]),
     ...explainEstimate(change),
+    ...[describeClientWait(change) ?? []].flat(),
   ]
   return [`${describeOutcome(change)}: ${why}`, ...more].join('. ')
 }
@@ -30,6 +32,23 @@ function explainEstimate({ from, events, withoutActive }: RoleChange): readonly 
     `The lock outlives a failed host by the session timeout of ${durationText(sessionTimeoutMs)}`,
     ...(disconnectedMs === 0 ? [] : [gap]),
   ]
+}
+
+/** The default of `ipc.client.rpc-timeout.ms` since Hadoop 3.4. Earlier clients wait until TCP gives up. */
+const CLIENT_WAIT_MS = 120_000
+
+/** Says how long applications may wait after a takeover from a host that resets no connection. */
+export function describeClientWait(change: RoleChange): string | undefined {
+  const { from, to, endedAt, fencedBy, events } = change
+  const asked = events.findLast(event => event.kind === 'gracefulFenceEnded')
+  if (from === to || endedAt === undefined || fencedBy === undefined) return undefined
+  const hasAnswered =
+    fencedBy.startsWith('sshfence') ||
+    asked?.cause?.includes('ECONNREFUSED') ||
+    find(events, 'electionLeft', from)
+  if (hasAnswered && asked?.cause !== HOST_IS_SILENT) return undefined
+  const until = timeOfDay(endedAt + CLIENT_WAIT_MS)
+  return `Applications without the client agent do not notice a silent host, and may wait for ${from} for two more minutes (until ${until}), or for 16 minutes before Hadoop 3.4`
 }
 
 /** Names every method that has acted on the old active NameNode. Undefined if none has. */

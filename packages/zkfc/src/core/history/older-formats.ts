@@ -9,6 +9,7 @@ import type { ControllerEvent, FailureKind } from '../events.ts'
 import { LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
 import type { Pause } from '../pause-requests.ts'
+import { OutageRecorder } from './outage-recorder.ts'
 
 const CALLED_OFF = 'killed because the failover was called off'
 
@@ -56,6 +57,17 @@ export function creditLease(events: readonly ControllerEvent[]): readonly Contro
     const lease = { ...event.attempt, method: LEASE_METHOD, ok: true, cause, output: '' }
     const isRecorded = rest.some(one => one.attempt.method === LEASE_METHOD)
     return (isRecorded ? [canceled] : [lease, canceled]).map(attempt => ({ ...event, attempt }))
+  })
+}
+
+/** Controllers before release 0.7 recorded no outages, so this replays their events. */
+export function addOutages(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
+  const recorders = new Map<string, OutageRecorder>()
+  return events.map(event => {
+    const key = `${event.nameserviceId} ${event.namenodeId}`
+    const recorder = recorders.get(key) ?? new OutageRecorder()
+    recorders.set(key, recorder)
+    return recorder.record(event)
   })
 }
 

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { alreadyActive } from '../events.ts'
+import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
 import { describeChange } from './describe-change.ts'
+import { addOutages } from './older-formats.ts'
 import { roleChanges } from './role-changes.ts'
 import { whyNot } from './why-not.ts'
 
@@ -339,7 +341,8 @@ const CASES = [
     [
       FIRST,
       'nn2 took over from nn1: the controller of nn1 froze it: nobody ' +
-        'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for between 17.5 s and 21.0 s',
+        'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for between 17.5 s and 21.0 s. ' +
+        'Applications without the client agent do not notice a silent host, and may wait for nn1 for two more minutes (until 00:03:11 UTC), or for 16 minutes before Hadoop 3.4',
     ],
     undefined,
   ],
@@ -645,4 +648,75 @@ test('controllers that fail in turn make one change, also if the loser notices t
     [11_300, 'nn2', 'failoverEnded', { ok: true, steps: [] }],
   ]
   expect(roleChanges(buildEvents(rows), NODES).map(({ endedAt }) => endedAt)).toEqual([10, 11_300])
+})
+
+const BUSY_SINCE_10_S = [22_000, 'nn1', 'silenceJudged', { ...SILENCE, silentMs: 12_000 }]
+const NOT_RESPONDING = { from: 'healthy', to: 'notResponding', cause: SILENT }
+const FROZEN = [60_000, 'nn1', 'leaseChanged', CUT_OFF]
+const takeover = (stepDown = { ok: true }, method = 'lease') => [
+  [61_000, 'nn2', 'lockAcquired'],
+  [61_001, 'nn2', 'breadcrumbRead', { own: false, names: NN1 }],
+  [66_000, 'nn2', 'gracefulFenceEnded', { target: NN1, ...stepDown }],
+  ...(stepDown.ok ? [] : [[67_000, 'nn2', 'fencingAttempt', attempt(method, true, 'done')]]),
+  [70_000, 'nn2', 'activationEnded', { outcome: 'active' }],
+  [70_000, 'nn2', 'failoverEnded', { ok: true, steps: [], from: NN1 }],
+]
+
+test.each([
+  [
+    'a silence that the health check reports before a freeze',
+    [[55_000, 'nn1', 'healthChanged', { ...NOT_RESPONDING, silentMs: 45_000 }], FROZEN],
+    `nn1 did not respond: ${SILENT}`,
+    60_000,
+  ],
+  ['a silence that goes on at a freeze', [BUSY_SINCE_10_S, FROZEN], 'nn1 did not respond', 60_000],
+  [
+    'a silence that an operator ends',
+    [
+      BUSY_SINCE_10_S,
+      [50_000, 'nn2', 'gracefulFailoverRequested', { caller: 'ann' }],
+      [50_001, 'nn1', 'cedeRequested', { periodMs: 10_000, caller: 'hdfs' }],
+      [50_002, 'nn1', 'standbyStarted'],
+    ],
+    'nn1 did not respond; then ann asked for a failover to nn2',
+    60_000,
+  ],
+  [
+    'a freeze after a silence that has ended',
+    [BUSY_SINCE_10_S, [30_000, 'nn1', 'silenceEnded', { silentMs: 20_000 }], FROZEN],
+    'the controller of nn1 froze it: nobody answers',
+    13_500,
+  ],
+  [
+    'a freeze that silences the NameNode',
+    [FROZEN, [60_900, 'nn1', 'healthChanged', { ...NOT_RESPONDING, silentMs: 1_900 }]],
+    'the controller of nn1 froze it: nobody answers',
+    13_500,
+  ],
+  [
+    'a standstill that the health check has noticed too',
+    [
+      [55_000, 'nn1', 'healthChanged', { ...NOT_RESPONDING, silentMs: 46_000 }],
+      [60_000, 'nn1', 'decision', { text: '', standstillMs: 50_000 }],
+    ],
+    'nn1 stood still for 50.0 s, as in a garbage collection',
+    60_000,
+  ],
+])('the history gives the first cause and the whole outage for %s', (_, rows, why, durationMs) => {
+  const events = buildEvents([...NN1_ACTIVE, ...rows, ...takeover()])
+  // A record needs none of the earlier events, which the event file may have dropped.
+  const recorded = addOutages(events).filter(({ kind }) => kind !== 'silenceJudged')
+  for (const stored of [events, recorded]) {
+    expect(roleChanges(stored, NODES).at(-1)).toMatchObject({ why, withoutActive: { durationMs } })
+  }
+})
+
+test.each([
+  [HOST_IS_SILENT, 'lease', true],
+  ['no answer within 5000 ms', 'shell(power-off)', true],
+  ['no answer within 5000 ms', 'sshfence', false],
+  [REFUSED, 'shell(power-off)', false],
+])('after "%s" and %s, a warning of waiting applications is %s', (cause, method, isWarned) => {
+  const text = lastChange([...NN1_ACTIVE, ...takeover({ ok: false, cause }, method)])
+  expect(/without the client agent .* \(until 00:03:10 UTC\)/.test(text)).toBe(isWarned)
 })

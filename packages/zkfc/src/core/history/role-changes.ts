@@ -1,9 +1,10 @@
-import { durationText, firstIndex } from '@baton/runtime'
-import type { ControllerEvent, EventKind, EventOf } from '../events.ts'
-import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
+import { firstIndex } from '@baton/runtime'
+import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
 import { updateActions, type AutomaticAction } from './automatic-actions.ts'
-import { creditLease } from './older-formats.ts'
+import { describeCause, find, findOutageStart, isFailedTry } from './change-cause.ts'
+import { addOutages, creditLease } from './older-formats.ts'
+import { isLeaving, showsWasActive } from './outage-recorder.ts'
 import { listStalls, stallIn, withStall } from './stalls.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
@@ -90,27 +91,6 @@ interface Draft {
   readonly isAfterPause?: boolean
 }
 
-/** True if a controller shows by this event that its own NameNode is ceasing to be active. */
-function isLeaving(event: ControllerEvent): boolean {
-  if (event.kind === 'healthChanged') return event.to !== 'healthy'
-  if (event.kind === 'cedeRequested') return event.periodMs > 0
-  if (event.kind === 'controllerStopping') return event.mode === 'handOver'
-  return event.kind === 'electionLeft' || showsWasActive(event)
-}
-
-/** True for an event that only the controller of an active NameNode records. */
-function showsWasActive(event: ControllerEvent): boolean {
-  const isKill = event.kind === 'silenceJudged' && event.isEnded
-  return event.kind === 'lockLost' || isFrozen(event) || isKill || isResignation(event)
-}
-
-/** True if the NameNode steps down because its JVM has stood still. */
-function isResignation(
-  event: ControllerEvent,
-): event is EventOf<'decision'> & { standstillMs: number } {
-  return event.kind === 'decision' && event.standstillMs !== undefined
-}
-
 /**
  * The kinds of event that can be the first sign of a failover. They are ignored if the active
  * NameNode does not change afterwards.
@@ -144,7 +124,7 @@ export function roleChanges(
   const finders = new Map<string, ChangeFinder>()
   const starts = events.filter(event => event.kind === 'controllerStarted')
   const staleLocks = staleLocksIn(events, nodes)
-  for (const event of creditLease(events)) {
+  for (const event of addOutages(creditLease(events))) {
     if (staleLocks.has(event) || stallIn(event) !== undefined) continue
     const { nameserviceId } = event
     const finder = finders.get(nameserviceId) ?? new ChangeFinder(nodes, starts)
@@ -468,65 +448,6 @@ function isJustWritten(events: readonly ControllerEvent[], read: ControllerEvent
   return events.slice(0, events.indexOf(read)).some(({ kind }) => kind === 'breadcrumbWritten')
 }
 
-function isFailedTry(event: ControllerEvent): boolean {
-  return event.kind === 'retryScheduled'
-}
-
-/** Finds the first event of a kind. With `by`, only the controller of that NameNode counts. */
-function find<K extends EventKind>(
-  events: readonly ControllerEvent[],
-  kind: K,
-  by?: string,
-): EventOf<K> | undefined {
-  const found = events.find(one => one.kind === kind && (by === undefined || one.namenodeId === by))
-  return found as EventOf<K> | undefined
-}
-
-/**
- * Describes why the active NameNode changed. The cause is a failover request if there was one.
- * Otherwise it is what the old active NameNode's controller observed.
- */
-function describeCause(
-  events: readonly ControllerEvent[],
-  from: string | undefined,
-  to: string | undefined,
-): string {
-  const because = (cause: string | undefined): string => (cause === undefined ? '' : `: ${cause}`)
-  const still = events.find(isResignation)
-  if (still !== undefined) {
-    return `${still.namenodeId} stood still for ${durationText(still.standstillMs)}, as in a garbage collection`
-  }
-  const request = find(events, 'gracefulFailoverRequested')
-  if (request !== undefined) {
-    const ended = find(events, 'gracefulFailoverEnded')
-    // A failover request can time out while the old active is slow to step down. If the role moved
-    // anyway, the request is not described as failed.
-    const isMoved = to === request.namenodeId && !events.some(isFailedTry)
-    const failed = ended?.ok === false && !isMoved ? `, which failed${because(ended.cause)}` : ''
-    const reason = request.reason === undefined ? '' : ` (${request.reason})`
-    return `${request.caller} asked for a failover to ${request.namenodeId}${reason}${failed}`
-  }
-  const cede = find(events, 'cedeRequested')
-  if (cede !== undefined) return `${cede.caller} asked ${cede.namenodeId} to step down`
-  const stop = find(events, 'controllerStopping')
-  if (stop !== undefined) return `the controller of ${stop.namenodeId} was stopped`
-  if (from === undefined) return 'no NameNode was active'
-  const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
-  if (frozen !== undefined) return `the controller of ${from} froze it${because(frozen.cause)}`
-  const health = find(events, 'healthChanged', from)
-  if (health !== undefined && health.to !== 'healthy') {
-    const word = health.to === 'unhealthy' ? 'said that it is unhealthy' : 'did not respond'
-    return `${from} ${word}${because(health.cause)}`
-  }
-  const mismatch = find(events, 'stateMismatch', from)
-  const askedAt = find(events, 'gracefulFenceStarted')?.at ?? Infinity
-  if (mismatch !== undefined && mismatch.at <= askedAt)
-    return `${from} reported ${mismatch.reported} by itself`
-  const lost = find(events, 'lockLost', from)
-  if (lost !== undefined) return `the controller of ${from} lost the lock${because(lost.cause)}`
-  return lockFree(events, from, to)
-}
-
 /** Returns a note if a pause has delayed this failover, or else an empty string. */
 function heldBack(
   { events, isAfterPause }: Draft,
@@ -542,38 +463,6 @@ function heldBack(
   return isAfterPause ? '; a pause had just ended, during which no NameNode is made active' : ''
 }
 
-/**
- * Describes why the active NameNode changed when its own controller recorded no cause. The text is
- * based on what the other controllers saw of the lock, the breadcrumb and the fencing.
- */
-function lockFree(
-  events: readonly ControllerEvent[],
-  from: string,
-  to: string | undefined,
-): string {
-  const crumb = find(events, 'breadcrumbRead')
-  if (crumb === undefined) {
-    const absence = `the controller of ${from} was away`
-    if (to !== undefined && to !== from) return `another NameNode took over while ${absence}`
-    // During a pause, a controller may get the lock and release it without activating its NameNode.
-    const other = events.find(
-      event => event.kind === 'lockAcquired' && event.namenodeId !== from,
-    )?.namenodeId
-    return other === undefined
-      ? absence
-      : `${absence}, and the controller of ${other} took the lock but did not make ${other} active`
-  }
-  if (crumb.own && crumb.namenodeId === from)
-    return `the controller of ${from} was away, and ${from} had to become active again`
-  const freed = `the controller of ${from} released the lock`
-  if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
-  const asked = find(events, 'gracefulFenceEnded')
-  if (asked?.cause === HOST_IS_SILENT) return `the host of ${from} was down or cut off`
-  const answer = asked?.ok === true ? 'did' : `did not: ${asked?.cause}`
-  const answered = asked === undefined ? '' : `; ${from} was asked to step down, and ${answer}`
-  return `${freed}, died or was cut off${answered}`
-}
-
 /** A script that succeeds after the lease has expired does not get the credit. */
 function findFencingMethod(events: readonly ControllerEvent[], of?: string): string | undefined {
   const attempts = events.filter(event => event.kind === 'fencingAttempt')
@@ -582,16 +471,12 @@ function findFencingMethod(events: readonly ControllerEvent[], of?: string): str
   return methods.includes(LEASE_METHOD) ? LEASE_METHOD : methods.at(-1)
 }
 
-function isFrozen(event: ControllerEvent): boolean {
-  return event.kind === 'leaseChanged' && event.what === 'frozen'
-}
-
 export function isServingAgain(event: ControllerEvent): boolean {
   if (event.kind === 'leaseChanged') return event.what === 'thawed'
   return event.kind === 'activationEnded' && event.outcome === 'active'
 }
 
-interface Outage {
+interface OutageFacts {
   readonly from: string | undefined
   readonly to: string | undefined
   /**
@@ -609,7 +494,7 @@ interface Outage {
  */
 function measureOutage(
   events: readonly ControllerEvent[],
-  { from, to, seenAt, isUnseen }: Outage,
+  { from, to, seenAt, isUnseen }: OutageFacts,
 ): WithoutActive | undefined {
   const end = events.findLast(isServingAgain)
   // After a restart of the whole cluster, for example, only the first event bounds the start.
@@ -636,72 +521,4 @@ function withEstimate(outage: WithoutActive, { beforeLock, events }: Draft): Wit
   const { estimateMs, sessionTimeoutMs, disconnectedMs } = beforeLock
   const durationMs = outage.durationMs + estimateMs
   return { ...outage, ifHostFailed: { durationMs, sessionTimeoutMs, disconnectedMs } }
-}
-
-/** When an outage began. */
-export interface OutageStart {
-  readonly at: number
-  /** `least`: it began at `at` or earlier. `most`: it began at `at` or later. */
-  readonly precision: 'exact' | 'least' | 'most'
-  /** With `least`, the earliest time at which it can have begun, if that is known. */
-  readonly earliestAt?: number
-}
-
-/**
- * Finds the start of the outage. It depends on what happened to the old active:
- *
- * - It was frozen: between the last renewal of the lease and the freeze, because the failure of
- *   the network cut off the clients too.
- * - It fell silent: the time of its last answer, or later.
- * - It answered health checks while requests were stuck: the time of the first such request, or
- *   earlier.
- * - Its JVM stood still, and it then stepped down: the start of that standstill, or earlier.
- * - It exited: the time at which its connection ended.
- * - Its own controller sent it to standby: the time of that request, because clients wait during
- *   the step-down.
- * - It stepped down for the next controller: the time of the first request, if it answered that
- *   one. An answer to a later request may come from a restarted NameNode.
- * - None of these is known: some time before the next controller got the lock.
- */
-export function findOutageStart(
-  events: readonly ControllerEvent[],
-  from: string | undefined,
-): OutageStart | undefined {
-  if (from === undefined) return undefined
-  const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
-  if (frozen !== undefined) {
-    return { at: frozen.at, precision: 'least', earliestAt: frozen.at - (frozen.durationMs ?? 0) }
-  }
-  const still = events.find(isResignation)
-  if (still !== undefined) return { at: still.at - still.standstillMs, precision: 'least' }
-  const stuck = events.findLast(e => e.kind === 'silenceJudged' && e.namenodeId === from)
-  if (stuck?.kind === 'silenceJudged' && stuck.isEnded && stuck.of !== 'health') {
-    return { at: stuck.at - stuck.silentMs, precision: 'least' }
-  }
-  // Ignore the first health result after a controller's start. It does not show when the NameNode
-  // failed, which may have been long before the controller started.
-  const health = events.find(
-    (event): event is EventOf<'healthChanged'> =>
-      event.kind === 'healthChanged' && event.namenodeId === from && event.from !== 'initializing',
-  )
-  if (health?.to === 'notResponding') {
-    if (health.silentMs !== undefined) return { at: health.at - health.silentMs, precision: 'most' }
-    const ended = find(events, 'healthConnectionEnded', from)
-    if (ended?.silentMs !== undefined) return { at: ended.at - ended.silentMs, precision: 'most' }
-    if (ended !== undefined) return { at: ended.at, precision: 'exact' }
-  }
-  const stepped = find(events, 'standbyEnded', from)
-  const asked = find(events, 'standbyStarted', from)
-  const free = find(events, 'lockAcquired')
-  if (asked !== undefined && asked.at <= (free?.at ?? Infinity)) {
-    return { at: asked.at, precision: stepped?.ok === true ? 'exact' : 'most' }
-  }
-  const said = stepped?.ok === true ? stepped : find(events, 'gracefulFenceEnded')
-  if (said?.ok === true) {
-    return {
-      at: Math.min(said.at, find(events, 'gracefulFenceStarted')?.at ?? said.at),
-      precision: 'exact',
-    }
-  }
-  return free && { at: free.at, precision: 'least' }
 }

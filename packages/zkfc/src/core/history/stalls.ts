@@ -1,5 +1,5 @@
 import { ageText } from '@baton/runtime'
-import type { ControllerEvent, StallRecord } from '../events.ts'
+import { timeOfDay, type ControllerEvent, type StallRecord } from '../events.ts'
 
 /** One stall in the history. */
 export interface PastStall extends Pick<StallRecord, 'cause' | 'why' | 'advice' | 'durationMs'> {
@@ -54,5 +54,6 @@ export function withStall<
   )
   if (stall === undefined) return change
   const isOver = stall.end !== 'open' && at > stall.atMs + stall.durationMs + END_MS_MAX
-  return isOver ? change : { ...change, why: `${change.why}; ${from} had stalled: ${stall.why}` }
+  const stalled = `${from} had stalled since ${timeOfDay(stall.atMs)}: ${stall.why}`
+  return isOver ? change : { ...change, why: `${change.why}; ${stalled}` }
 }
