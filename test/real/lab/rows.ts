@@ -53,6 +53,11 @@ const UNREACHABLE = {
   'other-group': 'the NameNode and its controller run with different groups',
 }
 
+const CAUTIOUS = {
+  'under the cautious settings with the lease': 'variant=cautious fencing=true',
+  'under the cautious settings without the lease': 'variant=cautious-without-lease',
+}
+
 export const ROWS: readonly Row[] = [
   row(
     'the active NameNode stops reaching the JournalNodes while changes wait',
@@ -332,6 +337,20 @@ export const ROWS: readonly Row[] = [
     'failover=required within=70 old=survives hadoop=fails-over',
     'collect nn1 60,60,60',
   ),
+  ...Object.entries(CAUTIOUS).flatMap(([name, setup]) => [
+    row(
+      `the active NameNode pauses for one garbage collection of 58 s, ${name}`,
+      `${CROWD} ${setup}`,
+      'failover=required within=68 old=survives hadoop=fails-over',
+      'collect nn1 58',
+    ),
+    row(
+      `the active NameNode holds its lock for 55 s, ${name}`,
+      `${CROWD} ${setup}`,
+      'failover=never',
+      'for 55s: lock nn1; for 5s: wait',
+    ),
+  ]),
   row(
     'a disk that holds only a metrics file is frozen for 30 s while clients read',
     `${SHARED} variant=metrics-disk`,

@@ -9,6 +9,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
+import { readCautiousSettings } from '../../support/cautious-settings.ts'
 import { mustRun } from '../../support/child.ts'
 import { ROOT } from '../../support/paths.ts'
 import { sampleProperties } from '../../support/site.ts'
@@ -66,6 +67,10 @@ export const VARIANTS: Readonly<Record<string, (hosts: Hosts) => Special | Promi
     await mustRun(['cc', '-shared', '-fPIC', ...headers, '-o', agent, source])
     return { ...TROUBLED, javaFlags: [`-agentpath:${agent}`] }
   },
+
+  /** The manual's two blocks of cautious settings. */
+  cautious: hosts => cautious(hosts, 0),
+  'cautious-without-lease': hosts => cautious(hosts, 1),
 
   'rare-tailing': () => ({ ...TROUBLED, hdfs: { 'dfs.ha.tail-edits.period': '3600s' } }),
 
@@ -133,6 +138,10 @@ export const VARIANTS: Readonly<Record<string, (hosts: Hosts) => Special | Promi
     formatClass: 'org.apache.hadoop.hdfs.server.namenode.FormatWithFiles',
     javaFlags: ['-Xms600m', '-Xmx600m'],
   }),
+}
+
+async function cautious(hosts: Hosts, block: number): Promise<Special> {
+  return { ...(await VARIANTS['long-collections'](hosts)), hdfs: readCautiousSettings()[block] }
 }
 
 /** Returns a launcher with one command prefix for nn1, and one for all controllers. */

@@ -52,8 +52,8 @@ function forecast({ kind, conf, from, to, victims, killsOnHang }: DrillPlan): Fo
   const { hungLimitMs } = ZKFC_KEYS
   const isHungLimitSet = conf.getTrimmed(hungLimitMs.key) !== undefined
   const keys = { ...conf.readAll({ hungLimitMs, healthTimeoutMs }), isHungLimitSet }
-  const hungMs = limitsOfHang(keys).heldLimitMs
-  const isKilledAsHung = killsOnHang && hungMs > 0
+  const { heldLimitMs: hungMs, killsHung } = limitsOfHang(keys)
+  const isKilledAsHung = killsOnHang && killsHung
   const replaced = `Expect ${from} to be killed, by fencing or by its own controller, when ${to} replaces it`
   const action = `freeze ${whom}`
   const forecasts: Readonly<Record<ClusterDrillKind, Forecast>> = {

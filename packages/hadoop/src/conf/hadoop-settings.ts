@@ -81,7 +81,7 @@ export const CONTROLLER_KEYS = {
   healthTimeoutMs: noted(
     hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
     'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails).' +
-      " A garbage collection always gets this time plus `dfs.ha.zkfc.nn.http.timeout.ms`, because Hadoop's" +
+      " A NameNode whose web port is silent too gets this time plus `dfs.ha.zkfc.nn.http.timeout.ms`, because Hadoop's" +
       ' controller waits that long for a thread dump',
   ),
   connectTimeoutMs: hadoop('ipc.client.connect.timeout', ms(1)),

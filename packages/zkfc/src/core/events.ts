@@ -97,6 +97,8 @@ export interface EventDetails {
     readonly threads: readonly string[]
     /** Present while somebody else holds the NameNode: how much longer the controller waits. */
     readonly heldLeftMs?: number
+    /** Present if the operator has switched off the kill of a hung NameNode. */
+    readonly isKillOff?: true
   }
   /** The NameNode answers again, after `silentMs`. */
   silenceEnded: { readonly silentMs: number }
@@ -483,7 +485,9 @@ export const HANG_PROOFS = {
   deadlock: 'its threads are deadlocked, and requests are waiting for them',
 } as const
 
-function hangs(proof: string, { isEnded, heldLeftMs }: Silence): string {
+function hangs(proof: string, { isEnded, heldLeftMs, isKillOff }: Silence): string {
+  if (isKillOff)
+    return `It hangs, and is not killed because baton.zkfc.hung-namenode.limit.ms is 0: ${proof}`
   if (heldLeftMs !== undefined) {
     return `It has another ${seconds(heldLeftMs)} to continue, as after a dump or a snapshot: ${proof}`
   }

@@ -141,6 +141,8 @@ export type ProgressInput =
       /** The other controllers' answers, if the sample is thorough. */
       readonly facts?: Facts
     }
+  /** Whether the web port gave no answer in time. A refusal is an answer. */
+  | { readonly kind: 'webPortChecked'; readonly id: number; readonly isSilent: boolean }
   /** A sample from the web port. `sample` is undefined if the port did not answer. */
   | {
       readonly kind: 'progressSampled'
@@ -286,6 +288,7 @@ export type Effect =
   | { readonly kind: 'closeHealth' }
   /** Sends the NameNode a request that needs the namespace lock. */
   | { readonly kind: 'askNamespace'; readonly id: number }
+  | { readonly kind: 'checkWebPort'; readonly id: number }
   | {
       readonly kind: 'sampleProcess'
       readonly id: number

@@ -42,6 +42,8 @@ export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
    * NameNode that is making progress.
    */
   readonly isNewActiveTimeoutSet: boolean
+  /** False if the operator has switched off the kill of a hung NameNode, and the attach to its JVM. */
+  readonly killsHung: boolean
   /** Takes the place of `hungLimitMs` for a NameNode that somebody else holds. */
   readonly heldLimitMs: number
   /** The lease time, or 0 if the lease is turned off or the JournalNodes are not known. */

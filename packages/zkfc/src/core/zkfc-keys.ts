@@ -16,6 +16,8 @@ const lease: ValueType<number> = {
   },
 }
 
+const HUNG_LIMIT_MS = 12_000
+
 export const ZKFC_KEYS = {
   leaseMs: row('baton.zkfc.lease.ms', lease, 4000, {
     since: '0.2',
@@ -23,11 +25,11 @@ export const ZKFC_KEYS = {
       'The controller freezes an active NameNode that is cut off within this time, so another' +
       ' can take over without fencing. 0: never',
   }),
-  hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000, {
+  hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), HUNG_LIMIT_MS, {
     since: '0.2',
     reason:
       'The controller kills an active NameNode that provably hangs this long. Unless this key is' +
-      ' set, a suspended one gets the health timeout. 0: only that timeout applies',
+      ' set, a suspended one gets the health timeout. 0: it kills none, and waits for a busy one as usual',
   }),
   busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000, {
     since: '0.2',
@@ -117,11 +119,18 @@ export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
 
 /**
  * A hung NameNode is killed well before the health timeout expires, so that it needs no fencing. One
- * that somebody else holds gets that whole timeout, unless the operator has set the limit.
+ * that somebody else holds gets that whole timeout, unless the operator has set a shorter limit. A
+ * limit of 0 switches off only the kill: the controller still observes and reports a hang.
  */
 export function limitsOfHang(
   keys: Record<'hungLimitMs' | 'healthTimeoutMs', number> & { readonly isHungLimitSet: boolean },
-): Record<'hungLimitMs' | 'heldLimitMs', number> {
-  const hungLimitMs = Math.min(keys.hungLimitMs, keys.healthTimeoutMs * 0.8)
-  return { hungLimitMs, heldLimitMs: keys.isHungLimitSet ? hungLimitMs : keys.healthTimeoutMs }
+): Record<'hungLimitMs' | 'heldLimitMs', number> & { readonly killsHung: boolean } {
+  const { healthTimeoutMs } = keys
+  const killsHung = keys.hungLimitMs > 0
+  const limitMs = killsHung ? keys.hungLimitMs : HUNG_LIMIT_MS
+  return {
+    killsHung,
+    hungLimitMs: Math.min(limitMs, healthTimeoutMs * 0.8),
+    heldLimitMs: Math.min(killsHung && keys.isHungLimitSet ? limitMs : Infinity, healthTimeoutMs),
+  }
 }

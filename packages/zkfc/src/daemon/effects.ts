@@ -21,6 +21,7 @@ const CARRY_OUT: Carriers = {
   checkHealth: (p, e) => p.nameNode.checkHealth(e.id),
   closeHealth: p => p.nameNode.closeHealth(),
   askNamespace: (p, e) => p.nameNode.askNamespace(e.id),
+  checkWebPort: (p, e) => void p.process.checkWebPort(e.id),
   sampleProcess: (p, e) => void p.process.sample(e),
   killProcess: (p, e) => p.process.end(e.identity),
   openSession: (p, e) => p.zk.open(e.handle, e.resume ? p.start.resume : undefined),

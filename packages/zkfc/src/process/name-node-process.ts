@@ -135,7 +135,7 @@ export class NameNodeProcess {
           'failover needs a working fencing method if this host is lost or the NameNode hangs',
       )
     }
-    if (identity === undefined || config.hungLimitMs === 0) return
+    if (identity === undefined) return
     if ((await localProcesses.sample?.(identity, false)) !== undefined) return
     this.#warn(
       `cannot watch the NameNode's process: the statistics in /proc/${identity.pid} are not ` +
@@ -255,6 +255,11 @@ export class NameNodeProcess {
   async sampleProgress({ id, withThreads }: { id: number; withThreads?: true }): Promise<void> {
     const { web, step } = this.#options
     step({ kind: 'progressSampled', id, sample: await fetchProgress(web, withThreads) })
+  }
+
+  async checkWebPort(id: number): Promise<void> {
+    const { web, step } = this.#options
+    step({ kind: 'webPortChecked', id, isSilent: (await sampleTxid(web)).isWebSilent })
   }
 
   async dumpThreads(): Promise<void> {

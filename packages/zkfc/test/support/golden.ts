@@ -34,8 +34,9 @@ export const SETTINGS: FailoverSettings = {
   connectRetryIntervalMs: 1000,
   sleepAfterDisconnectMs: 1000,
   healthTimeoutMs: 45_000,
-  hungLimitMs: 0,
-  heldLimitMs: 0,
+  killsHung: false,
+  hungLimitMs: 12_000,
+  heldLimitMs: 45_000,
   busyLimitMs: 0,
   connectTimeoutMs: 20_000,
   newActiveTimeoutMs: 60_000,
@@ -52,7 +53,7 @@ export const SETTINGS: FailoverSettings = {
   journalNodeCount: 3,
   writeTxnsMs: 20_000,
   threadDumps: true,
-  threadDumpTimeoutMs: 20_000,
+  threadDumpTimeoutMs: 0,
   parentPath: '/hadoop-ha/ns',
   lockPath: '/hadoop-ha/ns/ActiveStandbyElectorLock',
 }
@@ -104,6 +105,9 @@ function stopId({ shutdown: { state } }: ZkFailoverController, phase: string): n
   return state.phase === phase ? state.id : 0
 }
 
+/** The routine samples would fill every file. `progress-watch.test.ts` tests them. */
+const SAMPLING = /^(askNamespace|sampleProcess)\b/
+
 export class Player {
   readonly core: ZkFailoverController
   readonly #steps: { input: Input; now: number; printed: string }[] = []
@@ -150,7 +154,7 @@ export class Player {
     const input: Input = this.heardMs === undefined ? timed : { ...timed, heardMs: this.heardMs }
     const printed = this.core.step(input, this.now).map((effect: Effect) => printEffect(effect))
     this.#steps.push({ input, now: this.now, printed: printed.join('\n') })
-    return printed
+    return printed.filter(line => !SAMPLING.test(line))
   }
 
   /**

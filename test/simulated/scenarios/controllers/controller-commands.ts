@@ -1,8 +1,8 @@
 import { ZooKeeper } from '@baton/client'
 import { ZKFCProtocol } from '@baton/hadoop'
 import { describeEvent, znodeData } from '@baton/zkfc'
-import { readFileSync } from 'node:fs'
 import { PARENT, RPC_PORT, ZKFC_PORT } from '../../worlds/controllers/cluster-conf.ts'
+import { readCautiousSettings } from '../../../support/cautious-settings.ts'
 import { Cluster } from '../../worlds/controllers/cluster.ts'
 import { collectGarbage } from '../../worlds/controllers/jvm.ts'
 import { formatZkMain } from '../../worlds/controllers/programs.ts'
@@ -27,7 +27,7 @@ export async function openControllers(text) {
     nodes: text.includes('\nThere are three NameNodes.\n') ? ['nn1', 'nn2', 'nn3'] : ['nn1', 'nn2'],
     entries: [
       ['dfs.ha.nn.not-become-active-in-safemode', 'false'],
-      ...(isCautious ? readCautiousSettings() : []),
+      ...(isCautious ? Object.entries(readCautiousSettings()[1]) : []),
     ],
     first: 'nn1',
     hasJvms: text.includes('\nThe NameNodes have JVMs.\n'),
@@ -107,12 +107,6 @@ export async function openControllers(text) {
     },
   }
   return { told, commands, end: () => cluster.end(), dispose: () => cluster.dispose() }
-}
-
-/** The path is relative to the working directory, because this file also runs from a bundle. */
-function readCautiousSettings() {
-  const page = readFileSync('deploy/failover.md', 'utf8')
-  return [...page.matchAll(/<name>(.+)<\/name><value>(.+)<\/value>/g)].map(found => found.slice(1))
 }
 
 const ASK_OPTIONS = { rpcTimeoutMs: 60_000 }

@@ -12,6 +12,9 @@ export const ZOOKEEPER_PORT = 2181
 export const RPC_PORT = 8020
 export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
+export const HEALTH_TIMEOUT_MS = 4000
+/** How long Hadoop's controller would wait for a thread dump, in the runs with web ports. */
+export const DUMP_TIMEOUT_MS = 5000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
 export const JOURNAL_TIMEOUT_MS = 3000
@@ -21,7 +24,7 @@ export const JOURNAL_TIMEOUT_MS = 3000
  */
 export const BACK_MS = LEASE_MS / 2 + 500
 /** How long a suspended NameNode keeps its role: the health check timeout. */
-export const HUNG_LIMIT_MS = 4000
+export const HUNG_LIMIT_MS = HEALTH_TIMEOUT_MS
 export const PARENT = `/hadoop-ha/${NAMESERVICE}`
 
 const JOURNAL_CALLS = [
@@ -54,7 +57,7 @@ export function clusterConf(nodes, id, entries = []) {
     ['dfs.ha.nn.not-become-active-in-safemode', 'true'],
     ['ha.zookeeper.quorum', 'zk:2181'],
     ['ha.zookeeper.session-timeout.ms', String(SESSION_TIMEOUT_MS)],
-    ['ha.health-monitor.rpc-timeout.ms', '4000'],
+    ['ha.health-monitor.rpc-timeout.ms', String(HEALTH_TIMEOUT_MS)],
     ['ha.failover-controller.graceful-fence.rpc-timeout.ms', '1000'],
     ['ha.failover-controller.new-active.rpc-timeout.ms', '4000'],
     ['ipc.client.connect.timeout', '2000'],
@@ -73,8 +76,21 @@ export function clusterConf(nodes, id, entries = []) {
 /** Opens the web ports, and gives a JVM that collects garbage 5 s beyond the health timeout. */
 export const jvmEntries = nodes => [
   ...nodes.map(node => [`dfs.namenode.http-address.${NAMESERVICE}.${node}`, `${node}:9870`]),
-  ['dfs.ha.zkfc.nn.http.timeout.ms', '5000'],
+  ['dfs.ha.zkfc.nn.http.timeout.ms', String(DUMP_TIMEOUT_MS)],
 ]
+
+/** Each key that switches an action of the controller, with the value that most runs do not have. */
+export const SWITCHES = {
+  'baton.zkfc.hung-namenode.limit.ms': '0',
+  'baton.zkfc.busy-namenode.limit.ms': '0',
+  'baton.zkfc.handover.after.ms': '0',
+  'baton.zkfc.roll-edits': 'true',
+  'baton.zkfc.thread-dump.bytes.max': '0',
+  'baton.zkfc.process-evidence.limit.ms': '0',
+  'baton.zkfc.fence-dead-process': 'true',
+  'baton.zkfc.fencing-rehearsal.interval.ms': '0',
+  'baton.fencing.rehearsals.enabled': 'false',
+}
 
 export const ZOO_CFG = [
   'dataDir=/data',

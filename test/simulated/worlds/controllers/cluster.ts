@@ -9,6 +9,7 @@ import { clusterConf, jvmEntries, RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { whyNotConverged } from './convergence.ts'
 import { runFence, SSH_LOGIN } from './fences.ts'
 import { GentleFencingChecker } from './gentle-fencing.ts'
+import { PatienceChecker } from './patience.ts'
 import { PausedChecker } from './paused.ts'
 import { readFinalLog } from './final-log.ts'
 import { epochOn, JOURNAL_HOSTS } from './journal-quorum.ts'
@@ -119,6 +120,7 @@ export class Cluster {
       new JustifiedKillChecker(violation, this),
       new GentleFencingChecker(violation, this),
       new LockOwnerChecker(violation),
+      new PatienceChecker(violation, this),
       new PausedChecker(violation, this),
       new KeptRoleChecker(violation, () => this.count('role kept over a restart')),
     ]
@@ -433,6 +435,10 @@ export class Cluster {
     void this.runningControllers.get(id).stop(mode)
   }
   #stopped = new WeakSet()
+
+  isStopping(controllerProcess) {
+    return this.#stopped.has(controllerProcess)
+  }
 
   /**
    * Makes a NameNode accept connections but hold back calls. If it lacks `handlers`, all calls wait.

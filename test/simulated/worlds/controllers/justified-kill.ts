@@ -135,10 +135,11 @@ export class JustifiedKillChecker {
 
   #judge(id, process) {
     this.#noteSuccessors()
+    const mayKillHung = this.#cluster.conf(id).get('baton.zkfc.hung-namenode.limit.ms') !== '0'
     const reasons = {
       replaced: this.#wasReplaced(id, process),
       'cannot write': this.#hasWriteTimedOut(id, process),
-      hung: !this.#isPaused && this.#isHungWithSuccessor(id),
+      hung: mayKillHung && !this.#isPaused && this.#isHungWithSuccessor(id),
     }
     const reason = Object.keys(reasons).find(name => reasons[name])
     if (reason !== undefined) return this.#cluster.count(`justified kill: ${reason}`)

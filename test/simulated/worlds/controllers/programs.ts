@@ -149,6 +149,8 @@ async function orEnd(self, run) {
 function controllerTap(cluster, by, clock) {
   const { sim, lateAnswerMs } = cluster
   const finders = new WeakMap()
+  /** For each connection of health checks, when its pending call was sent, or null. */
+  const healthCalls = new WeakMap()
   const sessions = new SessionAnswers((asked, answered) => {
     cluster.sessions.set(answered, cluster.controllers.get(by).process)
     cluster.observe({ kind: 'sessionAnswered', asked, answered })
@@ -156,6 +158,7 @@ function controllerTap(cluster, by, clock) {
   return {
     onReceive(bytes, link) {
       sessions.onReceive(bytes, link)
+      if (healthCalls.has(link)) healthCalls.set(link, null)
       if (link.local.port !== ZKFC_PORT) return
       const calls = finderOf(finders, link).find(bytes)
       if (calls.includes('cedeActive')) cluster.observe({ kind: 'askedToGo', node: by })
@@ -165,9 +168,17 @@ function controllerTap(cluster, by, clock) {
       // Look only at traffic to a NameNode's RPC port, because a controller's reply to an operator
       // may also contain the names of these calls.
       if (link.remote.port !== RPC_PORT) return
-      for (const call of finderOf(finders, link).find(bytes).filter(isTransition)) {
+      const calls = finderOf(finders, link).find(bytes)
+      if (calls.includes('monitorHealth') || healthCalls.get(link) === null)
+        healthCalls.set(link, sim.now)
+      for (const call of calls.filter(isTransition)) {
         cluster.observe({ kind: 'transitionSent', call, by, to: hostOf(sim, link.remote.host) })
       }
+    },
+    onLeave(link) {
+      const askedMs = healthCalls.get(link)
+      healthCalls.delete(link)
+      if (askedMs) cluster.observe({ kind: 'healthCallAbandoned', node: by, askedMs })
     },
     onClose({ kind }, link) {
       if (kind !== 'reset' || link.local.port === ZKFC_PORT) return
@@ -197,7 +208,7 @@ function nameNodeTap(cluster, node, clock) {
       // Ignore the replies from JournalNodes.
       if (link.local.port !== RPC_PORT) return
       const calls = finderOf(finders, link).find(bytes)
-      needsLock = calls.some(call => call !== 'getServiceStatus')
+      needsLock = calls.some(call => call !== 'getServiceStatus' && call !== 'monitorHealth')
       for (const call of calls) {
         const by = hostOf(cluster.sim, link.remote.host)
         if (isTransition(call)) cluster.observe({ kind: 'transitionReceived', call, by, node })

@@ -14,11 +14,17 @@ export function tapNetwork(network, tap) {
 
 function tapConnection(link, tap) {
   let isClosed = false
+  const leave = proceed => {
+    if (!isClosed) tap.onLeave?.(link)
+    return proceed()
+  }
   return intercept(link, {
     send(proceed, bytes) {
       tap.onSend?.(bytes, link)
       return proceed()
     },
+    close: leave,
+    destroy: leave,
     onData(proceed, bytes) {
       if (tap.drops?.(link)) return
       tap.onReceive?.(bytes, link)
@@ -37,6 +43,7 @@ const CALLS = [
   'transitionToActive',
   'transitionToStandby',
   'getServiceStatus',
+  'monitorHealth',
   'versionRequest',
   'cedeActive',
 ]

@@ -1,4 +1,5 @@
 import { Cluster } from './cluster.ts'
+import { SWITCHES } from './cluster-conf.ts'
 import { CONTROLLER_FAULTS } from './controller-faults.ts'
 import { FENCING_FAULTS } from './fencing-faults.ts'
 import { JVM_FAULTS } from './jvm-faults.ts'
@@ -58,8 +59,13 @@ function withLongOutage(random, sampled) {
 
 function withJvmFaults(random, sampled) {
   const kinds = Object.keys(JVM_FAULTS).filter(() => random.chance(0.15))
-  const isBlind = sampled.isBlind && !kinds.includes('longCollections')
+  const isBlind = sampled.isBlind && (!kinds.includes('longCollections') || random.chance(0.3))
   return { ...sampled, kinds: [...sampled.kinds, ...kinds], isBlind }
+}
+
+/** Half of the runs change some switches. `lease` is drawn apart from them. */
+function sampleSwitches(random) {
+  return random.chance(0.5) ? Object.keys(SWITCHES).filter(() => random.chance(0.4)) : []
 }
 
 /** Makes each fault note that the cluster has been disturbed. */
@@ -111,17 +117,19 @@ export const controllers = {
        */
       isBlind: random.chance(0.5),
     })
-    return withJvmFaults(random.fork('jvm'), sampled)
+    const switches = sampleSwitches(random.fork('switches'))
+    return { ...withJvmFaults(random.fork('jvm'), sampled), switches }
   },
   /**
    * Creates the cluster. Some runs tell the controllers that the shared edits are in a file, so
    * that they fence a NameNode even if its process is proven gone.
    */
-  open: ({ fences, journal, lease, random, ...options }) =>
+  open: ({ fences, journal, lease, random, switches, ...options }) =>
     new Cluster({
       ...options,
       lease,
       entries: [
+        ...switches.map(key => [key, SWITCHES[key]]),
         ...(journal || lease ? [] : FILE_EDITS),
         ...(options.kinds.includes('unreadySuccessor') ? SAFE_MODE_IS_HEALTHY : []),
       ],

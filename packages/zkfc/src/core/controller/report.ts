@@ -126,6 +126,8 @@ export interface SilenceReport {
   readonly isProven: boolean
   /** Present while somebody else holds the NameNode: how much longer it is not killed. */
   readonly heldLeftMs?: number
+  /** Present if the operator has switched off the kill of a hung NameNode. */
+  readonly isKillOff?: true
 }
 
 /** The addresses of a NameNode and its controller, each as `host:port`. */
@@ -327,10 +329,10 @@ function reportSilence(
   atMs: number,
 ): SilenceReport | null {
   if (silence === null) return null
-  const { silentMs, pid, verdict, heldLeftMs } = silence
+  const { silentMs, pid, verdict, heldLeftMs, isKillOff } = silence
   const isProven = Object.hasOwn(HANG_PROOFS, verdict)
-  const held = heldLeftMs !== undefined && { heldLeftMs }
-  return { sinceMs: atMs - silentMs, text: describeSilence(silence), pid, isProven, ...held }
+  const more = { ...(heldLeftMs !== undefined && { heldLeftMs }), ...(isKillOff && { isKillOff }) }
+  return { sinceMs: atMs - silentMs, text: describeSilence(silence), pid, isProven, ...more }
 }
 
 function reportLastFailover(event: EventOf<'failoverEnded'>): LastFailover {

@@ -257,6 +257,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'healthReplied':
       case 'healthCallFailed':
       case 'namespaceAnswered':
+      case 'webPortChecked':
       case 'progressSampled':
         return this.#onHealthNews(this.health.step(input, this.#hangFacts))
       case 'processSampled': {

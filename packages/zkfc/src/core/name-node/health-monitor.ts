@@ -29,6 +29,11 @@ import type { StepContext } from '../step-context.ts'
  * - it is silent for the health timeout, which `ProgressWatch` extends for a NameNode that works;
  * - its process is proven to hang. The controller then kills the process.
  *
+ * After the health timeout, Hadoop's controller waits for a thread dump from the web port before it
+ * leaves the election (`DFSZKFailoverController.getLocalNNThreadDump`). A JVM that stands still gives
+ * none, and so gains `threadDumpTimeoutMs`. This monitor asks the web port at the same moment, and a
+ * silent port earns the same time. That rests on no sample, and no key of Baton's changes it.
+ *
  * "Server too busy" is neither an answer nor an error. The monitor asks again on a new connection,
  * and the silence goes on as if the first call were still in the NameNode's queue.
  *
@@ -71,6 +76,8 @@ interface HealthMonitorState {
   retryAtOnceUntilMs: number
   /** How much the timeout has been extended because the controller itself was stalled. */
   graceMs: number
+  /** Set once the web port was asked in this silence. The NameNode gets until `untilMs`. */
+  webCheck: { readonly id: number; readonly untilMs: number; readonly isSilent: boolean } | null
   /** The kind of the last reported connection failure. A repetition is not reported again. */
   reportedFailure: string
   /**
@@ -152,6 +159,7 @@ export class HealthMonitor implements TransitionListener {
     silentSinceMs: 0,
     retryAtOnceUntilMs: -Infinity,
     graceMs: 0,
+    webCheck: null,
     reportedFailure: '',
     isFrozen: false,
     isRejecting: false,
@@ -201,10 +209,12 @@ export class HealthMonitor implements TransitionListener {
    * edits. Null if no answer is overdue.
    */
   leftMsAt(now: number): number | null {
-    const { phase, health, isFrozen, silentSinceMs } = this.state
+    const { phase, health, isFrozen, silentSinceMs, webCheck } = this.state
     const isOverdue = now - silentSinceMs > 2 * this.#settings.checkIntervalMs
     if (phase === 'off' || health === 'notResponding' || isFrozen || !isOverdue) return null
-    return Math.max(0, Math.round(this.watch.silenceLimitAtMs(silentSinceMs, true) - now))
+    const webMs = webCheck?.untilMs ?? (this.watch.standstillMs > 0 ? this.#webLimitAtMs : 0)
+    const limitMs = Math.max(this.watch.silenceLimitAtMs(silentSinceMs, true), webMs)
+    return Math.max(0, Math.round(limitMs - now))
   }
 
   begin(): void {
@@ -223,6 +233,7 @@ export class HealthMonitor implements TransitionListener {
       const hang = this.watch.step(input, this.#target(facts), facts.isPaused)
       return hang && this.#onHung(hang)
     }
+    if (input.kind === 'webPortChecked') return this.#onWebChecked(input)
     if (input.kind === 'healthConnectionEnded') {
       return input.id === s.connection && s.connection !== 0 ? this.#onEnded(input.how) : undefined
     }
@@ -307,6 +318,8 @@ export class HealthMonitor implements TransitionListener {
   }
 
   #heard(): void {
+    if (this.state.webCheck?.isSilent) this.watch.countAsStandstill()
+    this.state.webCheck = null
     this.state.silentSinceMs = this.#context.now
     this.state.graceMs = 0
     this.state.retryAtOnceUntilMs = -Infinity
@@ -335,11 +348,14 @@ export class HealthMonitor implements TransitionListener {
     if (how === 'refused') return this.#giveUp({ how: 'refused', text })
     if (how === 'login') {
       this.state.silentSinceMs = this.#context.now
+      this.state.webCheck = null
       return this.#connectAfter(this.#settings.connectRetryIntervalMs)
     }
     // This failure does not show whether the NameNode is running, so retry until the health
     // timeout.
-    if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
+    if (this.#context.now >= this.#timeoutAtMs() && !this.#checksWeb()) {
+      return this.#giveUp({ how: 'silence', text })
+    }
     if (how === 'reset' && this.#mayAskAtOnce()) return this.#connectAfter(QUICK_PAUSE_MS)
     return this.#connectAfter(this.#settings.connectRetryIntervalMs)
   }
@@ -375,7 +391,30 @@ export class HealthMonitor implements TransitionListener {
     // The monitor gets no event when a NameNode that was frozen with SIGSTOP continues. So while
     // the NameNode is frozen, the timeout is looked at again after each check interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
-    return this.watch.silenceLimitAtMs(s.silentSinceMs)
+    return Math.max(this.watch.silenceLimitAtMs(s.silentSinceMs), s.webCheck?.untilMs ?? -Infinity)
+  }
+
+  /** When Hadoop's controller gives up at the latest. Its call leaves one interval after an answer. */
+  get #webLimitAtMs(): number {
+    const { checkIntervalMs, healthTimeoutMs, threadDumpTimeoutMs: dumpMs } = this.#settings
+    return this.state.silentSinceMs + healthTimeoutMs + (dumpMs > 0 ? checkIntervalMs + dumpMs : 0)
+  }
+
+  /** Asks the web port, and returns true, if its silence would give the NameNode more time. */
+  #checksWeb(): boolean {
+    const s = this.state
+    const untilMs = this.#webLimitAtMs
+    if (s.webCheck !== null || s.health !== 'healthy' || this.#context.now >= untilMs) return false
+    s.webCheck = { id: this.#context.nextId(), untilMs, isSilent: false }
+    this.#context.emit({ kind: 'checkWebPort', id: s.webCheck.id })
+    return true
+  }
+
+  #onWebChecked({ id, isSilent }: { id: number; isSilent: boolean }): HealthNews | undefined {
+    const s = this.state
+    if (id !== s.webCheck?.id) return undefined
+    s.webCheck = { id, isSilent, untilMs: isSilent ? s.webCheck.untilMs : -Infinity }
+    return isSilent ? undefined : this.#onSilence()
   }
 
   #onEnded(how: 'end' | 'reset' | 'other'): HealthNews | undefined {
@@ -433,10 +472,8 @@ export class HealthMonitor implements TransitionListener {
 
   #onSilence(): HealthNews | undefined {
     const s = this.state
-    if (s.phase === 'connecting' && s.waiting === 0 && this.#context.now < this.#timeoutAtMs()) {
-      return this.#connect()
-    }
-    if (this.#context.now < this.#timeoutAtMs()) {
+    if (this.#context.now < this.#timeoutAtMs() || this.#checksWeb()) {
+      if (s.phase === 'connecting' && s.waiting === 0) return this.#connect()
       s.dueMs = this.#timeoutAtMs()
       return undefined
     }
@@ -480,6 +517,7 @@ export class HealthMonitor implements TransitionListener {
     const s = this.state
     if (s.isFrozen === isFrozen) return
     s.isFrozen = isFrozen
+    s.webCheck = null
     this.watch.forget()
     s.silentSinceMs = this.#context.now
     if (isFrozen || s.waiting === 0) return
@@ -505,6 +543,7 @@ export class HealthMonitor implements TransitionListener {
         ? this.#settings.connectRetryIntervalMs
         : this.#settings.sleepAfterDisconnectMs
     s.phase = 'down'
+    s.webCheck = null
     s.isRejecting = false
     s.overloaded = null
     s.retryAtOnceUntilMs = -Infinity

@@ -4,12 +4,14 @@ import type { NameNodeSample } from './hang-verdict.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import type { Effect, HealthInput, ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import { StepContext } from '../step-context.ts'
+import { limitsOfHang } from '../zkfc-keys.ts'
 
 const IDENTITY: ProcessIdentity = {
   ...{ pid: 42, startTicks: '7', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },
   ports: [8020],
 }
 const SETTLED_MS = 5000
+const STOPPED = { isStopped: true }
 const silent = { health: false, namespace: false }
 
 /** A health monitor with a fake active NameNode that the test controls. */
@@ -21,6 +23,7 @@ class Beside {
   readonly facts = { canFailOver: true, isPaused: false }
   hasSuccessor = true
   isTooBusy = false
+  isWebSilent = false
   readonly texts: string[] = []
   readonly process = {
     identity: IDENTITY,
@@ -39,8 +42,8 @@ class Beside {
   constructor(changed: Partial<typeof SETTINGS> = {}) {
     const settings = {
       ...SETTINGS,
-      hungLimitMs: 12_000,
-      heldLimitMs: 45_000,
+      killsHung: true,
+      threadDumpTimeoutMs: 20_000,
       busyLimitMs: 300_000,
       ...changed,
     }
@@ -92,8 +95,12 @@ class Beside {
     if (kind === 'getStatus') this.#answer('health', { kind: 'statusReplied', id, status })
     if (kind === 'checkHealth') this.#answer('health', { kind: 'healthReplied', id })
     if (kind === 'askNamespace') this.#answer('namespace', { kind: 'namespaceAnswered', id })
-    if (kind !== 'sampleProcess') return
     const seen = this.sample?.(this.now)
+    if (kind === 'checkWebPort') {
+      const isSilent = this.isWebSilent || seen?.isWebSilent === true || seen?.isStopped === true
+      this.#input({ kind: 'webPortChecked', id, isSilent })
+    }
+    if (kind !== 'sampleProcess') return
     const sample = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [], ...seen }
     this.asked.dumps += Number(effect.withThreads)
     this.asked.txids += Number(effect.withTxid)
@@ -341,6 +348,48 @@ describe('the health timeout', () => {
   )
 })
 
+describe("no switch shortens the time that Hadoop's controller gives", () => {
+  test.each([
+    ['its process is idle', {}, () => {}],
+    ['its process cannot be inspected', {}, of => (of.sample = undefined)],
+    ['failovers are paused', {}, of => (of.facts.canFailOver = false)],
+    ['the busy limit is 0', { busyLimitMs: 0 }, of => (of.sample = now => ({ cpuMs: now }))],
+    ['no thread dump is kept', { threadDumps: false }, () => {}],
+    ['it is stopped, and kills are off', { killsHung: false }, of => (of.sample = () => STOPPED)],
+  ])('a NameNode with a silent web port gets 20 s more if %s', (_, settings, arrange) => {
+    beside = Object.assign(new Beside(settings), { answers: silent, isWebSilent: true })
+    arrange(beside)
+    beside.run(65_900)
+    expect(beside.verdicts).toEqual([])
+    beside.run(100)
+    expect([beside.endedAt, ...beside.verdicts]).toEqual([0, 'notResponding: silence @66'])
+  })
+
+  test('an answer in those 20 s ends a standstill, even if the process cannot be inspected', () => {
+    Object.assign(beside, { answers: silent, isWebSilent: true, sample: undefined })
+    beside.run(58_000)
+    expect(beside.monitor.leftMsAt(beside.now)).toBe(8000)
+    beside.goOn()
+    expect([beside.monitor.watch.takeEndedStandstillMs(), ...beside.verdicts]).toEqual([57_000])
+  })
+
+  test('with kills off, a busy NameNode still gets 90 s, and its JVM is never attached to', () => {
+    beside = Object.assign(new Beside({ killsHung: false }), { answers: silent })
+    beside.sample = now => ({ cpuMs: now, deadlock: ['a', 'b'] })
+    beside.run(100_000)
+    expect([beside.asked.dumps, ...beside.verdicts]).toEqual([0, 'notResponding: silence @90'])
+  })
+
+  test.each([
+    [0, { killsHung: false, hungLimitMs: 12_000, heldLimitMs: 45_000 }],
+    [20_000, { killsHung: true, hungLimitMs: 20_000, heldLimitMs: 20_000 }],
+    [60_000, { killsHung: true, hungLimitMs: 36_000, heldLimitMs: 45_000 }],
+  ])('a limit for hangs of %i ms means %j', (hungLimitMs, limits) => {
+    const keys = { hungLimitMs, healthTimeoutMs: 45_000, isHungLimitSet: true }
+    expect(limitsOfHang(keys)).toEqual(limits)
+  })
+})
+
 describe('periods of silence', () => {
   /** Lets garbage collections of these lengths pause the NameNode, with `betweenS` after each. */
   function collect(pausesS: readonly number[], betweenS: number, isAnswered = true): void {
@@ -456,9 +505,9 @@ describe('a JVM that stands still', () => {
   })
 
   test.each([
-    ['a collection', 65, collects],
+    ['a collection', 66, collects],
     ['a lock', 46, holdsLock],
-    ['an idle silence', 46, () => ({ isWebSilent: true })],
+    ['an idle silence', 66, () => ({ isWebSilent: true })],
   ])('after an earlier stall, %s gets %i s, as with Hadoop', (_, seconds, sample) => {
     stall(collects, 60_000)
     stall(sample, 70_000)

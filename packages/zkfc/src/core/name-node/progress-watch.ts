@@ -25,9 +25,6 @@ import type { Standstill } from './standstill.ts'
  * |                               | has not advanced for the busy limit                            |
  * | the step-down of a switchover | when the NameNode has not worked for the busy limit            |
  *
- * After the health timeout, Hadoop's controller waits for a thread dump before it leaves the election.
- * A JVM that collects garbage gives none, and so gains that time. It gets no less here.
- *
  * Hadoop cannot cancel a transition, so the NameNode completes it even after the controller has
  * given up. Meanwhile it answers no RPC, and is sampled through its web port. The txid there
  * advances only at the end of a segment (Hadoop 3.5 `FSImage.loadEdits`). An activation also works
@@ -214,7 +211,7 @@ export class ProgressWatch {
    */
   silenceLimitAtMs(sinceMs: number, isWorkAssumed = false): number {
     const { workedMs, advancedMs, silences, isKillPending } = this.state
-    const { healthTimeoutMs, busyLimitMs, checkIntervalMs, threadDumpTimeoutMs } = this.#settings
+    const { healthTimeoutMs, busyLimitMs, checkIntervalMs } = this.#settings
     const earlierMs = silences
       .filter(({ endMs }) => endMs > sinceMs - SILENCES_KEPT_MS)
       .reduce((sum, { durationMs }) => sum + durationMs, 0)
@@ -226,9 +223,8 @@ export class ProgressWatch {
     )
     // The kill of a held NameNode is due at the timeout too, but needs a last sample. It saves fencing.
     const lastSampleMs = isKillPending ? checkIntervalMs + GAP_MAX_MS : 0
-    const isCollecting = this.standstillMs > 0 && workedMs > sinceMs
     return Math.max(
-      sinceMs + healthTimeoutMs + (isCollecting ? threadDumpTimeoutMs : lastSampleMs),
+      sinceMs + healthTimeoutMs + lastSampleMs,
       busyUntilMs,
       this.#transitionLimitAtMs,
     )
@@ -262,6 +258,12 @@ export class ProgressWatch {
   /** How long the NameNode's JVM has been standing still, or 0. */
   get standstillMs(): number {
     return this.state.standstill.currentMs
+  }
+
+  /** Counts the whole wait for the pending health call as a standstill. That needs no samples. */
+  countAsStandstill(): void {
+    const s = this.state
+    s.endedStandstillMs = Math.max(s.endedStandstillMs, this.#context.now - s.outstanding.health)
   }
 
   /** Returns, once, how long the JVM stood still before its latest answer. */
@@ -397,14 +399,14 @@ export class ProgressWatch {
   /** Sends the active NameNode a request that needs the namespace lock, unless one is pending. */
   askNamespace(): void {
     const s = this.state
-    if (this.#settings.hungLimitMs === 0 || s.namespaceId !== 0) return
+    if (s.namespaceId !== 0) return
     s.namespaceId = this.#context.nextId()
     this.onAsked('namespace')
     this.#context.emit({ kind: 'askNamespace', id: s.namespaceId })
   }
 
   #processDueMs(target: ProcessIdentity | null): number {
-    return this.#settings.hungLimitMs > 0 && target !== null ? this.state.sampleDueMs : Infinity
+    return target !== null ? this.state.sampleDueMs : Infinity
   }
 
   #sampleProcess(identity: ProcessIdentity): void {
@@ -444,14 +446,14 @@ export class ProgressWatch {
    */
   get #needsDump(): boolean {
     const { outstanding, dumpsMs } = this.state
-    const { hungLimitMs, healthTimeoutMs } = this.#settings
+    const { hungLimitMs, healthTimeoutMs, killsHung } = this.#settings
     const samples = this.#samplesOfSilence
     const dueMs = Math.max(
       this.#sinceMs + (isComputing(samples) ? healthTimeoutMs : (hungLimitMs * 2) / 3),
       (dumpsMs.at(-1) ?? outstanding.namespace) +
         (dumpsMs.length < QUICK_DUMPS_MAX ? hungLimitMs / 4 : healthTimeoutMs),
     )
-    if (this.#context.now < dueMs) return false
+    if (!killsHung || this.#context.now < dueMs) return false
     if (samples.at(-1)?.isStopped === true || outstanding.disk < Infinity) return false
     const dumps = samples.flatMap(({ deadlock }) => (deadlock ? [deadlock] : []))
     return dumps.length < 2 && dumps[0]?.length !== 0 && isStuck(samples)
@@ -509,13 +511,15 @@ export class ProgressWatch {
     if (verdict.kind === 'busy') s.workedMs = nowMs
     if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return undefined
     const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
+    const { killsHung } = this.#settings
     const hasSuccessor = successorSample?.hasSuccessor === true
-    const heldSinceMs = (verdict.kind === 'hung' ? verdict.heldSinceMs : undefined) ?? -Infinity
+    const isHung = verdict.kind === 'hung'
+    const heldSinceMs = (isHung ? verdict.heldSinceMs : undefined) ?? -Infinity
     const heldLeftMs = Math.ceil(heldSinceMs + this.#settings.heldLimitMs - nowMs)
-    const isProven = verdict.kind === 'hung' && heldLeftMs <= 0
-    s.isKillPending = heldSinceMs > -Infinity && hasSuccessor && !isPaused
+    const isProven = isHung && heldLeftMs <= 0
+    s.isKillPending = killsHung && heldSinceMs > -Infinity && hasSuccessor && !isPaused
     if (heldLeftMs > 0) s.sampleDueMs = Math.min(s.sampleDueMs, nowMs + heldLeftMs)
-    if (isProven && hasSuccessor && successorSample.atMs < nowMs) {
+    if (killsHung && isProven && hasSuccessor && successorSample.atMs < nowMs) {
       // A hung NameNode is killed only if a standby is ready to take over at that moment. The last
       // check of the standby is some seconds old. So take another sample now, which includes a new
       // check of the standby.
@@ -523,7 +527,7 @@ export class ProgressWatch {
       s.sampleDueMs = nowMs
       return undefined
     }
-    const hung = isProven && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
+    const hung = killsHung && isProven && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
     const reason = reasonToKill({ isPaused, ...(hung && { hung }) })
     const silence: Silence = {
       verdict: verdict.kind === 'hung' ? verdict.how : verdict.kind,
@@ -534,6 +538,7 @@ export class ProgressWatch {
       cpuMs: (samples.at(-1)?.cpuMs ?? 0) - (samples[0]?.cpuMs ?? 0),
       threads: samples.findLast(({ deadlock }) => deadlock !== undefined)?.deadlock ?? [],
       ...(heldLeftMs > 0 && { heldLeftMs }),
+      ...(!killsHung && { isKillOff: true }),
     }
     const isNewHold = heldLeftMs > 0 && s.reported?.heldLeftMs === undefined
     if (silence.isEnded || isNewHold || s.reported === null) {

@@ -342,11 +342,16 @@ function hangs(view: View, node: NameNodeFacts): Found {
     : 'the cause is unknown, because a long garbage collection, a hang and a lost host look the same from here'
   const seen = reportOf(node.controller)?.silence?.text ?? outside
   const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
+  // Without the kill, a NameNode that answers its health checks is never replaced.
+  const report = reportOf(node.controller)
+  const staysForGood = report?.silence?.isKillOff && (report.health.leftMs ?? null) === null
   const remedy =
     candidate === undefined || view.isNewWriterRefused
       ? (adviseOnObserver(view) ??
         `no other NameNode can take over, so ${adviseOnSilence(view, node)}`)
-      : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}`
+      : staysForGood
+        ? `${adviseOnSilence(view, node)}. Then ${candidate.id} takes over`
+        : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}`
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
@@ -356,12 +361,13 @@ function describeEndOfWait(view: View, node: NameNodeFacts): string {
   const report = reportOf(controller)
   if (report === undefined) return `${id} has been silent for ${ageText(view.healthTimeoutMs)}`
   const heldLeftMs = report.silence?.heldLeftMs
-  if (heldLeftMs !== undefined) {
+  if (heldLeftMs !== undefined && !report.silence?.isKillOff) {
     return `${id} has been held for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: baton pause --reason dump`
   }
   const leftMs = report.health.leftMs ?? null
   if (leftMs === null) return `the controller of ${id} has given it up`
-  return `${id} is proven to hang, or has neither answered nor written an edit for another ${ageText(leftMs)}`
+  const orHangs = report.silence?.isKillOff ? '' : 'is proven to hang, or '
+  return `${id} ${orHangs}has neither answered nor written an edit for another ${ageText(leftMs)}`
 }
 
 /** True if nothing can be done about an outage but to correct the other findings. */
