@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { adviseInsteadOfStart, commandTo } from '../core/status/commands.ts'
+import { commandTo } from '../core/status/commands.ts'
+import { adviseInsteadOfStart } from '../core/status/silent-daemons.ts'
 import { REFUSED } from '../core/status/facts.ts'
 import { readHostSetup } from './host-setup.ts'
 

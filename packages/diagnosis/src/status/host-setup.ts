@@ -99,11 +99,13 @@ export async function readHostSetup(
     .map((block): Properties => Object.fromEntries(block.split('\n').map(line => line.split('='))))
     .filter(({ LoadState }) => LoadState === 'loaded')
     .sort((a, b) => rankUse(b) - rankUse(a))
+  const isUsed = (daemon: Daemon): boolean =>
+    loaded.some(one => UNIT_NAMES[daemon].test(one['Id'] ?? '') && rankUse(one) > 0)
   const units: Partial<Record<Daemon, Unit>> = {}
   for (const daemon of Object.keys(UNIT_NAMES) as Daemon[]) {
     const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
     if (found === undefined) continue
-    const { Id = '', RemainAfterExit } = found
+    const { Id = '', RemainAfterExit, UnitFileState } = found
     const state = stateOf(found)
     const name = Id.replace(/\.service$/, '')
     // These fields leave out systemd's own lines. Of a process that exits at once, journald may know
@@ -116,16 +118,15 @@ export async function readHostSetup(
       host: hosts[daemon],
       state,
       staysActive: RemainAfterExit === 'yes',
+      isUnused:
+        name.startsWith('baton-') &&
+        state === 'stopped' &&
+        !isUsed(daemon) &&
+        (UnitFileState === 'disabled' || (daemon === 'server' && isUsed('zkfc'))),
       lastError: hasExited ? findLastError((await run(journal)).stdout, daemon) : '',
     }
   }
-  const isUsed = (daemon: Daemon): boolean =>
-    loaded.some(one => UNIT_NAMES[daemon].test(one['Id'] ?? '') && rankUse(one) > 0)
-  return {
-    units,
-    isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0,
-    ...(isUsed('zkfc') && !isUsed('server') && { isServerUnitUnused: true }),
-  }
+  return { units, isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0 }
 }
 
 /** If a daemon has both Baton's unit and Java's, the one that runs or is enabled counts. */

@@ -58,6 +58,7 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
+import { readListeners } from './local-listeners.ts'
 import { needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
@@ -256,6 +257,7 @@ export class NameserviceWatch {
       coordinationServers: coordination.coordinationServers.map(locate),
       journalNodes: journalNodes?.map(locate),
       hosts,
+      listeners: await readListeners(runtime.disk),
       slowLookups: runtime.network
         .slowLookups()
         .filter(

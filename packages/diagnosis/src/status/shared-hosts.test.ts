@@ -13,7 +13,7 @@ test('names are grouped by IP address, and a name server that is silent is not w
   }
   const network = { resolve: async name => IPS[name] ?? new Promise(() => {}) }
   const find = names => groupByHost({ clock, network }, ['10.0.0.2'], names)
-  expect(await find(['nn1', 'nn2', 'zk1', 'nn1', 'jn3', 'localhost'])).toEqual([
+  expect(await find(['nn1', 'nn2', 'zk1', 'nn1', 'jn3', 'localhost'])).toMatchObject([
     { names: ['nn1', 'zk1'], isLocal: false },
     { names: ['nn2'], isLocal: true },
     { names: ['jn3'], isLocal: false },

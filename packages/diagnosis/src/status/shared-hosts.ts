@@ -25,6 +25,7 @@ export async function groupByHost(
   }
   return hosts.map(host => ({
     names: host.names,
+    ips: [...new Set(host.ips)],
     isLocal: host.ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip)),
   }))
 }

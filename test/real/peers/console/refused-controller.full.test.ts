@@ -42,5 +42,5 @@ test('the logs, status and check name the refusal and its remedy, and promise no
   const check = await said('check', ...override)
   expect(check).toMatch(/the JournalNodes refuse.*hadoop-policy/)
   expect(check).toContain('but refuses this command')
-  expect(check).not.toContain('start it, or correct the address')
+  expect(check).not.toContain('tell a stopped daemon from a firewall')
 })

@@ -475,7 +475,8 @@ function findSilentDaemons(running: Running): readonly Found[] {
       return [{ ...found, ...blame }]
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
-    const remedy = 'start it, or correct the address; baton status has details'
+    const remedy =
+      'check this address. If it is right, baton status says how to tell a stopped daemon from a firewall'
     return [{ ...about(running.site.conf, key, why, remedy), ...blameHost(findings, daemon) }]
   })
 }

@@ -1,7 +1,7 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
 import { requiresOperator } from '@baton/zkfc'
 import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
-import type { Answer, CoordinationServerFacts, NameNodeFacts } from './facts.ts'
+import type { Answer, CoordinationServerFacts, Evidence, NameNodeFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
   return (controller && valueOf(controller.answer)) ?? undefined
@@ -108,10 +108,26 @@ export function isLate(answer: Answer<unknown>): boolean {
  * to resolve only here, and a connection that is already open needs no name.
  */
 export function mayServeOthers(answer: Answer<unknown>): boolean {
-  return answer.kind === 'silent' && (answer.cause === 'late' || answer.isUnknownHost === true)
+  const cause = causeOf(answer)
+  return (cause === 'late' || cause === 'unreachable' || cause === 'refused') && !isDown(answer)
 }
 
-/** True if the host of a component is up, but the program is not running. */
+export function evidenceOf(answer: Answer<unknown>): Evidence | undefined {
+  return answer.kind === 'silent' ? answer.evidence : undefined
+}
+
+/** True if a second witness confirms that nothing listens at the daemon's port. */
+export function isDown(answer: Answer<unknown>): boolean {
+  return evidenceOf(answer)?.conclusion === 'down'
+}
+
+/** Completes a sentence about a silent daemon, such as "nn1 …". */
+export function describeAbsence(answer: Answer<unknown>): string {
+  if (isDown(answer)) return 'is down'
+  return isRefused(answer) ? 'refuses connections' : 'does not answer'
+}
+
+/** True if the connection was refused. That alone does not show that the daemon is down. */
 export function isRefused(answer: Answer<unknown>): boolean {
   return causeOf(answer) === 'refused'
 }
@@ -142,4 +158,8 @@ export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {
 
 export function hostOf(address: string): string {
   return address.replace(/:\d+$/, '')
+}
+
+export function portOf(address: string): number {
+  return Number(address.split(':').at(-1))
 }

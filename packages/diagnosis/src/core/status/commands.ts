@@ -1,64 +1,92 @@
 /**
- * Chooses the commands in the advice, so that they fit the way in which the daemons are run: by
- * systemd, by Hadoop's scripts, or in pods.
+ * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
+ * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
-import { isRefused } from './answers.ts'
-import type { Answer, Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { adviseOnSilentPod, describePod, killInPod, logOfPod, podOf } from './pods.ts'
-import { restartPod, runInPod } from './pods.ts'
+import { hostOf } from './answers.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
+import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
 
-type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes'>
+export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes'> &
+  Partial<Pick<NameserviceFacts, 'nameNodes' | 'journalNodes' | 'coordinationServers'>>
 type NameNode = Pick<NameNodeFacts, 'host' | 'startCommand'>
 type Verb = 'start' | 'restart'
 
-const USUAL_UNITS: Readonly<Record<Daemon, string | undefined>> = {
+const BATON_UNITS: Readonly<Record<Daemon, string | undefined>> = {
   server: 'baton-server',
   journalnode: 'baton-journalnode',
   zkfc: 'baton-zkfc',
   namenode: undefined,
 }
 
+/**
+ * True if the daemon on `host` is Hadoop's or ZooKeeper's own. A silent daemon does not say so. It
+ * is then taken for the same software as its peers, unless this host runs it from Baton's unit.
+ */
+export function runsJava(view: Setup, daemon: Daemon, host?: string): boolean {
+  const { nameNodes = [], journalNodes = [], coordinationServers = [] } = view
+  const known = {
+    namenode: nameNodes,
+    zkfc: nameNodes.flatMap(({ controller }) => controller ?? []),
+    journalnode: journalNodes,
+    server: coordinationServers,
+  }[daemon].filter(({ software }) => software?.implementation)
+  const own = known.filter(({ address }) => hostOf(address) === host)
+  const unit = view.setup?.units[daemon]
+  const isBatonUnit = unit !== undefined && unit.name === BATON_UNITS[daemon] && !unit.isUnused
+  if (own.length === 0 && isBatonUnit && unit.host === host) return false
+  const witnesses = own.length > 0 ? own : known
+  return witnesses.length > 0 && witnesses.every(one => one.software?.implementation === 'java')
+}
+
 /** The other hosts of the cluster are assumed to run a daemon in the same way as this host. */
-function unitOf({ setup }: Setup, daemon: Daemon): string | undefined {
-  if (setup?.isWithoutSystemd === true) return undefined
-  return setup?.units[daemon]?.name ?? USUAL_UNITS[daemon]
+function unitOf(view: Setup, daemon: Daemon, host: string | undefined): string | undefined {
+  if (view.setup?.isWithoutSystemd === true) return undefined
+  const name = view.setup?.units[daemon]?.name ?? BATON_UNITS[daemon]
+  return name === BATON_UNITS[daemon] && runsJava(view, daemon, host) ? undefined : name
+}
+
+/** Returns the command of Hadoop's or ZooKeeper's own script. Hadoop 2 has no `hdfs --daemon`. */
+export function scriptTo(view: Setup, verb: Verb | 'stop', daemon: Daemon): string {
+  if (daemon === 'server') return `zkServer.sh ${verb}`
+  if (verb === 'restart')
+    return `${scriptTo(view, 'stop', daemon)}, then ${scriptTo(view, 'start', daemon)}`
+  const isHadoop2 = view.nameNodes?.some(
+    ({ software }) => software?.implementation === 'java' && software.version?.startsWith('2.'),
+  )
+  return `${isHadoop2 ? 'hadoop-daemon.sh' : 'hdfs --daemon'} ${verb} ${daemon}`
 }
 
 /** Returns the command for an ordinary host. For a pod, `adviseInsteadOfStart` comes first. */
-export function commandTo(view: Setup, verb: Verb, daemon: Daemon): string {
-  const unit = unitOf(view, daemon)
-  // `systemctl start` does nothing for a unit that stays active after its process has exited.
-  const staysActive = view.setup?.units[daemon]?.staysActive === true
-  // Baton's package installs its server's unit also where the site has a ZooKeeper of its own.
-  // An unused unit suggests that only on a host that should run a server.
-  if (unit === USUAL_UNITS.server && view.setup?.isServerUnitUnused) {
-    return view.setup.units.server?.host === undefined
-      ? `systemctl ${verb} ${unit} (or for Apache ZooKeeper: zkServer.sh ${verb})`
-      : `zkServer.sh ${verb} (or for Baton's server: systemctl ${verb} ${unit})`
+export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string): string {
+  const name = unitOf(view, daemon, host)
+  const script = scriptTo(view, verb, daemon)
+  if (name === undefined) {
+    if (daemon === 'namenode' || runsJava(view, daemon, host)) return script
+    return daemon === 'server'
+      ? `${verb === 'start' ? '' : 'stop its process, then '}baton server ZOO_CFG`
+      : `${script} (without Baton's shell profile: baton ${daemon})`
   }
-  if (unit !== undefined) return `systemctl ${staysActive ? 'restart' : verb} ${unit}`
-  const stop = daemon === 'server' ? 'stop its process' : `hdfs --daemon stop ${daemon}`
-  const start = {
-    server: 'baton server ZOO_CFG',
-    journalnode:
-      "hdfs --daemon start journalnode (without Baton's shell profile: baton journalnode)",
-    zkfc: "hdfs --daemon start zkfc (without Baton's shell profile: baton zkfc)",
-    namenode: 'hdfs --daemon start namenode',
-  }[daemon]
-  return verb === 'start' ? start : `${stop}, then ${start}`
+  const unit = view.setup?.units[daemon]
+  // `systemctl start` does nothing for a unit that stays active after its process has exited.
+  const command = `systemctl ${unit?.staysActive ? 'restart' : verb} ${name}`
+  if (!unit?.isUnused) return command
+  // An unused unit suggests the Java daemon only on a host that should run this daemon.
+  return unit.host === undefined
+    ? `${command} (or for the Java daemon: ${script})`
+    : `${script} (or for Baton's daemon: ${command})`
 }
 
 /** Returns the command that starts or restarts a daemon, and says where to run it. */
 export function commandOn(view: Setup, verb: Verb, daemon: Daemon, host: string): string {
   const pod = podOf(view, host)
-  if (pod === undefined) return `on ${host}: ${commandTo(view, verb, daemon)}`
+  if (pod === undefined) return `on ${host}: ${commandTo(view, verb, daemon, host)}`
   return verb === 'restart' ? restartPod(pod, daemon) : describePod(pod)
 }
 
 /** Returns the command that restarts a daemon, for advice that has already named `host`. */
 export function commandToRestart(view: Setup, daemon: Daemon, host: string): string {
   const pod = podOf(view, host)
-  return pod === undefined ? commandTo(view, 'restart', daemon) : restartPod(pod, daemon)
+  return pod === undefined ? commandTo(view, 'restart', daemon, host) : restartPod(pod, daemon)
 }
 
 /** Like `commandToRestart`, for several hosts. The result can end a sentence. */
@@ -100,56 +128,24 @@ export function firewallOf(view: Setup, host: string): string {
 /** Returns the commands that show the logs of a daemon on `hosts`, and says where to run them. */
 export function commandForLog(view: Setup, daemon: Daemon, hosts: readonly string[]): string {
   const plain = [...new Set(hosts)].filter(host => podOf(view, host) === undefined)
+  const read = (host: string): string => {
+    const unit = unitOf(view, daemon, host)
+    // The Java daemons write to files of their own, also when they run in a unit.
+    if (runsJava(view, daemon, host)) return `read the end of ${nameJavaLog(daemon)}`
+    return unit === undefined ? 'read the end of the log' : logCommand(unit)
+  }
   return [
-    ...(plain.length === 0 ? [] : [`${logCommand(view, daemon)} on ${plain.join(', ')}`]),
+    ...[...new Set(plain.map(read))].map(
+      text => `${text} on ${plain.filter(host => read(host) === text).join(', ')}`,
+    ),
     ...hosts.flatMap(host => podOf(view, host) ?? []).map(pod => logOfPod(pod, daemon)),
   ].join('; ')
 }
 
-function logCommand(view: Setup, daemon: Daemon): string {
-  const unit = unitOf(view, daemon)
-  return unit === undefined ? 'read the end of the log' : `journalctl -u ${unit} -n 50`
+function nameJavaLog(daemon: Daemon): string {
+  return daemon === 'server' ? "ZooKeeper's log" : `hadoop-*-${daemon}-*.log in Hadoop's log folder`
 }
 
-/** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */
-export function verbFor(answer: Answer<unknown>): Verb {
-  return isRefused(answer) ? 'start' : 'restart'
-}
-
-/** Returns the advice that brings a silent daemon back. */
-export function adviseStart(
-  view: Setup,
-  daemon: Daemon,
-  host: string,
-  answer: Answer<unknown>,
-): string {
-  const instead = adviseInsteadOfStart(view, daemon, host, answer)
-  return instead ?? commandOn(view, verbFor(answer), daemon, host)
-}
-
-/**
- * Returns the advice for a silent daemon if starting it would not help: it runs in a pod, or it
- * belongs to this host and the state of its unit shows that. Otherwise returns undefined.
- */
-export function adviseInsteadOfStart(
-  view: Setup,
-  daemon: Daemon,
-  host: string,
-  answer: Answer<unknown>,
-): string | undefined {
-  const pod = podOf(view, host)
-  if (pod !== undefined) return adviseOnSilentPod(pod, daemon, answer)
-  const unit = view.setup?.units[daemon]
-  if (unit?.host !== host || !isRefused(answer)) return undefined
-  const { name, state, lastError } = unit
-  const log = `sudo ${logCommand(view, daemon)}`
-  if (state === 'starting') {
-    return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
-  }
-  if (state === 'restarting') {
-    const cause = lastError === '' ? `find the reason with ${log}` : `correct this: ${lastError}`
-    return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${cause}`
-  }
-  if (state !== 'failed' || lastError === '') return undefined
-  return `on ${host}: correct the error with which ${name} has exited (${lastError}), then ${commandTo(view, 'start', daemon)}`
+export function logCommand(unit: string): string {
+  return `journalctl -u ${unit} -n 50`
 }

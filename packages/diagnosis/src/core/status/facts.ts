@@ -38,14 +38,28 @@ export type Answer<T> =
 export interface Silent {
   readonly kind: 'silent'
   /**
-   * `refused`: the host is up, but the program is not running. `late`: the process hangs, or its
-   * host is lost. `unreachable`: there is no route to the host, or its name does not resolve.
+   * What was observed. `refused`: the connection was refused. `late`: no answer came in time.
+   * `unreachable`: there is no route to the host, or its name does not resolve.
    * `outOfService`: a JournalNode runs, but cannot use its journal.
    */
   readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'outOfService' | 'other'
   /** True if the name of the host does not resolve. */
   readonly isUnknownHost?: boolean
   readonly why: string
+  /** Added by `evidence.ts`, before the rules run. */
+  readonly evidence?: Evidence
+}
+
+/** What is known about a silent daemon, apart from the query that failed. */
+export interface Evidence {
+  readonly address: string
+  readonly isLocal: boolean
+  /** True if the host has answered or refused a connection at any port. */
+  readonly isHostUp: boolean
+  /** Undefined if several causes are possible. */
+  readonly conclusion: 'down' | 'runs' | 'firewall' | undefined
+  /** Present if this host listens on the daemon's port, but only at these other IP addresses. */
+  readonly listensOn?: readonly string[]
 }
 
 /**
@@ -65,7 +79,7 @@ export const NO_ANSWER: Silent = {
   why: `no answer in ${ANSWER_WITHIN_MS / 1_000} s`,
 }
 
-export const REFUSED: Silent = { kind: 'silent', cause: 'refused', why: 'nothing listens there' }
+export const REFUSED: Silent = { kind: 'silent', cause: 'refused', why: 'it refuses connections' }
 
 export interface NameserviceFacts {
   readonly nameservice: string
@@ -110,6 +124,8 @@ export interface NameserviceFacts {
   readonly kubernetes?: { readonly namespace: string | undefined } | undefined
   /** The hosts on which the components run. */
   readonly hosts?: readonly HostFacts[]
+  /** The listening sockets of this host. Undefined if they could not be read. */
+  readonly listeners?: readonly Listener[] | undefined
   /** The lookups of this process that were slow, or that no name server has answered. */
   readonly slowLookups?: readonly SlowLookup[]
 }
@@ -119,6 +135,13 @@ export interface HostFacts {
   readonly names: readonly string[]
   /** True for the host that asks, and for every loopback address. */
   readonly isLocal: boolean
+  /** The IP addresses to which this host resolves the names. */
+  readonly ips?: readonly string[]
+}
+
+export interface Listener {
+  readonly ip: string
+  readonly port: number
 }
 
 export type Daemon = 'server' | 'journalnode' | 'namenode' | 'zkfc'
@@ -127,8 +150,6 @@ export interface HostSetup {
   readonly units: Readonly<Partial<Record<Daemon, Unit>>>
   /** True if this host belongs to the cluster, and has no unit for any of the daemons. */
   readonly isWithoutSystemd: boolean
-  /** Present if this host uses a controller's unit, but none of a coordination server. */
-  readonly isServerUnitUnused?: true
 }
 
 /** A systemd unit of this host. */
@@ -140,6 +161,8 @@ export interface Unit {
   readonly state: 'stopped' | 'starting' | 'restarting' | 'failed'
   /** True if systemd calls the unit active after its process has exited, as with init scripts. */
   readonly staysActive: boolean
+  /** True if Baton's package has installed the unit, but the site does not seem to use it. */
+  readonly isUnused?: boolean
   /** The last error in the unit's journal. Empty if there is none, or this user may not read it. */
   readonly lastError: string
 }

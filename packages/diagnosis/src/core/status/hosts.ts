@@ -11,6 +11,7 @@ import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from '
 import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
 import { ruleOf } from './rules/index.ts'
 import type { Finding } from './rules/rule.ts'
+import { adviseBeforeStart } from './silent-daemons.ts'
 import type { View } from './view.ts'
 
 interface Component {
@@ -106,7 +107,7 @@ function explainSilentHost(
     rule: 'host-silent',
     severity: first.severity,
     about: name,
-    why: `${state}: none of its ${components.length} daemons answers (${listNames(components)})`,
+    why: `none of its ${components.length} daemons answers (${listNames(components)}): ${state}`,
     remedy: wait === undefined ? check : `${adviseWhileHostIsLost(view, wait)}. Then ${check}`,
   }
   const remedy = `first bring ${name} back`
@@ -130,7 +131,7 @@ function describeSilence(
   const check = pod
     ? adviseOnUnreachedPod(pod)
     : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
-  return { state: `that ${pod ? 'pod' : 'host'} is down or cut off`, check }
+  return { state: `that ${pod ? 'pod' : 'host'} is down, or cut off from this one`, check }
 }
 
 /** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */
@@ -148,7 +149,7 @@ function needsHostForRehearsal(
   )
 }
 
-/** Joins the advice for a host that is up but runs none of its daemons, as after a reboot. */
+/** Joins the advice for a host that is up but refuses all connections, as after a reboot. */
 function explainStoppedHost(
   view: View,
   host: HostFacts,
@@ -162,12 +163,16 @@ function explainStoppedHost(
   if (first === undefined || second === undefined || !isStopped) return findings
   const [name = ''] = host.names
   const steps = RESTART_RULES.flatMap(rule => stopped.filter(one => one.rule === rule))
+  // One look at the host tells the causes apart for all its daemons.
+  const doubt = podOf(view, name) ? '' : adviseBeforeStart(components.map(({ answer }) => answer))
+  const withoutDoubt = ({ remedy }: Finding): string =>
+    components.reduce((text, { answer }) => text.replace(adviseBeforeStart([answer]), ''), remedy)
   const cause: Finding = {
     rule: 'host-stopped',
     severity: first.severity,
     about: name,
-    why: `that ${podOf(view, name) ? 'pod' : 'host'} is up, but none of its ${components.length} daemons listens (${listNames(components)})`,
-    remedy: [...new Set(steps.map(({ remedy }) => remedy))].join('. Then '),
+    why: `that ${podOf(view, name) ? 'pod' : 'host'} is up, but none of its ${components.length} daemons accepts connections (${listNames(components)})`,
+    remedy: doubt + [...new Set(steps.map(withoutDoubt))].join('. Then '),
   }
   return findings.flatMap(one => {
     if (!stopped.includes(one)) return [one]

@@ -264,7 +264,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       lastActive: { namenodeId: 'nn1', untilMs: SINCE - 300_000, precision: 'exact' },
     },
     outcome: 'noneActive',
-    says: 'NO NameNode is active: nothing runs. nn1 was the last active NameNode, until 02:55:00 UTC, 5 min ago',
+    says: 'NO NameNode answers: all daemons refuse connections. nn1 was the last active NameNode, until 02:55:00 UTC, 5 min ago',
     finding: 'critical everything-down mycluster',
     advice: /baton-server \(on zk1.*baton-journalnode.*start namenode \(on nn1.*baton-zkfc \(on/,
     never: /-format/,
@@ -435,9 +435,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   'two of three JournalNodes are down': {
     differs: { journalNodes: [1, 2, 3].map(id => journalNode(id, id === 1 ? tell(held) : silent)) },
     outcome: 'notReady',
-    says: `nn1 is active, but cannot write. No standby can take over: 1 of 3 JournalNodes are available`,
+    says: `nn1 is active, but may be unable to write. No standby can take over: no answer from 2 of 3 JournalNodes`,
     finding: 'critical journal-majority JournalNodes',
-    advice: /^start them: systemctl start baton-journalnode on jn2/,
+    advice: /^if ss -ltn .* start them: systemctl start baton-journalnode on jn2/,
     never: /fail over before that: .* both would shut down/,
   },
 
@@ -458,9 +458,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   'the controller of the standby is down': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', noController)] },
     outcome: 'notReady',
-    says: nobody('the controller of nn2 is down'),
+    says: nobody('the controller of nn2 refuses connections'),
     finding: 'error controller-down controller of nn2',
-    advice: /^on nn2\.example\.com: systemctl start baton-zkfc/,
+    advice: /Otherwise, on nn2\.example\.com: systemctl start baton-zkfc/,
   },
   'no controller is running': {
     differs: {
@@ -470,10 +470,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       ],
     },
     outcome: 'notReady',
-    says: nobody('no controller is running'),
+    says: nobody('no controller answers'),
     // If no controller runs, the first one to start makes its own NameNode active.
     finding: 'error active-without-controller controller of nn1',
-    advice: /^on nn1\.example\.com: systemctl start baton-zkfc/,
+    advice: /Otherwise, on nn1\.example\.com: systemctl start baton-zkfc/,
   },
   'the standby is unhealthy': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', { health: tell('no resources') })] },
@@ -497,9 +497,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   'the coordination service is down': {
     differs: { election: silent, coordinationServers: [1, 2, 3].map(id => server(id, silent)) },
     outcome: 'notReady',
-    says: nobody('the coordination service is down'),
+    says: nobody('the coordination service does not answer'),
     finding: 'error coordination-down coordination service',
-    advice: /^start the missing servers: systemctl start baton-server on zk1/,
+    advice: /Otherwise, start the missing servers: systemctl start baton-server on zk1/,
     never: /restart the active NameNode/,
   },
   'the coordination service was never formatted': {
@@ -1018,7 +1018,7 @@ test.each([
     "the active NameNode with Hadoop's controller is silent",
     [{ ...down('nn1', NO_ANSWER), ...controlledBy(tell(null)) }, nn2],
     { healthTimeoutMs: 20_000 },
-    /^wait: nn2 .* silent for 20 s$/,
+    /^wait: nn2 .* silent for 20 s\. If it does not, run baton status on nn1/,
   ],
   [
     'the host of the active NameNode is silent',
@@ -1037,7 +1037,7 @@ test.each([
     'an observer without a controller is left',
     [down('nn1'), { ...observer, ...noController }],
     unlocked('nn1'),
-    /--forcemanual nn2.* Then on nn2\S+ systemctl start baton-zkfc$/,
+    /--forcemanual nn2.* Otherwise, on nn2\S+ systemctl start baton-zkfc$/,
   ],
   // A controller cannot activate its NameNode.
   [
@@ -1395,7 +1395,7 @@ test('a dead host is one finding on the screen, also with the rehearsals of fenc
   const lost = { ...nn2, status: NO_ANSWER, controller: { ...nn2.controller, answer: NO_ANSWER } }
   const { shown, status } = seenFromFirstHost([2], NO_ANSWER, { nameNodes: [active, lost] })
   expect(shown.map(({ why }) => why)).toEqual([
-    'that host is down or cut off: none of its 4 daemons answers (nn2, its controller, a coordination server, a JournalNode)',
+    'none of its 4 daemons answers (nn2, its controller, a coordination server, a JournalNode): that host is down, or cut off from this one',
   ])
   const causedBy = { rule: 'host-silent', about: 'nn2.example.com' }
   expect(status.findings.slice(1)).toMatchObject(Array(6).fill({ causedBy }))
@@ -1807,7 +1807,11 @@ const safeModePause = { ...pause, namenodeId: 'nn1', cause: 'safeMode' }
 const knowing = nameNode('nn2', 'standby', knows('nn2', safeModePause))
 
 test.each([
-  ['is stopped', noController, /^on nn1.example.com: .*start.*zkfc.* by itself, about 11 s later$/],
+  [
+    'is stopped',
+    noController,
+    /Otherwise, on nn1.example.com: .*start.*zkfc.* by itself, about 11 s later$/,
+  ],
   ['runs again', knows('nn1', safeModePause), /^wait: .* by itself/],
 ])(
   'the status warns against ending a pause that protects safe mode if the controller %s',

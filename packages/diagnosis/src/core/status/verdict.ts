@@ -3,7 +3,7 @@ import { describeStall } from '@baton/hadoop'
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
-import { isBusy, joinIds, reportOf, valueOf } from './answers.ts'
+import { isBusy, isDown, joinIds, reportOf, valueOf } from './answers.ts'
 import { preventsFailover } from './findings.ts'
 import { describeLostDataNodes, takeoverBy } from './readiness.ts'
 import { ruleOf } from './rules/index.ts'
@@ -112,7 +112,8 @@ const REASONS_MAX = 3
 
 function noneActiveText({ nameNodes }: View, findings: readonly Finding[]): string {
   const [worst] = findings
-  if (worst?.rule === 'everything-down') return 'NO NameNode is active: nothing runs'
+  if (worst?.rule === 'everything-down')
+    return `NO NameNode ${nameNodes.every(({ status }) => isDown(status)) ? 'is active' : 'answers'}: ${worst.gist}`
   const isSure = nameNodes.every(({ status }) => status.kind === 'answered')
   const text = isSure ? 'NO NameNode is active' : 'NO NameNode says that it is active'
   const reasons =

@@ -1,6 +1,7 @@
 import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
 import { causeOf, isLate, mayServeOthers, reportOf, valueOf } from './answers.ts'
+import { listMembers, withEvidence } from './evidence.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
@@ -44,7 +45,8 @@ export interface WrongAddress {
   readonly rightAddress: string
 }
 
-export function buildView(facts: NameserviceFacts): View {
+export function buildView(answers: NameserviceFacts): View {
+  const facts = withEvidence(answers)
   const wrongAddresses = facts.nameNodes.flatMap(node => findWrongAddress(node) ?? [])
   const nameNodes = facts.nameNodes.map(node =>
     wrongAddresses.some(({ id }) => id === node.id)
@@ -93,11 +95,7 @@ export function buildView(facts: NameserviceFacts): View {
 
 /** Returns the answers of all NameNodes, controllers, ZooKeeper servers and JournalNodes. */
 export function listAnswers(view: View): readonly Answer<unknown>[] {
-  const { nameNodes, coordinationServers, journalNodes = [] } = view
-  return [
-    ...nameNodes.flatMap(({ status, controller }) => [status, controller?.answer ?? status]),
-    ...[...coordinationServers, ...journalNodes].map(({ answer }) => answer),
-  ]
+  return listMembers(view).map(({ answer }) => answer)
 }
 
 /** True if the JournalNodes lack a majority only because of some that may serve others. */

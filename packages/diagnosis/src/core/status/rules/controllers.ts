@@ -1,23 +1,19 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { NO_ATTACH_SOCKET } from '@baton/zkfc'
 import {
-  isRefused,
   controllerName,
-  isLate,
+  describeAbsence,
+  isDown,
+  portOf,
   joinIds,
   listProblems,
   reportOf,
   whyNot,
 } from '../answers.ts'
-import {
-  adviseInsteadOfStart,
-  commandOn,
-  commandTo,
-  commandToRestart,
-  restartThere,
-} from '../commands.ts'
+import { commandToRestart, restartThere, scriptTo } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
+import { adviseStart, verbFor } from '../silent-daemons.ts'
 import { findAddresses, type View } from '../view.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
@@ -158,7 +154,8 @@ function withoutController(
   const lock = electionState?.lock?.namenodeId === id ? electionState.lock : undefined
   const elsewhere =
     lock?.controllerAddress ?? findAddresses(nameNodes, id)?.controllerAddress ?? address
-  if (elsewhere !== address && !isSamePort(elsewhere, address)) {
+  // Only the ports are compared, because one host can have many names.
+  if (portOf(elsewhere) !== portOf(address)) {
     const by =
       lock === undefined ? 'The other controllers expect it' : 'It holds the lock, and runs'
     const why = `${asked}, the address in the configuration of this host. ${by} at ${elsewhere}`
@@ -166,35 +163,29 @@ function withoutController(
     const remedy =
       `compare ${key} in hdfs-site.xml of this host and of ${host}, and correct the wrong one` +
       (lock === undefined
-        ? `. If the value on this host is right, run ${commandOn(view, 'start', 'zkfc', host)}`
+        ? `. If the value on this host is right: ${adviseStart(view, 'zkfc', host, answer)}`
         : '')
     return [
       { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
     ]
   }
-  // A start does nothing for a hung controller, because its process is still running.
-  const verb = isLate(answer) ? 'restart' : 'start'
-  const command = commandTo(view, verb, 'zkfc')
-  const ofHadoop = command.endsWith('baton-zkfc') ? ` (Hadoop's own: ${OF_HADOOP[verb]})` : ''
-  const remedy =
-    adviseInsteadOfStart(view, 'zkfc', host, answer) ?? `on ${host}: ${command}${ofHadoop}`
-  return [{ about, why: `${asked}: ${so}`, remedy, gist: describeAbsence(view, id, answer) }]
+  const start = adviseStart(view, 'zkfc', host, answer)
+  // During a migration, the silent controller may be Hadoop's although its peer is Baton's.
+  const ofHadoop = start.endsWith('baton-zkfc')
+    ? ` (Hadoop's own: ${scriptTo(view, verbFor(answer), 'zkfc')})`
+    : ''
+  return [
+    {
+      about,
+      why: `${asked}${isDown(answer) ? ':' : '. Unless it runs,'} ${so}`,
+      remedy: start + ofHadoop,
+      gist: summarize(view, id, answer),
+    },
+  ]
 }
 
-const OF_HADOOP = {
-  start: 'hdfs --daemon start zkfc',
-  restart: 'hdfs --daemon stop zkfc, then start',
-} as const
-
-function describeAbsence(view: View, id: string, answer: Answer<unknown>): string {
-  if (!isNoControllerRunning(view)) {
-    return `the controller of ${id} ${isRefused(answer) ? 'is down' : 'does not answer'}`
-  }
-  const areDown = view.nameNodes.every(({ controller: one }) => one && isRefused(one.answer))
+function summarize(view: View, id: string, answer: Answer<unknown>): string {
+  if (!isNoControllerRunning(view)) return `the controller of ${id} ${describeAbsence(answer)}`
+  const areDown = view.nameNodes.every(({ controller: one }) => one && isDown(one.answer))
   return areDown ? 'no controller is running' : 'no controller answers'
-}
-
-/** True if two addresses have the same port. Hosts are ignored, as one host can have many names. */
-function isSamePort(a: string, b: string): boolean {
-  return a.split(':').at(-1) === b.split(':').at(-1)
 }

@@ -2,6 +2,7 @@
 import { majorityOf } from '@baton/journal'
 import {
   hasDiskFault,
+  isDown,
   isRefused,
   hostOf,
   isLate,
@@ -10,7 +11,7 @@ import {
   valueOf,
   whyNot,
 } from '../answers.ts'
-import { commandForLog, restartThere } from '../commands.ts'
+import { commandForLog, firewallOf, restartThere } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
 import { lacksMajority } from '../journal-faults.ts'
 import { runsInPods } from '../pods.ts'
@@ -73,6 +74,10 @@ function isOnlySlow(view: View): boolean {
 function lostService(view: View): Found {
   const { active, election, coordinationServers: servers } = view
   const count = `${servers.filter(isServing).length} of ${servers.length} servers are serving`
+  // A server without a leader is a witness that the others do not reach it either.
+  const isStopped =
+    lacksMajority(servers, isOut) &&
+    servers.some(one => isOut(one) && (isDown(one.answer) || !isRefused(one.answer)))
   const so =
     active.length > 0
       ? 'The active NameNode keeps working, but cannot be replaced'
@@ -81,7 +86,7 @@ function lostService(view: View): Found {
     about: 'coordination service',
     why: `${election && whyNot(election)}; ${count}. ${so}`,
     remedy: adviseOnLostService(view),
-    gist: `the coordination service ${lacksMajority(servers, isOut) ? 'is down' : 'does not answer'}`,
+    gist: `the coordination service ${isStopped ? 'is down' : 'does not answer'}`,
     ...(active.length > 0 && { never: NEVER_RESTART_ACTIVE }),
   }
 }
@@ -200,10 +205,13 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
         view.electionState === undefined
           ? 'no server answers'
           : "the controllers' znode does not exist"
-      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, so they must use different settings`
+      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, so they use other settings${view.electionState ? '' : ', or only this host cannot reach these servers'}`
       const remedy =
         'do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in' +
-        ` core-site.xml of this host: the file of ${participant?.host} is correct`
+        ` core-site.xml of this host: the file of ${participant?.host} is correct` +
+        (view.electionState
+          ? ''
+          : `. If the files agree, check ${firewallOf(view, participant?.host ?? '')}`)
       return [{ about: 'coordination service', why, remedy }]
     },
   },
@@ -215,7 +223,7 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
       return view.coordinationServers.flatMap(member => {
         const { address, answer, isBlank } = member
         if (answer.kind === 'silent') {
-          const why = `this coordination server is missing: ${answer.why}`
+          const why = `this coordination server does not answer: ${answer.why}`
           // A service that is only slow could lose its majority by the restart.
           const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
           return [{ about: address, why, remedy: wait + adviseRecovery(view, 'server', member) }]

@@ -1,12 +1,12 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
-import { causeOf, hostOf, mayServeOthers, valueOf, whyNot } from '../answers.ts'
-import { adviseKill, adviseStatusOn, commandToRestart } from '../commands.ts'
+import { causeOf, hostOf, isRefused, mayServeOthers, valueOf, whyNot } from '../answers.ts'
+import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../commands.ts'
 import { adviseOnBlankJournal } from '../conversion.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
 import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
 import { isJournalUnsure, type View } from '../view.ts'
-import { adviseRecovery, adviseStarts } from './members.ts'
+import { adviseNewJournal, adviseRecovery, adviseStarts } from './members.ts'
 import type { Found, Rule } from './rule.ts'
 
 const ABOUT = 'JournalNodes'
@@ -61,9 +61,9 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
           about: address,
           why: isBlank
             ? 'this JournalNode answers, but has no data yet, so it does not count for a majority'
-            : `this JournalNode ${causeOf(answer) === 'outOfService' ? 'cannot use its journal' : 'is missing'}: ${whyNot(answer)}`,
+            : `this JournalNode ${causeOf(answer) === 'outOfService' ? 'cannot use its journal' : 'does not answer'}: ${whyNot(answer)}`,
           remedy: isBlank
-            ? 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
+            ? adviseOnBlankNode(view, hostOf(address))
             : adviseRecovery(view, 'journalnode', member),
         }
       })
@@ -147,6 +147,12 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   },
 ]
 
+function adviseOnBlankNode(view: View, host: string): string {
+  return runsJava(view, 'journalnode', host)
+    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, copy the directory of the journal from a working JournalNode, then ${commandToRestart(view, 'journalnode', host)}`
+    : 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
+}
+
 /** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
 function withFault({ journalNodes = [] }: View, fault: JournalFault): readonly JournalNodeFacts[] {
   return journalNodes.filter(node => faultsOf(node)[0] === fault)
@@ -207,12 +213,11 @@ function adviseOnMajority(view: View): string {
   const { journalNodes = [] } = view
   const silent = journalNodes.filter(({ answer }) => answer.kind === 'silent')
   // A restart of JournalNodes that only this host cannot reach would end the active NameNode.
-  const writer = silent.some(({ answer }) => mayServeOthers(answer)) ? view.active[0] : undefined
-  const lead =
-    writer === undefined
-      ? 'start them'
-      : `${adviseStatusOn(view, writer.host)}. Only if they are silent there too, start them`
-  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, lead)
+  const needsRestart = silent.some(({ answer }) => mayServeOthers(answer) && !isRefused(answer))
+  const writer = needsRestart ? view.active[0] : undefined
+  const check =
+    writer && `${adviseStatusOn(view, writer.host)}. Only if they are silent there too, `
+  if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, 'start them', check)
   if (!lacksMajority(journalNodes, isMissing))
     return 'correct the JournalNodes that are named below'
   return adviseOnBlankJournal(view)
@@ -242,8 +247,6 @@ function adviseOnOtherCluster(view: View, node: JournalNodeFacts): string {
   if (lacksMajority(journalNodes, one => one === node || refusesEdits(one))) {
     return 'first correct the other JournalNodes, because there is no majority without this one'
   }
-  return (
-    `if it serves that other cluster, correct ${key}. Otherwise, on ${hostOf(node.address)}: move the directory of the journal out of` +
-    ` dfs.journalnode.edits.dir, then ${commandToRestart(view, 'journalnode', hostOf(node.address))}. Baton's JournalNode then copies everything from the others`
-  )
+  const host = hostOf(node.address)
+  return `if it serves that other cluster, correct ${key}. Otherwise, on ${host}: ${adviseNewJournal(view, host)}. Then ${commandToRestart(view, 'journalnode', host)}`
 }

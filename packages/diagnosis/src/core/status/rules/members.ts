@@ -1,19 +1,18 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
 import { causeOf, hostOf, whyNot } from '../answers.ts'
-import {
-  adviseInsteadOfStart,
-  commandOn,
-  commandTo,
-  commandToRestart,
-  verbFor,
-} from '../commands.ts'
-import type { Answer, Daemon } from '../facts.ts'
+import { commandOn, commandTo, commandToRestart, runsJava } from '../commands.ts'
+import type { Member } from '../evidence.ts'
+import type { Daemon } from '../facts.ts'
 import { lacksMajority, refusesNewWriter } from '../journal-faults.ts'
+import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 
-interface Member {
-  readonly address: string
-  readonly answer: Answer<unknown>
+/** Says how a JournalNode gets a new journal in place of one that cannot be used. */
+export function adviseNewJournal(view: View, host: string): string {
+  const move = 'move the directory of the journal out of dfs.journalnode.edits.dir'
+  return runsJava(view, 'journalnode', host)
+    ? `stop the JournalNode, ${move}, and copy that directory from a working JournalNode`
+    : `${move}, and Baton's JournalNode copies everything from the others`
 }
 
 /** Returns the advice for a member that needs something other than a start or a restart. */
@@ -31,7 +30,7 @@ function adviseOnUnusableJournal(view: View, { address, answer }: Member): strin
   const hasCopies = !lacksMajority(journalNodes, refusesNewWriter)
   const restart = commandToRestart(view, 'journalnode', hostOf(address))
   const onDamage = hasCopies
-    ? `move the directory of the journal out of dfs.journalnode.edits.dir, and Baton's JournalNode copies everything from the others`
+    ? adviseNewJournal(view, hostOf(address))
     : `move nothing, because it may hold the only copy of an edit: first bring back the other JournalNodes`
   const error = hasCopies ? 'the cause' : `the cause (${whyNot(answer)})`
   return `on ${hostOf(address)}: correct ${error}, such as a mount, a permission or a segment that was copied in. Only if a file is damaged, ${onDamage}. Then ${restart}`
@@ -41,24 +40,31 @@ export function adviseRecovery(view: View, daemon: Daemon, member: Member): stri
   const verb = verbFor(member.answer)
   const more = verb === 'start' ? 'if it exits again' : 'if it still does not answer'
   const command = commandOn(view, verb, daemon, hostOf(member.address))
-  return adviseOtherwise(view, daemon, member) ?? `${command}; ${more}, see its log`
+  const first = adviseBeforeStart([member.answer])
+  return adviseOtherwise(view, daemon, member) ?? `${first}${command}; ${more}, see its log`
 }
 
-/** Returns the advice for several members. `lead` introduces the commands that start them. */
+/**
+ * Returns the advice for several members. `lead` introduces the commands that start them. `check`
+ * replaces the usual words of `adviseBeforeStart`.
+ */
 export function adviseStarts(
   view: View,
   daemon: Daemon,
   members: readonly Member[],
   lead: string,
+  check?: string,
 ): string {
   const plain = members.filter(member => adviseOtherwise(view, daemon, member) === undefined)
-  const commands = (['start', 'restart'] as const).flatMap(verb => {
-    const list = plain.filter(({ answer }) => verbFor(answer) === verb)
-    const listed = list.map(({ address, answer }) => `${address} (${whyNot(answer)})`)
-    return listed.length === 0 ? [] : `${commandTo(view, verb, daemon)} on ${listed.join(', ')}`
+  const commandFor = ({ address, answer }: Member): string =>
+    commandTo(view, verbFor(answer), daemon, hostOf(address))
+  const commands = [...new Set(plain.map(commandFor))].map(command => {
+    const list = plain.filter(member => commandFor(member) === command)
+    return `${command} on ${list.map(({ address, answer }) => `${address} (${whyNot(answer)})`).join(', ')}`
   })
+  const first = check ?? adviseBeforeStart(plain.map(({ answer }) => answer))
   return [
-    ...(commands.length === 0 ? [] : [`${lead}: ${commands.join('; ')}`]),
+    ...(commands.length === 0 ? [] : [`${first}${lead}: ${commands.join('; ')}`]),
     ...members.flatMap(member => adviseOtherwise(view, daemon, member) ?? []),
   ].join('. ')
 }

@@ -1,5 +1,13 @@
 import { findOwnAction } from '../actions.ts'
-import { causeOf, isBusy, isRefused, reportOf, valueOf, whyNot } from '../answers.ts'
+import {
+  causeOf,
+  describeAbsence,
+  isBusy,
+  isRefused,
+  reportOf,
+  valueOf,
+  whyNot,
+} from '../answers.ts'
 import { startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { podOf } from '../pods.ts'
@@ -21,7 +29,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
           about: node.id,
           why: describeSilence(node),
           remedy: adviseRecovery(view, node),
-          gist: `${node.id} ${describeAbsence(view, node)}`,
+          gist: `${node.id} ${describeState(view, node)}`,
         })),
   },
   {
@@ -66,12 +74,12 @@ export const NAMENODE_RULES: readonly Rule[] = [
   },
 ]
 
-function describeAbsence({ setup }: View, node: NameNodeFacts): string {
+function describeState({ setup }: View, node: NameNodeFacts): string {
   if (!isRefused(node.status) || answersItsController(node)) return 'does not answer'
   const unit = setup?.units.namenode
   const isStarting =
     causeOf(node.lastTxid) === 'starting' || (unit?.host === node.host && unit.state === 'starting')
-  return isStarting ? 'is starting' : 'is down'
+  return isStarting ? 'is starting' : describeAbsence(node.status)
 }
 
 function describeSilence(node: NameNodeFacts): string {

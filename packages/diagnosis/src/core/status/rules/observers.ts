@@ -1,6 +1,6 @@
 /** Advice for a nameservice in which only an observer is left to take over. */
 import { valueOf } from '../answers.ts'
-import { adviseStart } from '../commands.ts'
+import { adviseStart } from '../silent-daemons.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 

@@ -4,19 +4,22 @@ import { describeStep, isFault, type FencingReport, type TransitionReport } from
 import { findOwnAction } from '../actions.ts'
 import {
   aboutFencing,
+  isDown,
   isRefused,
   isLate,
   hostOf,
   joinIds,
+  mayServeOthers,
   reportOf,
   valueOf,
   whyNot,
 } from '../answers.ts'
-import { adviseInsteadOfStart, commandForLog, commandOn, commandTo } from '../commands.ts'
+import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../commands.ts'
 import { adviseFirstStart } from '../conversion.ts'
 import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts.ts'
 import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
+import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import { listAnswers, type View } from '../view.ts'
 import { adviseOnFailure, failuresIn, type Failing } from './failed-activation.ts'
 import { adviseOnObserver } from './observers.ts'
@@ -34,10 +37,13 @@ export const OUTAGE_RULES: readonly Rule[] = [
     severity: 'critical',
     find: view => {
       if (!isEverythingDown(view)) return []
-      const why = 'nothing is running: the ports of all components refuse connections'
+      const why = 'the ports of all components refuse connections'
+      const gist = listAnswers(view).every(isDown)
+        ? 'nothing runs'
+        : 'all daemons refuse connections'
       const never =
         'use -format or -formatZK: the file system and the znodes of the controllers are still on the disks'
-      return [{ about: view.nameservice, why, remedy: adviseStartOrder(view), never }]
+      return [{ about: view.nameservice, why, remedy: adviseStartOrder(view), never, gist }]
     },
   },
   {
@@ -107,7 +113,10 @@ export const OUTAGE_RULES: readonly Rule[] = [
       if (active.length > 0 || isNamed) return []
       const silent = nameNodes.filter(({ status }) => status.kind !== 'answered')
       const hidden = silent.length === 0 ? '' : ` (${joinIds(silent)} did not report a state)`
-      const why = `no NameNode says that it is active, so clients cannot write${hidden}`
+      const can = silent.some(({ status }) => mayServeOthers(status))
+        ? 'may be unable to'
+        : 'cannot'
+      const why = `no NameNode says that it is active, so clients ${can} write${hidden}`
       const then =
         view.election === undefined ? ', then check again' : '; a controller then acts by itself'
       const remedy = adviseOnOutage(view) ?? `correct the problems below${then}`
@@ -139,7 +148,7 @@ function isBeingReplaced({ active, electionState, nameNodes }: View, id: string)
   return isUnderWay && electionState?.breadcrumb === id
 }
 
-/** True if all components refuse connections: the hosts are up, but no program is running. */
+/** True if all components refuse connections. */
 export function isEverythingDown(view: View): boolean {
   return view.nameNodes.length > 0 && listAnswers(view).every(isRefused)
 }
@@ -167,7 +176,7 @@ function adviseStartOrder(view: View): string {
     const start = `${commandTo(view, 'start', daemon)} (on ${stopped.join(', ')})`
     return [...(stopped.length === 0 ? [] : [start]), ...hosts.flatMap(host => onUnit(host) ?? [])]
   })
-  return `start the components in this order: ${list.join('; ')}`
+  return `${adviseBeforeStart(listAnswers(view))}start the components in this order: ${list.join('; ')}`
 }
 
 function unfenced(view: View, failing: Failing): readonly Found[] {
@@ -339,19 +348,23 @@ function hangs(view: View, node: NameNodeFacts): Found {
   const isRejecting = whyNot(node.status) === TOO_BUSY.why
   const outside = isRejecting
     ? TOO_BUSY.why
-    : 'the cause is unknown, because a long garbage collection, a hang and a lost host look the same from here'
+    : 'the cause is unknown, because a long garbage collection, a hang, a lost host and a firewall look the same from here'
   const seen = reportOf(node.controller)?.silence?.text ?? outside
-  const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
   // Without the kill, a NameNode that answers its health checks is never replaced.
   const report = reportOf(node.controller)
   const staysForGood = report?.silence?.isKillOff && (report.health.leftMs ?? null) === null
+  const isWitnessed = isRejecting || report !== undefined
+  const why = `it has the active role but does not answer, so clients ${isWitnessed ? 'cannot' : 'may be unable to'} write: ${seen}`
+  const otherwise = isWitnessed
+    ? ''
+    : `. If it does not, ${adviseStatusOn(view, node.host)}, because ${node.id} may be silent only for this host`
   const remedy =
     candidate === undefined || view.isNewWriterRefused
       ? (adviseOnObserver(view) ??
         `no other NameNode can take over, so ${adviseOnSilence(view, node)}`)
       : staysForGood
         ? `${adviseOnSilence(view, node)}. Then ${candidate.id} takes over`
-        : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}`
+        : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}${otherwise}`
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
@@ -423,6 +436,10 @@ function adviseOnOutage(view: View): string | undefined {
   if (candidate === undefined) return adviseOnObserver(view)
   if (election === undefined) return adviseManualFailover(view, candidate)
   if (owner === undefined) return log(candidate)
+  // The lock of a controller that runs does not expire.
+  if (owner.controller?.answer.kind === 'answered') {
+    return `the controller of ${owner.id} still holds the lock, and releases it if ${owner.id} has failed. Check again in a few seconds. If nothing has changed, ${adviseStatusOn(view, owner.host)}, because ${owner.id} may be silent only for this host`
+  }
   return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`
 }
 

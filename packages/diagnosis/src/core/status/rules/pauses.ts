@@ -1,6 +1,6 @@
 import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
 import { controllerName, reportOf } from '../answers.ts'
-import { adviseStart } from '../commands.ts'
+import { adviseStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 

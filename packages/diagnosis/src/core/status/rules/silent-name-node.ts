@@ -4,12 +4,13 @@
  * that it hangs.
  */
 import { ageText } from '@baton/runtime'
-import { causeOf, isLate, isRefused, reportOf } from '../answers.ts'
-import { adviseInsteadOfStart, adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
+import { causeOf, evidenceOf, isLate, isRefused, reportOf } from '../answers.ts'
+import { adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
 import { firewallOf, startCommandFor } from '../commands.ts'
 import { adviseBootstrap } from '../conversion.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { describePod, podOf } from '../pods.ts'
+import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 
 /** True if the NameNode does not answer this host, although it answers its own controller. */
@@ -33,21 +34,23 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
     return `do not restart it, because it answers its own controller. If this lasts, let the other hosts connect to ${address}: check ${firewall}, and the address on which ${id} listens`
   }
   if (isRefused(status)) {
-    if (instead !== undefined && pod === undefined) return adviseBootstrap(view, node) + instead
+    if (instead !== undefined && pod === undefined)
+      return (
+        (evidenceOf(status)?.conclusion === 'runs' ? '' : adviseBootstrap(view, node)) + instead
+      )
     // A NameNode opens its web port first, and its RPC port when it has loaded the namespace.
     if (causeOf(lastTxid) !== 'starting') {
       const unit = view.setup?.units.namenode
       const note = unit && !unit.staysActive ? ' systemd may do that by itself.' : ''
       return (
         instead ??
-        `${adviseBootstrap(view, node)}on ${host}: ${start}.${note} If it exits again, check its log`
+        `${adviseBeforeStart([status])}${adviseBootstrap(view, node)}on ${host}: ${start}.${note} If it exits again, check its log`
       )
     }
     const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
     return `wait: its web port answers, so it is probably loading its namespace. ${log} shows the progress`
   }
-  if (!isLate(status))
-    return instead ?? `first check ${host}, its name and its network; then ${start} there`
+  if (!isLate(status)) return instead ?? `${adviseBeforeStart([status])}on ${host}: ${start}`
   const report = reportOf(controller)
   const kill = adviseKill(view, node, report?.silence?.pid)
   if (report?.silence?.heldLeftMs !== undefined) {

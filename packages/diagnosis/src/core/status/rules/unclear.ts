@@ -67,7 +67,7 @@ function adviseOnMissingAnswer(
   if (cause !== 'noWeb')
     return `check again. If this lasts, check ${firewallOf(view, host)}, and the log of ${id}`
   const key = `dfs.namenode.http-address.${view.nameservice}.${id}`
-  return `this command cannot see its DataNodes and its lag. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3`
+  return `this command cannot see its DataNodes and its lag. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3. If the key is right, check ${firewallOf(view, host)}`
 }
 
 export const NOTICE_RULES: readonly Rule[] = [

@@ -1,0 +1,102 @@
+/** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
+import { evidenceOf, hostOf, isDown, isLate, isRefused, portOf } from './answers.ts'
+import { commandForLog, commandOn, commandTo, logCommand, type Setup } from './commands.ts'
+import type { Answer, Daemon } from './facts.ts'
+import { adviseOnSilentPod, podOf } from './pods.ts'
+
+/** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */
+export function verbFor(answer: Answer<unknown>): 'start' | 'restart' {
+  return isRefused(answer) ? 'start' : 'restart'
+}
+
+/** Returns the advice that brings a silent daemon back. */
+export function adviseStart(
+  view: Setup,
+  daemon: Daemon,
+  host: string,
+  answer: Answer<unknown>,
+): string {
+  const instead = adviseInsteadOfStart(view, daemon, host, answer)
+  return instead ?? adviseBeforeStart([answer]) + commandOn(view, verbFor(answer), daemon, host)
+}
+
+/**
+ * Returns the words that must precede the advice to start or restart silent daemons. They name the
+ * command that tells the causes apart. The text is empty if the evidence is enough.
+ */
+export function adviseBeforeStart(answers: readonly Answer<unknown>[]): string {
+  const doubts = answers.flatMap(answer => {
+    const evidence = evidenceOf(answer)
+    const isPlain = isDown(answer) || (isLate(answer) && evidence?.isLocal)
+    return evidence === undefined || isPlain ? [] : { ...evidence, isRefused: isRefused(answer) }
+  })
+  if (doubts.length === 0) return ''
+  const list = (words: readonly unknown[]): string => [...new Set(words)].join(' or ')
+  const hosts = list(doubts.map(({ address }) => hostOf(address)))
+  if (doubts.every(one => one.isRefused)) {
+    const ports = list(doubts.map(({ address }) => portOf(address)))
+    return `if ss -ltn on ${hosts} lists port ${ports}, check the address that it shows, and the firewall. Otherwise, `
+  }
+  const run = doubts.every(({ isHostUp }) => isHostUp)
+    ? `run baton status on ${hosts}`
+    : `check that ${hosts} is up, and run baton status there`
+  return `${run}. If the daemon answers there, check the firewall and the network. Otherwise, `
+}
+
+/** Returns the advice for a silent daemon if starting it would not help, or else undefined. */
+export function adviseInsteadOfStart(
+  view: Setup,
+  daemon: Daemon,
+  host: string,
+  answer: Answer<unknown>,
+): string | undefined {
+  const pod = podOf(view, host)
+  if (pod !== undefined) return adviseOnSilentPod(pod, daemon, answer)
+  return adviseOnConnection(view, daemon, answer) ?? adviseOnUnit(view, daemon, host, answer)
+}
+
+function adviseOnConnection(
+  view: Setup,
+  daemon: Daemon,
+  answer: Answer<unknown>,
+): string | undefined {
+  if (answer.kind !== 'silent' || answer.evidence === undefined) return undefined
+  const { address, conclusion, listensOn } = answer.evidence
+  const [host, port] = [hostOf(address), portOf(address)]
+  if (answer.isUnknownHost) {
+    return `check the spelling of ${host} in the configuration. If it is right, correct /etc/hosts or the DNS until getent hosts ${host} works on this host`
+  }
+  if (conclusion === 'firewall') {
+    return `${host} answers at other ports, so a firewall rejects this one: let this host connect to ${address}`
+  }
+  if (listensOn !== undefined) {
+    return `a program listens on port ${port}, but only at ${listensOn.join(' and ')}: make the daemon listen at the address of ${host}, or correct that address`
+  }
+  if (conclusion === 'runs') {
+    return `do not start it, because it runs. If this lasts, run sudo ss -ltnp on ${host}, which shows where it listens. If that is not ${address}, correct the configuration. Otherwise check the firewall`
+  }
+  if (answer.cause !== 'other') return undefined
+  return `if this lasts, run sudo ss -ltnp on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(view, daemon, [host])}`
+}
+
+/** Advises on a daemon of this host if systemd is starting it, or knows why it has exited. */
+function adviseOnUnit(
+  view: Setup,
+  daemon: Daemon,
+  host: string,
+  answer: Answer<unknown>,
+): string | undefined {
+  const unit = view.setup?.units[daemon]
+  if (unit?.host !== host || !isRefused(answer)) return undefined
+  const { name, state, lastError } = unit
+  const log = `sudo ${logCommand(name)}`
+  if (state === 'starting') {
+    return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
+  }
+  if (state === 'restarting') {
+    const cause = lastError === '' ? `find the reason with ${log}` : `correct this: ${lastError}`
+    return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${cause}`
+  }
+  if (state !== 'failed' || lastError === '') return undefined
+  return `on ${host}: correct the error with which ${name} has exited (${lastError}), then ${commandTo(view, 'start', daemon, host)}`
+}
