@@ -1,13 +1,16 @@
 import { expect, test } from 'vitest'
 import { captured } from '../../test/stalls/captured.ts'
 import { findHeapWarning, findStall } from './causes.ts'
-import { measureHandlers, withCollection, withNamespace } from './evidence.ts'
+import { measureHandlers, withCollection, withFairQueue, withNamespace } from './evidence.ts'
 import { parseJvmCounters } from './jvm-counters.ts'
 import { readThreads } from './threads.ts'
 
 const WAITS = { call: { sinceMs: 0, isRejected: false } }
-const LOCK = '9 of 10 handlers wait for the namespace lock, '
-const PLUG_IN = /StallingAttributes.rest/g
+const LOCK = '9 of 10 handlers wait for the namespace lock, which'
+const PLUG_IN = /StallingAttributes\.\w+/g
+const SCRIPT = 'org.apache.hadoop.net.ScriptBasedMapping.resolve'
+const threadsIn = (name, from = '', to = '') =>
+  readThreads(String(captured(name)).replace(from, to), 8020)
 
 /** Judges 12 s of readings. `read` gets the second. */
 function judge(evidence, read = _ => ({})) {
@@ -19,33 +22,139 @@ function judge(evidence, read = _ => ({})) {
 }
 
 test.each([
-  ['groups.stacks', 'all 10 handlers wait for group lookups'],
-  ['groups.jstack', 'all 10 handlers wait for group lookups'],
-  ['audit.stacks', 'all 10 handlers wait for logging'],
-  ['lock.jstack', `${LOCK}which the operation delete holds`],
-  ['rlock.stacks', `${LOCK}which the operation getContentSummary holds`],
+  ['groups.stacks', 'groupLookups', 'all 10 handlers wait for group lookups in '],
+  ['groups.jstack', 'groupLookups', 'all 10 handlers wait for group lookups in LdapGroupsMapping.'],
+  ['audit.stacks', 'logging', 'all 10 handlers wait for logging in QuietWriter.flush'],
+  ['plug-in.stacks', 'plugIn', '7 of 10 handlers wait in SlowAuthorizer$Enforcer.checkPermission'],
+  [
+    'lock.jstack',
+    'plugIn',
+    `${LOCK} the operation delete holds while it waits in StallingAttributes.`,
+  ],
+  [
+    'rlock.stacks',
+    'namespaceLock',
+    `${LOCK} the operation getContentSummary holds while it waits in ScriptBasedMapping.resolve`,
+    PLUG_IN,
+    SCRIPT,
+  ],
   [
     'lock.stacks',
-    `${LOCK}and the operation delete holds it while it waits for logging`,
+    'logging',
+    `${LOCK} the operation delete holds while it waits for logging`,
     PLUG_IN,
     'org.apache.log4j.Category.log',
   ],
   [
     'lock.stacks',
-    `${LOCK}which an unknown operation holds`,
-    /Monitor\.run/g,
-    '.hdfs.server.x.BlockManager.work',
+    'namespaceLock',
+    'may hold while it waits in',
+    /(org\.apache\S*)Monitor\.run/g,
+    'org.apache.hadoop.hdfs.server.x.BlockManager.work',
   ],
   [
-    'lock.stacks',
-    'the cause is unknown; 9 of 10 handlers wait in Plugin.doLock',
-    /FSNamesystem(Lock)?/g,
-    'Plugin',
+    'plug-in.stacks',
+    'unknown',
+    '7 of 10 handlers wait in ScriptBasedMapping.resolve',
+    /SlowAuthorizer[\w$.]+/g,
+    SCRIPT,
   ],
-  ['idle.stacks', 'the cause is unknown'],
-])('the dump %s shows that %s', (name, why, ...[from = '', to = '']) => {
-  const threads = readThreads(String(captured(name)).replace(from, to), 8020)
-  expect(judge({ ...WAITS, threads }).why).toBe(why)
+  ['idle.stacks', 'unknown', 'the cause is unknown'],
+])('the dump %s shows the cause %s: %s', (name, cause, why, ...change) => {
+  const stall = judge({ ...WAITS, threads: threadsIn(name, ...change) })
+  expect(stall).toMatchObject({ cause, why: expect.stringContaining(why) })
+  expect(stall.advice).not.toMatch(/^wait|does not help/)
+})
+
+test('the holder of the lock is placed even if its stack is too deep to show its operation', () => {
+  const threads = threadsIn(
+    'lock.stacks',
+    /org\S+\.(FSDir|INode|FSPermission|FSNamesystem\.delete)\w*(?=.*\()/g,
+    'java.a.B',
+  )
+  expect(judge({ ...WAITS, threads }).why).toContain(
+    'an unknown operation may hold while it waits in StallingAttributes.',
+  )
+})
+
+/** Returns the readings of a JVM that uses `cpu` processors, while `queued` threads wait for one. */
+const uses = (cpu, queued, more = _ => ({})) =>
+  [4000, 8000, 12_000].map(atMs => ({
+    atMs,
+    cpuMs: cpu * atMs,
+    queuedMs: queued && queued * atMs,
+    ...more(atMs),
+  }))
+const LISTING = {
+  activity: 'other',
+  isRunning: true,
+  operation: 'getListing',
+  place: 'A.b',
+  count: 10,
+}
+const FLOOD = {
+  threads: { handlerCount: 10, waiterCount: 0, most: LISTING },
+  rises: [
+    { operation: 'getfileinfo', user: 'victim' },
+    { operation: 'listStatus', user: 'etl\u001b' },
+  ],
+  resources: uses(2, 8),
+}
+const SWAPS = atMs => ({ faultCount: atMs / 10, swapBytes: 2 ** 30 })
+
+test.each([
+  ['callQueue', 'works on the new load of one user', {}, '"etl\\u001b" calls listStatus far more'],
+  ['unknown', 'works on a load that has not risen', { rises: [] }, 'run the operation getListing'],
+  ['unknown', 'has a full queue, and no dump', { threads: undefined }, 'unknown'],
+  ['plugIn', 'waits in a plug-in', { threads: threadsIn('plug-in.stacks') }, 'SlowAuthorizer'],
+  [
+    'plugIn',
+    'waits in a plug-in on a busy host',
+    { threads: threadsIn('plug-in.stacks'), resources: uses(0.2, 2) },
+    'only 20 %',
+  ],
+  ['processor', 'has a CPU limit', { resources: uses(0.03, 10) }, 'only 3 % of a processor'],
+  [
+    'processor',
+    'has a CPU limit, and no dump',
+    { resources: uses(0.2, 10), threads: undefined },
+    'only 20 %',
+  ],
+  ['processor', 'has a CPU limit, seen from another host', { resources: uses(0.03) }, 'only 3 %'],
+  [
+    'swapping',
+    'is swapped out',
+    { resources: uses(0.05, 0.1, SWAPS) },
+    '1024 MiB of it, and reads back 100 pages',
+  ],
+])('the cause is %s if a NameNode completes calls and %s', (cause, _, evidence, why) => {
+  const stall = judge({ ...WAITS, ...FLOOD, ...evidence }, s => ({ callCount: s }))
+  expect(stall).toMatchObject({ cause, why: expect.stringContaining(why) })
+  expect(stall.why.includes('etl')).toBe(cause === 'callQueue')
+})
+
+test('readings and a dump from before a stall prove nothing about it', () => {
+  const namespace = [-5000, -3000, -1000].map(atMs => ({ atMs, txid: atMs }))
+  const evidence = { ...WAITS, ...FLOOD, namespace, aliveAtMs: 12_000 }
+  expect(findStall(evidence, 12_000)).toMatchObject({
+    cause: 'unknown',
+    symptom: 'served no client',
+  })
+  expect(findStall({ ...evidence, dumpedAtMs: -1 }, 12_000).why).toBe('the cause is unknown')
+})
+
+test.each([
+  ['two users take turns at the lowest priority', [['a'], ['b']], ['a', 'b'], true],
+  ['the only user waits', [['a']], ['a'], true],
+  ['a heavy user waits in favor of another', [['a'], ['a']], ['a', 'b'], false],
+  ['one user waits, and NNTop is off', [['a']], undefined, false],
+])('behind FairCallQueue, %s', (_, turns, callers, isStall) => {
+  const fairQueue = turns.reduce(
+    (before, lateUsers) => withFairQueue(before, { waitMs: 15_000, lateUsers, callers }, 12_000),
+    undefined,
+  )
+  expect(judge({ fairQueue })?.symptom).toBe(isStall ? 'kept clients waiting' : undefined)
+  expect(withFairQueue(fairQueue, { waitMs: 0, lateUsers: [] }, 14_000)).toBeUndefined()
 })
 
 test.each([
@@ -66,7 +175,6 @@ test.each([
 test.each([
   ['namespaceLock', {}, s => ({ waitingCount: 1 + s, callCount: 5 })],
   ['editLogSync', {}, s => ({ txid: 2 + s, confirmedTxid: 1 })],
-  ['callQueue', WAITS, s => ({ callCount: s, waitingCount: 9 })],
   ['garbageCollection', {}, s => ({ pausedMs: 850 * s })],
   ['fullHeap', WAITS, s => ({ pausedMs: 600 * s, oldShare: 0.99, oldEndTicks: s })],
   // One long collection has not yet shown how much of the heap is garbage.
@@ -103,19 +211,25 @@ test('the counters of a JVM that collects in vain show a full heap', () => {
 })
 
 test('two stuck handlers are a stall even while others are free, and an old dump is dated', () => {
-  const threads = { handlerCount: 64, most: { activity: 'logging', count: 2 } }
+  const most = { activity: 'logging', place: 'A.b', count: 2 }
+  const threads = { handlerCount: 64, waiterCount: 0, most }
   const stuck = startsMs => ({
     threads,
     stuckAtDumpCount: 2,
     handlers: measureHandlers(startsMs, 12_000),
   })
   const still = () => ({ callCount: 5 })
-  expect(judge(stuck([0, 2000]), still).why).toBe('2 of 64 handlers wait for logging')
-  expect(judge({ ...stuck([0, 0]), dumpedAtMs: -60_000 }, still).why).toMatch(/dump .* earlier/)
+  expect(judge(stuck([0, 2000]), still).why).toBe('2 of 64 handlers wait for logging in A.b')
+  expect(judge({ ...stuck([-70_000, -70_000]), dumpedAtMs: -60_000 }, still).why).toMatch(
+    /dump .* earlier/,
+  )
   expect(judge(stuck([0, 8000]), still)).toBeUndefined()
   // The handlers are those of the service port: clients are served, or none of them calls.
   expect(judge(stuck([0, 0]), s => ({ callCount: s }))).toBeUndefined()
-  expect(judge({ ...stuck([0, 0]), threads: { handlerCount: 64 } }, still)).toBeUndefined()
+  expect(judge({ ...stuck([0, 0]), threads: threadsIn('idle.stacks') }, still)).toBeUndefined()
+  // Others are served, but the dump shows that the stuck handlers are those of clients.
+  const inPlugIn = { ...stuck([0, 0]), threads: threadsIn('plug-in.stacks') }
+  expect(judge(inPlugIn, s => ({ callCount: s })).symptom).toBe('kept clients waiting')
   const stopped = { ...stuck([0, 0]), namespace: [still()], aliveAtMs: 0 }
   expect(findStall(stopped, 12_000)).toBeUndefined()
 })

@@ -1,15 +1,8 @@
 /** Decides from evidence whether a NameNode stalls, and why. Nothing that moves a role may use this. */
 import { ageText, minOf } from '@baton/runtime'
-import {
-  isAdvancing,
-  measureCollections,
-  measureHeap,
-  SEEN_STALL_MS,
-  STALL_MS,
-  type Evidence,
-  type Wait,
-} from './evidence.ts'
-import type { Activity } from './threads.ts'
+import { isAdvancing, measureCollections, measureHeap, measureRate, onlySince } from './evidence.ts'
+import { SEEN_STALL_MS, STALL_MS, type Evidence, type Wait } from './evidence.ts'
+import type { Activity, Doing } from './threads.ts'
 
 export interface Stall {
   readonly cause: StallCause
@@ -21,15 +14,18 @@ export interface Stall {
   readonly advice: string
 }
 
-/** The evidence without the waits that are too short to explain a stall. */
+/** What the evidence from the time of the stall shows. Each text is present only if it is true. */
 interface Signs extends Evidence {
-  /** Present if the JVM mostly collects garbage. */
   readonly collecting: string | undefined
+  readonly starving: string | undefined
+  /** What most handlers do, or the holder of the lock for which they wait. */
+  readonly origin: Doing | undefined
+  readonly isLocked: boolean
 }
 
 interface Row {
-  /** Returns the sentence, if the evidence shows this cause. */
-  readonly find: (signs: Signs) => string | false | undefined
+  /** Returns the evidence for this cause, or true if the place of the wait says it all. */
+  readonly find: (signs: Signs) => string | boolean | undefined
   readonly symptom?: string
   readonly advice: string
 }
@@ -39,21 +35,48 @@ const STALLING_SHARE = 0.8
 /** This share explains why calls wait, and keeps a stall going. */
 export const COLLECTING_SHARE = 0.5
 const FULL_SHARE = 0.9
+/** With less than this share of one processor, a starving JVM stalls whatever its threads do. */
+const STARVED_SHARE = 0.1
+/** A JVM needs this share of one processor before its load can be blamed. */
+const WORKING_SHARE = 0.35
+const SWAP_BYTES_MIN = 16 * 1024 * 1024
+const FAULTS_PER_SECOND_MIN = 10
+const USERS_MAX = 3
+const NAME_LENGTH_MAX = 100
 const SHORT_MS = 4_000
 const OLD_DUMP_MS = 60_000
 
 export const HEAP_ADVICE =
   'stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh, and in /etc/baton/namenode.env if it is set there. Restart the standby first. Once it can take over, restart the active NameNode, after baton switchover if it still answers'
 
-/** The first row that applies is the cause. */
+const OTHER_HOST = "A switchover helps only if the standby's host does not share that fault"
+
+/** The first row that applies is the cause. Every cause fills the queue, so no row relies on that. */
 const CAUSES = {
+  swapping: {
+    find: signs => {
+      const rate = Math.round(1000 * (measureRate(signs, 'faultCount') ?? 0))
+      const { swapBytes = 0 } = signs.resources?.at(-1) ?? {}
+      if (rate < FAULTS_PER_SECOND_MIN || swapBytes < SWAP_BYTES_MIN || isAsleep(signs))
+        return false
+      return `its host has swapped out ${Math.round(swapBytes / 2 ** 20)} MiB of it, and reads back ${rate} pages a second`
+    },
+    advice: `free memory on its host, or raise the memory limit of its unit or container. ${OTHER_HOST}`,
+  },
+  processor: {
+    find: signs => {
+      const isExplained = isAsleep(signs) || signs.sync || findFlood(signs)
+      return (!isExplained || (measureRate(signs, 'cpuMs') ?? 1) < STARVED_SHARE) && signs.starving
+    },
+    advice: `check the CPU limit of its unit or container, and run top on its host to see what else uses the processors. ${OTHER_HOST}`,
+  },
   fullHeap: {
     find: ({ collecting, ...evidence }) => {
       const share = measureHeap(evidence)
       return collecting && share >= FULL_SHARE && `${collecting}, and ${describeHeap(share)}`
     },
     symptom: 'served hardly any client',
-    advice: `${HEAP_ADVICE}. A switchover alone does not help, because the standby holds the same namespace`,
+    advice: `${HEAP_ADVICE}. A switchover alone helps only if the standby has more free heap`,
   },
   garbageCollection: {
     find: ({ collecting }) => collecting,
@@ -62,55 +85,48 @@ const CAUSES = {
       'run jstat -gccause PID on its host, which shows what starts the collections, and check that the host does not swap. If the old generation (column O) stays full, raise -Xmx for all NameNodes',
   },
   groupLookups: {
-    find: signs => findWait(signs, 'groups', 'group lookups'),
-    advice:
-      'repair the LDAP server or name service behind hadoop.security.group.mapping. A switchover does not repair it, and the standby has fewer groups in its cache',
+    find: ({ origin }) => origin?.activity === 'groups',
+    advice: `repair the LDAP server or name service behind hadoop.security.group.mapping. ${OTHER_HOST}, and the standby has fewer groups in its cache`,
   },
   logging: {
     find: signs =>
-      findWait(signs, 'logging', 'logging') ??
-      (signs.sync && signs.threads?.syncer === 'logging' && 'the edit log waits for logging'),
+      signs.origin?.activity === 'logging' ||
+      (signs.sync && signs.threads?.syncer?.activity === 'logging' && describeSync(signs)),
     advice:
       'repair the disk, pipe or server to which the NameNode writes its audit log and its own log. log4j.properties and dfs.namenode.audit.loggers name them',
   },
   editLogSync: {
-    find: signs =>
-      signs.sync
-        ? 'a sync of the edit log is slow, and no majority of the JournalNodes has its last edits'
-        : findWait(signs, 'editLog', 'a sync of the edit log'),
+    find: signs => (signs.sync || signs.origin?.activity === 'editLog') && describeSync(signs),
     symptom: 'kept writes waiting',
-    advice:
-      'check the disks and the network of the JournalNodes, and the disks of dfs.namenode.edits.dir. A switchover does not repair the JournalNodes',
+    advice: `check the disks and the network of the JournalNodes, and the disks of dfs.namenode.edits.dir. ${OTHER_HOST}`,
   },
-  namespaceLock: {
-    find: signs => {
-      const waiters = !isAdvancing(signs) && findLockWaiters(signs)
-      const operation = signs.threads?.holder?.operation
-      const holder = operation ? `the operation ${operation}` : 'an unknown operation'
-      return waiters && `${waiters} for the namespace lock, which ${holder} holds`
-    },
-    advice:
-      'wait for that operation, because a switchover needs the lock too. Afterwards, search the log of the NameNode for "lock held" to see the whole call',
+  plugIn: {
+    // One look at a lock that keeps changing hands may find its holder in a plug-in by chance.
+    find: ({ origin, ...signs }) =>
+      origin?.isPlugIn && !(signs.isLocked && origin.isRunning && isAdvancing(signs)),
+    advice: `repair the plug-in or library to which that method belongs, or the service that it calls. ${OTHER_HOST}`,
   },
   callQueue: {
-    find: signs =>
-      signs.call &&
-      isAdvancing(signs) &&
-      `calls arrive faster than it completes them, and fill its call queue${describeUsers(signs)}${doMostWaitFor(signs, 'other') ? describePlace(signs) : ''}`,
+    find: findFlood,
     symptom: 'kept clients waiting',
     advice:
-      'if most handlers wait in a plug-in or for another service, repair that. Otherwise stop or slow down the jobs of the heaviest user. A switchover does not help, because the calls follow the active role',
+      'stop or slow down the jobs of that user. A switchover does not help, because their calls follow the active role',
+  },
+  namespaceLock: {
+    find: ({ isLocked }) => isLocked,
+    advice:
+      'if the holder of the lock waits for a script, a disk or another service, repair that. Once the lock is free, search the log of the NameNode for "lock held" to see the whole call. A switchover needs the lock too',
   },
   unknown: {
-    find: signs => {
-      const { call, metrics } = signs
+    find: ({ call, metrics }) => {
       const busy = metrics?.busyCount ? `${metrics.busyCount} busy handlers and ` : ''
       const queue = call?.isRejected
         ? '; it rejects calls as too busy'
         : metrics?.queueLength && `; its last metrics show ${busy}a queue of ${metrics.queueLength}`
-      return `the cause is unknown${describePlace(signs)}${queue ? queue + describeUsers(signs) : ''}`
+      return `the cause is unknown${queue || ''}`
     },
-    advice: 'read the log of the NameNode, and check the processors, memory and disks of its host',
+    advice:
+      'if the handlers wait for a script, a disk or another service, repair that. Otherwise read the log of the NameNode, and check the processors, memory and disks of its host',
   },
 } satisfies Record<string, Row>
 
@@ -119,36 +135,51 @@ export const STALL_CAUSES = Object.keys(CAUSES) as readonly StallCause[]
 
 /** Returns the stall of an active NameNode, if any. `begunMs` is the start of a stall in progress. */
 export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): Stall | undefined {
-  const { call, lock, sync, dumpedAtMs = nowMs, aliveAtMs = -Infinity } = evidence
+  const { call, lock, sync, fairQueue, dumpedAtMs = nowMs, aliveAtMs = -Infinity } = evidence
   const long = measureCollections(evidence, { nowMs, spanMs: STALL_MS })
   const short = measureCollections(evidence, { nowMs, spanMs: SHORT_MS })
+  const isCallLate =
+    call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2
   const starts = [
-    call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2 && call,
-    ...findWaitsBesideFreeHandlers(evidence, nowMs),
+    isCallLate && call,
+    fairQueue?.isStall && aliveAtMs > nowMs - 2 * STALL_MS && fairQueue,
+    ...findWaitsBesideFreeHandlers(evidence, nowMs, begunMs),
     ifLasting(sync, SEEN_STALL_MS),
     long && long.share >= STALLING_SHARE && long,
     begunMs !== undefined && short && short.share >= COLLECTING_SHARE && short,
   ].flatMap(wait => (wait ? wait.sinceMs : []))
   if (starts.length === 0) return undefined
+  const sinceMs = begunMs ?? minOf(starts)
   const { share = 0 } = long ?? short ?? {}
-  const signs = {
-    ...evidence,
+  const fresh = {
+    ...onlySince(evidence, sinceMs, nowMs),
     lock: ifLasting(lock, SHORT_MS),
     sync: ifLasting(sync, SHORT_MS),
-    collecting: share >= COLLECTING_SHARE ? describeCollecting(share) : undefined,
   }
-  const durationMs = Math.round(nowMs - (begunMs ?? minOf(starts)))
-  const usual = isAdvancing(signs) ? CAUSES.callQueue.symptom : 'served no client'
+  const { origin, isLocked, place } = followWait(fresh)
+  const collecting = share >= COLLECTING_SHARE ? describeCollecting(share) : undefined
+  const signs = { ...fresh, origin, isLocked, collecting, starving: findStarving(fresh, origin) }
+  const isServing = isAdvancing(signs) || (fairQueue?.isStall && !isCallLate)
+  const usual = isServing ? CAUSES.callQueue.symptom : 'served no client'
+  // The one dump that a stall gets may be outdated when the stall has lasted long.
+  const isOld = fresh.threads && nowMs - dumpedAtMs > OLD_DUMP_MS
+  const age = isOld ? ` (in a thread dump ${ageText(nowMs - dumpedAtMs)} earlier)` : ''
+  const more = [signs.starving, collecting, place && place + age, describeFairQueue(signs)]
   return STALL_CAUSES.flatMap(cause => {
     const { find, symptom = usual, advice }: Row = CAUSES[cause]
     const found = find(signs)
     if (!found) return []
-    // A stall gets only one dump, and may outlast what that has shown.
-    const isOld =
-      nowMs - dumpedAtMs > OLD_DUMP_MS && found !== find({ ...signs, threads: undefined })
-    const why = isOld ? `${found} (in a thread dump ${ageText(nowMs - dumpedAtMs)} earlier)` : found
-    return { cause, durationMs, symptom, why, advice }
+    const own = found === true ? '' : found
+    const why = [own, ...more.filter(text => text && !own.includes(text))]
+      .filter(Boolean)
+      .join('; ')
+    return { cause, durationMs: Math.round(nowMs - sinceMs), symptom, why, advice }
   })[0]
+}
+
+/** Returns for how long two handlers have been stuck, if a dump has to show whether clients wait in them. */
+export function measureStuckMs({ handlers }: Evidence, nowMs: number): number | undefined {
+  return ifLasting(handlers, SEEN_STALL_MS) && nowMs - (handlers?.sinceMs ?? nowMs)
 }
 
 /** Says that the heap of any NameNode stays nearly full, or that its JVM mostly collects garbage. */
@@ -170,15 +201,33 @@ export function describeStall({ symptom, durationMs, why }: Stall): string {
 
 /**
  * Reads can keep the length of a moving queue at the lock constant, and stuck handlers may be those
- * of the service port. So these waits count only if NNTop shows that no client's call completes.
+ * of the service port. So these waits count only if NNTop shows that no client's call completes, or if
+ * a dump shows clients' handlers in a place where healthy ones do not sleep.
  */
-function findWaitsBesideFreeHandlers(evidence: Evidence, nowMs: number): (Wait | undefined)[] {
-  const { lock, handlers, threads, aliveAtMs = -Infinity, servedAtMs = -Infinity } = evidence
+function findWaitsBesideFreeHandlers(
+  evidence: Evidence,
+  nowMs: number,
+  begunMs: number | undefined,
+): (Wait | undefined)[] {
+  const { lock, handlers, aliveAtMs = -Infinity, servedAtMs = -Infinity } = evidence
   const hasTop = evidence.namespace?.at(-1)?.callCount !== undefined
-  if (!hasTop || nowMs - servedAtMs < SEEN_STALL_MS) return []
-  const mayBeClients = threads === undefined || (threads.most?.count ?? 0) > 1
-  const areStuck = handlers && mayBeClients && aliveAtMs > handlers.sinceMs + STALL_MS / 2
-  return (areStuck ? [lock, handlers] : [lock]).map(wait => ifLasting(wait, SEEN_STALL_MS))
+  const isNoneServed = hasTop && nowMs - servedAtMs >= SEEN_STALL_MS
+  const { threads } = onlySince(evidence, begunMs ?? handlers?.sinceMs ?? nowMs, nowMs)
+  const { most, waiterCount = Infinity } = threads ?? {}
+  const isOdd =
+    most &&
+    most.count > 1 &&
+    !most.isRunning &&
+    ['other', 'groups'].includes(most.activity) &&
+    !most.place.startsWith('BlockManager.')
+  const areClients = isNoneServed ? waiterCount + (most?.count ?? 0) > 1 : isOdd
+  const areStuck = handlers && areClients && aliveAtMs > handlers.sinceMs + STALL_MS / 2
+  return [
+    isNoneServed ? ifLasting(lock, SEEN_STALL_MS) : undefined,
+    areStuck
+      ? ifLasting(handlers, begunMs === undefined ? SEEN_STALL_MS : STALL_MS / 2)
+      : undefined,
+  ]
 }
 
 function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | undefined {
@@ -186,44 +235,103 @@ function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | un
 }
 
 /** Follows a wait to its origin: if the handlers wait for the lock, its holder's activity counts. */
-function findWait(signs: Signs, activity: Activity, what: string): string | undefined {
-  const isMoving = isAdvancing(signs)
-  if (doMostWaitFor(signs, activity)) {
-    return `${countHandlers(signs)} for ${what}${isMoving ? describeUsers(signs) : ''}`
-  }
-  const [waiters, holder] = [findLockWaiters(signs), signs.threads?.holder]
-  if (isMoving || waiters === undefined || holder?.activity !== activity) return undefined
-  return `${waiters} for the namespace lock, and the operation ${holder.operation} holds it while it waits for ${what}`
+function followWait({ threads, lock, stuckAtDumpCount = Infinity }: Evidence): {
+  readonly origin?: Doing | undefined
+  readonly isLocked: boolean
+  readonly place: string | undefined
+} {
+  const { handlerCount = 0, waiterCount = 0, most, holder } = threads ?? {}
+  const areMost = (count = 0): boolean => count > Math.min(handlerCount, stuckAtDumpCount) / 2
+  const handlers = (count: number): string =>
+    `${count === handlerCount ? 'all' : `${count} of`} ${handlerCount} handlers`
+  const own = most && `${handlers(most.count)} ${describeDoing(most, most.count)}`
+  if (areMost(most?.count)) return { origin: most, isLocked: false, place: own }
+  const origin = holder?.isCertain ? holder : undefined
+  const areWaiting = waiterCount > 0 && areMost(waiterCount + (origin?.count ?? 0))
+  const count = areWaiting || lock === undefined ? waiterCount : lock.waitingCount
+  const who =
+    areWaiting || lock === undefined
+      ? handlers(count)
+      : count === 1
+        ? 'a thread'
+        : `${count} threads`
+  const name = holder?.operation ? `the operation ${holder.operation}` : 'an unknown operation'
+  const holds = `${holder?.isCertain === false ? 'may hold' : 'holds'}${holder ? ` while it ${describeDoing(holder, 1)}` : ''}`
+  const locked = `${who} ${count === 1 ? 'waits' : 'wait'} for the namespace lock, which ${name} ${holds}`
+  if (areWaiting || lock) return { origin, isLocked: true, place: locked }
+  return { isLocked: false, place: waiterCount > (most?.count ?? 0) ? locked : own }
 }
 
-function findLockWaiters(signs: Signs): string | undefined {
-  if (doMostWaitFor(signs, 'lock')) return countHandlers(signs)
-  const count = signs.lock?.waitingCount
-  return count === undefined ? undefined : count === 1 ? 'a thread waits' : `${count} threads wait`
+const AWAITED: Readonly<Partial<Record<Activity, string>>> = {
+  groups: ' for group lookups',
+  logging: ' for logging',
+  editLog: ' for a sync of the edit log',
 }
 
-function doMostWaitFor(
-  { threads, stuckAtDumpCount = Infinity }: Signs,
-  activity: Activity,
-): boolean {
-  if (threads?.most?.activity !== activity) return false
-  return threads.most.count > Math.min(threads.handlerCount, stuckAtDumpCount) / 2
+function describeDoing({ activity, place, isRunning, isPlugIn, operation }: Doing, count: number) {
+  const verb = `${isRunning && activity === 'other' ? 'run' : 'wait'}${count === 1 ? 's' : ''}`
+  // Threads that run the same operation are each at another place.
+  if (count > 1 && verb === 'run' && !isPlugIn && operation) return `run the operation ${operation}`
+  return `${verb}${AWAITED[activity] ?? ''} in ${place}`
 }
 
-function countHandlers({ threads }: Signs): string {
-  const [count, all] = [threads?.most?.count, threads?.handlerCount]
-  return `${count === all ? 'all' : `${count} of`} ${all} handlers ${count === 1 ? 'waits' : 'wait'}`
+/** True if the dump shows a wait that no lack of processors or memory explains. */
+function isAsleep({ origin }: Signs): boolean {
+  return origin?.isRunning === false
 }
 
-function describePlace(signs: Signs): string {
-  return signs.threads?.most ? `; ${countHandlers(signs)} in ${signs.threads.most.place}` : ''
+/** Says that threads of the JVM are ready to run all the time, and get a small part of a processor. */
+function findStarving(evidence: Evidence, origin: Doing | undefined): string | undefined {
+  const [share = 1, queued] = [measureRate(evidence, 'cpuMs'), measureRate(evidence, 'queuedMs')]
+  // Another host cannot see the run queue, but a dump shows whether a thread wants to run.
+  const isStarving =
+    queued === undefined
+      ? origin?.isRunning && share < STARVED_SHARE
+      : share < 0.9 && queued >= Math.max(1, 8 * share)
+  const amount = share < 0.01 ? 'under 1 %' : `only ${percent(share)}`
+  return isStarving
+    ? `its JVM gets ${amount} of a processor, although its threads are ready to run`
+    : undefined
 }
 
-function describeUsers({ users = [] }: Signs): string {
-  const names = users.map(({ user, share }) => `${JSON.stringify(user)} (${percent(share)})`)
-  return names.length === 0 ? '' : `; most recent calls came from ${names.join(', ')}`
+/** NNTop's names for the methods whose own names do not contain them. */
+const METHODS: Readonly<Record<string, string>> = {
+  listStatus: 'listing',
+  open: 'blocklocations',
+  create: 'startfile',
 }
 
+/** Blames a user only if the NameNode works, calls complete, and the work is that user's new load. */
+function findFlood(signs: Signs): string | undefined {
+  const { origin, rises = [] } = signs
+  const isWorking = (measureRate(signs, 'cpuMs') ?? 0) >= WORKING_SHARE && isAdvancing(signs)
+  if (!isWorking || !origin?.isRunning || origin.isPlugIn) return undefined
+  const rise = rises.find(({ operation }) =>
+    origin.operation?.toLowerCase().includes(METHODS[operation] ?? operation.toLowerCase()),
+  )
+  return (
+    rise &&
+    `calls arrive faster than it completes them, and ${quote(rise.user)} calls ${rise.operation} far more often than before`
+  )
+}
+
+function describeSync({ sync, threads }: Signs): string {
+  const lag = sync ? ', and no majority of the JournalNodes has its last edits' : ''
+  const { syncer } = threads ?? {}
+  const place =
+    syncer && syncer.activity !== 'idle'
+      ? `; the thread that syncs ${describeDoing(syncer, 1)}`
+      : ''
+  return `a sync of the edit log is slow${lag}${place}`
+}
+
+function describeFairQueue({ fairQueue }: Signs): string | undefined {
+  if (!fairQueue?.isStall) return undefined
+  const users = [...fairQueue.lateAtMs.keys()].slice(0, USERS_MAX).map(quote).join(', ')
+  return `the calls of ${users} wait about ${ageText(fairQueue.waitMs)} in FairCallQueue`
+}
+
+const quote = (user: string): string => JSON.stringify(user.slice(0, NAME_LENGTH_MAX))
 const percent = (share: number): string => `${Math.floor(100 * share)} %`
 const describeHeap = (share: number): string => `its heap is ${percent(share)} full`
 const describeCollecting = (share: number): string =>

@@ -23,7 +23,11 @@ export interface Evidence {
   readonly collections?: readonly CollectionReading[]
   /** How full the old generation was after its last collection, from 0 to 1, in the last readings. */
   readonly heapShares?: readonly number[]
-  readonly users?: readonly UserCalls[] | undefined
+  /** The last readings during the present wait, the oldest first. */
+  readonly resources?: readonly (ResourceUse & { readonly atMs: number })[]
+  readonly rises?: readonly Rise[] | undefined
+  /** Present while FairCallQueue keeps some users waiting, although it may serve our call at once. */
+  readonly fairQueue?: FairQueueWait | undefined
   readonly metrics?: { readonly queueLength: number; readonly busyCount: number } | undefined
   readonly threads?: Threads | undefined
   readonly dumpedAtMs?: number
@@ -40,9 +44,36 @@ interface EditWait extends Wait {
   readonly txid: number
 }
 
-export interface UserCalls {
+/** A user who calls an operation most, and far more often than before. The name is NNTop's. */
+export interface Rise {
+  readonly operation: string
   readonly user: string
-  readonly share: number
+}
+
+/** Totals since the start of the NameNode's process. Only its own host can read the optional ones. */
+export interface ResourceUse {
+  readonly cpuMs: number
+  /** For how long its living threads together were ready to run, but had no processor. */
+  readonly queuedMs?: number
+  /** How many pages it has fetched from a disk, and how much of it is in the swap space now. */
+  readonly faultCount?: number
+  readonly swapBytes?: number
+}
+
+export interface FairQueueReading {
+  readonly waitMs: number
+  /** The users whose priority level has waited for `STALL_MS`. */
+  readonly lateUsers: readonly string[]
+  /** The users who have made calls lately. Absent if NNTop does not tell. */
+  readonly callers?: readonly string[] | undefined
+}
+
+interface FairQueueWait extends Wait {
+  readonly waitMs: number
+  /** When each user was last late. */
+  readonly lateAtMs: ReadonlyMap<string, number>
+  /** False if it only throttles one heavy user in favor of others, which is its purpose. */
+  readonly isStall: boolean
 }
 
 export interface NamespaceReading {
@@ -73,8 +104,10 @@ export const STALL_MS = 10_000
 export const SEEN_STALL_MS = 9_500
 /** The lock may have changed hands in a longer gap between two readings. */
 export const GAP_MS_MAX = 6_000
+/** Equally heavy users take turns at the lowest priority, and swap places within this time. */
+const TURN_MS_MAX = 30_000
 /** The web port of a JVM that keeps collecting can take this long for one answer. */
-const COLLECTION_AGE_MS_MAX = 30_000
+const READING_AGE_MS_MAX = 30_000
 
 export function withNamespace(evidence: Evidence, reading: NamespaceReading): Evidence {
   const { lock, sync, namespace = [] } = evidence
@@ -105,6 +138,47 @@ export function measureHandlers(
 ): Evidence['handlers'] {
   const [, sinceMs] = startsMs.toSorted((a, b) => a - b)
   return sinceMs === undefined ? undefined : { sinceMs, seenAtMs, count: startsMs.length }
+}
+
+export function withFairQueue(
+  before: Evidence['fairQueue'],
+  { waitMs, lateUsers, callers }: FairQueueReading,
+  atMs: number,
+): Evidence['fairQueue'] {
+  if (waitMs < (before ? STALL_MS / 2 : STALL_MS)) return undefined
+  const recent = [...(before?.lateAtMs ?? [])].filter(([, lateMs]) => atMs - lateMs < TURN_MS_MAX)
+  const lateAtMs = new Map([...recent, ...lateUsers.map(user => [user, atMs] as const)])
+  const isAlone = lateAtMs.size === 1 && callers?.every(user => lateAtMs.has(user)) === true
+  const isStall = lateAtMs.size > 1 || isAlone
+  const sinceMs = before?.isStall ? before.sinceMs : atMs - waitMs
+  return { sinceMs, seenAtMs: atMs, waitMs, lateAtMs, isStall }
+}
+
+/** Returns how much a total has grown per millisecond. A total falls when a thread exits. */
+export function measureRate(
+  { resources = [] }: Evidence,
+  total: 'cpuMs' | 'queuedMs' | 'faultCount',
+): number | undefined {
+  const [first, last] = [resources[0], resources.at(-1)]
+  if (first?.[total] === undefined || !last || last.atMs - first.atMs < GAP_MS_MAX / 2)
+    return undefined
+  const steps = resources
+    .slice(1)
+    .map((one, at) => (one[total] ?? 0) - (resources[at]?.[total] ?? 0))
+  return steps.reduce((sum, step) => sum + Math.max(0, step), 0) / (last.atMs - first.atMs)
+}
+
+/** Leaves out the readings from before `sinceMs`, which say nothing about a stall that began then. */
+export function onlySince(evidence: Evidence, sinceMs: number, nowMs: number): Evidence {
+  const { namespace = [], resources = [], threads, dumpedAtMs = nowMs } = evidence
+  const isFresh = ({ atMs }: { atMs: number }): boolean =>
+    atMs >= Math.max(sinceMs, nowMs - READING_AGE_MS_MAX)
+  return {
+    ...evidence,
+    namespace: namespace.filter(isFresh),
+    resources: resources.filter(isFresh),
+    threads: dumpedAtMs >= sinceMs ? threads : undefined,
+  }
 }
 
 function hasAdvanced(before: NamespaceReading, after: NamespaceReading): boolean {
@@ -143,7 +217,7 @@ export function measureCollections(
   { nowMs, spanMs }: { readonly nowMs: number; readonly spanMs: number },
 ): { readonly sinceMs: number; readonly share: number } | undefined {
   const last = collections.at(-1)
-  if (last === undefined || nowMs - last.atMs > COLLECTION_AGE_MS_MAX) return undefined
+  if (last === undefined || nowMs - last.atMs > READING_AGE_MS_MAX) return undefined
   const first = collections.findLast(({ atMs }) => last.atMs - atMs >= spanMs)
   if (first === undefined) return undefined
   const share = (last.pausedMs - first.pausedMs) / (last.atMs - first.atMs)

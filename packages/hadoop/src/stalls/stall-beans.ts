@@ -1,18 +1,28 @@
 /** Reads the beans that show a stall. None of them needs the namespace lock. */
+import { maxOf } from '@baton/runtime'
 import { COMMON_KEYS, type Configuration } from '../conf/index.ts'
 import { fetchKeys } from '../web/running-settings.ts'
 import { nameNodeAttribute, readBean, type WebEndpoint } from '../web/jmx.ts'
-import { fetchConfirmedTxid, fetchNumber, fetchText, fetchTxid } from '../web/name-node-beans.ts'
+import {
+  CPU_NANOS,
+  fetchConfirmedTxid,
+  fetchNumber,
+  fetchText,
+  fetchTxid,
+} from '../web/name-node-beans.ts'
 import { WAITING_COUNT } from '../web/held-lock.ts'
-import type { Evidence, NamespaceReading, UserCalls } from './evidence.ts'
+import { STALL_MS } from './evidence.ts'
+import type { Evidence, FairQueueReading, NamespaceReading, ResourceUse, Rise } from './evidence.ts'
 
 /** A request keeps a thread of the web server even after its timeout, so the timeout is long. */
 const READ_MS = 60_000
 const COLLECTORS = { name: 'java.lang:type=GarbageCollector,*', attribute: 'CollectionTime' }
 const POOLS = { name: 'java.lang:type=MemoryPool,*' }
 const TOP_USERS = nameNodeAttribute('FSNamesystemState', 'TopUserOpCounts')
-const USERS_MAX = 3
-const NAME_LENGTH_MAX = 100
+/** A user with fewer calls in NNTop's shortest window may be a daemon, such as the standby. */
+const CALLS_MIN = 5
+/** A load has risen if its recent rate is this many times its rate in NNTop's longest window. */
+const RISE_FACTOR = 2
 
 /** Without `syncsEveryEdit`, an edit such as a new access time may stay unsynced in good health. */
 export async function fetchNamespaceReading(
@@ -61,21 +71,63 @@ interface TopWindow {
   }[]
 }
 
-/** Reads NNTop. The users come from its shortest window, and the count from its longest. */
+/** Reads NNTop. `callCount` comes from its longest window, and `callers` from its shortest. */
 export async function fetchTop(
   web: WebEndpoint,
-): Promise<{ readonly callCount: number; readonly users: readonly UserCalls[] } | undefined> {
+): Promise<{ callCount: number; callers: readonly string[]; rises: readonly Rise[] } | undefined> {
   const text = await fetchText(web, TOP_USERS, READ_MS)
   if (text === undefined) return undefined
-  const totals = (JSON.parse(text) as { windows: TopWindow[] }).windows
-    .sort((a, b) => a.windowLenMs - b.windowLenMs)
-    .map(({ ops }) => ops.find(({ opType }) => opType === '*'))
-  const { topUsers = [], totalCount = 0 } = totals[0] ?? {}
-  const users = topUsers
-    .toSorted((a, b) => b.count - a.count)
-    .slice(0, USERS_MAX)
-    .map(({ user, count }) => ({ user: user.slice(0, NAME_LENGTH_MAX), share: count / totalCount }))
-  return { callCount: totals.at(-1)?.totalCount ?? 0, users }
+  const { windows } = JSON.parse(text) as { windows: TopWindow[] }
+  windows.sort((a, b) => a.windowLenMs - b.windowLenMs)
+  const [short = { windowLenMs: 0, ops: [] }, long = short] = [windows[0], windows.at(-1)]
+  const opIn = ({ ops }: TopWindow, type: string) => ops.find(({ opType }) => opType === type)
+  const rises = short.ops.flatMap(({ opType: operation, topUsers }) => {
+    const [{ user, count } = { user: '', count: 0 }] = topUsers.toSorted(
+      (a, b) => b.count - a.count,
+    )
+    const all = opIn(long, operation)?.topUsers.find(one => one.user === user)?.count ?? count
+    const hasRisen = count / short.windowLenMs > (RISE_FACTOR * all) / long.windowLenMs
+    return hasRisen && count >= CALLS_MIN ? { operation, user } : []
+  })
+  const callers = (opIn(short, '*')?.topUsers ?? []).flatMap(({ user, count }) =>
+    count >= CALLS_MIN ? user : [],
+  )
+  return { callCount: opIn(long, '*')?.totalCount ?? 0, callers, rises }
+}
+
+/** Reads how long the priority levels of FairCallQueue wait. Returns undefined if the port has none. */
+export async function fetchFairQueue(
+  web: WebEndpoint,
+  port: number,
+  conf: Configuration,
+): Promise<FairQueueReading | undefined> {
+  const { beans = [] } = await readBean(web, { name: `Hadoop:service=ipc.${port},*` }, READ_MS)
+  const read = (attribute: string) => beans.find(bean => attribute in bean)?.[attribute]
+  const [sizes, sums] = [read('QueueSizes'), read('AverageResponseTime')] as (
+    | number[]
+    | undefined
+  )[]
+  if (sizes === undefined || sums === undefined) return undefined
+  // Despite its name, the attribute adds each period's average to the decayed sum of the earlier
+  // ones (Hadoop `DecayRpcScheduler`). It outlasts a wait, so calls must still be queued.
+  const decay = Number(conf.get(`ipc.${port}.decay-scheduler.decay-factor`)) || 0.5
+  const waitsMs = sums.map((sum, level) =>
+    sizes.slice(level).some(Boolean) ? sum * (1 - decay) : 0,
+  )
+  const waitMs = maxOf([0, ...waitsMs])
+  if (waitMs < STALL_MS / 2) return { waitMs, lateUsers: [] }
+  // The summary is a sentence instead of JSON while the scheduler has no decisions.
+  const summary = String(read('SchedulingDecisionSummary'))
+  const levels = Object.entries(summary.startsWith('{') ? (JSON.parse(summary) as object) : {})
+  const lateUsers = levels.flatMap(([user, level]) =>
+    (waitsMs[level] ?? 0) >= STALL_MS ? user : [],
+  )
+  return { waitMs, lateUsers, callers: (await fetchTop(web))?.callers }
+}
+
+export async function fetchResourceUse(web: WebEndpoint): Promise<ResourceUse | undefined> {
+  const nanos = await fetchNumber(web, CPU_NANOS, READ_MS)
+  return nanos === undefined || nanos < 0 ? undefined : { cpuMs: nanos / 1e6 }
 }
 
 export async function fetchRpcMetrics(

@@ -110,7 +110,7 @@ test('once a dump has explained a stall, the beans are read only every 10 s', as
   const { node, run } = await start()
   await run(14, TOO_BUSY)
   node.readCount = 0
-  expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 6])
+  expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 9])
 })
 
 test.each([

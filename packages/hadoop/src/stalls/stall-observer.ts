@@ -4,13 +4,16 @@ import { RemoteException, type IpcClient } from '../ipc/index.ts'
 import { HAServiceProtocol } from '../protocol/index.ts'
 import { fetchThreadDump, isLockHeld, isWebRefusal, unlessOfPeer } from '../web/index.ts'
 import type { JmxFailure, WebEndpoint } from '../web/index.ts'
-import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
+import { COLLECTING_SHARE, findHeapWarning, findStall, measureStuckMs } from './causes.ts'
+import { STALL_CAUSES, type Stall } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
 import { GAP_MS_MAX, isAdvancing, measureCollections, STALL_MS } from './evidence.ts'
-import { measureHandlers, withCollection, withNamespace, type Evidence } from './evidence.ts'
+import { measureHandlers, withCollection, withFairQueue, withNamespace } from './evidence.ts'
+import type { Evidence, ResourceUse } from './evidence.ts'
 import type { JvmCounters } from './jvm-counters.ts'
 import { fetchHeapShare, fetchNamespaceReading, fetchPausedMs } from './stall-beans.ts'
-import { fetchIsEditLogAsync, fetchRpcMetrics, fetchTop } from './stall-beans.ts'
+import { fetchFairQueue, fetchIsEditLogAsync, fetchResourceUse } from './stall-beans.ts'
+import { fetchRpcMetrics, fetchTop } from './stall-beans.ts'
 import { readThreads } from './threads.ts'
 
 export interface StallObserverOptions {
@@ -21,6 +24,7 @@ export interface StallObserverOptions {
   readonly mayDump: boolean
   /** Only a program on the NameNode's host can read these. */
   readonly readCounters?: () => Promise<JvmCounters | undefined>
+  readonly readResources?: () => Promise<ResourceUse | undefined>
   /** Returns since when each handler has slept that is in the middle of a call. */
   readonly findStuckHandlers?: (nowMs: number) => Promise<readonly number[] | undefined>
   /** Returns how many of a controller's own requests have got the namespace lock. */
@@ -44,6 +48,8 @@ export const STALL_SAMPLE_MS = 2_000
 const PROMPT_MS = 1_000
 const LATE_MS = STALL_SAMPLE_MS + PROMPT_MS
 const HEAP_EVERY_MS = 10_000
+/** How often FairCallQueue is read while it delays users, while it does not, and if the port has none. */
+const FAIR_QUEUE_EVERY_MS = { late: 4_000, prompt: 10_000, absent: 120_000 }
 /** A cause is kept for this long after its last evidence. */
 const CAUSE_KEPT_MS = 20_000
 /** By default, the call queue has this many places for each handler. */
@@ -73,6 +79,8 @@ export class StallObserver {
   #dumpsMs: readonly number[] = []
   readonly #lastMs = { sample: -Infinity, heap: -Infinity, refusal: -Infinity, slow: -Infinity }
   #lastError = ''
+  #hasFairQueue = false
+  #fairQueueDueMs = -Infinity
 
   constructor(options: StallObserverOptions) {
     const { runtime, ipc, target, web } = options
@@ -113,7 +121,8 @@ export class StallObserver {
   isSuspicious(atMs: number): boolean {
     // A slow web port hints at garbage collection, unless calls are answered at once.
     const isSlow = this.#lastMs.slow >= this.#lastMs.sample && this.#probe.quickCount < 2
-    return this.#waitsSinceMs <= atMs || isSlow || this.#collectingShare(1) >= COLLECTING_SHARE
+    const waitsSinceMs = Math.min(this.#waitsSinceMs, this.#evidence.fairQueue?.sinceMs ?? Infinity)
+    return waitsSinceMs <= atMs || isSlow || this.#collectingShare(1) >= COLLECTING_SHARE
   }
 
   /**
@@ -134,7 +143,10 @@ export class StallObserver {
     // Each request costs the NameNode processor time, which its controller could take for work.
     const isExplained = this.#stall && this.#evidence.threads && this.#probe.wait
     const isNamespaceDue = isExplained && !isAdvancing(this.#evidence) ? isHeapDue : mayRead
+    const isFairQueueDue = isActive && mayRead && nowMs >= this.#fairQueueDueMs
     const readings = Promise.all([
+      isFairQueueDue && this.#once('fair queue', () => this.#readFairQueue()),
+      this.#isLate && this.#once('resources', () => this.#readResources(isNamespaceDue)),
       !isBrief && this.#once('collections', () => this.#readCollections(mayRead)),
       isHeapDue && this.#once('heap', () => this.#readHeap()),
       isActive && this.#once('call', () => this.#probe.call()),
@@ -144,8 +156,8 @@ export class StallObserver {
     ])
     if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
     if (!isActive || this.#closed.signal.aborted) return
-    const found = this.#find()
-    if (found !== undefined && this.#needsDump(found)) {
+    const waitedMs = this.#find()?.durationMs ?? measureStuckMs(this.#evidence, this.#clock.now())
+    if (waitedMs !== undefined && this.#needsDump(waitedMs)) {
       const { runDump = dump => dump() } = this.#options
       await within(
         this.#clock,
@@ -186,6 +198,7 @@ export class StallObserver {
     this.#probe.reset('close')
     this.#isEditLogAsync = undefined
     this.#add({ lock: undefined, sync: undefined, handlers: undefined, namespace: [] })
+    this.#add({ fairQueue: undefined, resources: [] })
     this.#conclude(undefined)
   }
 
@@ -208,18 +221,18 @@ export class StallObserver {
       sinceMs: known?.sinceMs ?? this.#clock.now() - found.durationMs,
     }
     if (found === undefined && !this.#isLate) {
-      this.#add({ threads: undefined, users: undefined, metrics: undefined })
+      this.#add({ threads: undefined, rises: undefined, metrics: undefined })
     }
   }
 
   /** A dump halts the JVM and needs memory, so the JVM must be known not to collect garbage now. */
-  #needsDump({ durationMs }: Stall): boolean {
+  #needsDump(durationMs: number): boolean {
     const nowMs = this.#clock.now()
-    const { threads, collections } = this.#evidence
+    const { dumpedAtMs = -Infinity, collections } = this.#evidence
     const isCalm =
       nowMs - (collections?.at(-1)?.atMs ?? -Infinity) <= STALL_SAMPLE_MS &&
       [1, GAP_MS_MAX].every(spanMs => this.#collectingShare(spanMs) < COLLECTING_SHARE / 2)
-    const isFirst = threads === undefined && this.#dumpsMs.every(atMs => atMs < nowMs - durationMs)
+    const isFirst = [dumpedAtMs, ...this.#dumpsMs].every(atMs => atMs < nowMs - durationMs)
     const isAllowed = nowMs - (this.#dumpsMs.at(-DUMPS_PER_HOUR_MAX) ?? -Infinity) > HOUR_MS
     return this.#options.mayDump && isCalm && isFirst && isAllowed
   }
@@ -248,6 +261,23 @@ export class StallObserver {
     this.#add({ handlers: measureHandlers(startsMs, nowMs) })
   }
 
+  async #readResources(mayRead: boolean): Promise<void> {
+    const { readResources = async () => mayRead && fetchResourceUse(this.#web) } = this.#options
+    const use = await readResources()
+    const { resources = [] } = this.#evidence
+    if (use) this.#add({ resources: [...resources.slice(-3), { ...use, atMs: this.#clock.now() }] })
+  }
+
+  async #readFairQueue(): Promise<void> {
+    const reading = await fetchFairQueue(this.#web, this.#port, this.#options.target.conf)
+    const [before, atMs] = [this.#evidence.fairQueue, this.#clock.now()]
+    const { late, prompt, absent } = FAIR_QUEUE_EVERY_MS
+    this.#hasFairQueue ||= reading !== undefined
+    const everyMs = (reading?.waitMs ?? 0) > PROMPT_MS ? late : this.#hasFairQueue ? prompt : absent
+    this.#fairQueueDueMs = atMs + everyMs - PROMPT_MS
+    this.#add({ fairQueue: reading && withFairQueue(before, reading, atMs) })
+  }
+
   async #readHeap(): Promise<void> {
     this.#lastMs.heap = this.#clock.now()
     const share = await fetchHeapShare(this.#web)
@@ -267,14 +297,12 @@ export class StallObserver {
       return
     }
     // NNTop is costly. It is needed to find a cause, and to see whether any call completes.
-    const hasQueue = reading.waitingCount > 0 || this.#evidence.handlers !== undefined
-    const needsTop = hasQueue || (this.#stall?.cause ?? 'callQueue') === 'callQueue'
-    const top = needsTop && this.#isLate ? await fetchTop(this.#web) : undefined
+    const top = this.#isLate ? await fetchTop(this.#web) : undefined
     const atMs = this.#clock.now()
     const counts = { callCount: top?.callCount, lockGrantCount: this.#options.countLockGrants?.() }
     this.#add(withNamespace(this.#evidence, { ...reading, ...counts, atMs }))
     if (!counts.lockGrantCount) void this.#once('lock', () => this.#watchLockQueue())
-    if (top !== undefined) this.#add({ users: top.users })
+    if (top !== undefined) this.#add({ rises: top.rises })
     const isDue =
       this.#stall === undefined && atMs - this.#waitsSinceMs > STALL_MS - STALL_SAMPLE_MS
     if (isDue) this.#add({ metrics: await fetchRpcMetrics(this.#web, this.#port) })
@@ -351,8 +379,9 @@ export class StallObserver {
 
   /** Under load, every reading finds some new wait, so a single sight means nothing. */
   get #lastingWaits(): readonly { readonly sinceMs: number }[] {
-    const { lock, sync, handlers } = this.#evidence
-    return [this.#probe.wait, handlers, ...[lock, sync].filter(isSeenTwice)].flatMap(
+    const { lock, sync, handlers, fairQueue } = this.#evidence
+    const fair = fairQueue?.isStall ? fairQueue : undefined
+    return [this.#probe.wait, handlers, fair, ...[lock, sync].filter(isSeenTwice)].flatMap(
       wait => wait ?? [],
     )
   }

@@ -4,18 +4,27 @@ export type Activity = 'lock' | 'logging' | 'groups' | 'editLog' | 'idle' | 'oth
 
 export interface Threads {
   readonly handlerCount: number
-  /** The largest group of busy handlers that wait for the same thing. `place` is a Java method. */
-  readonly most: (Doing & { readonly count: number }) | undefined
-  /** The operation that holds the namespace lock, if only one can. */
-  readonly holder: (Doing & { readonly operation: string }) | undefined
+  /** How many handlers wait for the namespace lock. */
+  readonly waiterCount: number
+  /** The largest group of the other busy handlers that do the same thing. */
+  readonly most: Group | undefined
+  /** The threads that hold the namespace lock. Unless `isCertain`, they are only the likeliest. */
+  readonly holder: (Group & { readonly isCertain: boolean }) | undefined
   /** What the thread does that syncs the edit log. */
-  readonly syncer: Activity | undefined
+  readonly syncer: Doing | undefined
 }
 
-interface Doing {
+export interface Doing {
   readonly activity: Activity
+  /** A Java method. With `isPlugIn`, it belongs neither to Hadoop nor to the JDK. */
   readonly place: string
+  readonly isPlugIn: boolean
+  /** False if the thread sleeps, or waits for a lock, a socket or a file. */
+  readonly isRunning: boolean
+  readonly operation: string | undefined
 }
+
+type Group = Doing & { readonly count: number }
 
 interface JavaThread {
   readonly text: string
@@ -27,18 +36,24 @@ interface JavaThread {
 const ACTIVITIES: readonly (readonly [Activity, RegExp])[] = [
   ['lock', /\.FSNamesystem(Lock)?\.(read|write)Lock(Interruptibly)?$/],
   ['logging', /^org\.apache\.(logging\.)?log4j\.|^ch\.qos\.logback\.|\.logAuditEvent$/],
-  ['groups', /\.security\.(Groups|\w+GroupsMapping\w*)[.$]|^com\.sun\.jndi\.ldap\./],
+  ['groups', /\.security\.(Groups|\w+GroupsMapping\w*)[.$]/],
   ['editLog', /\.FSEditLog\w*\.(logSync\w*|enqueueEdit|waitIfAutoSyncScheduled)$|\.logSyncWait$/],
-  ['idle', /\.CallQueueManager\.take$/],
+  ['idle', /\.(CallQueueManager\.take|FSEditLogAsync\.dequeueEdit)$/],
 ]
 /** Code that runs under the lock. The monitors that sleep without it are inner classes, or in `run`. */
 const UNDER_LOCK =
-  /\.hdfs\.server\.[a-z.]+\.(FSNamesystem|FSDir\w+|FSImage|FSPermissionChecker|INode\w*|(Block|Lease|Heartbeat|Snapshot)Manager|DatanodeAdmin[\w$]+|CacheReplicationMonitor)\.(?!run$)/
+  /\.hdfs\.server\.[a-z.]+\.(FSNamesystem|FSDir\w+|FSImage|FSPermissionChecker|INode\w*|(Block|Lease|Heartbeat|Snapshot|Datanode)Manager|DatanodeAdmin[\w$]+|CacheReplicationMonitor)\.(?!run$)/
 /** A handler calls these methods before it takes the lock, or after it has released it. */
 const OUTSIDE_LOCK =
   /\.FSNamesystem\.(logAuditEvent|checkSuperuserPrivilege|getPermissionChecker|(read|write)Unlock)$|\.BlockManager\.(run|enqueue)BlockOp$/
 const PLATFORM = /^(java|javax|jdk|sun|com\.sun)\.|\.google\./
-const FRAME = /^\s+(?:at )?(?:[^\s(]*\/)?([\w$.<>]+)\(/gm
+/** Hadoop, and the libraries through which it logs and encodes. */
+const HADOOP = /^org\.(apache\.(hadoop|commons|log4j|logging)|slf4j)\.|^ch\.qos\./
+/** These helpers do not say on whose behalf a thread waits. */
+const HELPER = /^org\.apache\.(commons\.|hadoop\.(util\.|io\.|ipc\.|net\.(Socket|NetUtils)))/
+/** Java calls a thread runnable even while it waits in a system call. */
+const SYSTEM_CALL = /^\s+(?:at )?(?:[^\s(]*\/)?(?!java\.lang\.)[\w$.]+\(.*Native Method\)/m
+const FRAME = /^\s+(?:at )?(?:[^\s(]*\/)?([a-zA-Z][\w$.<>]+)\(/gm
 
 /** Reads a dump in the format of `jstack` or of `/stacks`. Returns undefined if it has no handlers. */
 export function readThreads(dump: string, port: number): Threads | undefined {
@@ -50,43 +65,74 @@ export function readThreads(dump: string, port: number): Threads | undefined {
   const handlers = threads.filter(({ text }) => name.test(text))
   if (handlers.length === 0) return undefined
   const owners = indexOwners(threads)
-  const doing = (thread: JavaThread): Doing => describe(findBlocker(thread, owners) ?? thread)
-  const groups = new Map<string, NonNullable<Threads['most']>>()
-  for (const one of handlers.map(doing).filter(({ activity }) => activity !== 'idle')) {
-    const key = one.activity === 'other' ? one.place : one.activity
-    groups.set(key, { ...one, count: (groups.get(key)?.count ?? 0) + 1 })
+  const doing = (thread: JavaThread): Doing => {
+    const [own, blocker] = [describe(thread), findBlocker(thread, owners)]
+    const origin = blocker ? describe(blocker) : own
+    const activity = own.activity === 'other' ? origin.activity : own.activity
+    return { ...origin, activity, operation: own.operation }
   }
+  const findBusy = (some: readonly JavaThread[]): readonly Doing[] =>
+    some.map(doing).filter(({ activity }) => activity !== 'idle' && activity !== 'lock')
   // No dump names the holder of this lock, unless it halts the JVM to search the whole heap.
-  const holders = threads
-    .filter(({ frames }) => !frames.some(frame => OUTSIDE_LOCK.test(frame)))
-    .flatMap(thread => {
-      const operation = operationOf(thread)
-      return operation === undefined ? [] : { ...doing(thread), operation }
-    })
-    .filter(({ activity }) => activity !== 'lock')
-  const kinds = new Set(holders.map(({ operation, activity }) => `${operation} ${activity}`))
+  const possible = threads.filter(({ frames }) => !frames.some(frame => OUTSIDE_LOCK.test(frame)))
+  const holders = group(findBusy(possible.filter(thread => operationOf(thread) !== undefined)))
+  // A deep stack hides its operation, so any busy handler may hold the lock.
+  const [holder] = holders.length > 0 ? holders : group(findBusy(possible.filter(isHandler)))
   const syncer = threads.find(({ text }) => /^.*FSEditLogAsync/.test(text))
   return {
     handlerCount: handlers.length,
-    most: [...groups.values()].sort((a, b) => b.count - a.count)[0],
-    holder: kinds.size === 1 ? holders[0] : undefined,
-    syncer: syncer && doing(syncer).activity,
+    waiterCount: handlers.filter(thread => doing(thread).activity === 'lock').length,
+    most: group(findBusy(handlers))[0],
+    holder: holder && { ...holder, isCertain: holders.length === 1 },
+    syncer: syncer && doing(syncer),
   }
 }
 
-function describe({ frames }: JavaThread): Doing {
-  const [found] = frames.flatMap(frame => ACTIVITIES.filter(([, sign]) => sign.test(frame)))
-  const place = frames.find(frame => !PLATFORM.test(frame)) ?? frames[0] ?? ''
-  return { activity: found?.[0] ?? 'other', place: withoutPackage(place) }
+const isHandler = ({ text }: JavaThread): boolean => /^.*IPC Server handler/.test(text)
+const isForeign = (frame: string): boolean => !PLATFORM.test(frame) && !HADOOP.test(frame)
+
+/** Groups threads that do the same thing, the largest group first. */
+function group(doings: readonly Doing[]): readonly Group[] {
+  const groups = new Map<string, Group>()
+  for (const one of doings) {
+    const spot = (one.isRunning && !one.isPlugIn && one.operation) || one.place
+    const key = one.activity === 'other' ? spot : one.activity
+    groups.set(key, { ...one, count: (groups.get(key)?.count ?? 0) + 1 })
+  }
+  return [...groups.values()].sort((a, b) => b.count - a.count)
 }
 
-/** Returns the owner of the monitor that a thread waits for, unless its own stack says enough. */
+function describe(thread: JavaThread): Doing {
+  const { text, frames } = thread
+  const [found] = frames.flatMap(frame => ACTIVITIES.filter(([, sign]) => sign.test(frame)))
+  // The method that Hadoop has called names a plug-in better than the libraries that it uses.
+  const foreignAt = frames.findIndex(isForeign)
+  const callerAt = frames.findIndex((frame, at) => at > foreignAt && HADOOP.test(frame))
+  const plugIn = frames.slice(0, callerAt < 0 ? undefined : callerAt).findLast(isForeign)
+  const own = frames.filter(frame => !PLATFORM.test(frame))
+  const place = plugIn ?? own.find(frame => !HELPER.test(frame)) ?? own[0] ?? frames.at(-1) ?? ''
+  // The frames of an LDAP request can fill the whole stack that `/stacks` shows.
+  const isLdap = own.length === 0 && frames.some(frame => frame.startsWith('com.sun.jndi.ldap.'))
+  const topAt = text.search(FRAME)
+  return {
+    activity: found?.[0] ?? (isLdap ? 'groups' : 'other'),
+    place: withoutPackage(place),
+    isPlugIn: plugIn !== undefined,
+    isRunning:
+      // A content summary naps after every few thousand files, to let others have the lock.
+      place.endsWith('ContentSummaryComputationContext.yield') ||
+      (text.includes('State: RUNNABLE') && text.search(SYSTEM_CALL) !== topAt),
+    operation: operationOf(thread),
+  }
+}
+
+/** Returns the owner of the monitor that a thread waits for. */
 function findBlocker(
   thread: JavaThread,
   owners: ReadonlyMap<string, JavaThread>,
 ): JavaThread | undefined {
   const [, key] = /(?:Blocked by|waiting to lock) (\d+|<\w+>)/.exec(thread.text) ?? []
-  return key === undefined || describe(thread).activity !== 'other' ? undefined : owners.get(key)
+  return key === undefined ? undefined : owners.get(key)
 }
 
 /** Lists the threads by id and by monitor. A search for each waiter would hold up the controller. */
@@ -102,6 +148,8 @@ function indexOwners(threads: readonly JavaThread[]): ReadonlyMap<string, JavaTh
 
 function operationOf({ frames }: JavaThread): string | undefined {
   const outermost = frames.findLast(frame => UNDER_LOCK.test(frame))
+  // Its recursion hides the outer frames.
+  if (outermost?.includes('ContentSummary')) return 'getContentSummary'
   return outermost && withoutPackage(outermost).replace('FSNamesystem.', '')
 }
 

@@ -31,7 +31,7 @@ const THREADS_LIMITS = { timeoutMs: PROGRESS_MS, bytesMax: 8 * 1024 * 1024 }
 const KDC_REQUEST = 'sun.security.krb5.KdcComm'
 const TXID = nameNodeAttribute('NameNodeInfo', 'JournalTransactionInfo')
 export const FILE_COUNT = nameNodeAttribute('FSNamesystemState', 'FilesTotal')
-const CPU_NANOS = { name: 'java.lang:type=OperatingSystem', attribute: 'ProcessCpuTime' }
+export const CPU_NANOS = { name: 'java.lang:type=OperatingSystem', attribute: 'ProcessCpuTime' }
 export const JOURNAL_STATUS = nameNodeAttribute('NameNodeInfo', 'NameJournalStatus')
 export const SAFE_MODE = nameNodeAttribute('NameNodeInfo', 'Safemode')
 export const LIVE_COUNT = nameNodeAttribute('FSNamesystemState', 'NumLiveDataNodes')

@@ -230,6 +230,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
         return jvm && readJvmCounters(jvm)
       },
       findStuckHandlers: async nowMs => jvm && localProcesses.findStuckHandlers?.(jvm, nowMs),
+      readResources: async () => jvm && localProcesses.readResources?.(jvm),
       countLockGrants: () => nameNode.lockGrantCount,
       isWorkMeasured: () => owner.core.health.leftMsAt(runtime.clock.now()) !== null,
       runDump: dump => (jvm ? process.runUncounted(jvm, dump) : dump()),

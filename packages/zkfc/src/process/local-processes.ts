@@ -1,3 +1,4 @@
+import type { ResourceUse } from '@baton/hadoop'
 import type { CallPorts } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
@@ -106,6 +107,8 @@ export interface LocalProcesses {
   sample?(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined>
   /** Returns since when each RPC handler has slept that is in the middle of a call. It never rejects. */
   findStuckHandlers?(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]>
+  /** Reads the process's use of processors and swap space. It never rejects. */
+  readResources?(identity: ProcessIdentity): Promise<ResourceUse | undefined>
   /**
    * Takes a thread dump, which halts all threads for a moment. Resolves to undefined if the JVM was
    * not asked, and never rejects.
@@ -226,6 +229,10 @@ export class ProcessScan implements LocalProcesses {
 
   findStuckHandlers(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]> {
     return this.#sampler.findStuckHandlers(identity, nowMs)
+  }
+
+  readResources(identity: ProcessIdentity): Promise<ResourceUse | undefined> {
+    return this.#sampler.readResources(identity)
   }
 
   dumpThreads(identity: ProcessIdentity): Promise<JavaDump | undefined> {

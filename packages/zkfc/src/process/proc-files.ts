@@ -40,6 +40,8 @@ export interface ProcStat {
   readonly flags: number
   /** The CPU time in user mode and kernel mode together. */
   readonly cpuTicks: number
+  /** The page faults that had to read from a disk. */
+  readonly faultCount: number
 }
 
 /** Parses a `stat` file. Returns undefined if it is malformed. */
@@ -49,7 +51,7 @@ export function parseStat(text: string): ProcStat | undefined {
   const [state, startTicks] = [fields[0], fields[19]]
   if (state === undefined || startTicks === undefined) return undefined
   const cpuTicks = Number(fields[11]) + Number(fields[12])
-  return { state, startTicks, flags: Number(fields[6]), cpuTicks }
+  return { state, startTicks, flags: Number(fields[6]), cpuTicks, faultCount: Number(fields[9]) }
 }
 
 /** The numbers in one line of `/proc/PID/status`, such as the four user ids after `Uid`. */

@@ -124,3 +124,16 @@ test('sampling the NameNode process returns nothing if the process has exited or
   expect(await sampler.sample({ ...IDENTITY, startTicks: '78' }, true)).toBeUndefined()
   expect(await sampler.sample({ ...IDENTITY, pid: 8 }, true)).toBeUndefined()
 })
+
+test('the use of resources adds up how long the threads have waited for a processor', async () => {
+  const { sampler } = world({
+    '/proc/9/stat': stat('S').replace('-1 0 0 0 0', '-1 0 5 0 12'),
+    '/proc/9/status': 'VmSwap:\t    2048 kB\n',
+    '/proc/9/task/9/schedstat': '1 3000000 1\n',
+    '/proc/9/task/10/schedstat': '1 4000000 1\n',
+    '/proc/9/task/11/stat': 'a thread that has just exited',
+  })
+  const use = { cpuMs: 3400, queuedMs: 7, faultCount: 12, swapBytes: 2 ** 21 }
+  expect(await sampler.readResources(IDENTITY)).toEqual(use)
+  expect(await sampler.readResources({ ...IDENTITY, startTicks: '78' })).toBeUndefined()
+})

@@ -1,3 +1,4 @@
+import type { ResourceUse } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
 import { ifReadable, ifThere, numberAfter, parseStat } from './proc-files.ts'
@@ -19,6 +20,7 @@ export type DumpJavaThreads = (socketPath: string) => Promise<JavaDump | undefin
  * Node.
  */
 const TICK_MS = 10
+const THREADS_PER_TURN = 128
 /** A NameNode locks each of its storage directories by a file of this name. */
 const STORAGE_LOCK = '/in_use.lock'
 
@@ -60,6 +62,26 @@ export class ProcessSampler {
     }
     const { scan } = this.#handlers
     return (await ifReadable(() => scan.scan(nowMs))) ?? []
+  }
+
+  /** Implements `LocalProcesses.readResources`. */
+  readResources({ pid, startTicks }: ProcessIdentity): Promise<ResourceUse | undefined> {
+    const read = (file: string): string => this.#proc.readNow(`/proc/${pid}/${file}`)
+    return ifReadable(async () => {
+      const stat = parseStat(read('stat'))
+      if (stat?.startTicks !== startTicks) return undefined
+      let queuedMs = 0
+      for (const [at, thread] of this.#proc.listNow(`/proc/${pid}/task`).entries()) {
+        // The second field counts nanoseconds, also those in which a cgroup throttles the thread.
+        queuedMs +=
+          Number(ifThere(() => read(`task/${thread}/schedstat`))?.split(' ')[1] ?? 0) / 1e6
+        if ((at + 1) % THREADS_PER_TURN === 0) await this.#proc.nextTurn()
+      }
+      const swapBytes = 1024 * (numberAfter('VmSwap', read('status')) || 0)
+      const use = { cpuMs: stat.cpuTicks * TICK_MS, faultCount: stat.faultCount, swapBytes }
+      // A kernel without these statistics shows zeros.
+      return queuedMs > 0 ? { ...use, queuedMs } : use
+    })
   }
 
   /** Implements `LocalProcesses.dumpThreads`. */

@@ -136,14 +136,14 @@ export async function startStallingCluster(teardown, setup) {
       return all([() => audit.resume(), keepCalling(id, { count: 40 })])
     },
     // One client leaves most handlers free, so only the lock's queue shows this stall.
-    namespaceLock: id =>
+    plugIn: id =>
       all([order('lock'), keepCalling(id, { method: mkdirs, path: () => '/large/a', count: 2 })]),
     editLogSync(id) {
       const signal = name => [0, 1].forEach(at => cluster.journalNodes.get(at).child.signal(name))
       signal('SIGSTOP')
       return all([() => signal('SIGCONT'), keepCalling(id, writes)])
     },
-    callQueue: id => keepCalling(id, { user: HEAVY_USER, path: () => '/costly/a/b', count: 900 }),
+    slowCalls: id => keepCalling(id, { user: HEAVY_USER, path: () => '/costly/a/b', count: 900 }),
     fullHeap: id => all([orderJvm('gc', id), orderJvm('heap', id)]),
     nearlyFullHeap: id => orderJvm('heap', id),
   }

@@ -11,10 +11,9 @@ const { JAVA_8_HOME, JAVA_21_HOME } = process.env
 const QUICK = '-XX:TieredStopAtLevel=1'
 const POLL = { interval: 2_000, timeout: 50_000 }
 const SENTENCES = {
-  callQueue: `fill its call queue; most recent calls came from ${JSON.stringify(HEAVY_USER)}`,
   groupLookups: 'all 10 handlers wait for group lookups',
   logging: 'all 10 handlers wait for logging',
-  namespaceLock: 'for the namespace lock, which the operation mkdirs holds',
+  plugIn: 'for the namespace lock, which the operation mkdirs holds while it waits in Stalling',
   editLogSync: 'a sync of the edit log is slow',
   fullHeap: 'of the time collecting garbage, and its heap is 9',
 }
@@ -97,7 +96,7 @@ for (const [name, setup] of Object.entries(RELEASES)) {
       expect(changes).toHaveLength(1)
       const page = await openConsole()
       await page.locator('.stalls summary').click()
-      expect(await page.locator('.stalls li').last().innerText()).toContain(SENTENCES.callQueue)
+      expect(await page.locator('.stalls li').last().innerText()).toContain(SENTENCES.groupLookups)
       expect(await page.locator('.lane .stall').count()).toBe(stalls.length)
       expect(await page.locator('.lanes').innerText()).toContain('marks the stalls')
       expect(await page.locator('.stalls li').first().innerText()).toContain(stalls[0].advice)
@@ -133,6 +132,20 @@ describe('with more handlers than clients', () => {
   })
 })
 
+describe('with FairCallQueue', () => {
+  const core = {
+    'ipc.callqueue.impl': 'org.apache.hadoop.ipc.FairCallQueue',
+    'ipc.scheduler.impl': 'org.apache.hadoop.ipc.DecayRpcScheduler',
+  }
+  useCluster({ hasPorts: true, core })
+
+  test('the wait of the only user is a stall, although the controller is served at once', async () => {
+    cause('slowCalls')
+    await expectStall(`the calls of ${JSON.stringify(HEAVY_USER)} wait about`)
+    await expectStall('handlers wait in StallingAttributes.getAttributes')
+  })
+})
+
 describe("with Hadoop's controllers and backoff", () => {
   const core = { 'ipc.backoff.enable': 'true', 'ipc.server.handler.queue.size': '2' }
   useCluster({ controller: 'java', hasPorts: true, core })
@@ -153,7 +166,7 @@ describe("with Hadoop's controllers and backoff", () => {
   })
 
   test.each([
-    ['namespaceLock', 'for the namespace lock, which an unknown operation holds'],
+    ['plugIn', 'for the namespace lock, which an unknown operation holds'],
     ['fullHeap', 'collecting garbage'],
   ])('the ports reveal the cause %s', async (kind, sentence) => {
     cause(kind)

@@ -4,8 +4,8 @@ import type { Rule } from './rule.ts'
 
 const DUMP_ADVICE =
   'baton status --thread-dump shows what its threads wait for, and halts it for a moment. Also '
-/** A dump may show a deeper cause behind these. For example, slow group lookups fill the queue too. */
-const SHALLOW_CAUSES: ReadonlySet<string> = new Set(['unknown', 'namespaceLock', 'callQueue'])
+/** A dump may show a deeper cause behind these. For example, a plug-in may hold the lock. */
+const SHALLOW_CAUSES: ReadonlySet<string> = new Set(['unknown', 'namespaceLock'])
 
 export const STALL_RULES: readonly Rule[] = [
   {
