@@ -11,6 +11,13 @@ import { sentence } from './words.ts'
 export type Tone = 'alarm' | 'wary' | 'calm'
 const MOST_URGENT_FIRST: readonly Tone[] = ['alarm', 'wary', 'calm']
 
+/** With these findings a NameNode is active, but clients cannot write or read. */
+const CLIENTS_FAIL: readonly string[] = [
+  'active-in-safe-mode',
+  'active-cannot-serve',
+  'active-without-datanodes',
+]
+
 /** The summary of one nameservice. */
 export interface Summary {
   readonly name: string
@@ -31,7 +38,9 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
     return { name, tone: 'wary', says: 'a planned switchover is under way', more }
   }
   const isCalm = outcome === 'ready' && severity !== 'error'
-  const tone = severity === 'critical' ? 'alarm' : isCalm ? 'calm' : 'wary'
+  const isOutage =
+    severity === 'critical' || status.findings.some(({ rule }) => CLIENTS_FAIL.includes(rule))
+  const tone = isOutage ? 'alarm' : isCalm ? 'calm' : 'wary'
   const more = survival === '' ? undefined : sentence(survival)
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const lost = hostLoss === null ? undefined : `if the host of ${active} is gone, ${hostLoss.text}`
