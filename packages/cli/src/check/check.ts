@@ -14,6 +14,7 @@ import {
   applyRules,
   differences,
   joinFindings,
+  JOURNAL_RULES,
   KDC_RULES,
   merged,
   nameNodesOf,
@@ -38,7 +39,7 @@ import { readFiles } from './read-files.ts'
 import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
 import { findSensitiveFiles } from './rights.ts'
-import { tryClientAgent, tryDaemons } from './try-daemons.ts'
+import { JOURNAL_NODE, tryClientAgent, tryDaemons, type Tried } from './try-daemons.ts'
 import { nameNodeUnits } from './units.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }
@@ -72,13 +73,13 @@ export async function runCheck({
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
   // The daemons come first, because their validation adds its warnings to `files.problems`.
   const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, files, overrides)
-  const found = client ? files.problems.map(toUnreadable) : await checkFiles(io, files)
+  const found = client ? files.problems.map(toUnreadable) : await checkFiles(io, files, tried)
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
   const here = files.sites.find(({ isHere }) => isHere) ?? files.sites[0]
   const complete = here === undefined ? String : commandCompleter(here.conf, ns)
   const findings = merged([
-    ...(await clientFindings(files)),
+    ...(await clientFindings(files, client)),
     ...applyRules(START_RULES, refusals),
     ...joinFindings(found, asked),
   ]).map(one => completeFields(complete, one, ['remedy']))
@@ -116,12 +117,15 @@ function restrictToNameservice(files: Files, nameservice: string): Files {
   return { ...files, sites }
 }
 
-async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> {
+async function checkFiles(io: CliIo, files: Files, tried: Tried): Promise<readonly Finding[]> {
   const here = files.sites.find(({ isHere }) => isHere)
   return [
     ...files.problems.map(toUnreadable),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
     ...(here === undefined ? [] : applyRules(STORAGE_RULES, await readStorage(io, here.conf))),
+    ...(here === undefined || !tried.daemons.includes(JOURNAL_NODE.name)
+      ? []
+      : applyRules(JOURNAL_RULES, here)),
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),

@@ -41,10 +41,17 @@ export async function clientWaits({ sites }: Files): Promise<readonly ClientAdvi
 }
 
 /** Checks the files of each host. Only this host's kernel can be asked for its parameter. */
-export async function clientFindings({ sites }: Files): Promise<readonly Finding[]> {
+export async function clientFindings(
+  { sites }: Files,
+  isClient: boolean,
+): Promise<readonly Finding[]> {
   const ownRetries = await readTcpRetries()
   return sites.flatMap(({ conf, isHere }) =>
-    applyRules(CLIENT_RULES, { conf, tcpRetries: isHere ? ownRetries : TCP_RETRIES_DEFAULT }),
+    applyRules(CLIENT_RULES, {
+      conf,
+      isClient,
+      tcpRetries: isHere ? ownRetries : TCP_RETRIES_DEFAULT,
+    }),
   )
 }
 

@@ -40,8 +40,10 @@ It compares addresses, lists of JournalNodes and coordination servers, myid, fen
 On this host it checks whether systemd restarts the NameNode. Without --offline it also compares the
 clocks. Its advice on how long clients would wait is not a finding, and does not change the exit code.
 
-The comparison of the running NameNodes skips a host's own addresses, directories and logins, and
-prints no values. It cannot cover secrets that Hadoop hides, or other files such as log4j.properties.
+The comparison of the running NameNodes covers their keys, heap, audit logger, and the live DataNodes
+with their admin states and racks. It skips a host's own addresses, directories and logins, and prints
+no values of keys. It cannot see secrets that Hadoop hides, keys that dfsadmin -refresh… has read again,
+or the contents of other files: hadoop-policy.xml, log4j.properties, host lists and topology scripts.
 
 The command does not test whether a port is free, or whether the stored data is intact.`)
     .exitCodes(`

@@ -36,7 +36,7 @@ interface Daemon {
 }
 
 const CONTROLLER = { name: 'the controller', accounts: ['hdfs'] }
-const JOURNAL_NODE = { name: 'the JournalNode', accounts: ['hdfs'] }
+export const JOURNAL_NODE = { name: 'the JournalNode', accounts: ['hdfs'] }
 export const SERVER = { name: 'the coordination server', accounts: ['baton', 'zookeeper'] }
 const CLIENT_AGENT = { name: 'the client agent', accounts: ['baton'] }
 

@@ -93,6 +93,7 @@ export type CheckRuleName =
   | HostRuleName
   | 'address-of-nobody'
   | 'cannot-freeze'
+  | 'client-cannot-fail-over'
   | 'client-gives-up-early'
   | 'client-retries-too-long'
   | 'client-timeout-short'
@@ -108,6 +109,7 @@ export type CheckRuleName =
   | 'health-backoff'
   | 'host-loss'
   | 'jmx-locked'
+  | 'journal-directory-temporary'
   | 'kdc-missing'
   | 'kdc-repeated'
   | 'kdc-timeout'

@@ -1,5 +1,5 @@
 /**
- * The rules of `baton check` for client settings that can lose a change or apply it twice.
+ * The rules of `baton check` for client settings that prevent a failover, lose a change or apply it twice.
  * deploy/clients.md explains how a repeated call is confirmed too early.
  */
 import type { Configuration } from '@baton/hadoop'
@@ -11,6 +11,7 @@ import {
   TCP_RETRIES_DEFAULT,
   WRITE_TIMEOUT,
 } from './client-wait.ts'
+import { findFailoverMistakes } from './client-failover.ts'
 import type { Rule } from './findings.ts'
 import { about, isSet } from './name-nodes.ts'
 
@@ -18,6 +19,8 @@ export interface ClientFacts {
   readonly conf: Configuration
   /** The value of `net.ipv4.tcp_retries2` on that host, or Linux's default if it is unknown. */
   readonly tcpRetries: number
+  /** True if the files are known to be those of applications. */
+  readonly isClient?: boolean
 }
 
 /** The shortest timeout that a client gets from Hadoop's defaults, which it does without pings. */
@@ -40,6 +43,11 @@ const DANGER =
   'if it then exits'
 
 export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
+  {
+    name: 'client-cannot-fail-over',
+    severity: 'warning',
+    find: ({ conf, isClient = false }) => findFailoverMistakes(conf, isClient),
+  },
   {
     name: 'client-timeout-short',
     severity: 'warning',

@@ -1,11 +1,12 @@
 /**
  * Finds keys that hide the existing data of a NameNode or a DataNode. The daemon would start with
- * an empty directory, and Hadoop's own error then suggests a format.
+ * an empty directory, and Hadoop's own error then suggests a format. Also finds data below /tmp.
  */
 import { effectiveKey, localPath, suffixed } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
+import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { about, isSet } from './name-nodes.ts'
+import { about, isSet, nameservicesOf } from './name-nodes.ts'
 
 const TMP_DIR = 'hadoop.tmp.dir'
 
@@ -112,6 +113,35 @@ export const STORAGE_RULES: readonly Rule<StorageFacts>[] = [
             'set it before the first start. If the NameNode has data, stop it and move its directory to the new place first'
           return about(conf, key, why, remedy)
         }),
+  },
+]
+
+/** The rules for a host that runs a JournalNode. */
+export const JOURNAL_RULES: readonly Rule<Pick<Site, 'conf' | 'directory'>>[] = [
+  {
+    name: 'journal-directory-temporary',
+    severity: 'warning',
+    find: ({ conf, directory }) => {
+      const plain = 'dfs.journalnode.edits.dir'
+      const own = nameservicesOf(conf).map(id =>
+        isSet(conf, suffixed(plain, id)) ? suffixed(plain, id) : plain,
+      )
+      return [...new Set(own.length === 0 ? [plain] : own)].flatMap(key => {
+        const path = conf.getTrimmed(key) ?? ''
+        const [folder] =
+          /^(?:\/var)?\/tmp(?:\/[^/]*|$)/.exec(path.replace(/^(?:file:)?\/+/, '/')) ?? []
+        // A cluster that keeps its site files in the same temporary folder is not meant to last.
+        if (
+          folder === undefined ||
+          (isSet(conf, key) && /tmp\/./.test(folder) && `${directory}/`.startsWith(`${folder}/`))
+        )
+          return []
+        const why = `${isSet(conf, key) ? 'puts the edit log' : 'is not set, so the edit log lies'} in ${path}, which a reboot or a cleaner of temporary files may empty. If most JournalNodes lose it, HDFS stops`
+        const remedy =
+          'name a lasting directory. If the JournalNode has data, move its files too, on one host at a time: "Move a JournalNode" in deploy/maintenance.md'
+        return about(conf, key, why, remedy)
+      })
+    },
   },
 ]
 
