@@ -18,7 +18,7 @@ export function switchoverCommand(): BatonCommand {
     )
     .option(
       '--allow-differences',
-      'move the role even if the target lacks a protection or DataNodes of the active NameNode',
+      'move the role even if the target would protect, place or keep data differently',
     )
     .option('--at <time>', 'wait until this time, in UTC')
     .addOption(jsonOption())

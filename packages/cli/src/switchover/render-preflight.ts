@@ -11,6 +11,7 @@ const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
  * JSON output keeps the original words, because existing scripts may depend on them.
  */
 const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
+  ['the same', 'the same, as far as the comparison goes'],
   ['well', 'healthy'],
   ['not well', 'unhealthy'],
   ['lives', 'running'],

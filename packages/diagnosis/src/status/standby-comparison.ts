@@ -1,13 +1,21 @@
 /** Asks the web ports of the NameNodes how each standby differs from the active one. */
-import { fetchDataNodeList, fetchRunningSettings, readStaleIntervalMs } from '@baton/hadoop'
+import {
+  fetchDataNodeList,
+  fetchRunningSettings,
+  mayHaveRefreshedNodes,
+  readStaleIntervalMs,
+  type ListedDataNode,
+} from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
+import { findDisagreements, listDataNodes, toDifferences } from '../core/comparison/data-nodes.ts'
 import {
+  ADMITTED_HOSTS,
   compareSettings,
-  findLackedDataNodes,
-  listNames,
   unread,
+  type ComparedNameNode,
   type Difference,
+  type Pair,
 } from '../core/comparison/differences.ts'
 import { isBusy, valueOf, whyNot } from '../core/status/answers.ts'
 import type { NameNodeFacts } from '../core/status/facts.ts'
@@ -20,7 +28,7 @@ const COMPARE_EVERY_MS = 30_000
 const REGISTERED_WITHIN_MS = 15_000
 /** Safe mode suggests a long start, but a DataNode that is missing can also keep it on for ever. */
 const STARTED_WITHIN_MS = 30 * 60_000
-/** A DataNode that has just started registers with its NameNodes at slightly different times. */
+/** A new DataNode and `dfsadmin -refreshNodes` reach the NameNodes at slightly different times. */
 const CONFIRM_AFTER_MS = 3_000
 
 type Differences = Promise<readonly Difference[]>
@@ -73,39 +81,72 @@ export class StandbyComparison {
   }
 
   async #compare(active: NameNodeFacts, standby: NameNodeFacts): Differences {
-    const { web: access, clock } = this.#tools
-    const read = async ({ id, webUrl: url = '' }: NameNodeFacts) => ({
-      id,
-      ...(await fetchRunningSettings({ access, url })),
-    })
-    const [ofActive, ofStandby, first] = await Promise.all([
-      read(active),
-      read(standby),
-      this.#askLacked(active, standby),
+    const [settings, lists] = await Promise.all([
+      this.#askSettings([active, standby]),
+      this.#askDataNodes([active, standby]),
     ])
-    const settings = compareSettings([ofActive, ofStandby])
-    if (first === undefined)
-      return [...settings, unread('the DataNodes', 'a web port did not list them')]
-    if (first.length === 0) return settings
-    const uptimeMs = ofStandby.jvm.ok ? ofStandby.jvm.value.uptimeMs : REGISTERED_WITHIN_MS
-    if (uptimeMs < graceMsOf(standby)) {
+    const found = [...compareSettings(settings)]
+    if (lists === undefined)
+      return [...found, unread('the DataNodes', 'a web port did not list them')]
+    if (settings.some(hasTopology) && lists.flat().some(({ rack }) => rack === undefined))
+      found.push(unread('the racks', 'this release of Hadoop does not list them'))
+    const disagree = (listed: typeof lists) =>
+      findDisagreements(listed, [active.id, standby.id], this.#staleIntervalMs)
+    const { jvm } = settings[1]
+    const mayLack = (jvm.ok ? jvm.value.uptimeMs : REGISTERED_WITHIN_MS) < graceMsOf(standby)
+    const all = disagree(lists)
+    const awaited = all.filter(({ kind }) => mayLack && kind === 'dataNodes')
+    if (awaited.length > 0) {
       // deploy/init/daemons.sh waits while it finds this text.
-      const text = `it is starting or busy, and does not hear these DataNodes now: ${listNames(first)}`
-      return [...settings, { kind: 'other', text }]
+      const text = `it is starting or busy, and does not hear these DataNodes now: ${listDataNodes(awaited)}`
+      found.push({ kind: 'other', text })
     }
-    await sleep(clock, CONFIRM_AFTER_MS)
-    const again = new Set((await this.#askLacked(active, standby)) ?? first)
-    const lacked = first.filter(name => again.has(name))
-    const text = `after its takeover, clients would miss the blocks on DataNodes that only ${active.id} hears: ${listNames(lacked)}`
-    return lacked.length === 0 ? settings : [...settings, { kind: 'dataNodes', text }]
+    const first = all.filter(({ kind }) => !mayLack || kind !== 'dataNodes')
+    if (first.length === 0) return found
+    await sleep(this.#tools.clock, CONFIRM_AFTER_MS)
+    const again = disagree((await this.#askDataNodes([active, standby])) ?? lists)
+    const lasting = new Set(again.map(({ text }) => text))
+    return [
+      ...found,
+      ...toDifferences(
+        first.filter(({ text }) => lasting.has(text)),
+        active.id,
+      ),
+    ]
   }
 
-  async #askLacked(...pair: readonly NameNodeFacts[]): Promise<readonly string[] | undefined> {
+  async #askSettings(pair: Pair<NameNodeFacts>): Promise<Pair<ComparedNameNode>> {
+    const read = async ({ id, webUrl: url = '' }: NameNodeFacts) => {
+      const web = { access: this.#tools.web, url }
+      return { id, web, ...(await fetchRunningSettings(web)) }
+    }
+    const [active, standby] = await Promise.all([read(pair[0]), read(pair[1])])
+    if (!active.keys.ok || !standby.keys.ok) return [active, standby]
+    const hosts = [active.keys, standby.keys].map(
+      ({ value }) => value.get(ADMITTED_HOSTS)?.value ?? '',
+    )
+    if (hosts[0] === hosts[1]) return [active, standby]
+    const refreshed = await Promise.all(
+      [active, standby].map(({ web }) => mayHaveRefreshedNodes(web)),
+    )
+    return [active, { ...standby, mayHaveRefreshed: refreshed.includes(true) }]
+  }
+
+  async #askDataNodes(
+    pair: Pair<NameNodeFacts>,
+  ): Promise<Pair<readonly ListedDataNode[]> | undefined> {
     const [active, standby] = await Promise.all(
       pair.map(({ webUrl: url = '' }) =>
         fetchDataNodeList({ access: this.#tools.web, url }, 'LiveNodes'),
       ),
     )
-    return active && standby && findLackedDataNodes([active, standby], this.#staleIntervalMs)
+    return active && standby && [active, standby]
   }
+}
+
+function hasTopology({ keys }: ComparedNameNode): boolean {
+  return (
+    keys.ok &&
+    [...keys.value].some(([key, { isDefault }]) => key.startsWith('net.topology.') && !isDefault)
+  )
 }

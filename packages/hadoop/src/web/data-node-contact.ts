@@ -3,7 +3,7 @@ import { sleep } from '@baton/runtime'
 import { DATANODE_KEYS } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
 import { nameNodeAttribute } from './jmx.ts'
-import type { WebEndpoint } from './jmx.ts'
+import type { Bean, WebEndpoint } from './jmx.ts'
 import { fetchNumber, fetchText, LIVE_COUNT } from './name-node-beans.ts'
 
 export interface DataNodeContact {
@@ -13,6 +13,8 @@ export interface DataNodeContact {
   readonly heardCount: number
   /** The names of the DataNodes in `heardCount`, if the NameNode was asked to list them. */
   readonly heardNames?: readonly string[]
+  /** How many of `heardNames` store data, but have not reported a block yet. Absent if none. */
+  readonly unreportedCount?: number
   /** Set if no DataNode is heard: the DataNodes whose blocks the NameNode has lost by that fault. */
   readonly lostNames?: readonly string[]
 }
@@ -33,6 +35,8 @@ const DEAD_AFTER_MS = 630_000
 const SPREAD_MS_MIN = 3000
 /** In these states, other DataNodes have all blocks of a DataNode (`DatanodeInfo.AdminStates`). */
 const RETIRED: ReadonlySet<unknown> = new Set(['Decommissioned', 'In Maintenance'])
+/** The directories of a DataNode without blocks take up to 4 MiB on each of its disks. */
+const EMPTY_BYTES_MAX = 256 * 1024 * 1024
 const STALE_COUNT = nameNodeAttribute('FSNamesystemState', 'NumStaleDataNodes')
 
 /** Returns the time without a heartbeat after which a NameNode counts a DataNode as stale. */
@@ -62,8 +66,15 @@ export async function fetchDataNodeContact(
   }
   const live = liveCount === 0 ? [] : await fetchDataNodeList(web, 'LiveNodes')
   if (live === undefined) return undefined
-  const heardNames = live.filter(one => one.silentMs <= staleIntervalMs).map(({ name }) => name)
-  const contact = { liveCount: live.length, heardCount: heardNames.length, heardNames }
+  const heard = live.filter(one => one.silentMs <= staleIntervalMs)
+  const heardNames = heard.map(({ name }) => name)
+  const unreportedCount = heard.filter(one => one.isUnreported).length
+  const contact = {
+    liveCount: live.length,
+    heardCount: heard.length,
+    heardNames,
+    ...(unreportedCount > 0 && { unreportedCount }),
+  }
   const dead = heardNames.length === 0 ? await fetchDataNodeList(web, 'DeadNodes') : undefined
   if (dead === undefined) return contact
   return {
@@ -91,6 +102,24 @@ export interface ListedDataNode {
   readonly name: string
   readonly silentMs: number
   readonly isRetired: boolean
+  /** True if its heartbeats show stored data, but the NameNode knows no block on it. */
+  readonly isUnreported: boolean
+  /** Hadoop's words, such as `In Service` or `Decommission In Progress`. */
+  readonly adminState: string
+  /** Undefined if the NameNode does not list racks, like those of Hadoop 2. */
+  readonly rack: string | undefined
+}
+
+function toListed(name: string, node: Bean | null): ListedDataNode {
+  const { lastContact, adminState = '', location, numBlocks, blockPoolUsed } = node ?? {}
+  return {
+    name,
+    silentMs: Number(lastContact) * 1000,
+    isRetired: RETIRED.has(adminState),
+    isUnreported: numBlocks === 0 && Number(blockPoolUsed) > EMPTY_BYTES_MAX,
+    adminState: String(adminState),
+    rack: typeof location === 'string' ? location : undefined,
+  }
 }
 
 export async function fetchDataNodeList(
@@ -103,15 +132,9 @@ export async function fetchDataNodeList(
   try {
     for (const piece of pieces) {
       if (pieces.length > 1) await sleep(web.access.clock, 0)
-      const nodes = JSON.parse(piece) as Record<
-        string,
-        { lastContact?: unknown; adminState?: unknown } | null
-      > | null
+      const nodes = JSON.parse(piece) as Record<string, Bean | null> | null
       if (nodes === null) return undefined
-      for (const [name, node] of Object.entries(nodes)) {
-        const silentMs = Number(node?.lastContact) * 1000
-        all.push({ name, silentMs, isRetired: RETIRED.has(node?.adminState) })
-      }
+      for (const [name, node] of Object.entries(nodes)) all.push(toListed(name, node))
     }
     return all
   } catch (error) {

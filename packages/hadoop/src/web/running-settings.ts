@@ -77,3 +77,13 @@ async function fetchJvm(web: WebEndpoint): Promise<RunningSettings['jvm']> {
   const heapBytes = Number((heap as { readonly max?: unknown } | undefined)?.max)
   return succeed({ flags: flags.map(String), heapBytes, uptimeMs: Number(uptimeMs) })
 }
+
+/**
+ * Returns false if the NameNode has had no `dfsadmin -refreshNodes` since its start. That command
+ * reads `dfs.hosts` from the files again, and `/conf` goes on showing the old value.
+ */
+export async function mayHaveRefreshedNodes(web: WebEndpoint): Promise<boolean> {
+  const calls = { name: 'Hadoop:service=NameNode,name=RpcDetailedActivityForPort*' }
+  const { beans } = await readBean(web, calls, WITHIN_MS)
+  return beans?.some(bean => Number(bean['RefreshNodesNumOps']) > 0) ?? true
+}

@@ -1,6 +1,6 @@
 import { fail, succeed } from '@baton/runtime'
 import { expect, test } from 'vitest'
-import { compareSettings, findLackedDataNodes } from './differences.ts'
+import { compareSettings } from './differences.ts'
 
 function nameNode(id, keys = {}, flags = [], heapBytes = 2 ** 30) {
   const set = Object.entries(keys).filter(([, value]) => value !== undefined)
@@ -21,7 +21,13 @@ test.each([
   ['hadoop.rpc.protection', 'privacy', 'privacy,authentication', ['protection']],
   ['fs.protected.directories', '/a,/b', '/a', ['protection']],
   ['fs.protected.directories', '/a,/b', '/a, /b', []],
+  ['fs.protected.directories', '/b/,//a/./c,relative,hdfs://x/y,/.reserved/raw', '/a/c,/b', []],
+  ['fs.protected.directories', '/a,/b/', '/a/b', ['protection']],
   ['fs.trash.interval', '1440', '0', ['protection']],
+  ['fs.trash.interval', '10080', '360', ['protection']],
+  ['fs.trash.interval', '360', '10080', ['other']],
+  ['fs.trash.interval', '0', '360', ['other']],
+  ['dfs.hosts', '/etc/hosts.include', undefined, ['protection']],
   ['a.key.of.this.site', 'SECRET', 'other', ['other']],
   ['ldap.bind.password', '<redacted>', '<redacted>', ['unread']],
   ['ldap.bind.password', '<redacted>', undefined, ['other']],
@@ -64,16 +70,10 @@ test('a smaller heap and an unreadable configuration are named', () => {
   ])
 })
 
-test('a standby does not lack a DataNode that has just died or is decommissioned', () => {
-  const list = seconds =>
-    Object.entries(seconds).map(([name, silent]) => ({
-      name,
-      silentMs: silent * 1000,
-      isRetired: name === 'retired',
-    }))
-  const active = list({ fine: 1, unknown: 1, cutOff: 1, dead: 29, retired: 1 })
-  const standby = list({ fine: 20, cutOff: 31, dead: 31 })
-  expect(findLackedDataNodes([active, standby], 30_000)).toEqual(['cutOff', 'unknown'])
+test('dfs.hosts is not judged by /conf after -refreshNodes', () => {
+  const standby = { ...nameNode('nn2'), mayHaveRefreshed: true }
+  const found = compareSettings([nameNode('nn1', { 'dfs.hosts': '/include' }), standby])
+  expect(found).toEqual([{ kind: 'unread', text: expect.stringContaining('dfs.hosts') }])
 })
 
 test('a default that differs between two releases does not stop a rolling upgrade', () => {

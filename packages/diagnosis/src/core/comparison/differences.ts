@@ -2,25 +2,28 @@
  * Compares a running standby with the active NameNode. Any value may be a secret, so the texts name
  * only keys, and never their values.
  */
-import type { ListedDataNode, RunningJvm, RunningKey, RunningSettings } from '@baton/hadoop'
-import { listItems, PROTECTIONS } from './protections.ts'
+import type { RunningJvm, RunningKey, RunningSettings } from '@baton/hadoop'
+import { listItems, normalizeProtected, PROTECTIONS } from './protections.ts'
 
 export interface Difference {
   /**
    * - `protection`: a takeover would end a protection.
    * - `dataNodes`: the standby lastingly lacks DataNodes.
+   * - `adminState`, `rack`: the standby would place or delete replicas differently.
    * - `other`: the difference may be intended, as during a rolling change.
    * - `unread`: something could not be compared.
    */
-  readonly kind: 'protection' | 'dataNodes' | 'other' | 'unread'
+  readonly kind: 'protection' | 'dataNodes' | 'adminState' | 'rack' | 'other' | 'unread'
   readonly text: string
 }
 
 export interface ComparedNameNode extends RunningSettings {
   readonly id: string
+  /** True if `dfsadmin -refreshNodes` may have replaced the `dfs.hosts` in `keys`. */
+  readonly mayHaveRefreshed?: boolean
 }
 
-type Pair<T> = readonly [active: T, standby: T]
+export type Pair<T> = readonly [active: T, standby: T]
 type Keys = ReadonlyMap<string, RunningKey>
 
 /** The keys that rightly differ between hosts. All others are compared. */
@@ -39,15 +42,29 @@ const NAMES_MAX = 20
 /** The reported maximum leaves out a survivor space, which some collectors resize. */
 const HEAP_TOLERANCE = 0.12
 const AUDIT_FLAG = '-Dhdfs.audit.logger='
+const TRASH_MINUTES = 'fs.trash.interval'
+export const ADMITTED_HOSTS = 'dfs.hosts'
+
+/** What the comparison covers, and what it cannot see. */
+export const SCOPE = {
+  covered: 'keys, heap, audit logger, and the live DataNodes with their admin states and racks',
+  unseen:
+    'the contents of hadoop-policy.xml, log4j.properties, the topology script and the files in dfs.hosts and' +
+    ' dfs.hosts.exclude; keys that dfsadmin -refresh… has read again, such as the proxy users',
+}
 
 export function isSerious({ kind }: Difference): boolean {
-  return kind === 'protection' || kind === 'dataNodes'
+  return kind !== 'other' && kind !== 'unread'
 }
 
 export function compareSettings(pair: Pair<ComparedNameNode>): readonly Difference[] {
   const [{ id, keys, jvm }, standby] = pair
+  const outdated = pair.some(node => node.mayHaveRefreshed) ? [ADMITTED_HOSTS] : []
   return [
-    ...(keys.ok && standby.keys.ok ? compareKeys(id, [keys.value, standby.keys.value]) : []),
+    ...(keys.ok && standby.keys.ok
+      ? compareKeys(id, [keys.value, standby.keys.value], outdated)
+      : []),
+    ...outdated.map(key => unread(key, '/conf does not show its value after -refreshNodes')),
     ...(jvm.ok && standby.jvm.ok ? compareJvms(id, [jvm.value, standby.jvm.value]) : []),
     ...pair.flatMap(node => [
       ...(node.keys.ok ? [] : [unread(`the configuration of ${node.id}`, node.keys.reason)]),
@@ -62,11 +79,15 @@ export function unread(what: string, why: string): Difference {
   return { kind: 'unread', text: `${what} could not be compared: ${why}` }
 }
 
-function compareKeys(activeId: string, pair: Pair<Keys>): readonly Difference[] {
+function compareKeys(
+  activeId: string,
+  pair: Pair<Keys>,
+  skipped: readonly string[],
+): readonly Difference[] {
   const [active, standby] = pair
   const isSet = (key: string): boolean => pair.some(keys => keys.get(key)?.isDefault === false)
   const all = [...new Set([...active.keys(), ...standby.keys()])]
-    .filter(key => !HOST_KEYS.some(pattern => pattern.test(key)))
+    .filter(key => !skipped.includes(key) && !HOST_KEYS.some(pattern => pattern.test(key)))
     .sort()
   const isHidden = (key: string): boolean =>
     pair.some(keys => HIDDEN.has(valueOf(keys, key))) &&
@@ -80,11 +101,21 @@ function compareKeys(activeId: string, pair: Pair<Keys>): readonly Difference[] 
     ([key, , isWeaker]) =>
       differing.has(key) && isSet(key) && isWeaker(valueOf(active, key), valueOf(standby, key)),
   )
+  const [keptMinutes = 0, standbyMinutes = 0] = pair.map(keys =>
+    Number(valueOf(keys, TRASH_MINUTES)),
+  )
+  const emptiesTrash = standbyMinutes > 0 && standbyMinutes < keptMinutes
+  if (emptiesTrash) differing.delete(TRASH_MINUTES)
   // Two releases differ in many defaults, which must not push the operator's own keys off the list.
   const others = [...differing]
     .filter(key => ended.every(([protecting]) => protecting !== key))
     .sort((a, b) => Number(isSet(b)) - Number(isSet(a)))
   const found = ended.map(([key, name]) => endsProtection(name, key, activeId))
+  if (emptiesTrash)
+    found.push({
+      kind: 'protection',
+      text: `after its takeover it would delete the older files in the trash, because its ${TRASH_MINUTES} is shorter than that of ${activeId}`,
+    })
   if (others.length > 0)
     found.push({
       kind: 'other',
@@ -97,6 +128,7 @@ function compareKeys(activeId: string, pair: Pair<Keys>): readonly Difference[] 
 /** Many paths derive from `hadoop.tmp.dir`, and lists may be written with or without spaces. */
 function valueOf(keys: Keys, key: string): string {
   const value = keys.get(key)?.value ?? ''
+  if (key === 'fs.protected.directories') return normalizeProtected(value)
   const temporary = keys.get('hadoop.tmp.dir')?.value
   const isDerived = temporary && keys.get(key)?.isDefault
   return listItems(isDerived ? value.replaceAll(temporary, '${hadoop.tmp.dir}') : value).join()
@@ -136,26 +168,6 @@ function compareJvms(activeId: string, pair: Pair<RunningJvm>): readonly Differe
 function isAuditing(logger: string): boolean {
   const [level = '', ...appenders] = listItems(logger)
   return /^(?:all|trace|debug|info)$/i.test(level) && appenders.some(one => one !== 'NullAppender')
-}
-
-/**
- * Returns the DataNodes that the active NameNode hears, and the standby does not. One that has just
- * died becomes stale for both at about the same time, so only a recent heartbeat counts as heard.
- */
-export function findLackedDataNodes(
-  [active, standby]: Pair<readonly ListedDataNode[]>,
-  staleIntervalMs: number,
-): readonly string[] {
-  const heard = new Set(
-    standby.filter(one => one.silentMs <= staleIntervalMs).map(({ name }) => name),
-  )
-  return active
-    .filter(
-      ({ name, silentMs, isRetired }) =>
-        !isRetired && silentMs <= staleIntervalMs / 2 && !heard.has(name),
-    )
-    .map(({ name }) => name)
-    .sort()
 }
 
 export function listNames(names: readonly string[]): string {

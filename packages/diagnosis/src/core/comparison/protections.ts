@@ -23,6 +23,26 @@ const lacksItem: IsWeaker = (ofActive, ofStandby) => {
   return listItems(ofActive).some(item => !kept.has(item))
 }
 
+/**
+ * Returns the directories that a NameNode protects, as `dfsadmin -reconfig` writes them into its
+ * configuration. It ignores the other entries (Hadoop 3.4 `FSDirectory.normalizePaths`).
+ */
+export function normalizeProtected(value: string): string {
+  const paths = value
+    .split(/[,\n]/)
+    .map(path => path.trim())
+    .filter(path => path.startsWith('/') && !/^\/\.reserved(?:\/|$)/.test(path))
+    .map(path => {
+      const names: string[] = []
+      for (const name of path.split('/')) {
+        if (name === '..') names.pop()
+        else if (name !== '' && name !== '.') names.push(name)
+      }
+      return `/${names.join('/')}`
+    })
+  return [...new Set(paths)].sort().join()
+}
+
 export const PROTECTIONS: readonly (readonly [key: string, name: string, isWeaker: IsWeaker])[] = [
   ['hadoop.security.key.provider.path', 'encryption of new files in encryption zones', isUnset],
   ['dfs.encryption.key.provider.uri', 'encryption of new files in encryption zones', isUnset],

@@ -120,6 +120,11 @@ export function adviseStatusOn(view: Setup, host: string): string {
   return `run ${pod === undefined ? `baton status on ${host}` : runInPod(pod, 'baton status')}`
 }
 
+/** Without `-fs`, such a command goes to all NameNodes in turn, and stops at the first that is down. */
+export function dfsadminOn({ address }: Pick<NameNodeFacts, 'address'>, options: string): string {
+  return `hdfs dfsadmin -fs hdfs://${address} ${options}`
+}
+
 /** Names what may block a connection to `host`. */
 export function firewallOf(view: Setup, host: string): string {
   return podOf(view, host) === undefined ? 'the firewall' : 'the NetworkPolicies'

@@ -1,4 +1,4 @@
-import { isSerious } from '../comparison/differences.ts'
+import { isSerious, SCOPE } from '../comparison/differences.ts'
 import type { Check, Preflight } from './preflight.ts'
 
 /** Adds the comparison of the two NameNodes. With `isAllowed`, no difference stops the switchover. */
@@ -24,6 +24,10 @@ export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
           },
     )
   }
+  checks.push(
+    { name: 'the comparison covers', value: SCOPE.covered, isOk: null },
+    { name: 'it cannot see', value: SCOPE.unseen, isOk: null },
+  )
   const isReady = plan.isReady && checks.every(({ isOk }) => isOk !== false)
   return { ...plan, checks: [...plan.checks, ...checks], isReady }
 }

@@ -1,13 +1,16 @@
 import { isSerious } from '../../comparison/differences.ts'
 import { explainDifference } from '../../comparison/findings.ts'
+import { dfsadminOn } from '../commands.ts'
 import type { Rule } from './rule.ts'
 
 /** This is only a warning, because an automatic failover to such a standby still takes place. */
 export const DIFFERENCE_RULE: Rule = {
   name: 'standby-differs',
   severity: 'warning',
-  find: ({ others }) =>
-    others.flatMap(({ id, differences = [] }) =>
-      differences.filter(isSerious).map(one => explainDifference(id, one)),
-    ),
+  find: ({ active, others }) =>
+    others.flatMap(node => {
+      const refresh = [...active, node].map(one => dfsadminOn(one, '-refreshNodes')).join(' and ')
+      const serious = node.differences?.filter(isSerious) ?? []
+      return serious.map(one => explainDifference(node.id, one, refresh))
+    }),
 }
