@@ -52,7 +52,10 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/restore the network/, host => host.cluster.setNetworkDown(false)],
   [/systemd is restarting [\w-]+/, host => host.restartUnit()],
   [/sudo -u USER baton|this host are overloaded/, host => (host.operatorEnvironment = {})],
-  [/hdfs dfsadmin -safemode leave/, host => host.cluster.leaveSafeMode()],
+  [
+    /hdfs dfsadmin -fs hdfs:..([\d.]+):\d+ -safemode leave/,
+    ({ cluster }, [address = '']) => cluster.host(address).setSafeMode(false),
+  ],
   [/baton (resume|retry|switchover|zkfc -formatZK)/, (host, [args = '']) => host.baton(args, 'Y')],
   [
     /delete the breadcrumb: baton (zkcli -server \S+ delete \S+|zkfc -formatZK -force)/,

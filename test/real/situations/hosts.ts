@@ -87,11 +87,6 @@ export class Hosts extends StandInCluster<Host> {
     }
   }
 
-  /** Makes both NameNodes leave safe mode, like `hdfs dfsadmin -safemode leave`. */
-  async leaveSafeMode(): Promise<void> {
-    for (const host of this.nameNodes) await host.setSafeMode(false)
-  }
-
   /** Starts the DataNodes, which then run until the end of the test. */
   startDataNodes(): void {
     if (this.#hasDataNodes) return

@@ -84,6 +84,15 @@ export function askPendingReportCount(
   return lastAnswers.orLast(`pending reports at ${url}`, asked, count => count === undefined)
 }
 
+export function askMissingBlockCount(
+  { web, lastAnswers }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const missing = nameNodeAttribute('NameNodeInfo', 'NumberOfMissingBlocks')
+  const asked = fetchNumber({ access: web, url }, missing)
+  return lastAnswers.orLast(`missing blocks at ${url}`, asked, () => true)
+}
+
 export function askCheckpoint(
   { web, clock, lastAnswers }: NameNodeTools,
   { conf, web: url }: HaServiceTarget,

@@ -37,6 +37,7 @@ import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
 import {
   askIsSaving,
   askCheckpoint,
+  askMissingBlockCount,
   askNameNode,
   askPendingReportCount,
   askState,
@@ -414,14 +415,19 @@ export class NameserviceWatch {
         )
         const { lastAnswers } = this.#tools
         const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
-        const [rehearsal, pendingReportCount, checkpoint] = await Promise.all([
+        const isWitness =
+          isActive(node) &&
+          valueOf(node.safeMode) === '' &&
+          found.some(one => valueOf(one.safeMode))
+        const [rehearsal, pendingReportCount, missingBlockCount, checkpoint] = await Promise.all([
           lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
           isCounted ? askPendingReportCount(this.#tools, target) : undefined,
+          isWitness ? askMissingBlockCount(this.#tools, target) : undefined,
           isActive(node) && !isBusy(node) && node.lastTxid.kind === 'answered'
             ? askCheckpoint(this.#tools, target)
             : undefined,
         ])
-        return { ...node, pendingReportCount, checkpoint, fencing: rehearsal }
+        return { ...node, pendingReportCount, missingBlockCount, checkpoint, fencing: rehearsal }
       }),
     )
   }

@@ -20,7 +20,7 @@ const COMMANDS = {
   '-ns ':
     'status|check|switchover|pause|resume|retry|history|explain|haadmin|client-config|fence test|journal (?:ls|verify|compare)',
   '-D dfs.nameservice.id=': 'zkfc(?= (?:-D \\S+ )?-formatZK)',
-  '-fs hdfs://': 'dfsadmin|dfs(?= -)',
+  '-fs hdfs://': 'dfsadmin|dfs(?= -)|fsck(?= (?:-conf \\S+ )?(?:-fs \\S+ )?/)',
 }
 const PATTERNS = Object.entries(COMMANDS).map(([option, names]) => ({
   option,

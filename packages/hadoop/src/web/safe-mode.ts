@@ -28,6 +28,18 @@ export function classifySafeMode(message: string): SafeModeCause {
   return /The reported blocks|The number of live datanodes/.test(message) ? 'startup' : 'other'
 }
 
+/** Reads what a NameNode lacks to leave safe mode. Undefined if its message names nothing. */
+export function findSafeModeNeed(message: string): 'space' | 'blocks' | 'dataNodes' | undefined {
+  if (message.includes('Resources are low')) return 'space'
+  if (message.includes('needs additional')) return 'blocks'
+  return message.includes('needs an additional') ? 'dataNodes' : undefined
+}
+
+/** True if a health check has failed because of `dfs.ha.nn.not-become-active-in-safemode`. */
+export function isUnhealthyInSafeMode(problem: string): boolean {
+  return problem.includes('UNHEALTHY to ZKFC in Safemode')
+}
+
 /** True if a safe mode message shows a `dfs.namenode.safemode.threshold-pct` above 1. */
 export function hasUnreachableThreshold(message: string): boolean {
   // Java writes the number with the decimal separator of its locale.

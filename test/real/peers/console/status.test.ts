@@ -102,7 +102,7 @@ test('baton drill runs a switchover while it writes test files through WebHDFS, 
 test('baton status reports a NameNode in safe mode, and a controller that is down', async () => {
   await cluster.java('dfsadmin', 'nn1', ['-safemode', 'enter'])
   expect((await readStatus()).rules).toEqual([
-    ...['not-ready', 'fences-nothing', 'active-in-safe-mode'],
+    ...['active-in-safe-mode', 'not-ready', 'fences-nothing'],
   ])
   await cluster.java('dfsadmin', 'nn1', ['-safemode', 'leave'])
   await until('a failover would work again', async () => (await readStatus()).exitCode === 0)

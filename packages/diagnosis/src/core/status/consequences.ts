@@ -3,12 +3,14 @@
  * only if the advice for its cause is all that the operator needs for now. If it has a second cause,
  * it appears when the first one is gone. `hosts.ts` marks the consequences of a lost host.
  */
+import { findSafeModeNeed, isUnhealthyInSafeMode } from '@baton/hadoop'
 import { findCause } from '../findings.ts'
-import { controllerName, isLate, listProblems } from './answers.ts'
+import { controllerName, isLate, listProblems, valueOf } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
 import { ruleOf } from './rules/index.ts'
+import { deferTo } from './rules/safe-mode.ts'
 import type { Finding } from './rules/rule.ts'
 import type { View } from './view.ts'
 
@@ -40,7 +42,19 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
     { causes: ['cannot-freeze'], applies: (effect, cause) => effect.about === cause.about },
   ],
   'no-lease': [{ causes: ['not-ready'], applies: hasSameRemedy }],
-  'not-ready': [{ causes: ['active-in-safe-mode'], applies: hasSameRemedy }],
+  'not-ready': [
+    {
+      causes: ['active-in-safe-mode'],
+      applies: (effect, cause) =>
+        hasSameRemedy(effect, cause) || effect.remedy === deferTo(cause.about),
+    },
+  ],
+  unhealthy: [
+    {
+      causes: ['active-in-safe-mode', 'active-cannot-serve', 'not-ready'],
+      applies: isAboutSafeMode,
+    },
+  ],
   'standby-lags': [
     { causes: ['journal-majority'] },
     { causes: ['not-ready'], applies: cannotCatchUp },
@@ -111,6 +125,14 @@ function isSlowedByHeap({ about }: Finding, cause: Finding, { nameNodes }: View)
 function isSameCollecting({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
   const stall = nameNodes.find(({ id }) => id === about && id === cause.about)?.service?.stall
   return stall?.cause === 'fullHeap' || stall?.cause === 'garbageCollection'
+}
+
+/** A health check fails for a full disk, and on request for any safe mode. The advice covers both. */
+function isAboutSafeMode({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
+  const node = nameNodes.find(({ id }) => id === about && id === cause.about)
+  if (node === undefined) return false
+  const need = findSafeModeNeed(valueOf(node.safeMode) ?? '')
+  return need === 'space' || isUnhealthyInSafeMode(valueOf(node.health) ?? '')
 }
 
 function cannotCatchUp({ about }: Finding, cause: Finding, view: View): boolean {

@@ -200,6 +200,8 @@ export interface NameNodeFacts {
   readonly differences?: readonly Difference[]
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */
   readonly pendingReportCount?: number | undefined
+  /** The blocks without a replica. Read from the active NameNode, while only another is in safe mode. */
+  readonly missingBlockCount?: number | undefined
   /** Undefined unless the NameNode is active and its web port reports it. */
   readonly checkpoint?: Checkpoint | undefined
   /** Present only in a status that is shown to people, so that no decision can depend on it. */

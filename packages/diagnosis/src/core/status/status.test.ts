@@ -183,7 +183,9 @@ test.each([
 ])('no advice starts or initializes blank JournalNodes if %s', (_, answers, asked) => {
   const { findings } = duringConversion(notStarted('nn1'), answers, asked)
   const found = findings.find(({ about }) => about === 'JournalNodes')
-  expect(found?.remedy).toMatch(/^they are running.* do not format$/)
+  expect(found?.remedy).toMatch(
+    /^they are running.* do not format\..*"Lost journals"[^.]*\.md[^.]*$/,
+  )
 })
 
 test('the status advises -formatZK if ZooKeeper has lost its data', () => {
@@ -812,9 +814,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   'the active NameNode is in safe mode': {
     differs: { nameNodes: [nameNode('nn1', 'active', { safeMode: tell('is ON') }), nn2] },
-    outcome: 'ready',
+    outcome: 'notReady',
     says: 'nn1 is active and in safe mode, so clients cannot write. nn2 can take over',
-    finding: 'warning active-in-safe-mode nn1',
+    finding: 'error active-in-safe-mode nn1',
     never: /^fail over/,
   },
   'the active NameNode is in safe mode after a reboot, and no DataNode runs': {
@@ -827,10 +829,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
         nn2,
       ],
     },
-    outcome: 'ready',
+    outcome: 'notReady',
     says: 'nn1 is active and in safe mode, so clients cannot write. nn2 can take over',
-    finding: 'warning active-in-safe-mode nn1',
-    advice: /^start the DataNodes/,
+    finding: 'error active-in-safe-mode nn1',
+    advice: /If not, start the DataNodes/,
     never: /^fail over/,
   },
   'a coordination server was replaced while the others served': {
@@ -1559,7 +1561,7 @@ test.each([
     'safe mode waits for the first DataNode',
     { ...rebooted(7), ...starting },
     { ...rebooted(7), ...starting },
-    ['error not-ready nn2', 'warning active-in-safe-mode nn1'],
+    ['error active-in-safe-mode nn1', 'error not-ready nn2'],
   ],
   [
     'all DataNodes have been declared dead',
@@ -1584,9 +1586,9 @@ test.each([
     'both NameNodes are starting',
     starting,
     starting,
-    ['error not-ready nn2', 'warning active-in-safe-mode nn1'],
+    ['error active-in-safe-mode nn1', 'error not-ready nn2'],
   ],
-  ['an administrator has entered safe mode', manual, {}, ['warning active-in-safe-mode nn1']],
+  ['an administrator has entered safe mode', manual, {}, ['error active-in-safe-mode nn1']],
   ['the standby has the usual lag', { lastTxid: tell(50_000) }, {}, []],
   ['the lag delays a failover', { lastTxid: tell(500_000) }, {}, ['notice standby-lags nn2']],
   ['the lag makes the standby unready', { lastTxid: tell(2e6) }, {}, ['warning standby-lags nn2']],
@@ -1674,7 +1676,7 @@ test.each([
     'is starting, and the standby has unknown blocks',
     starting,
     { pendingReportCount: 5 },
-    /^wait until/,
+    /^wait while/,
     'nn2 holds 5 reports',
   ],
   [

@@ -1,5 +1,5 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
-import { classifySafeMode, hasUnreachableThreshold } from '@baton/hadoop'
+import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
@@ -16,34 +16,17 @@ import {
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
+import {
+  adviseConnection,
+  adviseOnSafeMode,
+  adviseOnSilentDataNodes,
+  IF_IT_LASTS,
+} from './safe-mode.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import { delayMove, errorIfNoCandidate, lacksElection, type Found, type Rule } from './rule.ts'
 
-const LEAVE_BY_HAND = 'If somebody put it there by hand: hdfs dfsadmin -safemode leave'
-const START_DATA_NODES =
-  'start the DataNodes unless they run already, because none sends heartbeats to this NameNode. Without a unit, they do not return after a reboot:' +
-  ' run hdfs --daemon start datanode (Hadoop 2: hadoop-daemon.sh start datanode) on each worker. Then '
-const IF_BLOCKS_STAY_AWAY =
-  '. If the DataNodes run but report no blocks, a changed key may hide their directories: run baton check on their hosts'
-const ADVICE_ON_FUTURE_BLOCKS = {
-  remedy:
-    'this safe mode does not end by itself: the DataNodes have blocks that are newer than the namespace.' +
-    ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits.' +
-    ' Only if you have gone back to an older state on purpose: hdfs dfsadmin -safemode forceExit, which deletes those blocks',
-  never: 'fail over before that: a standby does not notice those blocks, and would delete them',
-}
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
-const ADVICE_ON_THRESHOLD = {
-  remedy:
-    'this safe mode does not end by itself, because dfs.namenode.safemode.threshold-pct is above 1.' +
-    ' When it is no longer needed, correct that key, and run hdfs dfsadmin -safemode leave',
-}
-const ADVICE_ON_MANUAL_SAFE_MODE = {
-  remedy:
-    'this safe mode does not end by itself, because somebody turned it on by hand.' +
-    ' When it is no longer needed: hdfs dfsadmin -safemode leave',
-}
 const NEEDS_SERVICE =
   ': without a Service of its own, a JournalNode has a name only while its pod runs (kubectl get services,pods)'
 const CATCH_UP_NOW =
@@ -60,7 +43,7 @@ export const READINESS_RULES: readonly Rule[] = [
       const { from, to, reason } = view.dueHandover
       const why = `${reason.text}, so it cannot serve blocks`
       if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
-        const wait = 'wait until the DataNodes have reported their blocks to it'
+        const wait = `wait while the number of its reported blocks grows. ${IF_IT_LASTS}`
         const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
         return [{ about: from.id, why, remedy, ...forbidRiskyFailover(view) }]
       }
@@ -97,26 +80,17 @@ export const READINESS_RULES: readonly Rule[] = [
 export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'active-in-safe-mode',
-    severity: ({ active }) =>
-      active.some(
-        ({ safeMode }) => classifySafeMode(valueOf(safeMode) ?? '') === 'blocksFromFuture',
-      )
-        ? 'error'
-        : 'warning',
+    severity: 'error',
     affectsOnlyClients: true,
     // The switchover's own `checkProtection` decides whether it may end safe mode.
     allowsSwitchover: true,
     find: view =>
-      view.active.flatMap(({ id, safeMode, dataNodes }) => {
-        const why = valueOf(safeMode) ?? ''
+      view.active.flatMap(node => {
+        const why = valueOf(node.safeMode) ?? ''
         if (why === '' || view.dueHandover !== undefined) return []
-        const doubt = (dataNodes?.heardCount ?? 0) > 0 ? IF_BLOCKS_STAY_AWAY : ''
-        const remedy = `${adviseStartOfDataNodes(view, dataNodes)}wait: after a start it leaves safe mode once enough DataNodes have reported their blocks${doubt}. ${LEAVE_BY_HAND}`
-        const advice = {
-          ...forbidRiskyFailover(view),
-          ...(adviseOnLastingSafeMode(why) ?? { remedy }),
-        }
-        return [{ about: id, why: `clients cannot write: ${why}`, ...advice }]
+        return [
+          { about: node.id, why: `clients cannot write: ${why}`, ...adviseOnActive(view, node) },
+        ]
       }),
   },
   {
@@ -132,9 +106,7 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
           dataNodes === undefined ? [] : [`${dataNodes.heardCount} to ${id}`],
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
-        const start =
-          node.dataNodes?.liveCount === 0 && adviseStartOfDataNodes(view, node.dataNodes)
-        const remedy = `${start ? `${start}if none appears, ` : 'start the DataNodes if they are down. Otherwise '}${adviseConnection(view, node)}`
+        const remedy = adviseOnSilentDataNodes(view, node)
         return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
       }),
   },
@@ -219,26 +191,16 @@ function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): 
   return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(view, node)}` }
 }
 
-function adviseStartOfDataNodes(view: View, dataNodes: NameNodeFacts['dataNodes']): string {
-  return dataNodes?.heardCount === 0 && !runsInPods(view) ? START_DATA_NODES : ''
-}
-
-function explainSafeMode(
-  view: View,
-  { id, status, safeMode, dataNodes }: NameNodeFacts,
-  { text }: Obstacle,
-): Explanation {
-  const message = valueOf(safeMode) ?? ''
-  const reason = valueOf(status)?.notReadyReason ?? (message || text)
-  const remedy =
-    message === ''
-      ? 'wait until it is ready. If that does not happen, check its log'
-      : `${adviseStartOfDataNodes(view, dataNodes)}wait: it leaves safe mode once enough DataNodes have reported their blocks. ${LEAVE_BY_HAND}`
-  const advice = adviseOnLastingSafeMode(message) ?? { remedy }
+function explainSafeMode(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+  const message = valueOf(node.safeMode) ?? ''
+  const reason = valueOf(node.status)?.notReadyReason ?? (message || text)
+  const wait = {
+    remedy: 'wait while its log shows progress. Otherwise the log says what it waits for',
+  }
   return {
     why: `it is not ready to become active: ${reason}`,
-    ...advice,
-    gist: `${id} is not ready`,
+    ...(message === '' ? wait : adviseOnSafeMode(view, node)),
+    gist: `${node.id} is not ready`,
   }
 }
 
@@ -257,20 +219,18 @@ function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): E
   return { why: `${text}, so it would not take over`, remedy }
 }
 
-function adviseOnLastingSafeMode(message: string): Pick<Found, 'remedy' | 'never'> | undefined {
-  const cause = classifySafeMode(message)
-  if (cause === 'blocksFromFuture') return ADVICE_ON_FUTURE_BLOCKS
-  if (cause !== 'permanent') return undefined
-  return hasUnreachableThreshold(message) ? ADVICE_ON_THRESHOLD : ADVICE_ON_MANUAL_SAFE_MODE
+function adviseOnActive(view: View, node: NameNodeFacts): Pick<Found, 'remedy' | 'never'> {
+  const advice = adviseOnSafeMode(view, node)
+  const { never } = forbidRiskyFailover(view)
+  // The advice on newer blocks forbids a failover by itself.
+  if (never === undefined || classifySafeMode(valueOf(node.safeMode) ?? '') === 'blocksFromFuture')
+    return advice
+  return { ...advice, never: [never, advice.never ?? []].flat().join('. Never ') }
 }
 
 function forbidRiskyFailover({ nameNodes }: View): Pick<Found, 'never'> {
   const [risk] = nameNodes.flatMap(node => findRiskOfTakeover(node, nameNodes) ?? [])
   return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
-}
-
-function adviseConnection(view: View, { address, host }: NameNodeFacts): string {
-  return `let the DataNodes connect to ${address}: check ${firewallOf(view, host)}, and the NameNode addresses in their hdfs-site.xml`
 }
 
 function adviseHandover(view: View, { from, to, isPartial }: DueHandover): string {

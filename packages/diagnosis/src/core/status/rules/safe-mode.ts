@@ -1,0 +1,145 @@
+/**
+ * The way out of each safe mode. The advice is to wait only while a block report or the end of the
+ * extension is still to come. Hadoop 3.4 `getSafeModeTip` has the messages.
+ */
+import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
+import { valueOf } from '../answers.ts'
+import { dfsadminOn, firewallOf } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { runsInPods } from '../pods.ts'
+import type { View } from '../view.ts'
+import type { Found } from './rule.ts'
+
+type Advice = Pick<Found, 'remedy' | 'never'>
+
+const LASTS = 'this safe mode does not end by itself'
+export const IF_IT_LASTS = 'If it lasts, see "Safe mode does not end" in deploy/runbook.md'
+const NEVER_WITH_OLD_IMAGE =
+  'leave safe mode if the NameNodes were started from an old image: newer blocks could be deleted. Follow deploy/backup.md instead'
+
+const messageOf = ({ safeMode }: NameNodeFacts): string => valueOf(safeMode) ?? ''
+const heardBy = ({ dataNodes }: NameNodeFacts): number => dataNodes?.heardCount ?? 0
+const dataNodesText = (count: number): string => `${count} DataNode${count === 1 ? '' : 's'}`
+const leave = (node: NameNodeFacts): string => dfsadminOn(node, '-safemode leave')
+
+/** The advice for a standby whose turn comes after the active NameNode. */
+export const deferTo = (activeId: string): string =>
+  `first follow the advice on the safe mode of ${activeId}`
+
+export function adviseOnSafeMode(view: View, node: NameNodeFacts): Advice {
+  const message = messageOf(node)
+  const cause = classifySafeMode(message)
+  if (cause === 'blocksFromFuture') return adviseOnNewerBlocks(node)
+  const guard = view.active.find(one => classifySafeMode(messageOf(one)) === 'blocksFromFuture')
+  if (guard !== undefined) return { remedy: deferTo(guard.id) }
+  if (cause === 'startup') return adviseOnStart(view, node)
+  if (hasUnreachableThreshold(message)) {
+    const remedy = `${LASTS}, because dfs.namenode.safemode.threshold-pct is above 1. When it is no longer needed, correct that key, and run ${leave(node)}`
+    return { remedy }
+  }
+  if (cause === 'permanent') {
+    // The active NameNode comes first, because the safe mode of a standby protects only until then.
+    const alike = [...view.active, ...view.others].filter(one => messageOf(one) === message)
+    const remedy = `${LASTS}, because somebody turned it on by hand. When it is no longer needed: ${alike.map(leave).join(', then ')}`
+    return { remedy }
+  }
+  if (findSafeModeNeed(message) === 'space') return adviseOnFullDisk(node)
+  if (node.dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
+  const remedy = `the web page of ${node.id} and its log name the cause. Then see "Safe mode does not end" in deploy/runbook.md`
+  return { remedy }
+}
+
+function adviseOnNewerBlocks(node: NameNodeFacts): Advice {
+  return {
+    remedy:
+      `${LASTS}: the DataNodes have blocks that are newer than the namespace.` +
+      ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits.' +
+      ` Only if you have gone back to an older state on purpose: ${dfsadminOn(node, '-safemode forceExit')}, which deletes those blocks`,
+    never: 'fail over before that: a standby does not notice those blocks, and would delete them',
+  }
+}
+
+/** A health check fails while the disks have less room than `dfs.namenode.resource.du.reserved`. */
+function adviseOnFullDisk(node: NameNodeFacts): Advice {
+  if (valueOf(node.health) === '') {
+    const remedy = `a disk of ${node.id} was full, and has room again. Hadoop does not always end that safe mode by itself: ${leave(node)}`
+    return { remedy }
+  }
+  return {
+    remedy:
+      `on ${node.host}: free some space on the disks of dfs.namenode.name.dir and dfs.namenode.edits.dir, until each has more than` +
+      ` dfs.namenode.resource.du.reserved. Hadoop does not always end that safe mode by itself, so then run ${leave(node)}`,
+    never: 'delete fsimage or edits files for that: the NameNode needs them to start',
+  }
+}
+
+function adviseOnStart(view: View, node: NameNodeFacts): Advice {
+  const { dataNodes } = node
+  const need = findSafeModeNeed(messageOf(node))
+  if (need === undefined)
+    return {
+      remedy: `wait: enough blocks are reported, and safe mode ends after dfs.namenode.safemode.extension. ${IF_IT_LASTS}`,
+    }
+  if (dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
+  if (dataNodes !== undefined && view.nameNodes.some(one => heardBy(one) > heardBy(node)))
+    return {
+      remedy: `it hears fewer DataNodes than another NameNode. If it has just started, wait. Otherwise ${adviseConnection(view, node)}`,
+    }
+  if (dataNodes?.unreportedCount !== undefined)
+    return {
+      remedy: `wait while the number of reported blocks grows: the report of ${dataNodesText(dataNodes.unreportedCount)} is still to come. ${IF_IT_LASTS}`,
+    }
+  const [active] = view.active.filter(one => one !== node)
+  if (active !== undefined && classifySafeMode(messageOf(active)) === 'startup')
+    return { remedy: deferTo(active.id) }
+  if (need === 'dataNodes') {
+    return {
+      remedy: `${LASTS} while fewer DataNodes are live than dfs.namenode.safemode.min.datanodes. Start those that are missing. Only if they were removed for good: lower that key, and run ${leave(node)}`,
+      never: NEVER_WITH_OLD_IMAGE,
+    }
+  }
+  // A standby waits also for blocks whose deletion it has not yet read from the edit log.
+  if (active?.missingBlockCount === 0)
+    return {
+      remedy: `wait for dfs.ha.log-roll.period and dfs.ha.tail-edits.period: ${active.id} misses no block, so ${node.id} lacks only edits or block reports. ${IF_IT_LASTS}`,
+    }
+  return adviseOnMissingBlocks(view, node)
+}
+
+function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
+  // The DataNodes of a large cluster are only counted, which does not show whether they have reported.
+  const names = node.dataNodes?.heardNames
+  const seen =
+    names === undefined
+      ? 'wait only while the number of reported blocks grows. Otherwise blocks are missing'
+      : `blocks are missing on the ${dataNodesText(names.length)} that it hears`
+  // Only an active NameNode answers fsck.
+  const files = active.length > 0 ? ' hdfs fsck / lists the affected files.' : ''
+  return {
+    remedy:
+      `${seen}, and ${LASTS} unless further DataNodes or disks report them. Start the DataNodes that are absent, and check that their disks are mounted.` +
+      ` A changed key can hide their directories, which baton check on their hosts finds.${files}` +
+      ` Only if the blocks are lost, or HDFS must run without them: ${leave(node)}. The affected files stay unreadable until their blocks return`,
+    never: `run hdfs fsck -delete while a DataNode or a disk may return. Never ${NEVER_WITH_OLD_IMAGE}`,
+  }
+}
+
+/** Returns the advice for a NameNode that lacks heartbeats. Another that has them shows that DataNodes run. */
+export function adviseOnSilentDataNodes(view: View, node: NameNodeFacts): string {
+  const connect = adviseConnection(view, node)
+  if (heardBy(node) === 0 && view.nameNodes.some(one => heardBy(one) > 0))
+    return `if it has just started, wait. Otherwise ${connect}`
+  if (runsInPods(view))
+    return `kubectl get pods shows whether the DataNodes run. If they do, ${connect}`
+  return (
+    'on a worker, pgrep -f datanode.DataNode shows whether its DataNode runs. Without a unit, it does not return after a reboot.' +
+    ` If not, start the DataNodes: hdfs --daemon start datanode (Hadoop 2: hadoop-daemon.sh start datanode). If they run, ${connect}`
+  )
+}
+
+export function adviseConnection(view: View, { address, host }: NameNodeFacts): string {
+  return (
+    `let the DataNodes connect to ${address}. The log of a DataNode tells the causes apart: for failed connections, check ${firewallOf(view, host)};` +
+    ' for a refused registration, dfs.hosts and the cluster id; and if it never tries, the NameNode addresses in its hdfs-site.xml'
+  )
+}

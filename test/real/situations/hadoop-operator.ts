@@ -1,0 +1,137 @@
+import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { run, until, type Child, type Teardown } from '../../support/child.ts'
+import { otherThan, type HadoopCluster, type NameNodeId } from '../../support/hadoop-cluster.ts'
+import { javaCommand } from '../../support/java.ts'
+import { ROOT } from '../../support/paths.ts'
+
+/*
+ * The operator of a cluster with real NameNodes. The operator runs Hadoop's own commands as Baton's
+ * advice or the runbook prints them.
+ */
+
+const IDS = ['nn1', 'nn2'] as const
+const COMMAND =
+  /hdfs (dfsadmin|fsck|namenode)((?: -fs \S+)?(?: -safemode \w+| -[a-zA-Z]+| \/(?!\w))+)/g
+const FSCK = 'org.apache.hadoop.hdfs.tools.DFSck'
+
+/** Runs every `hdfs` command of `text` on the host of `id`, and returns their output. */
+export async function follow(
+  cluster: HadoopCluster,
+  text: string,
+  id: NameNodeId = 'nn1',
+): Promise<string> {
+  let output = ''
+  for (const [, tool, words = ''] of text.matchAll(COMMAND)) {
+    const args = words.trim().split(' ')
+    // fsck exits with 1 if it finds a missing block.
+    const ended =
+      tool === 'fsck'
+        ? await run([
+            ...javaCommand('hadoop', FSCK, { classPath: [cluster.configuration] }),
+            ...args,
+          ])
+        : await cluster.java(tool === 'namenode' ? 'nn' : 'dfsadmin', id, args)
+    output += ended.stdout
+  }
+  return output
+}
+
+/** Two of Hadoop's DataNodes in one process. */
+export class DataNodes {
+  readonly directories: readonly string[]
+  readonly #start: () => Child
+  #child: Child | undefined
+
+  constructor({ directory, configuration }: HadoopCluster, teardown: Teardown) {
+    this.directories = ['dn1', 'dn2'].map(name => join(directory, name))
+    const source = join(ROOT, 'test/real/peers/java/DataNodes.java')
+    const java = javaCommand('hadoop', source, { classPath: [configuration] })
+    const command = [...java, '127.0.0.1', ...this.directories]
+    const logFile = join(directory, 'datanodes.log')
+    this.#start = () => teardown.start({ name: 'datanodes', command, logFile, stdin: 'pipe' })
+  }
+
+  start(): void {
+    this.#child = this.#start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#child?.kill()
+  }
+}
+
+export async function stopHdfs(cluster: HadoopCluster, dataNodes: DataNodes): Promise<void> {
+  const [active = 'nn1'] = (await cluster.probe.active()) as NameNodeId[]
+  for (const id of [otherThan(active), active]) await cluster.controllers.get(id)?.stop()
+  await Promise.all(IDS.map(id => cluster.nameNodes.get(id)?.stop()))
+  await dataNodes.stop()
+}
+
+/** Carries out the numbered steps of "Lost journals" in the runbook. */
+export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNodes): Promise<void> {
+  const current = (id: NameNodeId): string => join(cluster.directory, 'data', id, 'current')
+  const clusterId = (folder: string) =>
+    /^clusterID=.*/m.exec(readFileSync(join(folder, 'VERSION'), 'utf8'))?.[0]
+  const files = (id: NameNodeId, pattern: RegExp): string[] =>
+    readdirSync(current(id)).filter(name => pattern.test(name))
+  const changedAtMs = (id: NameNodeId): number =>
+    Math.max(0, ...files(id, /^edits_/).map(name => statSync(join(current(id), name)).mtimeMs))
+  let usable: NameNodeId[] = []
+  const chosen = (): NameNodeId => usable[0] ?? 'nn1'
+  const start = async (id: NameNodeId): Promise<void> => {
+    await cluster.startNameNode(id)
+    cluster.startController('baton', id)
+  }
+
+  const instructions: Record<string, (step: string) => unknown> = {
+    'On each standby that runs': async step => {
+      for (const id of IDS) {
+        if ((await cluster.probe.state(id)) !== 'standby') continue
+        const { host, rpc } = cluster.ports[id]
+        await follow(cluster, step.replaceAll('STANDBY:8020', `${host}:${rpc}`))
+      }
+    },
+    'Stop the controllers, those of the standbys first': () => stopHdfs(cluster, dataNodes),
+    'to a safe place': () =>
+      cpSync(join(cluster.directory, 'data'), join(cluster.directory, 'saved'), {
+        recursive: true,
+      }),
+    'the most recently changed `edits_*` file': () => {
+      const wanted = clusterId(join(dataNodes.directories[0] ?? '', 'current'))
+      usable = IDS.filter(id => clusterId(current(id)) === wanted)
+      usable.sort((a, b) => changedAtMs(b) - changedAtMs(a))
+    },
+    'cp -n OTHER/current/edits_* OTHER/current/fsimage_* CHOSEN/current/': () => {
+      for (const id of usable.slice(1))
+        for (const name of files(id, /^(?:edits|fsimage)_/))
+          cpSync(join(current(id), name), join(current(chosen()), name), { force: false })
+    },
+    '-initializeSharedEdits': step => follow(cluster, step, chosen()),
+    'Start the chosen NameNode and its controller': async () => {
+      cluster.configure({ hdfs: { 'dfs.namenode.safemode.min.datanodes': '2' } })
+      await start(chosen())
+      if ((await cluster.baton('status', [])).text.includes('paused'))
+        await cluster.baton('resume', ['--force'])
+    },
+    'start all DataNodes, and wait until it leaves safe mode': async () => {
+      await cluster.untilActive(chosen())
+      dataNodes.start()
+      await until('a client can write', () => cluster.probe.makeDirectory(chosen(), '/'))
+    },
+    '-bootstrapStandby': async step => {
+      cluster.configure()
+      await follow(cluster, step, otherThan(chosen()))
+      await start(otherThan(chosen()))
+    },
+  }
+
+  const sections = readFileSync(join(ROOT, 'deploy/runbook.md'), 'utf8').split(/^#+ /m)
+  const steps = sections.find(one => one.startsWith('Lost journals\n'))?.match(/^\d+\. .*/gm)
+  if (!steps) throw new Error('the runbook has no steps under "Lost journals"')
+  for (const step of steps) {
+    const [, carryOut] = Object.entries(instructions).find(([words]) => step.includes(words)) ?? []
+    if (carryOut === undefined) throw new Error(`nobody knows how to follow "${step}"`)
+    await carryOut(step)
+  }
+}
