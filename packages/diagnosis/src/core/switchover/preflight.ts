@@ -166,7 +166,8 @@ export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined
     severity: 'error',
     about: id,
     why: `it cannot step down now, and clients would wait until it can: ${obstacle}`,
-    remedy: 'wait until it has finished, and run baton switchover again',
+    remedy:
+      'run baton switchover again in a minute. If nothing has changed, baton status says whether it works or hangs',
   }
   const value = isSaving ? 'not during saveNamespace' : 'not while it is busy'
   return {
