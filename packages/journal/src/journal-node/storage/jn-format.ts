@@ -33,7 +33,9 @@ export async function formatDirectory(
 ): Promise<void> {
   const { current } = directory
   await directory.refuseBrokenLink()
-  if (!options.isForced && (await directory.names(current)).some(name => !NO_CONTENT.has(name))) {
+  // The delayed write of `committed-txid` can create that file after `current` was emptied.
+  const isContent = (name: string): boolean => !NO_CONTENT.has(name) && name !== COMMITTED_FILE
+  if (!options.isForced && (await directory.names(current)).some(isContent)) {
     const why = 'because the current directory is not empty.'
     throw directory.inconsistent(`Can't format the storage directory ${why}`)
   }

@@ -73,3 +73,15 @@ test('JNStorage loads a directory written by a Hadoop JournalNode', async () => 
   const segmentState = { startTxId: 26, endTxId: 26, isInProgress: true }
   expect(stored.accepted).toEqual([{ segmentState, acceptedInEpoch: 6 }])
 })
+
+test("a directory that was emptied can be formatted, also while the writer's committed txid is pending", async () => {
+  const world = new StorageWorld()
+  const { storage } = await world.open()
+  await world.perform(storage, FORMAT)
+  storage.saveCommitted(7)
+  world.disk.remove(`${CURRENT}/VERSION`, '', world.host)
+  world.disk.removeDirectory(`${CURRENT}/paxos`, '', world.host)
+  const { stored, message } = await world.perform(storage, FORMAT)
+  expect(message).toBeUndefined()
+  expect(stored.committedTxid).toBeLessThan(0)
+})
