@@ -156,7 +156,8 @@ export class JournalWorld {
 
   #succeed(operation: StorageOperation): StorageOutcome {
     if (operation.kind === 'purge') return { kind: 'purged', inProgress: [], decisions: [] }
-    if (operation.kind === 'listDirectory') return { kind: 'listed', deleted: [], unused: [] }
+    if (operation.kind === 'listDirectory')
+      return { kind: 'listed', deleted: [], added: [], rivals: [] }
     if (operation.kind !== 'scanSegment') return { kind: 'done' }
     return { kind: 'segment', segment: this.scans.get(operation.txid) }
   }

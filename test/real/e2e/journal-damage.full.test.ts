@@ -277,12 +277,6 @@ describe('damaged files', () => {
       INCONSISTENT,
       /with flags in its header although valid ops follow: the file is damaged/,
     ],
-    [
-      'two segments with the same first txid',
-      path => cpSync(path(FINALIZED), path(FINALIZED.replace(/5$/, '4'))),
-      INCONSISTENT,
-      /both hold txid 1/,
-    ],
   ])(
     'the JournalNode refuses to serve a journal with %s, and leaves its files unchanged',
     async (_, damage, className, why) => {

@@ -39,17 +39,23 @@ async function start(options = {}) {
     for (const host of hosts) remove(name, host)
     await sim.runFor(2_000)
   }
-  return { cluster, sim, disk, writer, warnings, finalize, put, lose, offered }
+  const download = async txid => {
+    const served = []
+    const url = `http://jn1:8480/getJournal?jid=j&segmentTxId=${txid}`
+    const limits = { timeoutMs: 1_000, bytesMax: 1_000, signal: new AbortController().signal }
+    await writer.run(() => writer.transfer(url, limits, async part => void served.push(...part)))
+    return Uint8Array.from(served)
+  }
+  return { cluster, sim, disk, writer, warnings, finalize, put, lose, offered, download }
 }
 
 test('a segment that no JournalNode had is read as soon as its copies are complete', async () => {
-  const { sim, writer, warnings, put, lose, offered } = await start()
+  const { sim, writer, warnings, put, lose } = await start()
   await lose(SECOND, ALL)
   const bytes = segment(6, 10)
   for (let length = 0; length < bytes.length; length += 10) {
     put(SECOND, bytes.subarray(0, length))
     await sim.runFor(900)
-    expect(offered()).toBe('1-5 11-15')
   }
   for (const host of ALL) put(SECOND, bytes, host)
   await sim.runFor(1_100)
@@ -57,59 +63,36 @@ test('a segment that no JournalNode had is read as soon as its copies are comple
   expect(warnings).toEqual([])
 })
 
-test.each([
-  ['damaged', SECOND, segment(6, 10).fill(7, 60, 62), 'can be read up to txid 7 only'],
-  ['misnamed', SECOND, segment(1, 5), 'has txid 1 where 6 was expected'],
-  ['named without zeros', 'edits_6-10', segment(6, 10), `must be named ${SECOND}`],
-  ['not finalized', inProgressName(6), segment(6, 10), 'is not finalized'],
-  ...[
-    ['overlapping the previous segment', 5, 10, 'overlaps the segment that begins at txid 1'],
-    ['overlapping the next segment', 6, 11, 'overlaps the segment that begins at txid 11'],
-    ['a rival of a segment', 1, 3, 'overlaps the segment that begins at txid 1'],
-    ['a rival of the open segment', 16, 16, 'overlaps the segment that begins at txid 16'],
-    ['of a cluster with more edits', 90, 95, 'does not end before the open segment'],
-  ].map(([kind, first, last, why]) => [
-    kind,
-    finalizedName(first, last),
-    segment(first, last),
-    why,
-  ]),
-])(
-  'a copy that is %s is reported once, and neither used nor changed',
-  async (_, name, bytes, why) => {
-    const { cluster, sim, disk, writer, warnings, put, lose, offered } = await start()
-    await lose(SECOND)
-    put(name, bytes)
-    let openCount = 0
-    disk.onOperation = ({ kind, path }) =>
-      void (kind === 'open' && path.endsWith(name) && openCount++)
-    await sim.runFor(10_000)
-    expect(warnings).toEqual([expect.stringContaining(why)])
-    expect(openCount).toBeLessThanOrEqual(1)
-    expect(offered()).toBe('1-5 11-15')
-    expect(cluster.content('jn1', name)).toEqual(bytes)
-    cluster.kill('jn2')
-    await writer.write(21)
+test('a copy beside a segment is reported once, and only that txid is refused', async () => {
+  const { cluster, sim, writer, warnings, put, lose, download } = await start()
+  put(inProgressName(6), segment(6, 8))
+  await sim.runFor(10_000)
+  expect(warnings).toEqual([expect.stringContaining('More than one segment file holds txid 6')])
+  await expect(download(6)).rejects.toThrow('500')
+  expect(await download(11)).toEqual(segment(11, 15))
+  cluster.kill('jn2')
+  await writer.write(21)
+  await lose(inProgressName(6))
+  expect(await download(6)).toEqual(segment(6, 10))
+})
+
+test.each([0, 2_000])(
+  'a roll %i ms after the copying of foreign segments goes on, and a restart keeps all edits',
+  async waitMs => {
+    const { cluster, sim, writer, finalize, put } = await start()
+    const copies = [16, 18].map(first => [finalizedName(first, 30), segment(first, 30)])
+    for (const host of ALL) for (const [name, bytes] of copies) put(name, bytes, host)
+    await sim.runFor(waitMs)
+    await finalize(16, 20)
+    await writer.segment(21, 23)
+    for (const host of ALL) await cluster.restart(host)
+    const next = await cluster.writer()
+    await next.run(journal => journal.recoverUnfinalizedSegments())
+    expect((await next.read(1)).lastTxid).toBe(23)
+    for (const [name, bytes] of copies)
+      expect(cluster.content('jn1', `${name}.kept.1`)).toEqual(bytes)
   },
 )
-
-test('a roll moves foreign segments out of the way, and a restart then keeps all edits', async () => {
-  const { cluster, writer, finalize, put } = await start()
-  const copies = [
-    [3, 7],
-    [16, 30],
-    [90, 95],
-  ]
-  for (const host of ALL) for (const [a, b] of copies) put(finalizedName(a, b), segment(a, b), host)
-  await finalize(16, 20)
-  await writer.segment(21, 23)
-  for (const host of ALL) await cluster.restart(host)
-  const next = await cluster.writer()
-  await next.run(journal => journal.recoverUnfinalizedSegments())
-  expect((await next.read(1)).lastTxid).toBe(23)
-  for (const [a, b] of copies)
-    expect(cluster.content('jn1', `${finalizedName(a, b)}.kept.1`)).toEqual(segment(a, b))
-})
 
 test('copies continue a journal that was started from an old backup, once its open segment is gone', async () => {
   const { cluster, sim, put, lose, offered } = await start()
@@ -130,109 +113,66 @@ test('copies continue a journal that was started from an old backup, once its op
   await next.segment(36)
 })
 
-test.each(['copied in', 'downloaded'])(
-  'the long sync of a large segment that is %s is no hung disk',
-  async how => {
-    const { cluster, sim, put, lose, offered } = await start({ isSynced: how === 'downloaded' })
-    const { node } = cluster.nodes.get('jn1')
-    const { disk, clock } = node.options.runtime
-    const open = disk.open.bind(disk)
-    const hangs = []
-    disk.open = async (path, mode) => {
-      const file = await open(path, mode)
-      if (path.endsWith(SECOND))
-        file.sync = () =>
-          sleep(clock, 30_000).then(() => hangs.push(node.journals.get('j').hungDisk))
-      return file
-    }
-    await lose(SECOND)
-    if (how === 'copied in') put(SECOND, segment(6, 10))
-    await sim.runUntil(() => offered() === '1-5 6-10 11-15')
-    expect(hangs).toEqual([undefined])
-  },
-)
-
-test('an unreadable copy is used when its owner has been corrected', async () => {
-  const { sim, disk, warnings, put, lose, offered } = await start()
+test('the long sync of a large download is no hung disk', async () => {
+  const { cluster, sim, lose, offered } = await start({ isSynced: true })
+  const { node } = cluster.nodes.get('jn1')
+  const { disk, clock } = node.options.runtime
+  const open = disk.open.bind(disk)
+  const hangs = []
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode)
+    if (path.endsWith(SECOND))
+      file.sync = () => sleep(clock, 30_000).then(() => hangs.push(node.journals.get('j').hungDisk))
+    return file
+  }
   await lose(SECOND)
+  await sim.runUntil(() => offered() === '1-5 6-10 11-15')
+  expect(hangs).toEqual([undefined])
+})
+
+test('an unreadable copy is reported, and is served when its owner has been corrected', async () => {
+  const { sim, disk, warnings, put, lose, download } = await start()
+  await lose(SECOND)
+  const stat = disk.stat.bind(disk)
+  disk.stat = (path, shown) =>
+    path.endsWith(SECOND) ? { ...stat(path, shown), changedMs: 1 } : stat(path, shown)
   const correct = disk.fail({ code: 'EACCES', kinds: ['open'], pathPart: SECOND })
   put(SECOND, segment(6, 10))
-  await sim.runFor(5_000)
-  expect(warnings).toEqual([expect.stringContaining('Give it the owner and mode')])
-  expect(offered()).toBe('1-5 11-15')
+  await sim.runFor(2_000)
+  await expect(download(6)).rejects.toThrow('500')
+  await sim.runFor(3_000)
+  expect(warnings).toContainEqual(expect.stringContaining('Give it the owner and mode'))
   correct()
-  await sim.runFor(1_100)
-  expect(offered()).toBe('1-5 6-10 11-15')
+  expect(await download(6)).toEqual(segment(6, 10))
 })
 
-test('a finalized copy of an old open segment is used only after that file is moved away', async () => {
-  const { cluster, sim, writer, warnings, put, lose, offered } = await start()
-  await lose(SECOND)
-  put(inProgressName(6), segment(6, 8))
-  await cluster.restart('jn1')
-  await writer.read(11)
-  await sim.runFor(1_000)
-  put(SECOND, segment(6, 10))
-  await sim.runFor(3_000)
-  expect(offered()).not.toContain('6-10')
-  expect(warnings).toEqual([expect.stringContaining('move the in-progress file away')])
-  await lose(inProgressName(6))
-  await sim.runFor(1_100)
-  expect(offered()).toBe('1-5 6-10 11-15')
-})
-
-test('a copy fills the gap of an overlapped segment only after that file is moved away', async () => {
-  const { cluster, sim, writer, warnings, put, lose, offered } = await start()
-  const overlapped = `${inProgressName(6)}.overlapped`
-  await lose(SECOND)
-  put(inProgressName(6), segment(6, 12))
-  await cluster.restart('jn1')
-  await writer.read(11)
-  await sim.runFor(1_000)
-  put(SECOND, segment(6, 10))
-  await (await cluster.writer()).run(journal => journal.recoverUnfinalizedSegments())
-  await sim.runFor(3_000)
-  expect(offered()).toBe('1-5 11-15 16-20')
-  expect(warnings.at(-1)).toContain(`lies beside ${overlapped}`)
-  await cluster.restart('jn1')
-  await writer.read(11)
-  await sim.runFor(3_000)
-  expect(offered()).toBe('1-5 11-15 16-20')
-  await lose(overlapped)
-  expect(offered()).toBe('1-5 6-10 11-15 16-20')
-})
-
-test.each([8, 12])(
-  "a segment that Hadoop's syncer has left beside open edits up to txid %i is fetched again, once",
-  async lastTxid => {
-    const { cluster, sim, writer, put, offered } = await start({ isSynced: true })
-    put(inProgressName(6), segment(6, lastTxid))
-    for (let starts = 0; starts < 2; starts++) {
-      await cluster.restart('jn1')
-      expect((await writer.read(1)).lastTxid).toBe(15)
-      await sim.runFor(5_000)
-      expect(offered()).toBe('1-5 6-10 11-15')
-    }
-    expect(cluster.content('jn1', `${SECOND}.kept.1`)).toEqual(cluster.content('jn1', SECOND))
-    expect(cluster.segments('jn1')).not.toContain(`${SECOND}.kept.2`)
+test.each([
+  [inProgressName(6), 8, []],
+  [inProgressName(6), 12, []],
+  [finalizedName(6, 8), 8, [`${finalizedName(6, 8)}.kept.1`]],
+])(
+  "a peer's segment replaces the finalized one and %s with the edits up to txid %i",
+  async (name, lastTxid, kept) => {
+    const { cluster, sim, writer, put, download } = await start({ isSynced: true })
+    const before = cluster.segments('jn1')
+    put(name, segment(6, lastTxid))
+    await cluster.restart('jn1')
+    expect((await writer.read(1)).lastTxid).toBe(15)
+    await sim.runFor(5_000)
+    expect(await download(6)).toEqual(segment(6, 10))
+    expect(cluster.segments('jn1')).toEqual([...before, ...kept].sort())
   },
 )
 
 test('a file that replaces a segment is served, and is reported if it is damaged', async () => {
-  const { cluster, sim, disk, writer, warnings, put } = await start()
+  const { cluster, sim, disk, warnings, put, download } = await start()
   const stat = disk.stat.bind(disk)
   const replace = async bytes => {
     const changedMs = cluster.nodes.get('jn1').node.options.runtime.clock.wallTime()
     disk.stat = (path, shown) =>
       path.endsWith(SECOND) ? { ...stat(path, shown), changedMs } : stat(path, shown)
     put(SECOND, bytes)
-    const served = []
-    const url = 'http://jn1:8480/getJournal?jid=j&segmentTxId=6'
-    const limits = { timeoutMs: 1_000, bytesMax: 1_000, signal: new AbortController().signal }
-    await writer.run(() =>
-      writer.transfer(url, limits, async part => void served.push(Buffer.from(part))),
-    )
-    expect(Buffer.concat(served).equals(bytes)).toBe(true)
+    expect(await download(6)).toEqual(bytes)
     await sim.runFor(3_000)
   }
   await replace(segment(6, 8))
@@ -251,18 +191,21 @@ test('a file that replaces the open segment is not finalized', async () => {
   expect(cluster.content('jn1', inProgressName(16))).toEqual(segment(16, 18))
 })
 
-test("the writer and the syncer keep an operator's file whose name they need", async () => {
-  const { cluster, sim, writer, finalize, put, lose, offered } = await start({ isSynced: true })
-  await lose(SECOND)
-  const names = [SECOND, finalizedName(16, 20), inProgressName(21)]
-  for (const name of names) put(name, segment(21, 30))
+test("the writer keeps an operator's file whose name it needs", async () => {
+  const { cluster, sim, finalize, put } = await start()
+  const name = finalizedName(16, 20)
+  put(name, segment(21, 30))
   await finalize(16, 20)
-  await writer.segment(21)
-  await sim.runUntil(() => offered() === '1-5 6-10 11-15 16-20')
-  for (const name of names) {
-    expect(cluster.content('jn1', `${name}.kept.1`)).toEqual(segment(21, 30))
-    expect(Buffer.compare(cluster.content('jn1', name), cluster.content('jn2', name))).toBe(0)
-  }
+  await sim.runFor(1_000)
+  expect(cluster.content('jn1', `${name}.kept.1`)).toEqual(segment(21, 30))
+  expect(cluster.content('jn1', name)).toEqual(cluster.content('jn2', name))
+})
+
+test('the syncer removes a download that was never installed', async () => {
+  const { sim, disk } = await start({ isSynced: true })
+  disk.put(`/edits/j/edits.sync/${SECOND}`, segment(6, 8))
+  await sim.runFor(125_000)
+  expect(disk.paths().filter(path => path.includes('edits.sync'))).toEqual([])
 })
 
 test('a deleted segment is fetched in the next round, also if no listing was due', async () => {
@@ -307,4 +250,7 @@ test('a longer copy of the open segment and a restart do not replace later edits
   const next = await cluster.writer()
   await next.run(journal => journal.recoverUnfinalizedSegments())
   expect((await next.read(16)).lastTxid).toBe(22)
+  await sim.runFor(1_000)
+  expect(cluster.segments('jn1')).toContain(finalizedName(16, 22))
+  expect(cluster.content('jn1', `${finalizedName(16, 30)}.kept.1`)).toEqual(segment(16, 30))
 })

@@ -12,7 +12,6 @@ import type {
   JournalCall,
   JournalEffect,
   JournalInput,
-  Segment,
   StorageOperation,
 } from '../core/journal-node/inputs-and-effects.ts'
 import type { Journal } from '../core/journal-node/journal.ts'
@@ -219,12 +218,6 @@ export class JournalDriver {
     this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
     this.directoryWatch.onSecond()
     if (!this.#isClosed) this.#scheduleCheck()
-  }
-
-  /** Stops offering finalized segments whose files another program has deleted. */
-  forget(deleted: readonly Segment[]): void {
-    this.storage.outsideChanges.forget(deleted)
-    this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
   }
 
   #onFailure(): void {

@@ -61,13 +61,13 @@ async function failOverTwice(quorum) {
 
 describe.each(['running', 'stopped'])('a %s JournalNode', state => {
   test.each([
-    [[5], 5, { java: 'refused, kept', baton: 'kept, kept' }],
-    [[6], 6, { java: 'refused, kept', baton: 'kept, kept' }],
-    [[4], 5, { java: 'refused, kept', baton: 'kept, kept' }],
-    [[2], 5, { java: 'refused, kept', baton: 'kept, kept' }],
-    [[7, 9], 2, { java: 'refused, refused', baton: 'refused, refused' }],
-    [[4, 9], 2, { java: 'refused, refused', baton: 'refused, refused' }],
-    [[2, 9], 5, { java: 'refused, refused', baton: 'refused, refused' }],
+    [[5], 5, 'refused, kept'],
+    [[6], 6, 'refused, kept'],
+    [[4], 5, 'refused, kept'],
+    [[2], 5, 'refused, kept'],
+    [[7, 9], 2, 'refused, refused'],
+    [[4, 9], 2, 'refused, refused'],
+    [[2, 9], 5, 'refused, refused'],
   ])(
     'gives no writer the foreign segments that end at %j when txid %i is committed',
     async (lastTxids, committedTxid, expected) => {
@@ -82,7 +82,7 @@ describe.each(['running', 'stopped'])('a %s JournalNode', state => {
           return failOverTwice(quorum)
         }),
       )
-      expect({ java, baton }).toEqual(expected)
+      expect({ java, baton }).toEqual({ java: expected, baton: expected })
     },
   )
 })

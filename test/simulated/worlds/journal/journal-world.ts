@@ -112,7 +112,7 @@ export class JournalWorldSim {
       onWriterAnswer: ({ failure }) => {
         const message = failure?.message ?? ''
         // No operator copies files in this world.
-        if (/both hold txid|would write over/.test(message))
+        if (/More than one segment file|would write over/.test(message))
           this.sim.fail('a checker', `a JournalNode takes its own files for a conflict: ${message}`)
       },
       onWriterEffects: effects => spy?.onWriterEffects(effects),

@@ -25,8 +25,8 @@ import type { JournalErrorKind } from './journal-error.ts'
 export interface Segment {
   readonly firstTxid: number
   /**
-   * The segment's last txid. It is undefined after a failed disk operation, and the file must then
-   * be scanned before the segment is used.
+   * The segment's last txid. It is undefined after a failed disk operation, and for an in-progress
+   * file that was copied in. The file must then be scanned before the segment is used.
    */
   readonly lastTxid: number | undefined
   readonly isInProgress: boolean
@@ -41,6 +41,8 @@ export interface StoredJournal {
   readonly committedTxid: number
   /** The non-empty segments, sorted by first txid. */
   readonly segments: readonly Segment[]
+  /** The further files that begin at the txid of a segment, if there are any. */
+  readonly rivals?: readonly Segment[]
   /**
    * The recovery decisions that this JournalNode stored in `acceptRecovery`, for segments that are
    * not finalized yet. The file of each such segment is already the copy that the recovery chose.
@@ -70,8 +72,8 @@ export type JournalCall =
   | { readonly method: 'discardSegments'; readonly request: DiscardSegmentsRequest }
   /** An internal call that adds a finalized segment downloaded from another JournalNode. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
-  /** An internal call that adds a verified segment which an operator has copied into `current`. */
-  | { readonly method: 'adopt'; readonly request: Segment }
+  /** An internal call that takes in the changes of other programs to the segment files. */
+  | { readonly method: 'listDirectory'; readonly request: object }
   /**
    * An internal call that installs the journal copied from other JournalNodes after a disk loss.
    */
@@ -175,20 +177,14 @@ export type StorageOperation =
       readonly previous: StorageInfo
       readonly targetLayoutVersion: number
     }
-  /**
-   * Installs a finalized segment that was downloaded from another JournalNode. The outcome is an
-   * `answer`, which is false if the segment was already present.
-   */
+  /** Installs a finalized segment that was downloaded from another JournalNode. */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
-  /** Finds what other programs have done to the segment files. The outcome is `listed`. */
-  | { readonly kind: 'listDirectory' }
-  /** Reads and syncs a file that is not in use. The outcome has its `segment` if it is good. */
-  | { readonly kind: 'verifyCopy'; readonly segment: Segment }
-  /** Begins to use a verified file in `current`. An in-progress copy of it is moved aside. */
-  | { readonly kind: 'adopt'; readonly segment: Segment }
-  /** Moves aside an in-progress segment that reaches into a finalized one. */
-  | { readonly kind: 'supersede'; readonly txid: number }
-  /** Renames an operator's file to `*.kept.N`, which no purge removes. */
+  /**
+   * Finds what other programs have done to the segment files. The outcome is `listed`. With
+   * `isNewestChecked`, which needs a closed segment, it also looks for an overwritten file.
+   */
+  | { readonly kind: 'listDirectory'; readonly isNewestChecked: boolean }
+  /** Renames an operator's file to `*.kept.N`, which no purge removes. A listing must follow. */
   | { readonly kind: 'keepAside'; readonly segment: Segment }
 
 export interface Listing {
@@ -196,8 +192,10 @@ export interface Listing {
   readonly deleted: readonly number[]
   /** The first txid of the newest segment, if it is in progress and its file was overwritten. */
   readonly overwrittenTxid?: number | undefined
-  /** The files that are not in use, in the order of their names. */
-  readonly unused: readonly Segment[]
+  /** The new files that begin at a free txid, which are in use from now on. */
+  readonly added: readonly Segment[]
+  /** All files that begin at the txid of another one, sorted by that txid. */
+  readonly rivals: readonly Segment[]
 }
 
 export type StorageOutcome =
@@ -233,12 +231,6 @@ export type JournalInput =
    * restored.
    */
   | { readonly kind: 'waits'; readonly why: string | undefined }
-  /**
-   * Tells the journal that another program deleted the files of these segments, so that it removes
-   * them from its state. Segments are matched by object identity, not by txid. A segment that has
-   * been downloaded again in the meantime is a new object and therefore stays.
-   */
-  | { readonly kind: 'deleted'; readonly segments: ReadonlySet<Segment> }
   /** Gives a journal that was reloaded after a disk error the proposal that it had only in memory. */
   | { readonly kind: 'reopened'; readonly proposed: SegmentState | undefined }
 

@@ -6,8 +6,7 @@ import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls } from './journal-plan.ts'
-import { adoptIfFitting, supersedeEarlier } from './journal-copies.ts'
-import { fitsFromPeer } from './segment-fit.ts'
+import { dismissRivals, needsFromPeer } from './segment-overlaps.ts'
 
 type WithEpoch = { request: { reqInfo: RequestInfo } } | { method: 'newEpoch' }
 
@@ -49,11 +48,7 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     { kind: 'canRollBack', info, previous, targetLayoutVersion },
   ],
 
-  adopt(j, copy) {
-    j.checkFormatted()
-    // The journal may have changed while the file was verified.
-    return adoptIfFitting(j, copy)
-  },
+  listDirectory: () => [{ kind: 'listDirectory', isNewestChecked: false }],
 
   /**
    * Adds a finalized segment that was downloaded from another JournalNode. The call is refused
@@ -68,14 +63,13 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     }
     // The writer may have purged the segment during its download.
     if (endTxid < j.state.minTxidToKeep) return []
-    const segment = { firstTxid: startTxid, lastTxid: endTxid, isInProgress: false }
-    if (!fitsFromPeer(j.state, segment)) return []
+    if (!needsFromPeer(j.state, startTxid, endTxid)) return []
     return [
       () => (j.state.current?.firstTxid === startTxid ? abandonCurrent(j) : []),
       scanIfNeeded(startTxid),
-      () => supersedeEarlier(j, segment),
       { kind: 'addFinalized', startTxid, endTxid },
       forgetAccepted(startTxid),
+      ...dismissRivals(startTxid),
     ]
   },
 }

@@ -6,12 +6,11 @@
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
 import type { Listing, Segment, StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
-import { adoptIfFitting } from './journal-copies.ts'
 import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
-import { toJournalState, segmentAt } from './journal-state.ts'
+import { hasRivals, toJournalState, segmentAt } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
-import { dropSegment, putSegment } from './segment-list.ts'
+import { byFirstTxid, dropSegment, putSegment } from './segment-list.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
 
@@ -59,22 +58,12 @@ export function onOutcome(
     }
     case 'listDirectory':
       assert(outcome.kind === 'listed', 'the outcome of a listing must say what has changed')
-      return onListed(state, outcome)
-    case 'verifyCopy':
-      assert(outcome.kind === 'segment', 'the outcome of a verification must be a segment')
-      return outcome.segment && adoptIfFitting(j, outcome.segment)
-    case 'adopt':
-      return onFound(state, operation.segment)
-    case 'supersede':
-      return dropSegment(state.segments, operation.txid)
-    case 'keepAside':
-      if (!state.unused.includes(operation.segment))
-        dropSegment(state.segments, operation.segment.firstTxid)
-      return
+      return onListed(j, outcome)
     case 'saveAccepted': {
       const { startTxId, endTxId } = operation.data.segmentState
       state.accepted.set(startTxId, operation.data)
-      if (segmentAt(state, startTxId)?.lastTxid !== endTxId) state.halfDone = operation.data
+      if (segmentAt(state, startTxId)?.lastTxid !== endTxId || hasRivals(state, startTxId))
+        state.halfDone = operation.data
       return
     }
     case 'installSegment':
@@ -88,6 +77,7 @@ export function onOutcome(
       const canRollBack = outcome.kind === 'answer' && outcome.answer
       return [{ kind: 'answer', response: { canRollBack } }]
     }
+    case 'keepAside':
     case 'settleSegment':
     case 'fetchSegment':
     case 'finalizeUpgrade':
@@ -104,15 +94,24 @@ export function onOutcome(
 
 function onFound(state: JournalState, segment: Segment): void {
   putSegment(state.segments, segment)
-  if (segment !== state.segments.at(-1)) return
-  state.highestWrittenTxid = Math.max(state.highestWrittenTxid, segment.lastTxid ?? 0)
+  if (segment === state.segments.at(-1)) noteWritten(state, segment)
 }
 
-function onListed(state: JournalState, { deleted, overwrittenTxid, unused }: Listing): Plan {
+function noteWritten(state: JournalState, newest: Segment | undefined): void {
+  state.highestWrittenTxid = Math.max(state.highestWrittenTxid, newest?.lastTxid ?? 0)
+}
+
+function onListed(j: JournalContext, { deleted, added, rivals, overwrittenTxid }: Listing): Plan {
+  const { state } = j
   const gone = new Set(deleted)
+  if (gone.size + added.length > 0)
+    j.log('info', `segment files were changed: ${gone.size} are gone, and ${added.length} are new`)
   if (gone.size > 0) state.segments = state.segments.filter(({ firstTxid }) => !gone.has(firstTxid))
-  // The files that a purge has not removed yet are no copies.
-  state.unused = unused.filter(file => (file.lastTxid ?? file.firstTxid) >= state.minTxidToKeep)
+  if (added.length > 0) {
+    state.segments = state.segments.concat(added).sort(byFirstTxid)
+    if (state.current === undefined) noteWritten(state, state.segments.at(-1))
+  }
+  state.rivals = rivals
   return overwrittenTxid === undefined ? [] : [{ kind: 'scanSegment', txid: overwrittenTxid }]
 }
 

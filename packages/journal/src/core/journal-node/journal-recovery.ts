@@ -6,10 +6,10 @@ import { INVALID_TXID } from '@baton/hadoop'
 import type { SegmentState } from '@baton/hadoop'
 import type { JournalContext } from './journal-context.ts'
 import type { Segment } from './inputs-and-effects.ts'
-import { checkNoRival, verifyNewestCopies } from './journal-copies.ts'
 import { abandonCurrent, checkRequest, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan } from './journal-plan.ts'
-import { hasTxns, segmentAt } from './journal-state.ts'
+import { hasRivals, hasTxns, segmentAt } from './journal-state.ts'
+import { checkNoRivals, listIfRivals } from './segment-overlaps.ts'
 
 export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecovery'> = {
   newEpoch(j, { nsInfo, epoch, wantsLeaseProbeAge }) {
@@ -19,13 +19,16 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       throw j.error('io', `Proposed epoch ${epoch} <= last promise ${promisedEpoch}`)
     }
     // A controller that fences recovers nothing, so it need not wait for the directory.
-    const update: Plan = wantsLeaseProbeAge ? [] : [{ kind: 'listDirectory' }, verifyNewestCopies]
+    const update: Plan = wantsLeaseProbeAge
+      ? []
+      : [{ kind: 'listDirectory', isNewestChecked: true }]
     return [{ kind: 'savePromisedEpoch', epoch }, abandonCurrent, ...update, answerNewestSegment]
   },
 
   prepareRecovery: (j, { reqInfo, segmentTxId: txid }) => [
     ...checkRequest(j, reqInfo),
     abandonCurrent,
+    () => checkNoRivals(j, txid),
     scanIfNeeded(txid),
     () => answerSegmentState(j, txid),
   ],
@@ -37,11 +40,11 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       ...checkRequest(j, reqInfo),
       abandonCurrent,
       () => checkAcceptable(j, stateToAccept, epoch),
-      () => checkNoRival(j, { firstTxid: txid, lastTxid: endTxid, isInProgress: true }),
       scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)
-        const isSame = segment?.lastTxid === endTxid
+        // Of several files, none is known to be the recovered one.
+        const isSame = segment?.lastTxid === endTxid && !hasRivals(j.state, txid)
         if (!isSame) checkShortening(j, segment, stateToAccept)
         j.state.proposed = stateToAccept
         if (isSame) return [{ kind: 'settleSegment', txid, endTxid }]
@@ -56,11 +59,12 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
 }
 
 /** Answers `newEpoch` with the first txid of the newest segment that is not empty. */
-function answerNewestSegment({ state }: JournalContext): Plan {
-  const newest = state.segments.at(-1)
+function answerNewestSegment(j: JournalContext): Plan {
+  const newest = j.state.segments.at(-1)
   if (newest === undefined) return []
   const { firstTxid } = newest
-  if (!hasTxns(newest)) return [scanIfNeeded(firstTxid), answerNewestSegment]
+  if (!hasTxns(newest))
+    return [scanIfNeeded(firstTxid), ...listIfRivals(j, firstTxid), answerNewestSegment]
   return [{ kind: 'answer', response: { lastSegmentTxId: firstTxid } }]
 }
 
@@ -126,7 +130,7 @@ function checkShortening(
       ` would discard already-committed txn ${committedTxid}`
     throw j.error('assertion', text)
   }
-  if (isInProgress) return
+  if (isInProgress || hasRivals(j.state, firstTxid)) return
   const text = 'Should never be asked to synchronize a different log on top of'
   throw j.error('assertion', `${text} an already-finalized segment ${inWords(segment)}`)
 }

@@ -9,7 +9,8 @@ import type {
   StorageInfo,
 } from '@baton/hadoop'
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
-import { findSegment, indexFrom } from './segment-list.ts'
+import { JournalError } from './journal-error.ts'
+import { findSegment, indexFrom, isFinalizedWith } from './segment-list.ts'
 
 export interface JournalState {
   /** The contents of the VERSION file, or undefined if the journal is not formatted. */
@@ -19,10 +20,10 @@ export interface JournalState {
   promisedEpoch: number
   writerEpoch: number
   committedTxid: number
-  /** The segments, sorted by first txid. */
+  /** One segment for each first txid, in the order of these txids. */
   segments: Segment[]
-  /** The other segment files that `listDirectory` has last found, as their names describe them. */
-  unused: readonly Segment[]
+  /** The further files that begin at the txid of a segment, in the same order. */
+  rivals: readonly Segment[]
   /** The writer has purged the segments that end before this txid. The value is not stored. */
   minTxidToKeep: number
   accepted: Map<number, PersistedRecoveryPaxosData>
@@ -67,7 +68,7 @@ export function toJournalState(stored: StoredJournal): JournalState {
     writerEpoch: stored.writerEpoch,
     committedTxid: stored.committedTxid,
     segments: stored.segments.slice(),
-    unused: [],
+    rivals: stored.rivals ?? [],
     minTxidToKeep: 0,
     accepted: new Map(stored.accepted.map(data => [data.segmentState.startTxId, data])),
     halfDone: undefined,
@@ -93,6 +94,21 @@ export function segmentAt(
   return { ...found, lastTxid: current.nextTxid - 1 }
 }
 
+export function rivalsAt({ rivals }: Pick<JournalState, 'rivals'>, txid: number): Segment[] {
+  return rivals.slice(indexFrom(rivals, txid), indexFrom(rivals, txid + 1))
+}
+
+export function hasRivals({ rivals }: Pick<JournalState, 'rivals'>, txid: number): boolean {
+  return findSegment(rivals, txid) !== undefined
+}
+
+export function describeOverlap(txid: number): string {
+  return (
+    `More than one segment file holds txid ${txid}, and this JournalNode does not choose between` +
+    ' them. Run baton journal verify on its host'
+  )
+}
+
 /**
  * Returns true if the segment is known to hold at least one txn. Returns false if it is empty or if
  * its last txid is unknown.
@@ -104,11 +120,10 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
 /**
  * Lists the segments that hold txids of `sinceTxId` or higher (`Journal.getEditLogManifest`). If an
  * in-progress segment overlaps the next segment, it is reported as ending just before that one,
- * because its later edits were abandoned. The list must have no overlap, because Hadoop's NameNode
- * would reject it. Hadoop's own JournalNode fails the call in this situation.
+ * because its later edits were abandoned. Any other overlap fails the call, as in Hadoop.
  */
 export function manifestOf(
-  state: Pick<JournalState, 'segments' | 'current' | 'proposed' | 'committedTxid'>,
+  state: Pick<JournalState, 'segments' | 'rivals' | 'current' | 'proposed' | 'committedTxid'>,
   request: Omit<GetEditLogManifestRequest, 'jid'>,
 ): RemoteEditLogManifest {
   const {
@@ -119,23 +134,38 @@ export function manifestOf(
   } = request
   const { segments, current, proposed } = state
   const logs: RemoteEditLog[] = []
-  const from = Math.max(0, indexFrom(segments, sinceTxId) - 1, segments.length - newestCount)
-  for (let at = from; logs.length < oldestCount; at += 1) {
+  // A finalized file may reach over later files, so a binary search could miss it.
+  const holder = segments.findIndex(isFinalizedWith(sinceTxId))
+  const first = holder === -1 ? indexFrom(segments, sinceTxId) - 1 : holder
+  let listedTxid = -Infinity
+  for (
+    let at = Math.max(0, first, segments.length - newestCount);
+    logs.length < oldestCount;
+    at++
+  ) {
     const segment = segments[at]
     if (segment === undefined) break
-    const { firstTxid, isInProgress, lastTxid = firstTxid - 1 } = segment
-    const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
-    const nextTxid = segments[at + 1]?.firstTxid ?? Infinity
-    const endTxId = Math.min(writtenTxid, nextTxid - 1, proposedEndOf(segment, proposed))
-    const isWanted = (inProgressOk || !isInProgress) && Math.max(firstTxid, endTxId) >= sinceTxId
-    if (isWanted) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
+    for (const file of [segment].concat(rivalsAt(state, segment.firstTxid))) {
+      const { firstTxid, isInProgress, lastTxid = firstTxid - 1 } = file
+      const writtenTxid = current?.firstTxid === firstTxid ? current.nextTxid - 1 : lastTxid
+      const nextTxid = segments[at + 1]?.firstTxid ?? Infinity
+      const endTxId = isInProgress
+        ? Math.min(writtenTxid, nextTxid - 1, proposedEndOf(firstTxid, proposed))
+        : lastTxid
+      if ((isInProgress && !inProgressOk) || Math.max(firstTxid, endTxId) < sinceTxId) continue
+      if (firstTxid <= listedTxid)
+        throw new JournalError('illegalState', describeOverlap(firstTxid))
+      listedTxid = Math.max(firstTxid, endTxId)
+      // A reader that relied on a file with rivals would fail, although other JournalNodes serve it.
+      if (!hasRivals(state, firstTxid)) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
+    }
   }
   return { logs, committedTxnId: state.committedTxid }
 }
 
-/** Returns the last txid that a recovery's proposal leaves to this segment. */
-function proposedEndOf({ firstTxid, isInProgress }: Segment, proposed?: SegmentState): number {
-  if (!isInProgress || proposed === undefined || firstTxid > proposed.startTxId) return Infinity
+/** Returns the last txid that a recovery's proposal leaves to an in-progress segment. */
+function proposedEndOf(firstTxid: number, proposed?: SegmentState): number {
+  if (proposed === undefined || firstTxid > proposed.startTxId) return Infinity
   return firstTxid === proposed.startTxId ? proposed.endTxId : proposed.startTxId - 1
 }
 

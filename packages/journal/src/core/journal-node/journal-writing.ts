@@ -4,10 +4,10 @@
  */
 import { checkOps } from '../edit-log/edit-log-ops.ts'
 import type { JournalContext } from './journal-context.ts'
-import { checkNoRival, clearWay, supersedeEarlier } from './journal-copies.ts'
 import { abandonCurrent, checkRequest, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan, RequestOf } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
+import { checkNoRivals, clearWay, dismissRivals } from './segment-overlaps.ts'
 
 type WritingMethod =
   | 'startLogSegment'
@@ -27,7 +27,8 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
     return [
       ...checkRequest(j, reqInfo),
       () => abandonMissedSegment(j, txid),
-      { kind: 'listDirectory' },
+      { kind: 'listDirectory', isNewestChecked: true },
+      () => checkNoRivals(j, txid),
       scanIfNeeded(txid),
       () => checkReplaceable(j, txid),
       () => clearWay(j, { txid, epoch }),
@@ -45,6 +46,7 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
 
   finalizeLogSegment: (j, { reqInfo, startTxId, endTxId }) => [
     ...checkRequest(j, reqInfo),
+    () => checkChosen(j, startTxId, reqInfo.epoch),
     () => closeCurrent(j, startTxId, endTxId),
     scanIfNeeded(startTxId),
     () => finalize(j, startTxId, endTxId),
@@ -114,6 +116,13 @@ function append(j: JournalContext, request: RequestOf<'journal'>): Plan {
   return [{ kind: 'append', records, lastTxid, isSynced: lastTxid > committedTxid }]
 }
 
+/** Among several files at `txid`, a writer can finalize only the one that it wrote or recovered. */
+function checkChosen(j: JournalContext, txid: number, epoch: number): void {
+  const { current, accepted } = j.state
+  if (current?.firstTxid === txid || accepted.get(txid)?.acceptedInEpoch === epoch) return
+  checkNoRivals(j, txid)
+}
+
 function closeCurrent(j: JournalContext, startTxid: number, endTxid: number): Plan {
   const { current } = j.state
   if (current?.firstTxid !== startTxid) return []
@@ -132,13 +141,11 @@ function finalize(j: JournalContext, startTxid: number, endTxid: number): Plan {
   const { lastTxid, isInProgress } = segment
   if (lastTxid === endTxid) {
     if (!isInProgress) return []
-    const finalized = { ...segment, isInProgress: false }
-    checkNoRival(j, finalized)
     return [
-      ...supersedeEarlier(j, finalized),
       { kind: 'finalizeSegment', startTxid, endTxid },
       // The finalized segment makes the stored recovery decision unnecessary.
       forgetAccepted(startTxid),
+      ...dismissRivals(startTxid),
     ]
   }
   if (!isInProgress) {

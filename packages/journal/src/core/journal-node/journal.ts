@@ -17,7 +17,6 @@ import type {
   JournalCall,
   JournalEffect,
   JournalInput,
-  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -73,15 +72,9 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     if (input.kind === 'waits') this.#context.state.waitsFor = input.why
     else if (input.kind === 'reopened') this.#context.state.proposed = input.proposed
     else if (input.kind === 'call') this.#onCall(input)
-    else if (input.kind === 'deleted') this.#onDeleted(input.segments)
     else this.#onOutcome(input.outcome)
     this.#startNext()
     return effects
-  }
-
-  #onDeleted(deleted: ReadonlySet<Segment>): void {
-    const { state } = this.#context
-    state.segments = state.segments.filter(segment => !deleted.has(segment))
   }
 
   #onCall(input: Waiting): void {

@@ -1,8 +1,9 @@
 /**
  * Searches and changes a list of segments that is sorted by first txid. Months without a checkpoint
- * leave 200,000 segments, so nothing here walks through the whole list.
+ * leave 200,000 segments, so the searches are binary.
  */
 import { firstIndex } from '@baton/runtime'
+import type { Segment } from './inputs-and-effects.ts'
 
 interface Listed {
   readonly firstTxid: number
@@ -27,4 +28,14 @@ export function putSegment<T extends Listed>(list: T[], segment: T): void {
 export function dropSegment(list: Listed[], txid: number): void {
   const at = indexFrom(list, txid)
   if (list[at]?.firstTxid === txid) list.splice(at, 1)
+}
+
+export function byFirstTxid(one: Listed, other: Listed): number {
+  return one.firstTxid - other.firstTxid
+}
+
+/** Returns a test for the finalized segments that hold `txid`. */
+export function isFinalizedWith(txid: number): (segment: Segment) => boolean {
+  return ({ firstTxid, lastTxid = 0, isInProgress }) =>
+    lastTxid >= txid && firstTxid <= txid && !isInProgress
 }

@@ -23,12 +23,12 @@ export const EMPTY = '.empty'
 export const CORRUPT = '.corrupt'
 /** The suffix of a segment that was discarded by a rollback. */
 export const TRASH = '.trash'
-/** The suffix of an in-progress segment that a finalized copy has replaced. */
-export const SUPERSEDED = '.superseded'
-/** The suffix of an in-progress segment that reaches into a later one, until it is replaced. */
+/** The suffix that Baton 0.6 gave to an in-progress segment that reached into a later one. */
 export const OVERLAPPED = '.overlapped'
 /** The suffix that a purge by Hadoop's JournalNode gives to in-progress segments. */
 export const STALE = '.stale'
+/** The suffixes that JournalNodes give to in-progress segments. Earlier releases used the last. */
+const ASIDE = new Set([EMPTY, CORRUPT, TRASH, STALE, OVERLAPPED, '.superseded'])
 
 const TXID_DIGITS = 19
 
@@ -85,11 +85,11 @@ export function parseEditsName(name: string): EditsFile | undefined {
     if (lastTxid === undefined) return { kind: 'inProgress', firstTxid }
     return { kind: 'finalized', firstTxid, lastTxid }
   }
-  // Only a rollback renames a finalized segment. Any other suffix marks an operator's copy, which
-  // Hadoop's purge keeps too (`FileJournalManager.matchEditLogs`).
-  if (!isInProgress && suffix !== TRASH) return undefined
+  // Only a rollback renames a finalized segment. Any unknown suffix marks an operator's copy.
+  if (isInProgress ? ASIDE.has(suffix) : suffix === TRASH)
+    return { kind: 'aside', firstTxid, lastTxid, suffix }
   const fetched = /^\.epoch=\d{1,15}(\.part)?$/.exec(suffix)
-  if (!isInProgress || fetched === null) return { kind: 'aside', firstTxid, lastTxid, suffix }
+  if (!isInProgress || fetched === null) return undefined
   return { kind: fetched[1] === undefined ? 'fetched' : 'part', firstTxid, name }
 }
 

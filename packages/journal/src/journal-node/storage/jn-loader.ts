@@ -8,7 +8,7 @@ import type { PersistedRecoveryPaxosData, StorageInfo } from '@baton/hadoop'
 import { INVALID_TXID } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment, StoredJournal } from '../../core/journal-node/inputs-and-effects.ts'
-import { findSegment } from '../../core/journal-node/segment-list.ts'
+import { byFirstTxid, findSegment } from '../../core/journal-node/segment-list.ts'
 import {
   COMMITTED_FILE,
   CORRUPT,
@@ -24,8 +24,8 @@ import {
 import type { EditsFile } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { cleanUpLeftovers, usableFiles } from './left-over-segments.ts'
-import { toSegment, nameOf } from './segment-files.ts'
+import { restoreLeftovers } from './left-over-segments.ts'
+import { isSegment, nameOf, onePerTxid, toSegment } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
 
@@ -68,13 +68,16 @@ export class JournalLoader {
     const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     const committedTxid = decodeCommitted(committed)
     let files = await this.#segments.listAll()
-    if (await cleanUpLeftovers(this.#directory, this.#segments, files, committedTxid))
-      files = await this.#segments.listAll()
-    const decisions = await this.#dropFinalized(await this.#readDecisions(), usableFiles(files))
+    if (await restoreLeftovers(this.#directory, files)) files = await this.#segments.listAll()
+    const decisions = await this.#dropFinalized(await this.#readDecisions(), files)
     for (const decision of decisions)
       if (await this.#finish(decision)) files = await this.#segments.listAll()
     await this.#removeFetched(files)
-    const segments = await this.#readDurable(this.#segments.inOrder(usableFiles(files)))
+    const { chosen, others } = onePerTxid(files.filter(isSegment))
+    const read = await this.#readDurable(chosen)
+    // An empty in-progress segment has been moved aside by now, which frees its txid.
+    const { added, rivals } = this.#segments.adopt(others)
+    const segments = read.concat(added).sort(byFirstTxid)
     const accepted: PersistedRecoveryPaxosData[] = []
     for (const decision of decisions) {
       for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)
@@ -83,6 +86,7 @@ export class JournalLoader {
       info,
       ...(await this.#readEpochs(segments.length > 0)),
       segments,
+      ...(rivals.length > 0 ? { rivals } : {}),
       accepted,
       committedTxid,
     }
@@ -180,7 +184,8 @@ export class JournalLoader {
     files: readonly EditsFile[],
   ): Promise<readonly Decision[]> {
     const open = new Set(decisions.map(({ txid }) => txid))
-    const done = files.filter(
+    const { chosen } = onePerTxid(files.filter(isSegment).filter(one => open.has(one.firstTxid)))
+    const done = chosen.filter(
       ({ kind, firstTxid }) => kind === 'finalized' && open.delete(firstTxid),
     )
     for (const { firstTxid } of done) await this.#removeDecision(firstTxid)

@@ -12,7 +12,6 @@ import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
   RestoredSegment,
-  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -28,6 +27,7 @@ import {
   encodeEpoch,
   inProgressName,
   PROMISED_FILE,
+  segmentName,
   WRITER_FILE,
 } from './jn-files.ts'
 import { formatDirectory, restoreDirectory } from './jn-format.ts'
@@ -80,13 +80,13 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
 ])
 
 /**
- * The operations that do not run in `asOwnChange`. They change no name, or they wait for the write of
- * `committed-txid`, which needs a turn of its own.
+ * The operations that do not run in `asOwnChange`. They change no name, or the next listing must see
+ * their change, or they wait for the write of `committed-txid`, which needs a turn of its own.
  */
 const UNTRACKED = new Set<StorageOperation['kind']>([
   ...WHOLE_DIRECTORY,
   ...(['append', 'closeSegment', 'abandonSegment', 'settleSegment'] as const),
-  ...(['listDirectory', 'verifyCopy'] as const),
+  ...(['listDirectory', 'keepAside'] as const),
 ])
 
 /**
@@ -115,6 +115,7 @@ export class JNStorage {
   #failure: string | undefined
   #isGone = false
   #operationCount = 0
+  #purgedTxid = 0
 
   private constructor(options: JNStorageOptions) {
     const { disk, clock, logger, directory, isRollback = false } = options
@@ -241,7 +242,7 @@ export class JNStorage {
   async stage(segment: RestoredSegment, download: Download): Promise<string | undefined> {
     if (this.#failure !== undefined) throw new JournalError('io', this.#failure)
     if (this.#lock === undefined) await this.#makeRoot()
-    return stageDownload(this.#directory, this.#segments, segment, download)
+    return stageDownload(this.#directory, segment, download)
   }
 
   /** Removes the downloads of an earlier attempt. */
@@ -343,16 +344,10 @@ export class JNStorage {
         return this.#purge(operation.minTxidToKeep)
       case 'addFinalized':
         return this.#addFinalized(operation.startTxid, operation.endTxid)
-      case 'adopt':
-        return done(this.#segments.adopt(operation.segment))
       case 'listDirectory':
-        return this.outsideChanges.list().then(listing => ({ kind: 'listed', ...listing }))
-      case 'verifyCopy':
-        return this.#verifyCopy(operation.segment)
-      case 'supersede':
-        return done(this.#segments.supersede(operation.txid))
+        return this.#listDirectory(operation.isNewestChecked)
       case 'keepAside':
-        return done(this.#segments.keepAside(operation.segment))
+        return done(this.#directory.keepAside(segmentName(operation.segment)))
       case 'canRollBack':
         return this.#canRollBack(operation)
       case 'finalizeUpgrade':
@@ -433,7 +428,8 @@ export class JNStorage {
       'the previous segment must be closed before another is opened',
     )
     const path = this.#directory.path(inProgressName(firstTxid))
-    this.#segments.forget(firstTxid)
+    // If a step fails, the core forgets the segment too, and the next listing finds what is left.
+    this.#segments.removed(firstTxid)
     await this.#recovery.deleteAccepted(firstTxid)
     await this.#segments.freeName(firstTxid)
     const { disk } = this.#options
@@ -491,18 +487,17 @@ export class JNStorage {
     return { kind: 'segment', segment: await this.#segments.describe(firstTxid) }
   }
 
-  /** A bad copy does not fail the call. `DirectoryWatch` reports it, and no writer starts over it. */
-  async #verifyCopy(named: Segment): Promise<StorageOutcome> {
-    const found = await this.outsideChanges.verify(named).catch((error: unknown) => {
-      if (!(error instanceof DiskError) || error.code === 'EIO') throw error
-    })
-    return { kind: 'segment', segment: found?.ok ? found.value : undefined }
+  async #listDirectory(isNewestChecked: boolean): Promise<StorageOutcome> {
+    const purgedTxid = this.isRemoving ? this.#purgedTxid : 0
+    const options = { isNewestChecked, writingTxid: this.#writing?.firstTxid, purgedTxid }
+    return { kind: 'listed', ...(await this.outsideChanges.list(options)) }
   }
 
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {
     const options = { minTxidToKeep, writingTxid: this.#writing?.firstTxid }
     const fileCount = this.#segments.known.length
     const { dropped, ...purged } = await purgeSegments(this.#directory, this.#segments, options)
+    this.#purgedTxid = minTxidToKeep
     await this.#removal.start(fileCount, signal =>
       removePurged(this.#directory, this.#segments, { minTxidToKeep, dropped, signal }),
     )
@@ -515,11 +510,9 @@ export class JNStorage {
     await this.#removal.start(fileCount, signal => this.#upgrade.removeFinalized(signal))
   }
 
-  async #addFinalized(firstTxid: number, lastTxid: number): Promise<StorageOutcome> {
+  #addFinalized(firstTxid: number, lastTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== firstTxid, 'a segment must be closed before it is replaced')
-    const options = { firstTxid, lastTxid }
-    const answer = await addFinalized(this.#directory, this.#segments, options)
-    return { kind: 'answer', answer }
+    return done(addFinalized(this.#directory, this.#segments, { firstTxid, lastTxid }))
   }
 
   async #canRollBack(

@@ -23,7 +23,7 @@ interface Row {
   readonly java: string
   readonly files: Readonly<Record<string, Uint8Array>>
   /**
-   * The segments that Baton must serve. A pattern instead means that Baton must refuse the journal
+   * The segments that Baton must use, and then their rivals. A pattern instead means that Baton must refuse the journal
    * with a matching error and leave its files unchanged.
    */
   readonly served: readonly string[] | RegExp
@@ -62,22 +62,28 @@ const OVERLAPPED = inProgress(4, 7, '.overlapped')
 
 const ROWS: readonly Row[] = [
   {
-    what: 'keeps to its in-progress segment beside a finalized copy that the syncer downloaded',
+    what: 'keeps an in-progress segment and the finalized copy that the syncer downloaded',
     java: 'lists the finalized one, but refuses prepareRecovery and /getJournal for this txid',
     files: { ...finalized(1, 3), ...SYNCED, ...inProgress(4, 6) },
-    served: ['1-3', '4-6+'],
+    served: ['1-3', '4-6+', '4-9'],
   },
   {
-    what: 'keeps to an in-progress segment that has more edits than the finalized copy',
-    java: 'serves neither',
-    files: { ...finalized(4, 6), ...inProgress(4, 9), ...inProgress(7, 8) },
-    served: ['4-9+', '7-8+'],
+    what: "opens a journal in which the syncer's download is shorter than the abandoned edits",
+    java: 'also opens it',
+    files: { ...finalized(1, 2), ...inProgress(1, 40), 'committed-txid': encodeCommitted(3) },
+    served: ['1-40+', '1-2'],
+  },
+  {
+    what: 'opens a journal in which abandoned edits reach into a finalized segment',
+    java: 'also opens it',
+    files: { ...inProgress(1, 40), ...finalized(3, 4) },
+    served: ['1-40+', '3-4'],
   },
   {
     what: 'keeps the recovery decision of an in-progress segment beside a finalized copy',
     java: 'refuses to recover this segment',
     files: { ...SYNCED, ...inProgress(4, 6), ...decision(4, 6) },
-    served: ['4-6+'],
+    served: ['4-6+', '4-9'],
     accepted: [4],
   },
   {
@@ -85,24 +91,13 @@ const ROWS: readonly Row[] = [
     java: 'lists the finalized one',
     files: { ...SYNCED, [inProgressName(4)]: encodeHeader(-67) },
     served: ['4-9'],
-    made: [`${inProgressName(4)}.superseded`],
+    made: [`${inProgressName(4)}.empty`],
   },
   {
-    what: 'refuses a truncated finalized segment that would replace abandoned edits',
-    java: 'trusts the file name and loses the missing edits',
-    files: {
-      [finalizedName(4, 9)]: edits(4, 8),
-      ...inProgress(1, 5),
-      ...finalized(10, 11),
-      ...inProgress(12, 12),
-    },
-    served: /0009 can be read up to txid 8 only.* Move it away, then restart/,
-  },
-  {
-    what: 'refuses two finalized copies of a segment with different last txids',
-    java: 'serves the longer copy and refuses calls for this txid, but never creates such a pair',
+    what: 'keeps two finalized copies of a segment with different last txids',
+    java: 'refuses calls for this txid, but never creates such a pair',
     files: { ...finalized(4, 6), ...finalized(4, 9) },
-    served: /edits_.*6 and edits_.*9 both hold txid 4/,
+    served: ['4-6', '4-9'],
   },
   {
     what: 'keeps the in-progress segments that several crashed writers left',
@@ -145,6 +140,8 @@ const ROWS: readonly Row[] = [
       ...inProgress(4, 4, '.empty'),
       ...inProgress(1, 2, '.corrupt'),
       ...inProgress(2, 3, '.stale'),
+      ...inProgress(1, 2, '.superseded'),
+      [`${finalizedName(1, 3)}.kept.1`]: edits(1, 3),
       ...inProgress(9, 9, '.trash'),
       [`${finalizedName(4, 8)}.trash`]: edits(4, 8),
     },
@@ -169,13 +166,20 @@ const ROWS: readonly Row[] = [
     java: 'also serves it',
     files: { ...OVERLAPPED, ...finalized(4, 6), ...inProgress(9, 9, '.trash') },
     served: ['4-6'],
-    made: [`${inProgressName(4)}.superseded`],
   },
   {
-    what: 'uses no copy of an overlapped segment if a rollback has kept the next segment',
-    java: 'serves no copy beside an in-progress segment',
-    files: { ...OVERLAPPED, ...finalized(4, 6), ...finalized(7, 8), ...inProgress(9, 9, '.trash') },
-    served: ['7-8'],
+    what: 'uses a segment again that release 0.6 has marked as overlapped',
+    java: 'ignores it',
+    files: { ...OVERLAPPED, ...finalized(7, 8) },
+    served: ['4-7+', '7-8'],
+    made: [inProgressName(4)],
+  },
+  {
+    what: 'does not prefer a copy to a segment that release 0.6 has marked as overlapped',
+    java: 'serves the copy',
+    files: { ...OVERLAPPED, ...finalized(4, 6), ...finalized(7, 8) },
+    served: ['4-7+', '7-8', '4-6'],
+    made: [inProgressName(4)],
   },
   {
     what: 'keeps a recovery decision that matches its segment',
@@ -276,9 +280,11 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
       return
     }
     const { stored } = await world.open()
-    const segments = stored.segments.map(({ firstTxid, lastTxid, isInProgress }) => {
-      return `${firstTxid}-${lastTxid}${isInProgress ? '+' : ''}`
-    })
+    const segments = stored.segments
+      .concat(stored.rivals ?? [])
+      .map(({ firstTxid, lastTxid, isInProgress }) => {
+        return `${firstTxid}-${lastTxid}${isInProgress ? '+' : ''}`
+      })
     expect(segments).toEqual(served)
     expect(stored.accepted.map(({ segmentState }) => segmentState.startTxId)).toEqual(accepted)
     expect(namesIn(world).filter(name => !before.includes(name))).toEqual(made)
@@ -286,16 +292,6 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
     expect((await world.open()).stored).toEqual(stored)
   })
 }
-
-test('an in-progress segment that a finalized one replaced stays ignored after that one is moved away', async () => {
-  const world = new StorageWorld()
-  put(world, { ...finalized(1, 2), ...SYNCED, ...inProgress(3, 8) })
-  await world.open()
-  const path = `${CURRENT}/${finalizedName(4, 9)}`
-  world.disk.remove(path, path, world.host)
-  const { stored } = await world.open()
-  expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 2, isInProgress: false }])
-})
 
 test('a rollback discards an in-progress segment and the finalized copy beside it', async () => {
   const world = new StorageWorld()
@@ -305,18 +301,11 @@ test('a rollback discards an in-progress segment and the finalized copy beside i
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 
-test('verification does not report a leftover in-progress segment as a problem', async () => {
+test('verification reports two files at one txid, but no abandoned edits', async () => {
   const world = new StorageWorld()
-  const left = [inProgress(4, 6), inProgress(10, 13), inProgress(12, 15)]
+  const left = [inProgress(4, 12), inProgress(10, 13), inProgress(12, 15)]
   put(world, Object.assign({}, finalized(1, 3), finalized(4, 9), ...left))
-  const verified = await world.run(({ disk }) => verifyJournal(disk, DIRECTORY))
-  expect(verified?.problems).toEqual([])
-  expect(verified?.segments).toHaveLength(5)
-})
-
-test('verification reports a copy that an overlapped segment keeps out of use', async () => {
-  const world = new StorageWorld()
-  put(world, { ...finalized(1, 3), ...OVERLAPPED, ...finalized(4, 6), ...finalized(7, 8) })
-  const { problems } = await world.run(({ disk }) => verifyJournal(disk, DIRECTORY))
-  expect(problems).toEqual([expect.stringMatching(/0006 is not used: it lies beside .*overlapped/)])
+  const { problems, segments } = await world.run(({ disk }) => verifyJournal(disk, DIRECTORY))
+  expect(problems).toEqual([expect.stringMatching(/0009 and .*0004 both hold txid 4\. A running/)])
+  expect(segments).toHaveLength(5)
 })

@@ -1,24 +1,29 @@
 /**
- * Finds and verifies the segment files that other programs have deleted, added or replaced. It only
- * reads, and runs beside the operations of the writer.
+ * Finds the segment files that other programs have deleted, added or replaced. It changes no file.
+ * All methods except `list` run beside the operations of the writer.
  */
-import { DiskError, fail, inSlices, oneByOne, succeed, withFile } from '@baton/runtime'
-import type { Admit, Clock, Disk, DiskFile, Result } from '@baton/runtime'
+import { DiskError, inSlices, oneByOne, withFile } from '@baton/runtime'
+import type { Admit, Clock, DiskFile } from '@baton/runtime'
 import type { Listing, Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { parseEditsName, segmentName, VERSION_FILE } from './jn-files.ts'
+import { parseEditsName, VERSION_FILE } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { describeBesideOpen, hasOpenEdits, namesOfOpen } from './segment-conflicts.ts'
-import { nameOf, toSegment } from './segment-files.ts'
+import { isSegment, nameOf, toSegment } from './segment-files.ts'
 import type { FinalizedFile, SegmentFile, SegmentFiles } from './segment-files.ts'
-
-export type UnknownFile = SegmentFile & { readonly name: string }
 
 interface Differences {
   /** The segments whose files are gone. */
   readonly deleted: readonly Segment[]
-  readonly unknown: readonly UnknownFile[]
+  readonly unknown: readonly SegmentFile[]
+}
+
+interface ListOptions {
+  readonly isNewestChecked: boolean
+  /** The first txid of the open segment. If its file is gone, the next write notices that. */
+  readonly writingTxid: number | undefined
+  /** A purge is still removing the files that end before this txid. */
+  readonly purgedTxid: number
 }
 
 interface Parts {
@@ -80,24 +85,30 @@ export class OutsideChanges {
     if (await this.markDirectory()) this.#changeCount += 1
   }
 
-  /** Brings the list of files up to date while the writer waits. No segment may be open. */
-  async list(): Promise<Listing> {
+  /** Brings the list of files up to date while the writer waits. */
+  async list({ isNewestChecked, writingTxid, purgedTxid }: ListOptions): Promise<Listing> {
     const { segments, directory } = this.#parts
     const isKnown = this.#isLarge && !(await this.#hasChanged())
     const { deleted, unknown } = isKnown
       ? NO_DIFFERENCES
       : await this.compare(segments.known.map(toSegment), task => task())
-    if (deleted.length > 0) this.forget(deleted)
-    const listing = {
-      deleted: deleted.map(({ firstTxid }) => firstTxid),
-      unused: unknown.filter(file => file.name === nameOf(file)).map(toSegment),
-    }
+    const gone = deleted.map(({ firstTxid }) => firstTxid).filter(txid => txid !== writingTxid)
+    const found = unknown.filter(file => file.kind !== 'finalized' || file.lastTxid >= purgedTxid)
+    // A recovery may count on a copy, so a power loss must not take its name away.
+    if (found.length > 0) await directory.syncNames(directory.current)
     const newest = segments.known.at(-1)
-    if (newest?.kind !== 'inProgress') return listing
-    const changedMs = (await directory.disk.stat(directory.path(nameOf(newest))))?.changedMs
-    if (changedMs === undefined || !segments.noteChange(newest, changedMs)) return listing
-    segments.forget(newest.firstTxid)
-    return { ...listing, overwrittenTxid: newest.firstTxid }
+    const isOverwritten =
+      isNewestChecked && newest?.kind === 'inProgress' && (await this.#isChanged(newest))
+    if (isOverwritten) segments.forget(newest.firstTxid)
+    if (gone.length > 0) segments.dropDeleted(new Set(gone))
+    const overwrittenTxid = isOverwritten ? newest.firstTxid : undefined
+    return { deleted: gone, ...segments.adopt(found), overwrittenTxid }
+  }
+
+  async #isChanged(file: SegmentFile): Promise<boolean> {
+    const { segments, directory } = this.#parts
+    const changedMs = (await directory.disk.stat(directory.path(nameOf(file))))?.changedMs
+    return changedMs !== undefined && segments.noteChange(file, changedMs)
   }
 
   async #hasChanged(): Promise<boolean> {
@@ -114,13 +125,13 @@ export class OutsideChanges {
     // Without VERSION, an upgrade or a format is replacing the directory.
     if (!names.includes(VERSION_FILE)) return NO_DIFFERENCES
     const isThere = new Uint8Array(segments.length)
-    const unknown: UnknownFile[] = []
+    const unknown: SegmentFile[] = []
     await inSlices(clock, names, name => {
       const file = parseEditsName(name)
-      if (file?.kind !== 'finalized' && file?.kind !== 'inProgress') return
+      if (!isSegment(file)) return
       const at = indexFrom(segments, file.firstTxid)
       if (isFileOf(segments[at], file)) isThere[at] = 1
-      else unknown.push({ ...file, name })
+      else if (name === nameOf(file)) unknown.push(file)
     })
     const deleted = segments.filter((_, at) => isThere[at] === 0)
     if (deleted.length + unknown.length > 0) this.#changeCount += 1
@@ -128,39 +139,23 @@ export class OutsideChanges {
     return { deleted, unknown }
   }
 
-  forget(deleted: readonly Segment[]): void {
-    this.#parts.segments.dropDeleted(new Set(deleted.map(({ firstTxid }) => firstTxid)))
-  }
-
-  stat(name: string): ReturnType<Disk['stat']> {
-    const { directory, asReader } = this.#parts
-    return asReader(() => directory.disk.stat(directory.path(name)))
-  }
-
   /** Returns a finalized segment if another program has changed its file, once for each change. */
   async findReplaced(firstTxid: number): Promise<FinalizedFile | undefined> {
-    const { segments } = this.#parts
+    const { segments, asReader } = this.#parts
     const file = findSegment(segments.known, firstTxid)
     if (file?.kind !== 'finalized') return undefined
-    const changedMs = (await this.stat(nameOf(file)))?.changedMs
-    return changedMs !== undefined && segments.noteChange(file, changedMs) ? file : undefined
+    return (await asReader(() => this.#isChanged(file))) ? file : undefined
   }
 
-  /** Returns the segment in a file, or what is wrong with its content. A good file is made durable. */
-  verify(named: Segment, signal?: AbortSignal): Promise<Result<Segment>> {
+  /** Returns what is wrong with the content of a file, or undefined if it has all its edits. */
+  findDamage(file: FinalizedFile, signal: AbortSignal): Promise<string | undefined> {
     const { directory, asReader } = this.#parts
-    const { firstTxid, isInProgress } = named
-    const path = directory.path(segmentName(named))
-    return withFile(directory.unwatchedDisk, path, 'read', async opened => {
-      for (const name of isInProgress ? [] : namesOfOpen(firstTxid))
-        if (await hasOpenEdits(directory, firstTxid, name)) return fail(describeBesideOpen(name))
+    return withFile(directory.disk, directory.path(nameOf(file)), 'read', async opened => {
       const read: DiskFile['read'] = async (at, length) =>
-        signal?.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
-      const { lastTxid, why = 'ends' } = await scanFile({ read }, firstTxid, named.lastTxid)
-      if (lastTxid < (named.lastTxid ?? firstTxid))
-        return fail(`can be read up to txid ${lastTxid} only, then it ${why}`)
-      await asReader(() => opened.sync())
-      return succeed({ ...named, lastTxid })
+        signal.aborted ? new Uint8Array(0) : asReader(() => opened.read(at, length))
+      const { lastTxid, why = 'ends' } = await scanFile({ read }, file.firstTxid, file.lastTxid)
+      if (lastTxid === file.lastTxid) return undefined
+      return `can be read up to txid ${lastTxid} only, then it ${why}`
     })
   }
 }

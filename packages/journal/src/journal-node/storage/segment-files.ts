@@ -3,21 +3,18 @@ import { DiskError, inSlices, withFile } from '@baton/runtime'
 import type { Clock, DiskFile, OpenMode, SentFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
-import { dropSegment, findSegment, putSegment } from '../../core/journal-node/segment-list.ts'
+import {
+  byFirstTxid,
+  dropSegment,
+  findSegment,
+  putSegment,
+} from '../../core/journal-node/segment-list.ts'
 import { OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { orDoubt } from './disk-doubt.ts'
-import {
-  EMPTY,
-  finalizedName,
-  inProgressName,
-  OVERLAPPED,
-  parseEditsName,
-  segmentName,
-  SUPERSEDED,
-} from './jn-files.ts'
+import { EMPTY, finalizedName, inProgressName, parseEditsName, segmentName } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { describeBesideOpen, hasOpenEdits } from './segment-conflicts.ts'
+import { lastCommonTxid } from './segment-comparison.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { Scan } from '../../edit-log/segment-scanner.ts'
 
@@ -84,6 +81,17 @@ export class SegmentFiles {
     this.#changedMs.set(file, this.#clock.wallTime() + 1)
   }
 
+  /** Begins to use one file for each first txid that is free, and returns the others as rivals. */
+  adopt(files: readonly SegmentFile[]): { added: Segment[]; rivals: Segment[] } {
+    const { chosen, others } = onePerTxid(files)
+    const added = chosen.filter(file => !this.has(file.firstTxid))
+    const rivals = others.concat(chosen.filter(file => this.has(file.firstTxid))).sort(byFirstTxid)
+    // Nobody has read these files yet, so they count as changed.
+    for (const file of added) this.#changedMs.set(file, -Infinity)
+    if (added.length > 0) this.#files = this.#files.concat(added).sort(byFirstTxid)
+    return { added: added.map(toSegment), rivals: rivals.map(toSegment) }
+  }
+
   removed(firstTxid: number): void {
     this.forget(firstTxid)
     dropSegment(this.#files, firstTxid)
@@ -134,36 +142,20 @@ export class SegmentFiles {
     this.#inOrder.add(firstTxid)
   }
 
-  /** Visits the edit log files of every kind in `current`, in the order of their names. */
+  /**
+   * Visits the edit log files of every kind in `current`, in the order of their names.
+   * It skips a segment whose name lacks the leading zeros, which `baton journal verify` reports.
+   */
   async forEachFile(visit: (file: EditsFile, name: string) => void): Promise<void> {
     await inSlices(this.#clock, await this.#directory.names(this.#directory.current), name => {
       const file = parseEditsName(name)
-      if (file !== undefined) visit(file, name)
+      if (file !== undefined && (!isSegment(file) || name === nameOf(file))) visit(file, name)
     })
   }
 
   async listAll(): Promise<readonly EditsFile[]> {
     const files: EditsFile[] = []
     await this.forEachFile(file => files.push(file))
-    return files
-  }
-
-  /**
-   * Returns the segments among `all` in the order of their first txids. Throws if two files of one
-   * kind start at the same txid.
-   */
-  inOrder(all: readonly EditsFile[]): SegmentFile[] {
-    const files = all
-      .filter(file => file.kind === 'finalized' || file.kind === 'inProgress')
-      .sort((a, b) => a.firstTxid - b.firstTxid)
-    files.forEach((file, at) => {
-      const other = files[at + 1]
-      if (other?.firstTxid !== file.firstTxid || other.kind !== file.kind) return
-      const both = `${nameOf(file)} and ${nameOf(other)}`
-      const text = `More than one log segment starting at txid ${file.firstTxid}: ${both}`
-      const advice = 'compare with the other JournalNodes, then move the wrong one away'
-      throw this.#directory.inconsistent(`${text}; ${advice}`)
-    })
     return files
   }
 
@@ -270,7 +262,7 @@ export class SegmentFiles {
   async finalize(firstTxid: number, endTxid: number): Promise<void> {
     const directory = this.#directory
     const file = { kind: 'finalized', firstTxid, lastTxid: endTxid } as const
-    await this.makeWayFor(file)
+    await this.makeWayFor(file, directory.path(inProgressName(firstTxid)))
     this.forget(firstTxid)
     this.#finalizing = file
     try {
@@ -285,65 +277,27 @@ export class SegmentFiles {
     await directory.syncNames(directory.current)
   }
 
-  /** Begins to use a file that an operator has copied in, and that has been verified. */
-  async adopt(segment: Segment): Promise<void> {
-    const directory = this.#directory
-    const { firstTxid } = segment
-    const path = directory.path(segmentName(segment))
-    if (!(await directory.exists(path))) throw new JournalError('io', `${path} is missing`)
-    await directory.syncNames(directory.current)
-    if (!segment.isInProgress && this.has(firstTxid)) {
-      // A recovery may have replaced the in-progress segment since the verification.
-      if (await hasOpenEdits(directory, firstTxid))
-        throw new JournalError('io', `${path} ${describeBesideOpen(inProgressName(firstTxid))}`)
-      await this.supersede(firstTxid)
-    }
-    this.added(toFile(segment))
-  }
-
-  /** Moves an in-progress file aside. If it has edits, it still keeps copies out of use. */
-  async supersede(firstTxid: number): Promise<void> {
-    const directory = this.#directory
-    const name = inProgressName(firstTxid)
-    const suffix = (await hasOpenEdits(directory, firstTxid)) ? OVERLAPPED : SUPERSEDED
-    if (await directory.exists(directory.path(name))) await directory.moveAside(name, suffix)
-    this.removed(firstTxid)
-  }
-
   /**
-   * Prepares for a finalized file from a writer or a peer, which no overlapped file may hide at the
-   * next start. The copies that it has hidden go first, or they would come into use.
+   * Prepares for the rename of `source` to the name of a finalized segment. A file with that name is
+   * kept, unless it has the same edits, like a download of Hadoop's syncer.
    */
-  async makeWayFor(finalized: FinalizedFile): Promise<void> {
+  async makeWayFor(finalized: FinalizedFile, source: string): Promise<void> {
     const directory = this.#directory
-    const open = directory.path(inProgressName(finalized.firstTxid))
-    await directory.keepAside(nameOf(finalized))
-    if (!(await directory.exists(open + OVERLAPPED))) return
-    for (const file of await this.listAll()) {
-      if (file.kind === 'finalized' && file.firstTxid === finalized.firstTxid)
-        await directory.keepAside(nameOf(file))
-    }
-    await directory.rename(open + OVERLAPPED, open + SUPERSEDED)
-    await directory.syncNames(directory.current)
+    const path = directory.path(nameOf(finalized))
+    if (!(await directory.exists(path))) return
+    const comparing = lastCommonTxid(directory.disk, [source, path], finalized)
+    if ((await comparing.catch(unlessUnreadable)) !== finalized.lastTxid)
+      await directory.keepAside(nameOf(finalized))
   }
 
-  async keepAside(segment: Segment): Promise<void> {
-    const name = segmentName(segment)
-    await this.#directory.keepAside(name)
-    const used = findSegment(this.#files, segment.firstTxid)
-    if (used !== undefined && nameOf(used) === name) this.removed(segment.firstTxid)
-  }
-
-  /** Frees the name of a new segment. An unknown file with edits is an operator's, and is kept. */
+  /** Frees the name of a new segment. A file with edits was copied in after the listing, and is kept. */
   async freeName(firstTxid: number): Promise<void> {
     const directory = this.#directory
     const name = inProgressName(firstTxid)
     const path = directory.path(name)
     if (!(await directory.exists(path))) return
-    if (!this.has(firstTxid)) {
-      const { lastTxid } = await this.#with(path, 'read', file => scanFile(file, firstTxid))
-      if (lastTxid > firstTxid) return directory.keepAside(name)
-    }
+    const { lastTxid } = await this.#with(path, 'read', file => scanFile(file, firstTxid))
+    if (lastTxid > firstTxid) return directory.keepAside(name)
     await directory.remove(path)
     await directory.syncNames(directory.current)
   }
@@ -392,10 +346,26 @@ export function toSegment(file: SegmentFile): Segment {
   }
 }
 
-function toFile({ firstTxid, lastTxid = firstTxid, isInProgress }: Segment): SegmentFile {
-  return isInProgress
-    ? { kind: 'inProgress', firstTxid }
-    : { kind: 'finalized', firstTxid, lastTxid }
+export function isSegment(file: EditsFile | undefined): file is SegmentFile {
+  return file?.kind === 'finalized' || file?.kind === 'inProgress'
+}
+
+/** Sorts the files, and chooses one for each first txid: the in-progress file, if there is one. */
+export function onePerTxid(
+  files: readonly SegmentFile[],
+): Record<'chosen' | 'others', SegmentFile[]> {
+  const rank = ({ kind }: SegmentFile): number => (kind === 'inProgress' ? 0 : 1)
+  const [chosen, others]: [SegmentFile[], SegmentFile[]] = [[], []]
+  for (const file of files.toSorted((a, b) => byFirstTxid(a, b) || rank(a) - rank(b))) {
+    if (chosen.at(-1)?.firstTxid === file.firstTxid) others.push(file)
+    else chosen.push(file)
+  }
+  return { chosen, others }
+}
+
+/** A `catch` handler for a file that root has copied in. */
+function unlessUnreadable(error: unknown): undefined {
+  if (!(error instanceof DiskError) || error.code !== 'EACCES') throw error
 }
 
 export function nameOf(file: SegmentFile): string {

@@ -156,7 +156,7 @@ test('a finalized segment from a peer replaces the in-progress copy and deletes 
   const segmentState = { startTxId: 7, endTxId: 8, isInProgress: true }
   const decision = encodePaxosFile({ segmentState, acceptedInEpoch: 1 })
   world.disk.put(`${CURRENT}/paxos/7`, decision)
-  expect(await bring(world, file(7, 9))).toEqual({ kind: 'answer', answer: true })
+  expect(await bring(world, file(7, 9))).toEqual({ kind: 'done' })
   expect(edits(world)).toContain(finalizedName(7, 9))
   expect(edits(world)).not.toContain(inProgressName(7))
   const { stored } = await world.open()
@@ -164,11 +164,21 @@ test('a finalized segment from a peer replaces the in-progress copy and deletes 
   expect(stored.segments.at(-1)).toEqual({ firstTxid: 7, lastTxid: 9, isInProgress: false })
 })
 
-test('a segment from a peer is not installed if it is already finalized locally', async () => {
+test("a purge removes the files that earlier releases moved aside, but no operator's copy", async () => {
   const world = filled()
-  await bring(world, file(7, 9))
-  expect(await bring(world, file(7, 9))).toEqual({ kind: 'answer', answer: false })
-  expect(world.disk.paths().filter(path => path.includes('edits.sync'))).toEqual([])
+  const saved = [finalizedName(1, 3), inProgressName(1)].flatMap(name => [
+    `${name}.bak`,
+    `${name}.kept.1`,
+  ])
+  for (const name of [
+    ...saved,
+    `${inProgressName(1)}.superseded`,
+    `${inProgressName(2)}.overlapped`,
+  ])
+    world.disk.put(`${CURRENT}/${name}`, file(1, 3))
+  await world.perform((await world.open()).storage, { kind: 'purge', minTxidToKeep: 9 })
+  await world.sim.runFor(1_000)
+  expect(edits(world)).toEqual(saved)
 })
 
 test('a segment from a peer is refused if its content does not match its file name', async () => {

@@ -5,7 +5,7 @@
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
-import { findSegment } from '../../core/journal-node/segment-list.ts'
+import { byFirstTxid, findSegment } from '../../core/journal-node/segment-list.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 import {
   COMMITTED_FILE,
@@ -16,7 +16,7 @@ import {
 } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { nameOf } from './segment-files.ts'
+import { isSegment, nameOf } from './segment-files.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
 
 const REMOVED_AT_ONCE_MAX = 4_000
@@ -157,7 +157,7 @@ export async function discardSegments(
   startTxid: number,
 ): Promise<void> {
   const { paxos } = directory
-  const files = segments.inOrder(await segments.listAll())
+  const files = (await segments.listAll()).filter(isSegment).sort(byFirstTxid)
   for (const file of files) {
     if (file.firstTxid >= startTxid) continue
     if (file.kind === 'finalized' && file.lastTxid < startTxid) continue
@@ -182,40 +182,34 @@ export async function discardSegments(
 }
 
 /**
- * Moves a verified finalized segment from `edits.sync` into `current`. Returns false if the
- * journal already has that segment. If the journal has an in-progress copy, the download first
- * replaces that file and then gets its finalized name. That way, exactly one file starts at this
- * txid at all times.
+ * Moves a verified finalized segment from `edits.sync` into `current`. If the journal has an
+ * in-progress copy, the download first replaces that file and then gets its finalized name. That
+ * way, no crash leaves both files.
  */
 export async function addFinalized(
   directory: JournalDirectory,
   segments: SegmentFiles,
   { firstTxid, lastTxid }: { readonly firstTxid: number; readonly lastTxid: number },
-): Promise<boolean> {
+): Promise<void> {
   const { current, paxos } = directory
   const staging = await directory.staging()
   const name = finalizedName(firstTxid, lastTxid)
   const staged = `${staging}/${name}`
-  const existing = await segments.find(firstTxid)
-  if (existing?.kind === 'finalized') {
-    await directory.removeIfThere(staged)
-    return false
-  }
+  const open = directory.path(inProgressName(firstTxid))
   if (!(await directory.exists(staged))) throw new JournalError('io', `${staged} is missing`)
   // Remove any stored recovery decision for this segment, because its last txid may differ from
   // that of the finalized copy.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)
-  if (existing === undefined) {
+  if (!(await directory.exists(open))) {
     const file = { kind: 'finalized', firstTxid, lastTxid } as const
-    await segments.makeWayFor(file)
+    await segments.makeWayFor(file, staged)
     await directory.rename(staged, directory.path(name))
     segments.added(file)
   } else {
-    await directory.rename(staged, directory.path(inProgressName(firstTxid)))
+    await directory.rename(staged, open)
     await directory.syncNames(current)
     await segments.finalize(firstTxid, lastTxid)
   }
   await directory.syncNames(current)
   await directory.syncNames(staging)
-  return true
 }

@@ -6,10 +6,10 @@
 import { DiskError, withFile } from '@baton/runtime'
 import type { RestoredSegment } from '../../core/journal-node/inputs-and-effects.ts'
 import { SegmentScanner } from '../../edit-log/segment-scanner.ts'
-import { parseEditsName, segmentName } from './jn-files.ts'
+import { inProgressName, parseEditsName, segmentName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { differsFromOpen } from './segment-conflicts.ts'
-import { clearTail, type SegmentFiles } from './segment-files.ts'
+import { lastCommonTxid } from './segment-comparison.ts'
+import { clearTail, isSegment } from './segment-files.ts'
 
 /** Passes the bytes of a segment to `append`, and resolves at their end. */
 export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise<void>
@@ -20,13 +20,11 @@ export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise
  */
 export async function stageDownload(
   directory: JournalDirectory,
-  segments: SegmentFiles,
   segment: RestoredSegment,
   download: Download,
 ): Promise<string | undefined> {
   const { firstTxid, lastTxid, isInProgress } = segment
   await directory.refuseBrokenLink()
-  const isInUse = segments.has(firstTxid)
   const staging = await directory.staging()
   await directory.disk.makeDirectory(staging)
   const path = `${staging}/${segmentName(segment)}`
@@ -46,15 +44,21 @@ export async function stageDownload(
     else await clearTail(file, scan)
     return undefined
   })
-  if (
-    damage === undefined &&
-    !isInProgress &&
-    isInUse &&
-    (await differsFromOpen(directory, segment, staging))
-  )
-    damage = 'its copy has other edits than the in-progress segment here; move the wrong file away'
+  if (damage === undefined && !isInProgress) damage = await findDifference(directory, path, segment)
   if (damage !== undefined) await directory.remove(path)
   return damage
+}
+
+/** A download replaces the in-progress file, which Hadoop keeps, so it must not change an edit. */
+async function findDifference(
+  directory: JournalDirectory,
+  path: string,
+  segment: RestoredSegment,
+): Promise<string | undefined> {
+  const open = directory.path(inProgressName(segment.firstTxid))
+  if (!(await directory.exists(open)) || !(await directory.hasVersion())) return undefined
+  if ((await lastCommonTxid(directory.disk, [path, open], segment)) !== undefined) return undefined
+  return 'its copy has other edits than the in-progress segment here; move the wrong file away'
 }
 
 /** Removing a directory fails with these codes if it has entries, is a link, or is a mount point. */
@@ -65,8 +69,7 @@ export async function clearStaging(directory: JournalDirectory): Promise<void> {
   const staging = await directory.staging()
   if (!(await directory.exists(staging))) return
   for (const name of await directory.disk.list(staging)) {
-    const kind = parseEditsName(name)?.kind
-    if (kind === 'finalized' || kind === 'inProgress') await directory.remove(`${staging}/${name}`)
+    if (isSegment(parseEditsName(name))) await directory.remove(`${staging}/${name}`)
   }
   try {
     await directory.disk.removeDirectory(staging)

@@ -12,15 +12,17 @@ import {
   decodeCommitted,
   decodeEpoch,
   decodePaxosFile,
-  inProgressName,
-  OVERLAPPED,
   parseEditsName,
   PROMISED_FILE,
   WRITER_FILE,
 } from './jn-files.ts'
 import { JournalDirectory } from './journal-directory.ts'
-import { describeBesideOpen, findOverlaps } from './segment-conflicts.ts'
+import { isSegment, nameOf } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
+
+const PEER_SETTLES = 'A running JournalNode replaces both with the copy of another JournalNode.'
+const WRONG_FILE =
+  "the file that differs from the last active NameNode's own edits out of the directory, and keep it"
 
 export interface VerifiedSegment {
   readonly name: string
@@ -77,13 +79,9 @@ class Verifier {
     }
     const bytes = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     const committed = decodeCommitted(bytes)
-    const names = new Set(await this.#directory.names(current))
-    for (const name of names) await this.#readSegment(name)
+    for (const name of await this.#directory.names(current)) await this.#readSegment(name)
     this.#segments.sort((a, b) => a.firstTxid - b.firstTxid)
-    const { conflicts } = await findOverlaps(this.#directory, this.#segments, committed)
-    for (const conflict of conflicts) this.#problems.push(conflict)
-    this.#checkUnused(names)
-    this.#checkGaps()
+    this.#checkSequence()
     if (committed !== INVALID_TXID) this.#checkEnd(committed)
     await this.#readDecisions()
     return {
@@ -119,7 +117,9 @@ class Verifier {
 
   async #readSegment(name: string): Promise<void> {
     const said = parseEditsName(name)
-    if (said?.kind !== 'finalized' && said?.kind !== 'inProgress') return
+    if (!isSegment(said)) return
+    if (name !== nameOf(said))
+      return void this.#problems.push(`${name} is not used: it must be named ${nameOf(said)}`)
     this.#onSegment(name)
     const { firstTxid } = said
     const isInProgress = said.kind === 'inProgress'
@@ -139,25 +139,21 @@ class Verifier {
     }
   }
 
-  /** A copy beside an overlapped segment only seems to fill its gap. */
-  #checkUnused(names: ReadonlySet<string>): void {
-    for (const { name, firstTxid, isInProgress } of this.#segments) {
-      const overlapped = inProgressName(firstTxid) + OVERLAPPED
-      if (!isInProgress && names.has(overlapped))
-        this.#problems.push(`${name} is not used: it ${describeBesideOpen(overlapped)}`)
-    }
-  }
-
-  #checkGaps(): void {
-    const finalized = new Set(
-      this.#segments.filter(({ isInProgress }) => !isInProgress).map(({ firstTxid }) => firstTxid),
-    )
+  /** Finds gaps and overlaps. Abandoned edits at the end of an in-progress segment are no overlap. */
+  #checkSequence(): void {
     let before: VerifiedSegment | undefined
     for (const segment of this.#segments) {
-      if (segment.isInProgress && finalized.has(segment.firstTxid)) continue
-      if (before !== undefined && segment.firstTxid > before.lastTxid + 1) {
-        const gap = `${before.lastTxid + 1}-${segment.firstTxid - 1}`
-        this.#problems.push(`txids ${gap} are missing between ${before.name} and ${segment.name}`)
+      const { name, firstTxid } = segment
+      const isBeside = before?.firstTxid === firstTxid
+      if (before !== undefined && firstTxid > before.lastTxid + 1) {
+        const gap = `${before.lastTxid + 1}-${firstTxid - 1}`
+        this.#problems.push(`txids ${gap} are missing between ${before.name} and ${name}`)
+      } else if (isBeside || (before?.isInProgress === false && firstTxid <= before.lastTxid)) {
+        const next = isBeside ? `${PEER_SETTLES} If this problem stays, move` : 'Move'
+        this.#problems.push(
+          `${before?.name} and ${name} both hold txid ${firstTxid}. ${next} ${WRONG_FILE}`,
+        )
+        if (segment.lastTxid <= (before?.lastTxid ?? 0)) continue
       }
       before = segment
     }

@@ -8,8 +8,7 @@ import type { GetEditLogManifestResponse, RemoteEditLog } from '@baton/hadoop'
 import { DiskError, formatAddress, inSlices, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
-import { segmentAt } from '../../core/journal-node/journal-state.ts'
-import { fitsFromPeer } from '../../core/journal-node/segment-fit.ts'
+import { needsFromPeer } from '../../core/journal-node/segment-overlaps.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
@@ -35,7 +34,7 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
  * fetching missed segments, because the quorum lacks a member until the journal is restored.
  */
 const RESTORE_INTERVAL_MS = 3_000
-/** A round begins after this long even if copies of an operator are still being verified. */
+/** A round begins after this long even if the directory is still being listed. */
 const LISTING_WAIT_MS = 5_000
 const RPC_TIMEOUT_MS = 10_000
 /** The writer waits while an answer is decoded, so a peer lists this many segments at a time. */
@@ -116,6 +115,8 @@ export class JournalNodeSyncer {
     const address = others[this.#roundCount % others.length]
     this.#roundCount += 1
     if (address === undefined) return
+    // No purge removes a download that failed or was not needed in the end.
+    await journal.storage.clearStaging()
     // Before the first round, the journal has just been loaded.
     if (this.#roundCount > 1) await within(clock, LISTING_WAIT_MS, journal.directoryWatch.refresh())
     const { nameServiceId } = peers
@@ -161,8 +162,7 @@ export class JournalNodeSyncer {
   #isMissing({ startTxId, endTxId }: RemoteEditLog): boolean {
     const { state } = this.#options.journal
     if (endTxId < state.minTxidToKeep || endTxId > state.committedTxid) return false
-    if (segmentAt(state, startTxId)?.isInProgress === false) return false
-    return fitsFromPeer(state, { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false })
+    return needsFromPeer(state, startTxId, endTxId)
   }
 
   /** Downloads and installs a segment. Returns what is wrong with the peer's copy, if anything. */

@@ -7,7 +7,7 @@ import type { HttpAnswer, HttpCaller } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { parseEditsName } from '../storage/jn-files.ts'
 import type { OpenedSegment } from '../storage/segment-files.ts'
-import { segmentAt } from '../../core/journal-node/journal-state.ts'
+import { describeOverlap, hasRivals, segmentAt } from '../../core/journal-node/journal-state.ts'
 import { jmxText } from './jmx-text.ts'
 import { journalBeans } from './journal-beans.ts'
 import type { JournalDriver } from '../journal-driver.ts'
@@ -145,6 +145,10 @@ async function segmentAnswer(
   isFinalized: boolean,
 ): Promise<HttpAnswer> {
   const found = await openSegment(journal, txid)
+  if (hasRivals(journal.state, txid)) {
+    await found?.file.close()
+    return failure(500, describeOverlap(txid))
+  }
   const isWanted = !isFinalized || parseEditsName(found?.name ?? '')?.kind === 'finalized'
   if (!isWanted) await found?.file.close()
   if (found === undefined || !isWanted) {
