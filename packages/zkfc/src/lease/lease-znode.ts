@@ -7,7 +7,7 @@ import { isSameAddress, namedIn, znodeData } from '../core/election/active-bread
 import type { BreadcrumbWrite, NodeRef, ZkResult } from '../core/inputs-and-effects.ts'
 import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
 import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'
-import { submitTo } from '../zookeeper/zk-session-io.ts'
+import { submitTo } from '../zookeeper/zk-requests.ts'
 import { respellData } from '../zookeeper/znode-spelling.ts'
 
 /*

@@ -1,22 +1,15 @@
-import { CreateMode, EventType, trackEnsemble, ZooKeeper, ZooKeeperError } from '@baton/client'
-import type {
-  OperationOf,
-  SessionCredentials,
-  SessionState,
-  Stat,
-  WatchedEvent,
-} from '@baton/client'
-import { parentDirectory, unreachable } from '@baton/runtime'
+import { EventType, trackEnsemble, ZooKeeper, ZooKeeperError } from '@baton/client'
+import type { SessionCredentials, SessionState, WatchedEvent } from '@baton/client'
+import { parentDirectory } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { InputBody, NodeRef, ZkOperation, ZkResult } from '../core/inputs-and-effects.ts'
-import { CRUMB_NAME, LOCK_NAME } from './election-znodes.ts'
 import { OwnerWatch } from './owner-watch.ts'
+import { requestFor, submitTo } from './zk-requests.ts'
 import { respellData } from './znode-spelling.ts'
 
 const FOLLOW_AFTER_MS = 10_000
-const BELOW_PARENT = { parent: '', lock: `/${LOCK_NAME}`, crumb: `/${CRUMB_NAME}` }
 
 export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
 
@@ -170,7 +163,8 @@ export class ZkSessionIo {
     const client = this.#client
     if (client === undefined || handle !== this.#handle) return
     const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
-    submitTo(client, this.#request(operation), result => {
+    const watch = operation.path === 'crumb' ? this.#onBreadcrumbChanged : this.#onWatchFired
+    submitTo(client, requestFor(operation, this.#config, watch), result => {
       // The controller joins the election after this reply, and must know its owner by then.
       if (operation.path === 'parent') return void this.owner.whenRead.then(() => step(result))
       if (!result.ok || result.data === undefined) return step(result)
@@ -178,31 +172,6 @@ export class ZkSessionIo {
       if (data instanceof Uint8Array) return step({ ...result, data })
       void data.then(found => step({ ...result, data: found }))
     })
-  }
-
-  #request(operation: ZkOperation): Request {
-    const { parentPath, acl } = this.#config
-    const path = parentPath + BELOW_PARENT[operation.path]
-    switch (operation.op) {
-      case 'exists': {
-        const watch = operation.path === 'crumb' ? this.#onBreadcrumbChanged : this.#onWatchFired
-        return { kind: 'exists', path, watch: operation.watch ? watch : undefined }
-      }
-      case 'getData':
-        return { kind: 'getData', path }
-      case 'create': {
-        const mode = operation.path === 'lock' ? CreateMode.ephemeral : CreateMode.persistent
-        return { kind: 'create', path, data: operation.data, acl, mode }
-      }
-      case 'setData':
-        return { kind: 'setData', path, data: operation.data, version: operation.version }
-      case 'delete':
-        return { kind: 'delete', path, version: operation.version }
-      case 'sync':
-        return { kind: 'sync', path }
-      default:
-        return unreachable(operation)
-    }
   }
 
   readonly #onBreadcrumbChanged = (): void => this.#step({ kind: 'breadcrumbChanged' })
@@ -230,35 +199,4 @@ export class ZkSessionIo {
       ...(client.hasLostData ? { dataLoss: client.stateReason } : {}),
     })
   }
-}
-
-type Request = OperationOf<ZkOperation['op']>
-type Reply = (result: ZkResult) => void
-
-/** Sends a request. The result includes the znode's `mzxid`, except for the creation of the lock. */
-export function submitTo(client: ZooKeeper, request: Request, reply: Reply): void {
-  if (request.kind === 'create' && request.mode === CreateMode.persistent) {
-    // `create` returns no stat, and ZooKeeper 3.4 lacks `create2`.
-    let created: ZkResult = { ok: true }
-    client.submit(request, error => (created = error ? failed(error) : created))
-    return client.submit({ kind: 'exists', path: request.path, watch: undefined }, (_error, stat) =>
-      reply(created.ok && stat !== undefined ? { ok: true, zxid: stat.czxid } : created),
-    )
-  }
-  client.submit(request, (error, value) => {
-    if (error !== undefined) return reply(failed(error))
-    const isAbsent = request.kind === 'exists' && value === undefined
-    reply(isAbsent ? { ok: false, error: 'noNode' } : succeeded(value))
-  })
-}
-
-function failed({ codeName }: ZooKeeperError): ZkResult {
-  return { ok: false, error: codeName }
-}
-
-function succeeded(value: unknown): ZkResult {
-  if (typeof value !== 'object' || value === null) return { ok: true }
-  const { data, stat = value as Stat } = value as { data?: Uint8Array | null; stat?: Stat }
-  const { version, mzxid: zxid, ephemeralOwner: owner, cversion: childVersion } = stat
-  return { ok: true, ...(data && { data }), version, zxid, owner, childVersion }
 }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, symlink } from 'node:fs/promises'
+import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import type { AddressInfo, Server } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -100,4 +100,21 @@ test('the script kills nothing if its text is truncated anywhere before the last
     const { stdout } = execaSync('sh', ['-s', String(port), '0'], { input, reject: false })
     expect(stdout).toBe('')
   }
+})
+
+test.each([
+  ['listening', 'another process still listens after the kill', 'echo $PID', 'kill -9 $PID'],
+  ['survived', 'the process outlives the kill', 'echo $PID', ':'],
+  ['broken', 'fuser fails', 'echo $PID', 'exit 2'],
+  ['unseen', 'this account cannot see the process', ':', ':'],
+])('the script fails with "%s" if %s', async (verdict, _, toList, toKill) => {
+  // This fuser never sees the process that listens, as if that belonged to another account.
+  const [hidden, seen] = await Promise.all([1, 2].map(() => listenElsewhere('127.0.0.1')))
+  const folder = await mkdtemp(join(toolDirectory, 'stand-ins-'))
+  const fuser = `PID=${seen.child.pid}; if [ "$1" = -k ]; then ${toKill}; else ${toList}; fi`
+  for (const [name, text] of Object.entries({ fuser, sleep: ':' })) {
+    await writeFile(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+  }
+  const [status, last] = run('/bin/sh', hidden.port, `${folder}:${toolDirectory}`)
+  expect([status, last.split(' ')[1]]).toEqual([1, verdict])
 })
