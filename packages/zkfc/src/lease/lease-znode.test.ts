@@ -307,3 +307,23 @@ test.each([
   nodes.set(LEASE, { data, stat: { mzxid: 1 } })
   expect(await read()).toMatchObject(expected ? { value: { offer: expected } } : { ok: false })
 })
+
+test('a later step-down replaces the record of an earlier one', async () => {
+  const { znode, nodes, answer } = openSession()
+  const zxids = []
+  for (let count = 0; count < 3; count += 1) {
+    await answer(znode.recordStepDown(NN2))
+    zxids.push(nodes.get('/ha/BatonStepDown-nn2').stat.mzxid)
+  }
+  expect(new Set(zxids).size).toBe(3)
+})
+
+test.each([
+  ['the breadcrumb names only another NameNode', { crumb: [NN2] }],
+  ['the breadcrumb names another NameNode first', { crumb: [NN2, NN1] }],
+])('a withdrawal leaves the lease znode alone if %s', async (_, tree) => {
+  const { renew, nodes } = openSession(tree)
+  nodes.set(LEASE, { data: new Uint8Array(0), stat: { mzxid: 1 } })
+  await renew(undefined)
+  expect(nodes.has(LEASE)).toBe(true)
+})

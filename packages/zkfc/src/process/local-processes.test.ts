@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { ProcessScan } from './local-processes.ts'
 import type { ProcReader } from './proc-files.ts'
 
@@ -47,8 +48,10 @@ class FakeProc implements ProcReader {
       yield [{ name, target: this.linkNow(`${folder}/${name}`) }]
     }
   }
-  signal(): void {
+  signals: string[] = []
+  signal(pid, signal): void {
     if (this.files['kill'] instanceof Error) throw this.files['kill']
+    this.signals.push(`${signal} ${pid}`)
   }
 }
 
@@ -171,7 +174,10 @@ describe('finding the NameNode process in /proc', () => {
     ],
     ['process 100, although user and group match', UNREADABLE],
     ['process 100 has ended', { '/proc/100/ns/net': failure('ENOENT') }],
+    ['process 100 has ended', { '/proc/100/ns/pid': failure('ENOENT') }],
     ['process 100 has ended', { '/proc/100/stat': 'x' }],
+    ['cannot read /proc', { '/proc': failure('EACCES') }],
+    ['cannot read /proc', { '/proc/self/ns/net': failure('EACCES') }],
   ])(
     'if the listening process cannot be identified, the reported cause says "%s" (case %#)',
     async (cause, changes) => {
@@ -216,7 +222,32 @@ describe('checking whether the NameNode process is gone', () => {
       'it has ended on a kernel without IPv6',
       { ...GONE, ...CLOSED, '/proc/net/tcp6': '(absent)' },
     ],
+    ['gone', 'its last thread is dead', { ...CLOSED, ...thread(100, 'X') }],
+    [
+      'gone',
+      'its last thread ends while it is read',
+      { ...CLOSED, '/proc/100/task/100/stat': failure('ESRCH') },
+    ],
     ['alive', 'it runs', {}],
+    ['alive', 'the stat of a thread is malformed', { ...CLOSED, '/proc/100/task/100/stat': 'x' }],
+    ['alive', 'it is a zombie, and a child has inherited its socket', thread(100, 'Z')],
+    [
+      'alive',
+      'a child has inherited its socket, and a killed process has its pid',
+      { ...thread(100, 'D', KILLED), '/proc/100/stat': stat(100, 1000) },
+    ],
+    [
+      'alive',
+      'it was killed, and another process listens beside it',
+      { ...thread(100, 'D', KILLED), '/proc/net/tcp6': row('0:1F54', '0A', 4712) },
+    ],
+    ['unknown', 'its stat is malformed', { ...CLOSED, '/proc/100/stat': 'x' }],
+    [
+      'unknown',
+      'a thread cannot be read',
+      { ...CLOSED, '/proc/100/task/100/stat': failure('EIO') },
+    ],
+    ['unknown', '/proc/net/tcp is missing', { ...GONE, '/proc/net/tcp': '(absent)' }],
     ['alive', 'it runs but has closed its port', CLOSED],
     ['alive', 'only its first thread has ended', { ...ENDING, ...thread(101, 'S') }],
     [
@@ -336,4 +367,142 @@ describe('freezing the NameNode process with SIGSTOP', () => {
     expect(scan.whyCannotFreeze({ ...IDENTITY, pid })).toContain(cause)
     expect(scan.signal({ ...IDENTITY, pid }, 'stop')).not.toBe('done')
   })
+})
+
+describe('sending a signal to the NameNode process', () => {
+  const ZOMBIE = { '/proc/100/stat': stat(100, 999, 'Z'), ...thread(100, 'Z') }
+
+  test.each<[string, string, Files]>([
+    ['done', 'it runs', { '/proc/self/status': 'NSpid:\t50\n' }],
+    ['done', "the controller's own status is unreadable", { '/proc/self/status': failure('EIO') }],
+    ['done', 'only its first thread has ended', { ...ZOMBIE, ...thread(101, 'S') }],
+    ['done', 'the stat of a thread is malformed', { ...ZOMBIE, '/proc/100/task/101/stat': 'x' }],
+    ['done', 'its threads cannot be listed', { '/proc/100/task': failure('EACCES') }],
+    ['gone', 'only a zombie is left', { ...ZOMBIE, ...thread(101, 'X') }],
+    [
+      'gone',
+      'its last thread ends meanwhile',
+      { ...ZOMBIE, '/proc/100/task/101/stat': failure('ESRCH') },
+    ],
+    ['gone', 'another process has its pid', { '/proc/100/stat': stat(100, 1000) }],
+    ['gone', 'the host was restarted', { '/proc/sys/kernel/random/boot_id': 'boot-2' }],
+    ['gone', 'it ends just before the signal', { kill: failure('ESRCH') }],
+    ['refused', 'it belongs to another user', { kill: failure('EPERM') }],
+    ['refused', 'its stat is unreadable', { '/proc/100/stat': failure('EACCES') }],
+    ['refused', 'its stat is malformed', { '/proc/100/stat': 'x' }],
+    [
+      'refused',
+      'its pid means another process to kill()',
+      { '/proc/self/status': 'NSpid:\t50\t2\n' },
+    ],
+  ])('the result is "%s" if %s', (result, _, changes) => {
+    const proc = world(changes)
+    expect(new ProcessScan(proc).signal(IDENTITY, 'kill')).toBe(result)
+    expect(proc.signals).toEqual(result === 'done' ? ['kill 100'] : [])
+  })
+
+  test.each(['kill', '/proc/100/stat'])(
+    'a mistake of ours in %s is not taken for a refusal',
+    at => {
+      const scan = new ProcessScan(world({ [at]: new TypeError('a bug') }))
+      expect(() => scan.signal(IDENTITY, 'stop')).toThrow('a bug')
+    },
+  )
+
+  test('an inspection only probes the process, and says if a signal would be refused', async () => {
+    const proc = world()
+    expect(await new ProcessScan(proc).inspect([PORT])).toStrictEqual({ identity: IDENTITY })
+    expect(proc.signals).toEqual(['probe 100'])
+    const refused = await new ProcessScan(world({ kill: failure('EPERM') })).inspect([PORT])
+    expect(refused).toEqual({ identity: IDENTITY, problem: expect.anything() })
+  })
+
+  test('a probe finds a process that signals would miss', () => {
+    const scan = new ProcessScan(world({ '/proc/self/status': 'NSpid:\t50\t2\n' }))
+    expect(scan.signal(IDENTITY, 'probe')).toBe('done')
+  })
+})
+
+test('a killed process counts as gone beside a listener only if that socket is known to be its own', async () => {
+  const proc = world()
+  const [fresh, informed] = [new ProcessScan(proc), new ProcessScan(proc)]
+  await informed.listener([PORT])
+  Object.assign(proc.files, thread(100, 'D', KILLED))
+  expect(await fresh.gone(IDENTITY, [PORT])).toBe('alive')
+  proc.files['/proc/100/stat'] = stat(100, 1000)
+  expect(await informed.gone({ ...IDENTITY, startTicks: '1000' }, [PORT])).toBe('alive')
+})
+
+test('a port without a listener on this host is blamed on another network namespace', async () => {
+  const { identity, problem } = await new ProcessScan(world()).inspect([PORT, 8021])
+  expect([identity, problem.cause]).toEqual([
+    undefined,
+    expect.stringContaining('network namespace'),
+  ])
+})
+
+test.each([
+  [
+    'processes',
+    proc => (proc.list = async () => Array.from({ length: 50_001 }, (_, at) => `${at}`)),
+  ],
+  [
+    'open files',
+    proc => {
+      const batch = Array.from({ length: 700_000 }).fill({ target: '/dev/null' })
+      proc.descriptors = async function* () {
+        yield batch
+      }
+    },
+  ],
+])('the search gives up on a host with too many %s', async (_, enlarge) => {
+  const proc = world()
+  enlarge(proc)
+  expect(await new ProcessScan(proc).inspect([PORT])).toEqual({
+    problem: FREEZE_PROBLEMS.tooManyFiles,
+  })
+})
+
+test.each([
+  [false, '00000000'],
+  [true, '00000040'],
+])(
+  'only the sockets of a frozen NameNode count (a call is unread: %s)',
+  async (isAbandoned, unread) => {
+    const line = (local, remote, queues, inode) =>
+      `   0: 0A000001:${local} ${remote} 01 ${queues} 00:00000000 00000000  1000        0 ${inode} 1\n`
+    const proc = world({
+      '/proc/net/tcp':
+        line('1F54', '0A000009:9000', `00000000:${unread}`, 1) +
+        line('9001', '0A000002:2125', '00000010:00000000', 2) +
+        line('9002', '0A000003:2125', '00000000:00000000', 3) +
+        line('9003', '0A000004:2125', '00000010:00000000', 4),
+      ...Object.fromEntries(
+        [1, 2, 3].map(inode => [`/proc/100/fd/1${inode}`, `socket:[${inode}]`]),
+      ),
+    })
+    const own = { ofClients: [PORT], others: [] }
+    expect(await new ProcessScan(proc).frozenSockets(100, own, [8485])).toEqual({
+      ...{ busyCount: 1, stuckCount: 1, deliveredCount: 1 },
+      hasAbandonedCalls: isAbandoned,
+    })
+  },
+)
+
+test.each([
+  ['stops reading after 64 threads if they have taken the signal', 'T'.repeat(64), true],
+  ['reads on while a debugger holds the threads', 't'.repeat(64), false],
+  ['reads on while the threads wait for a disk', `${'D'.repeat(64)}T`, true],
+])('isStopped %s', (_, states, isStopped) => {
+  // The last thread still runs, and the kernel has marked it to stop if another one has stopped.
+  const threads = `${states}R`.split('').map((state, index) => thread(100 + index, state))
+  expect(new ProcessScan(world(Object.assign({}, ...threads))).isStopped(IDENTITY)).toBe(isStopped)
+})
+
+test('a repeated SIGSTOP does not restart a check that takes several calls', () => {
+  const threads = [100, 101, 102].map(id => thread(id, 't'))
+  const scan = new ProcessScan(world(Object.assign({}, ...threads)))
+  expect(scan.isStopped(IDENTITY, 2)).toBe(false)
+  scan.signal(IDENTITY, 'stop')
+  expect(scan.isStopped(IDENTITY, 2)).toBe(true)
 })
