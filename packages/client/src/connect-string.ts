@@ -1,5 +1,6 @@
 import { commaList, messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
+import { describeValue } from './core/options.ts'
 import { pathProblem } from './core/paths.ts'
 
 /** The port that is used if a connect string gives none. */
@@ -16,6 +17,10 @@ export interface ConnectString {
  * Throws a `RangeError` that names the invalid part.
  */
 export function parseConnectString(text: string): ConnectString {
+  if (typeof text !== 'string') {
+    const expected = "expected a text such as 'zk1:2181,zk2:2181'"
+    throw new RangeError(`the connect string is ${describeValue(text)}; ${expected}`)
+  }
   const slash = text.indexOf('/')
   const hosts = slash < 0 ? text : text.slice(0, slash)
   const path = slash < 0 ? '' : text.slice(slash).trim()

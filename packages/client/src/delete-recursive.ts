@@ -50,11 +50,25 @@ export async function deleteRecursive(
   }
   const { batchMax = BATCH_MAX } = options
   const call = sharedDeadline(zk.runtime.clock, options)
+  let hasBegun = false
   const tree: Tree = {
     batchMax,
     getChildren: at => zk.getChildren(at, call()),
-    delete: at => zk.delete(at, call()),
+    delete(at) {
+      hasBegun = true
+      return zk.delete(at, call())
+    },
   }
+  try {
+    await deleteTree(tree, path)
+  } catch (error) {
+    // Other znodes than the one of the failed request may be gone.
+    const isCutShort = isCode(error, 'requestTimeout', 'connectionLoss', 'sessionExpired')
+    throw isCutShort && hasBegun ? Object.assign(error as Error, { mayHaveHappened: true }) : error
+  }
+}
+
+async function deleteTree(tree: Tree, path: string): Promise<void> {
   await tree.getChildren(path)
   for (let pass = 1; ; pass++) {
     const found = await listSubtree(tree, path)

@@ -10,6 +10,6 @@ export function sharedDeadline(
   { signal, timeoutMs }: CallOptions,
 ): () => CallOptions {
   if (timeoutMs === undefined) return () => ({ signal })
-  const dueAt = clock.now() + timeoutMs
+  const dueAt = clock.now() + Number(timeoutMs)
   return () => ({ signal, timeoutMs: Math.max(0, dueAt - clock.now()) })
 }

@@ -34,7 +34,7 @@ import type {
   WatchMode,
 } from './core/operation.ts'
 import { callProblem, pathOf } from './core/operation-table.ts'
-import { CALL_OPTIONS, checkOptions, optionsProblem } from './core/options.ts'
+import { CALL_OPTIONS, checkOptions, describeValue, optionsProblem } from './core/options.ts'
 import type { OptionNames } from './core/options.ts'
 import { onAbort } from './on-abort.ts'
 import { Chroot } from './core/paths.ts'
@@ -44,7 +44,7 @@ import type { ClientRuntime } from './session-driver.ts'
 import { Transaction } from './transaction.ts'
 import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { withTls } from './with-tls.ts'
-import { throwAtCaller, ZooKeeperError } from './core/zookeeper-error.ts'
+import { AbortError, throwAtCaller, ZooKeeperError } from './core/zookeeper-error.ts'
 
 export interface SessionOptions {
   /**
@@ -165,7 +165,7 @@ const ZOOKEEPER_OPTIONS: OptionNames<ZooKeeperOptions> = {
   tracesCallers: true,
 }
 
-const SESSION_TIMEOUT_MS = 10_000
+export const SESSION_TIMEOUT_MS = 10_000
 const OUTSTANDING_MAX = 10_000
 const OUTSTANDING_BYTES_MAX = 64 * 1024 * 1024
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
@@ -269,8 +269,8 @@ export class ZooKeeper {
   }
 
   /**
-   * A text for people that explains why the session is in its current state. It is '' until the
-   * state changes for the first time.
+   * A text for people that explains why the session is in its current state. In the state `connecting`, it
+   * describes the last failed attempt, and is '' before that.
    */
   get stateReason(): string {
     return this.#core.stateReason
@@ -350,6 +350,16 @@ export class ZooKeeper {
   #ask<K extends Kind>(operation: OperationOf<K>, options?: CallOptions): Promise<Results[K]> {
     const problem = options && callProblem(operation.kind, options)
     if (problem !== undefined) return refused(problem, operation.kind, pathOf(operation))
+    if (options?.signal?.aborted === true) {
+      const context = {
+        operation: operation.kind,
+        path: pathOf(operation),
+        cause: options.signal.reason,
+      }
+      return Promise.reject(
+        new AbortError(ErrorCode.requestTimeout, { ...context, detail: 'it was aborted' }),
+      )
+    }
     return this.#promise(reply => this.submit<K>(operation, reply), options)
   }
 
@@ -668,5 +678,7 @@ function checkDefaultAcl(acl: readonly ACL[] | undefined): readonly ACL[] | unde
 
 function positive(name: string, value: number): number {
   if (Number.isFinite(value) && value > 0) return value
-  throw new RangeError(`${name} is ${value}; expected a number of milliseconds above 0`)
+  throw new RangeError(
+    `${name} is ${describeValue(value)}; expected a number of milliseconds above 0`,
+  )
 }

@@ -449,6 +449,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     if (isRefused) this.#refusedSince ??= this.#now
     const refusedMs = this.#now - (this.#refusedSince ?? this.#now)
     this.#checksForDataLoss = isRefused && refusedMs >= this.#sessionTimeoutMs
+    if (this.#state === 'connecting') this.stateReason = `${this.#server}: ${reason}`
     const wasLive = this.#phase === 'live'
     const wasGood = wasLive && this.#now - this.#liveAt >= STABLE_MS
     if (wasGood) this.#hosts.succeeded()

@@ -16,7 +16,7 @@ import type { AuthInfo, Effect, GiveUp } from './inputs-and-effects.ts'
 import { opCodeOf, pathOf, findOperationProblem } from './operation-table.ts'
 import { readResult, findWatchRegistration, writeOperation } from './operation-table.ts'
 import type { Operation, Reply, WatchMode } from './operation.ts'
-import type { Chroot } from './paths.ts'
+import { describeMissingChroot, type Chroot } from './paths.ts'
 import { requestFrame, RequestQueue } from './request-queue.ts'
 import type { Packet } from './request-queue.ts'
 import { WatchManager } from './watch-manager.ts'
@@ -438,7 +438,9 @@ export class Conversation {
     if (header.err !== ErrorCode.ok) {
       const absent = operation.kind === 'exists' && header.err === ErrorCode.noNode
       if (absent) return NOTHING
-      return { error: buildError(header.err, operation, undefined, link.server), value: undefined }
+      const isNoNode = header.err === ErrorCode.noNode
+      const detail = isNoNode ? blameChroot(operation, this.#options.chroot) : undefined
+      return { error: buildError(header.err, operation, detail, link.server), value: undefined }
     }
     try {
       return { error: undefined, value: readResult(reader, operation, this.#options.chroot) }
@@ -559,6 +561,14 @@ function broken(words: string): Outcome {
 function rearmed(code: number): Outcome {
   if (code === ErrorCode.ok) return undefined
   return { kind: 'broken', reason: `the watches could not be set again: ${errorName(code)}` }
+}
+
+/** Returns a message if `noNode` for this operation can only mean that the chroot is missing. */
+function blameChroot(operation: Operation, chroot: Chroot): string | undefined {
+  const path = pathOf(operation)
+  const isCreate = operation.kind === 'create' || operation.kind === 'create2'
+  const needsOnlyRoot = isCreate ? path !== '/' && path?.lastIndexOf('/') === 0 : path === '/'
+  return needsOnlyRoot && chroot.prefix !== '' ? describeMissingChroot(chroot.prefix) : undefined
 }
 
 function givenUp(why: GiveUp, context: ErrorContext): ZooKeeperError {

@@ -19,9 +19,18 @@ export function optionsProblem(options: unknown, known: object): string | undefi
   }
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   const unknown = given.find(([name]) => !Object.hasOwn(known, name))
-  return unknown === undefined
-    ? undefined
-    : `there is no option "${unknown[0]}"; expected one of: ${names()}`
+  if (unknown !== undefined)
+    return `there is no option "${unknown[0]}"; expected one of: ${names()}`
+  // A text of digits, as from an environment variable, counts as its number.
+  const { timeoutMs = 0 } = options as CallOptions
+  if (!Number.isNaN(Number(timeoutMs))) return undefined
+  return `timeoutMs is ${describeValue(timeoutMs)}; expected a number of milliseconds`
+}
+
+/** Describes a wrong value, so that the text "5000" does not look like the number. */
+export function describeValue(value: unknown): string {
+  if (typeof value === 'string') return `the text ${JSON.stringify(value)}`
+  return typeof value === 'object' && value !== null ? 'an object' : String(value)
 }
 
 /** Validates the options of a constructor. Throws a `RangeError` if they are invalid. */

@@ -26,6 +26,10 @@ function isForbidden(unit: number): boolean {
   return (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0
 }
 
+export function describeMissingChroot(prefix: string): string {
+  return `the chroot ${prefix} of the connect string does not exist; create it with a client that has no chroot`
+}
+
 export class Chroot {
   readonly prefix: string
 

@@ -5,6 +5,7 @@ import { nodeClock as clock, NodeDisk, NodeNetwork, nodeRandom } from '@baton/ru
 import { TlsStores } from '@baton/security'
 import type { TlsSettings } from '@baton/security'
 import { checkOptions } from '../core/options.ts'
+import { watchFirstConnection } from '../first-connection.ts'
 import { SESSION_OPTIONS, ZooKeeper as Session } from '../zookeeper.ts'
 import type { SessionOptions } from '../zookeeper.ts'
 
@@ -37,8 +38,8 @@ export type { CreateCallOptions, ReadOptions, SessionOptions, WriteOptions } fro
 /** The options that follow the connect string in the constructor. */
 export interface ConnectOptions extends SessionOptions {
   /**
-   * If set, the client reports lost and refused connections to this logger. By default they are not
-   * logged. A pino logger can be passed.
+   * If set, the client reports lost and refused connections to this logger. By default, only errors
+   * are reported, as warnings of the process. A pino logger can be passed.
    */
   readonly logger?: Logger
 }
@@ -72,6 +73,7 @@ export class ZooKeeper extends Session {
     const log = { logger: logger ?? WARNINGS }
     const runtime = { ...log, clock, random: nodeRandom, network: new NodeNetwork(log) }
     super({ ...options, runtime, tracesCallers: true })
+    watchFirstConnection(this, options)
   }
 }
 
