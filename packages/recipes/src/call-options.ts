@@ -2,17 +2,18 @@
  * Applies a caller's `signal` and `timeoutMs` to a recipe call that consists of several requests.
  */
 import { AbortError, CALL_OPTIONS, ErrorCode, onAbort, optionsProblem } from '@baton/client'
-import { throwAtCaller, ZooKeeperError } from '@baton/client'
+import { describeNeverConnected, throwAtCaller, ZooKeeperError } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 
 export interface Subject {
   readonly operation: string
   readonly path: string
   /**
-   * True if the call writes to ZooKeeper. If such a call times out, the server may still have
-   * applied the write. The error reports this possibility in its `mayHaveHappened` property.
+   * Decides `mayHaveHappened` after a timeout or an abort. With `directly`, it is true if a write is
+   * unanswered. With `inSteps`, it is true once the call has begun, because earlier steps may have
+   * written, or the work goes on in the background.
    */
-  readonly isWrite?: boolean
+  readonly writes?: 'directly' | 'inSteps' | undefined
 }
 
 /**
@@ -42,18 +43,21 @@ export async function withCallOptions<T>(
   }
   const abort = (): void => end(AbortError, 'it was aborted', signal?.reason)
   const onTime = (): void => {
-    const why = zk.state === 'connected' ? '' : ', and no server is connected'
-    end(ZooKeeperError, `it did not complete within ${timeoutMs} ms${why}`)
+    const why = zk.state === 'connecting' ? describeNeverConnected(zk) : 'no server is connected'
+    const text = `it did not complete within ${timeoutMs} ms`
+    end(ZooKeeperError, zk.state === 'connected' ? text : `${text}, and ${why}`)
   }
   const forget = signal === undefined ? () => {} : onAbort(signal, abort)
   const cancel = timeoutMs === undefined ? () => {} : zk.runtime.clock.after(timeoutMs, onTime)
+  const mayBegin = !ends.signal.aborted
   try {
     ends.signal.throwIfAborted()
     return await work(ends.signal)
   } catch (error) {
     if (!ends.signal.aborted) return throwAtCaller(error)
     const isUnanswered = error instanceof ZooKeeperError && error.mayHaveHappened
-    return throwAtCaller(subject.isWrite === true && isUnanswered ? unanswered : ends.signal.reason)
+    const mayHaveWritten = subject.writes === 'directly' ? isUnanswered : subject.writes && mayBegin
+    return throwAtCaller(mayHaveWritten ? unanswered : ends.signal.reason)
   } finally {
     forget()
     cancel()
@@ -73,7 +77,7 @@ export function withLockOptions<T>(
   options: CallOptions,
   work: (signal: AbortSignal, mayWait: boolean) => Promise<T>,
 ): Promise<T> {
-  const isTry = options.timeoutMs === 0 && zk.state !== 'disconnected'
+  const isTry = Number(options.timeoutMs ?? Infinity) === 0 && zk.state !== 'disconnected'
   const limits = isTry ? { ...options, timeoutMs: TRY_MS } : options
   return withCallOptions(zk, { operation: 'acquire', path }, limits, signal => work(signal, !isTry))
 }
@@ -90,7 +94,7 @@ export function writeAndSee<T>(
   options: CallOptions,
   write: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  return withCallOptions(zk, { ...subject, isWrite: true }, options, async signal => {
+  return withCallOptions(zk, { ...subject, writes: 'directly' }, options, async signal => {
     const result = await write(signal)
     // The watch event of a change precedes the reply to the write, so the view knows of it.
     await orAbort(signal, view.catchUp()).catch((cause: unknown) => {

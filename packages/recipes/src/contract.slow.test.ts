@@ -1,7 +1,8 @@
 /** Checks the contract in the README for every recipe. */
 import { CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Perms, ZooKeeper } from '@baton/client'
+import { watchFirstConnection } from '@baton/client'
 import { describe, expect, test, vi } from 'vitest'
-import { LOCKS, TABLE } from '../test/contract-table.ts'
+import { CALLS, LOCKS, TABLE } from '../test/contract-table.ts'
 import { World } from '../test/world.ts'
 import * as recipes from './index.ts'
 
@@ -53,8 +54,83 @@ async function subtree(zk, path) {
   return [path, ...(await Promise.all(children.map(name => subtree(zk, `${path}/${name}`)))).flat()]
 }
 
+/**
+ * Checks that `acquire` succeeds soon after a holder's release, while thirty programs near the server
+ * ask for the lock without waiting, and keep it for a moment if they get it.
+ */
+async function amidAttempts({ near, wait, world }, makeLock, acquire, holderCount = 1) {
+  const held = await Promise.all(
+    Array.from({ length: holderCount }, () => makeLock(near).acquire()),
+  )
+  let gotAtMs = Infinity
+  void acquire().then(() => (gotAtMs = world.sim.now))
+  await wait(10 * ROUND_TRIP_MS)
+  const endMs = world.sim.now + 8 * ROUND_TRIP_MS
+  const attempts = Array.from({ length: 30 }, async (_, at) => {
+    for (await wait(at); world.sim.now < endMs; await wait(10)) {
+      await Promise.allSettled([makeLock(near).run(() => wait(5), { timeoutMs: 0 })])
+    }
+  })
+  await wait(ROUND_TRIP_MS)
+  await Promise.all([...held.map(lease => lease.release()), ...attempts])
+  expect(gotAtMs).toBeLessThan(endMs)
+}
+
 test('the table has a row for every recipe', () => {
   expect(Object.keys(TABLE).toSorted()).toEqual(Object.keys(recipes).toSorted())
+  const withCalls = new Set(Object.keys(CALLS).map(name => name.split('.')[0]))
+  expect([...withCalls].toSorted()).toEqual(Object.keys(recipes).toSorted())
+})
+
+/** Returns the data of the znodes below `/app` that have no children. */
+async function contentOf(zk, name) {
+  if ((await zk.exists('/app')) === undefined) return []
+  const all = await Promise.all((await subtree(zk, '/app')).map(path => zk.getData(path)))
+  // A lock may leave its parents behind, which the server removes later.
+  const counts = ({ stat }) => (name.endsWith('acquire') ? stat.ephemeralOwner : !stat.numChildren)
+  return all.filter(counts).map(({ data }) => `${data}`)
+}
+
+describe.each(Object.entries(CALLS))('%s', (name, prepare) => {
+  test('the call ends in time wherever an outage begins, and says if it may have written', async () => {
+    let isComplete = false
+    for (let halfTrips = 0; !isComplete; halfTrips += 1) {
+      await run(async ({ zk, near, wait, world }) => {
+        const call = await prepare(zk)
+        const before = await contentOf(near, name)
+        const begunMs = world.sim.now
+        const { network } = world.sim
+        world.sim.schedule(begunMs + (halfTrips * ROUND_TRIP_MS) / 2, () =>
+          network.cut('far', 'zk'),
+        )
+        const abort = new AbortController()
+        world.sim.schedule(begunMs + 2_000, () => abort.abort())
+        const options = halfTrips % 3 === 0 ? { signal: abort.signal } : { timeoutMs: 2_000 }
+        const [{ status, reason }] = await Promise.allSettled([call(options)])
+        expect(world.sim.now - begunMs).toBeLessThan(2_600)
+        await wait(ROUND_TRIP_MS)
+        network.healAll()
+        isComplete = status === 'fulfilled'
+        if (isComplete) return
+        expect(reason.codeName).toBe('requestTimeout')
+        await wait(4_000)
+        // A latch stays in the election, and an item that nobody has got is back in the queue.
+        const mayDiffer = reason.mayHaveHappened && !/take|poll/.test(name)
+        if (!mayDiffer && !name.endsWith('untilLeader'))
+          expect(await contentOf(near, name)).toEqual(before)
+      })
+    }
+  })
+
+  test('the call changes nothing if its signal has already aborted', () =>
+    run(async ({ zk, near, wait }) => {
+      const call = await prepare(zk)
+      const before = await contentOf(near, name)
+      const result = call({ signal: AbortSignal.abort() })
+      await expect(result).rejects.toMatchObject({ name: 'AbortError', mayHaveHappened: false })
+      await wait(10 * ROUND_TRIP_MS)
+      if (!/untilLeader|leave/.test(name)) expect(await contentOf(near, name)).toEqual(before)
+    }))
 })
 
 describe.each(Object.entries(TABLE))('%s', (name, row) => {
@@ -208,6 +284,51 @@ describe.each(Object.entries(TABLE))('%s', (name, row) => {
     },
   )
 
+  testIf(
+    has.onError && (has.lease || has.isView),
+    "a failure of the program's callback reaches onError, and the recipe goes on",
+    async ({ zk, near, until, world }) => {
+      const callsMs = []
+      const one = make(zk, () => {
+        if (callsMs.push(world.sim.now) === 1) throw new Error('a bug')
+      })
+      const errors = []
+      one.onError(error => errors.push(error.message))
+      const other = make(near, nothing, 'other')
+      if (has.isView) await other.start().then(() => other.write(5))
+      await one.start()
+      const first = one.lease?.()
+      await until(() => errors.length > 0)
+      if (has.isView) await other.write(6)
+      await until(() => callsMs.length > 1)
+      expect(errors).toEqual(['a bug'])
+      if (has.isView) return
+      // A leader gives up the lead, and queues again after a pause.
+      expect([first.signal.aborted, first.isHeld, one.lease().isHeld]).toEqual([true, false, true])
+      expect(callsMs[1] - callsMs[0]).toBeGreaterThan(1_000)
+    },
+  )
+
+  testIf(
+    name in LOCKS,
+    'a waiter gets its turn while many others try without waiting',
+    ({ zk, ...given }) => amidAttempts(given, LOCKS[name], () => LOCKS[name](zk).acquire()),
+  )
+
+  testIf(true, 'a program learns why its client has never connected', async ({ zk, wait }) => {
+    const options = { connectString: 'zk:2999', sessionTimeoutMs: 3_000 }
+    const lost = new ZooKeeper({ ...options, runtime: zk.runtime })
+    const logged = vi.spyOn(zk.runtime.logger, 'error')
+    watchFirstConnection(lost, options)
+    const one = make(lost)
+    void Promise.allSettled([one.start()])
+    await wait(3_000)
+    expect(logged.mock.calls.map(([, text]) => text)).toEqual([
+      expect.stringMatching(/never been connected \(zk:2999: .*refused/i),
+    ])
+    await Promise.all([one.close(), lost.close()])
+  })
+
   const login = {
     auth: [{ scheme: 'digest', auth: Buffer.from('a:b') }],
     defaultAcl: CREATOR_ALL_ACL,
@@ -351,4 +472,50 @@ test('an instance keeps its serviceType and uriSpec, and leaves the list with `u
     await expect(discovery.register({ ...web, serviceType: 'x' })).rejects.toThrow(
       'one of: DYNAMIC',
     )
+  }))
+
+test.each([1, 3])(
+  'a waiter that counts all lease znodes, as Curator does, gets one of %i leases amid attempts',
+  leasesMax =>
+    run(({ zk, ...given }) => {
+      const acquire = () =>
+        new recipes.InterProcessMutex(zk, '/s/locks').run(async () => {
+          await zk.create('/s/leases/_c_java-lease-', '', 'ephemeralSequential')
+          for (;;) {
+            let watch
+            const change = new Promise(resolve => (watch = resolve))
+            if ((await zk.getChildren('/s/leases', watch)).children.length <= leasesMax) return
+            await change
+          }
+        })
+      const make = client => new recipes.InterProcessSemaphoreV2(client, '/s', leasesMax)
+      return amidAttempts(given, make, acquire, leasesMax)
+    }),
+)
+
+test('an attempt without waiting gets a free lease although the first waiter is stuck', () =>
+  run(async ({ zk, near }) => {
+    await new recipes.InterProcessMutex(near, '/s/locks').acquire()
+    const lease = await new recipes.InterProcessSemaphoreV2(zk, '/s', 1).acquire({ timeoutMs: 0 })
+    expect(lease.isHeld).toBe(true)
+  }))
+
+test('a take whose time ends while it deletes an item still returns that item', () =>
+  run(async ({ zk }) => {
+    const queue = new recipes.SimpleDistributedQueue(zk, '/q')
+    await queue.offer('item')
+    expect(`${await queue.take({ timeoutMs: 2.2 * ROUND_TRIP_MS })}`).toBe('item')
+  }))
+
+test('an item that is put back keeps its place in the queue', () =>
+  run(async ({ zk, wait, world }) => {
+    const queue = new recipes.SimpleDistributedQueue(zk, '/q')
+    for (const item of ['first', 'second']) await queue.offer(item)
+    world.sim.schedule(world.sim.now + 2.7 * ROUND_TRIP_MS, () =>
+      world.sim.network.cut('far', 'zk'),
+    )
+    await expect(queue.take({ timeoutMs: 500 })).rejects.toMatchObject({ mayHaveHappened: true })
+    world.sim.network.healAll()
+    await wait(4_000)
+    expect([`${await queue.take()}`, `${await queue.take()}`]).toEqual(['first', 'second'])
   }))

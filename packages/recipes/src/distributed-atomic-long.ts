@@ -10,6 +10,7 @@ import { ifThere } from './keep-trying.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
 import { pause } from './pause.ts'
 import { writeIfAt } from './writes.ts'
+import { checkRecipe } from './report.ts'
 
 export interface Counted {
   readonly before: bigint
@@ -35,6 +36,7 @@ export class DistributedAtomicLong {
   #idle = Promise.resolve()
 
   constructor(zk: ZooKeeper, path: string) {
+    checkRecipe('DistributedAtomicLong', zk, path)
     this.#zk = zk
     this.#path = path
   }
@@ -96,7 +98,7 @@ export class DistributedAtomicLong {
     next: (value: bigint) => bigint | undefined,
     options: CallOptions,
   ): Promise<Counted | undefined> {
-    const subject = { operation: 'change', path: this.#path, isWrite: true }
+    const subject = { operation: 'change', path: this.#path, writes: 'directly' } as const
     return withCallOptions(this.#zk, subject, options, signal => {
       const changed = orAbort(signal, this.#idle).then(() => this.#apply(next, signal))
       this.#idle = Promise.allSettled([this.#idle, changed]).then(() => {})

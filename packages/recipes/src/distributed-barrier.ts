@@ -8,19 +8,21 @@ import { waitForAbsence } from './changes.ts'
 import { remove } from './keep-trying.ts'
 import { createIfAbsent } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
+import { checkRecipe } from './report.ts'
 
 export class DistributedBarrier {
   readonly #zk: ZooKeeper
   readonly #path: string
 
   constructor(zk: ZooKeeper, path: string) {
+    checkRecipe('DistributedBarrier', zk, path)
     this.#zk = zk
     this.#path = path
   }
 
   /** Sets the barrier. It also succeeds if the barrier is already set. */
   setBarrier(options: CallOptions = {}): Promise<void> {
-    const subject = { operation: 'setBarrier', path: this.#path, isWrite: true }
+    const subject = { operation: 'setBarrier', path: this.#path, writes: 'directly' } as const
     return withCallOptions(this.#zk, subject, options, async signal => {
       await createIfAbsent(this.#zk, this.#path, null, CreateMode.persistent, { signal })
     })
@@ -28,7 +30,7 @@ export class DistributedBarrier {
 
   /** Removes the barrier, which releases all waiting programs. */
   removeBarrier(options: CallOptions = {}): Promise<void> {
-    const subject = { operation: 'removeBarrier', path: this.#path, isWrite: true }
+    const subject = { operation: 'removeBarrier', path: this.#path, writes: 'directly' } as const
     return withCallOptions(this.#zk, subject, options, signal => {
       return remove(this.#zk, this.#path, { signal })
     })

@@ -5,13 +5,14 @@
  * Each member calls `enter` before the task and `leave` after it. `enter` resolves only when all
  * members have called it. `leave` resolves only when all members have called it or have died.
  */
-import { CreateMode, EventType } from '@baton/client'
+import { CreateMode, describeValue, EventType } from '@baton/client'
 import type { CallOptions, ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
 import { waitForAbsence, waitForChange } from './changes.ts'
 import { childrenOf, remove } from './keep-trying.ts'
 import { createIfAbsent, join, nameOf, uuid } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 import { deleteInBackground } from './wait-queue.ts'
+import { checkRecipe } from './report.ts'
 
 const READY = 'ready'
 
@@ -22,6 +23,10 @@ export class DistributedDoubleBarrier {
   #own: string
 
   constructor(zk: ZooKeeper, path: string, memberCount: number) {
+    checkRecipe('DistributedDoubleBarrier', zk, path)
+    if (Number.isNaN(Number(memberCount))) {
+      throw new RangeError(`memberCount is ${describeValue(memberCount)}; expected a whole number`)
+    }
     this.#zk = zk
     this.#path = path
     this.#memberCount = memberCount
@@ -37,7 +42,7 @@ export class DistributedDoubleBarrier {
     // znode.
     const own = join(this.#path, uuid(zk))
     this.#own = own
-    const subject = { operation: 'enter', path: this.#path }
+    const subject = { operation: 'enter', path: this.#path, writes: 'inSteps' } as const
     try {
       await withCallOptions(zk, subject, options, async signal => {
         const opening = {
@@ -75,7 +80,7 @@ export class DistributedDoubleBarrier {
   leave(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
     const own = this.#own
-    const subject = { operation: 'leave', path: this.#path }
+    const subject = { operation: 'leave', path: this.#path, writes: 'inSteps' } as const
     return withCallOptions(zk, subject, options, async signal => {
       for (;;) {
         const names = await this.#members(signal)

@@ -10,8 +10,8 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { join } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
-import { Listeners } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkRecipe, Errors } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
 
 export type Members = ReadonlyMap<string, Data>
@@ -28,7 +28,7 @@ export class GroupMember {
   readonly #path: string
   readonly #node: PersistentNode
   readonly #cache: TreeCache
-  readonly #errors: Listeners<[Error]>
+  readonly #errors: Errors
   readonly #listeners: Listeners<[Members]>
 
   /**
@@ -36,6 +36,7 @@ export class GroupMember {
    * `RangeError` if `id` contains a slash.
    */
   constructor(zk: ZooKeeper, path: string, id: string, options: GroupMemberOptions = {}) {
+    checkRecipe('GroupMember', zk, path)
     // The ID becomes the name of the member's znode. With a slash in it, the znode would not be a
     // direct child of the group's znode, and the other members would not see it.
     if (id.includes('/'))
@@ -45,16 +46,16 @@ export class GroupMember {
     this.#zk = zk
     this.#path = path
     this.#node = new PersistentNode(zk, join(path, id), options.data ?? null)
-    this.#listeners = new Listeners(zk, `GroupMember ${path}`, options.onChange)
+    this.#errors = new Errors(zk, `GroupMember ${path}`)
+    this.#listeners = this.#errors.listeners(options.onChange)
     this.#cache = new TreeCache(zk, path, { depthMax: 1 })
     this.#cache.onSettled(() => this.#listeners.tell(this.members))
-    this.#errors = new Listeners(zk, `GroupMember ${path}`)
     for (const part of [this.#node, this.#cache]) part.onError(error => this.#errors.tell(error))
   }
 
   /** Joins the group. Resolves when this member is registered and the member list has been read. */
   start(options: CallOptions = {}): Promise<void> {
-    const subject = { operation: 'start', path: this.#node.path }
+    const subject = { operation: 'start', path: this.#node.path, writes: 'inSteps' } as const
     return withCallOptions(this.#zk, subject, options, async signal => {
       await this.#node.start({ signal }).finally(() => {
         // A timeout or an abort ends only the wait, so this member will still join.

@@ -10,6 +10,7 @@ import type { Lease } from './lease.ts'
 import type { InterProcessLock } from './lock.ts'
 import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
+import { checkRecipe } from './report.ts'
 
 export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
@@ -20,6 +21,7 @@ export class InterProcessMultiLock {
    * which an `InterProcessMutex` is created.
    */
   constructor(zk: ZooKeeper, locks: readonly (string | InterProcessLock)[]) {
+    checkRecipe('InterProcessMultiLock', zk, '/')
     this.#zk = zk
     this.#locks = locks.map(lock => {
       return typeof lock === 'string' ? new InterProcessMutex(zk, lock) : lock

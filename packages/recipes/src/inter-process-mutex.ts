@@ -11,9 +11,11 @@ import type { ZooKeeper } from '@baton/client'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
 import { fifoQueue } from './wait-queue.ts'
+import { checkRecipe } from './report.ts'
 
 export class InterProcessMutex extends QueueLock {
   constructor(zk: ZooKeeper, path: string, options?: LockOptions) {
+    checkRecipe('InterProcessMutex', zk, path)
     super(zk, fifoQueue(path, 'lock-', dataOf(`InterProcessMutex ${path}`, options)))
   }
 }

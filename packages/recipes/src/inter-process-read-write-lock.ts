@@ -13,7 +13,9 @@ import type { Lease } from './lease.ts'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
 import { samePlaceAs } from './sequence-order.ts'
+import { releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
+import { checkRecipe } from './report.ts'
 
 const READ = '__READ__'
 const WRITE = '__WRIT__'
@@ -23,6 +25,7 @@ export class InterProcessReadWriteLock {
   readonly writeLock: QueueLock
 
   constructor(zk: ZooKeeper, path: string, options?: LockOptions) {
+    checkRecipe('InterProcessReadWriteLock', zk, path)
     const data = dataOf(`InterProcessReadWriteLock ${path}`, options)
     const common = { directory: path, data, markers: [READ, WRITE] }
     this.writeLock = new QueueLock(zk, {
@@ -56,19 +59,15 @@ class ReadLock extends QueueLock {
     const writer = this.#writeLock.outer
     if (writer === undefined || this.outer !== undefined) return super.acquire(options)
     writer.assertHeld()
-    const number = await withLockOptions(this.#zk, this.queue.directory, options, signal =>
-      samePlaceAs(this.#zk, writer.path, WRITE, { signal }),
-    )
-    const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
-    const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
-    try {
+    return withLockOptions(this.#zk, this.queue.directory, options, async signal => {
+      const number = await samePlaceAs(this.#zk, writer.path, WRITE, { signal })
+      const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
+      const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, { signal })
       // Check that the caller still holds the write lock. If the session expired while the reader's
       // znode was being created, another writer may now hold the lock.
+      if (!writer.isHeld) releaseInBackground(this.#zk, lease)
       writer.assertHeld()
       return lease
-    } catch (error) {
-      await lease.release()
-      throw error
-    }
+    })
   }
 }

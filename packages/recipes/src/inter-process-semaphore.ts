@@ -5,20 +5,24 @@
  * Leases are granted in request order, and the lease of a holder that dies is released when its
  * session expires. A holder that pauses for too long can lose its lease without noticing.
  */
-import { orAbsent } from '@baton/client'
+import { describeValue, isCode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { waitForChange } from './changes.ts'
+import { waitForAbsence, waitForChange } from './changes.ts'
 import { InterProcessMutex } from './inter-process-mutex.ts'
+import { childrenOf } from './keep-trying.ts'
 import { Hold, Lease, runAndRelease } from './lease.ts'
 import { dataOf } from './lock.ts'
 import type { InterProcessLock, LockOptions } from './lock.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
-import { notFree, orAbort, withLockOptions } from './call-options.ts'
+import { notFree, orAbort, withCallOptions, withLockOptions } from './call-options.ts'
 import { listInOrder } from './sequence-order.ts'
 import { deleteInBackground, isOfThisSession, releaseInBackground } from './wait-queue.ts'
+import { checkRecipe } from './report.ts'
 
 const LEASE = 'lease-'
+/** An attempt without waiting lets the first waiter go ahead for this long. That waiter may be dead. */
+const HEAD_START_MS = 1_000
 
 export class InterProcessSemaphoreV2 implements InterProcessLock {
   readonly #zk: ZooKeeper
@@ -32,8 +36,11 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   readonly #mutex: InterProcessMutex
 
   constructor(zk: ZooKeeper, path: string, leasesMax: number, options?: LockOptions) {
+    checkRecipe('InterProcessSemaphoreV2', zk, path)
     if (!Number.isInteger(leasesMax) || leasesMax < 1) {
-      throw new RangeError(`leasesMax is ${leasesMax}; expected a whole number above 0`)
+      throw new RangeError(
+        `leasesMax is ${describeValue(leasesMax)}; expected a whole number above 0`,
+      )
     }
     this.#zk = zk
     this.#path = path
@@ -56,10 +63,7 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
     return runAndRelease(await this.acquire(options), work)
   }
 
-  /**
-   * Waits for room while it holds the semaphore's mutex. Otherwise two waiters could each count the
-   * other's znode as a holder, and both would wait forever.
-   */
+  /** Waits for room while it holds the semaphore's mutex, as Curator's clients expect. */
   async #takeInTurn(signal: AbortSignal): Promise<Lease | undefined> {
     const first = await this.#mutex.acquire({ signal })
     try {
@@ -74,13 +78,39 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   /**
    * Does without the mutex, which may be busy although there is room. That is safe, because on both
    * paths a client enters only if fewer than `leasesMax` znodes are older than its own.
+   *
+   * A waiter of Curator counts younger znodes too, so a stream of attempts could keep it out
+   * forever. An attempt therefore creates its znode only if there is room, and after the first
+   * waiter has had its turn.
    */
-  #takeIfFree(signal: AbortSignal): Promise<Lease | undefined> {
+  async #takeIfFree(signal: AbortSignal): Promise<Lease | undefined> {
+    const zk = this.#zk
+    const refuseIfFull = async (): Promise<void> => {
+      const leases = await childrenOf(zk, join(this.#path, 'leases'), { signal })
+      if (leases.length >= this.#leasesMax) throw notFree(this.#path)
+    }
+    const waiters = { directory: join(this.#path, 'locks'), markers: ['lock-'] }
+    const [[first]] = await Promise.all([listInOrder(zk, waiters, { signal }), refuseIfFull()])
+    if (first !== undefined) {
+      await this.#letGoAhead(join(waiters.directory, first), signal)
+      await refuseIfFull()
+    }
     return this.#take(signal, async (directory, own) => {
       const names = await listInOrder(this.#zk, { directory, markers: [LEASE] }, { signal })
       if (names.indexOf(own.name) >= this.#leasesMax) throw notFree(this.#path)
       return names.includes(own.name) && isOfThisSession(this.#zk, own)
     })
+  }
+
+  async #letGoAhead(waiter: string, signal: AbortSignal): Promise<void> {
+    const subject = { operation: 'acquire', path: waiter }
+    try {
+      await withCallOptions(this.#zk, subject, { signal, timeoutMs: HEAD_START_MS }, async ends => {
+        while (!(await waitForAbsence(this.#zk, waiter, ends)));
+      })
+    } catch (error) {
+      if (signal.aborted || !isCode(error, 'requestTimeout')) throw error
+    }
   }
 
   /** Creates a lease znode. Returns undefined if `admits` finds that it or its session is lost. */
@@ -108,15 +138,19 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
    * true. Returns false if that znode has disappeared because the session was lost.
    */
   async #waitForRoom(directory: string, own: OwnZnode, signal: AbortSignal): Promise<boolean> {
+    const zk = this.#zk
     for (;;) {
       let isGone = false
-      const isDone = await waitForChange(this.#zk, {
+      const isDone = await waitForChange(zk, {
         path: directory,
         signal,
-        read: options => orAbsent(this.#zk.getChildren(directory, options)),
-        isDone: found => {
-          isGone = found?.children.includes(own.name) !== true || !isOfThisSession(this.#zk, own)
-          return isGone || (found?.children.length ?? 0) <= this.#leasesMax
+        async read(options) {
+          const { children = [] } = (await orAbsent(zk.getChildren(directory, options))) ?? {}
+          return listInOrder(zk, { directory, markers: [LEASE] }, { signal }, children)
+        },
+        isDone: names => {
+          isGone = !names.includes(own.name) || !isOfThisSession(zk, own)
+          return isGone || names.indexOf(own.name) < this.#leasesMax
         },
       })
       if (isDone) return !isGone

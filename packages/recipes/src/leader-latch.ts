@@ -12,11 +12,13 @@ import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { ifThere } from './keep-trying.ts'
 import { listInOrder } from './sequence-order.ts'
+import { hasLeaderFailed, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
+import { pause } from './pause.ts'
 import { untilAnyAborts, withCallOptions } from './call-options.ts'
-import { checkListener, Listeners } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 import { Task } from './task.ts'
 import { acquireInQueue, checkReadable, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
@@ -24,6 +26,7 @@ import type { WaitQueue } from './wait-queue.ts'
 export interface LeaderLatchOptions {
   /** The ID that other participants see. Default: an empty string. */
   readonly id?: string
+  /** If this function throws or rejects, the latch gives up the lead, and rejoins a second later. */
   readonly isLeader?: (lease: Lease) => unknown
   readonly notLeader?: () => unknown
 }
@@ -37,18 +40,22 @@ export class LeaderLatch {
   readonly #zk: ZooKeeper
   readonly #queue: WaitQueue
   readonly #task: Task
-  readonly #isLeader: Listeners<[Lease]>
+  readonly #lead: Listener<[Lease]> | undefined
+  readonly #elected: Listeners<[Lease]>
   readonly #notLeader: Listeners<[]>
   #lease: Lease | undefined
 
   constructor(zk: ZooKeeper, path: string, options: LeaderLatchOptions = {}) {
+    checkRecipe('LeaderLatch', zk, path)
     const name = `LeaderLatch ${path}`
     checkOptions(name, options, { id: true, isLeader: true, notLeader: true })
     this.#zk = zk
     this.#queue = fifoQueue(path, 'latch-', Buffer.from(options.id ?? ''))
     this.#task = new Task(zk, name)
-    this.#isLeader = new Listeners(zk, name, options.isLeader && endingOnAbort(options.isLeader))
-    this.#notLeader = new Listeners(zk, name, options.notLeader)
+    if (options.isLeader !== undefined) checkListener(options.isLeader)
+    this.#lead = options.isLeader
+    this.#elected = this.#task.errors.listeners()
+    this.#notLeader = this.#task.errors.listeners(options.notLeader)
   }
 
   /** Joins the election, and rejoins after each loss of the leadership until `close` is called. */
@@ -73,7 +80,7 @@ export class LeaderLatch {
     const subject = { operation: 'untilLeader', path: this.#queue.directory }
     return withCallOptions(this.#zk, subject, options, signal => {
       if (this.#lease?.isHeld === true) return Promise.resolve(this.#lease)
-      return this.#task.attempt(this.#isLeader, signal)
+      return this.#task.attempt(this.#elected, signal)
     })
   }
 
@@ -97,38 +104,32 @@ export class LeaderLatch {
     const lease = await acquireInQueue(this.#zk, this.#queue, signal)
     if (signal.aborted) return lease.release()
     this.#lease = lease
-    this.#isLeader.tell(lease)
+    let hasFailed = false
+    const lead = this.#lead
+    // The leadership outlasts the function, and may also end before it.
+    void hasLeaderFailed(this.#task, lease, () => lead?.(lease)).then(is => (hasFailed = is))
+    this.#elected.tell(lease)
     await untilAnyAborts(signal, lease.signal)
     this.#lease = undefined
     this.#notLeader.tell()
     await lease.release()
-  }
-}
-
-/** A leader that passes its signal on ends with the error of the abort, which is no failure. */
-function endingOnAbort(lead: Listener<[Lease]>): Listener<[Lease]> {
-  checkListener(lead)
-  return async lease => {
-    try {
-      await lead(lease)
-    } catch (error) {
-      const { aborted, reason } = lease.signal
-      if (!aborted || (error !== reason && (error as Error | undefined)?.cause !== reason))
-        throw error
-    }
+    if (hasFailed) await pause(this.#zk, PAUSE_AFTER_FAILURE_MS, signal)
   }
 }
 
 /** Lists the participants in an election queue, with the IDs that are stored in their znodes. */
-export async function fetchParticipants(
+export function fetchParticipants(
   zk: ZooKeeper,
   queue: WaitQueue,
   options: CallOptions,
 ): Promise<readonly Participant[]> {
-  const names = await listInOrder(zk, queue, options)
-  const asked = names.map(name =>
-    ifThere(zk, () => zk.getData(join(queue.directory, name), options)),
-  )
-  const there = (await Promise.all(asked)).filter(one => one !== undefined)
-  return there.map(({ data }, at) => ({ id: String(data ?? ''), isLeader: at === 0 }))
+  const subject = { operation: 'participants', path: queue.directory }
+  return withCallOptions(zk, subject, options, async signal => {
+    const names = await listInOrder(zk, queue, { signal })
+    const asked = names.map(name =>
+      ifThere(zk, () => zk.getData(join(queue.directory, name), { signal })),
+    )
+    const there = (await Promise.all(asked)).filter(one => one !== undefined)
+    return there.map(({ data }, at) => ({ id: String(data ?? ''), isLeader: at === 0 }))
+  })
 }

@@ -9,9 +9,10 @@ import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { fetchParticipants } from './leader-latch.ts'
 import type { Participant } from './leader-latch.ts'
+import { hasLeaderFailed, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
 import type { Lease } from './lease.ts'
 import { pause } from './pause.ts'
-import { report } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { leaseInScope, runInScope } from './scope.ts'
 import { Task } from './task.ts'
@@ -28,15 +29,8 @@ export interface LeaderSelectorOptions {
   readonly autoRequeue?: boolean
 }
 
-/**
- * If the leader's function throws, the selector waits this long before it rejoins the election. The
- * delay gives another program the chance to become the leader.
- */
-const PAUSE_MS = 1_000
-
 export class LeaderSelector {
   readonly #zk: ZooKeeper
-  readonly #name: string
   readonly #queue: WaitQueue
   readonly #task: Task
   readonly #takeLeadership: (lease: Lease) => Promise<unknown>
@@ -50,12 +44,14 @@ export class LeaderSelector {
     takeLeadership: (lease: Lease) => Promise<unknown>,
     options: LeaderSelectorOptions = {},
   ) {
+    checkRecipe('LeaderSelector', zk, path)
     const { id = '', autoRequeue = false } = options
     this.#zk = zk
-    this.#name = `LeaderSelector ${path}`
-    checkOptions(this.#name, options, { id: true, autoRequeue: true })
+    const name = `LeaderSelector ${path}`
+    checkOptions(name, options, { id: true, autoRequeue: true })
+    checkListener(takeLeadership)
     this.#queue = fifoQueue(path, 'lock-', Buffer.from(id))
-    this.#task = new Task(zk, this.#name)
+    this.#task = new Task(zk, name)
     this.#takeLeadership = takeLeadership
     this.#autoRequeue = autoRequeue
   }
@@ -96,18 +92,10 @@ export class LeaderSelector {
     if (signal.aborted) return lease.release()
     this.#hasLed = true
     this.#lease = lease
-    let hasFailed = false
-    try {
-      await runInScope(this, lease, () => this.#takeLeadership(lease))
-    } catch (error) {
-      hasFailed = !lease.signal.aborted
-      if (hasFailed) {
-        report(this.#zk, this.#name, error)
-        this.#task.errors.tell(error as Error)
-      }
-    }
+    const lead = (): Promise<unknown> => runInScope(this, lease, () => this.#takeLeadership(lease))
+    const hasFailed = await hasLeaderFailed(this.#task, lease, lead)
     this.#lease = undefined
     await lease.release()
-    if (hasFailed) await pause(this.#zk, PAUSE_MS, signal)
+    if (hasFailed) await pause(this.#zk, PAUSE_AFTER_FAILURE_MS, signal)
   }
 }

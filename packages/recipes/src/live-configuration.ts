@@ -8,8 +8,8 @@
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { writeAndSee } from './call-options.ts'
-import { Listeners, report } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkRecipe, Errors, report } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
 import { overwrite } from './writes.ts'
 
@@ -28,11 +28,13 @@ export class LiveConfiguration<T> {
   readonly #initial: T
   readonly #parse: (json: unknown) => T
   readonly #cache: TreeCache
+  readonly #errors: Errors
   readonly #listeners: Listeners<[T]>
   readonly #onBad: Listeners<[unknown]>
   #value: T
 
   constructor(zk: ZooKeeper, path: string, options: LiveConfigurationOptions<T>) {
+    checkRecipe('LiveConfiguration', zk, path)
     const name = `LiveConfiguration ${path}`
     checkOptions(name, options, { initial: true, parse: true, onChange: true, onBad: true })
     this.#zk = zk
@@ -40,9 +42,11 @@ export class LiveConfiguration<T> {
     this.#initial = options.initial
     this.#value = options.initial
     this.#parse = options.parse ?? (json => json as T)
-    this.#listeners = new Listeners(zk, name, options.onChange)
-    this.#onBad = new Listeners(zk, name, options.onBad)
+    this.#errors = new Errors(zk, name)
+    this.#listeners = this.#errors.listeners(options.onChange)
+    this.#onBad = this.#errors.listeners(options.onBad)
     this.#cache = new TreeCache(zk, path, { depthMax: 0 })
+    this.#cache.onError(error => this.#errors.tell(error))
     this.#cache.onChange(() => this.#read(this.#cache.get(path)?.data))
   }
 
@@ -80,7 +84,7 @@ export class LiveConfiguration<T> {
 
   /** Registers a listener for errors in the background. Returns a function that removes it. */
   onError(listener: Listener<[Error]>): () => void {
-    return this.#cache.onError(listener)
+    return this.#errors.add(listener)
   }
 
   close(): void {

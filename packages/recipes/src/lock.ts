@@ -60,7 +60,8 @@ export class QueueLock implements InterProcessLock {
    */
   async acquire(options: CallOptions = {}): Promise<Lease> {
     const { outer } = this
-    return outer === undefined ? this.enqueue(this.queue, options) : outer.share()
+    if (outer === undefined) return this.enqueue(this.queue, options)
+    return withLockOptions(this.zk, this.queue.directory, options, async () => outer.share())
   }
 
   /**

@@ -3,7 +3,7 @@
  * `TreeCache`.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { checkListener } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
 import type { ChildData } from './tree-cache.ts'
@@ -13,6 +13,7 @@ export class NodeCache {
   readonly #tree: TreeCache
 
   constructor(zk: ZooKeeper, path: string, onChange?: Listener<[ChildData | undefined]>) {
+    checkRecipe('NodeCache', zk, path)
     this.#path = path
     this.#tree = new TreeCache(zk, path, { depthMax: 0 })
     if (onChange !== undefined) this.onChange(onChange)

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { watchFirstConnection, ZooKeeper } from '@baton/client'
+import { expect, test, vi } from 'vitest'
 import { World } from '../test/world.ts'
 import {
   GroupMember,
@@ -16,6 +17,7 @@ import {
   SharedValue,
   TreeCache,
 } from './index.ts'
+import * as recipes from './index.ts'
 
 /** Each recipe with its constructor arguments between the path and the options. */
 const RECIPES = [
@@ -69,3 +71,85 @@ test('while no server answers, starting a recipe rejects when timeoutMs passes o
   })
   await world.end()
 })
+
+async function inWorld(program) {
+  const world = new World()
+  world.run('a', async (zk, wait) => {
+    await zk.exists('/')
+    const { calls } = vi.spyOn(zk.runtime.logger, 'error').mock
+    return program(zk, wait, () => calls.splice(0).map(([, text]) => text))
+  })
+  await world.end()
+}
+
+test.each(Object.entries(recipes))('%s says that its client is missing', (name, Recipe) => {
+  expect(() => new Recipe('/a')).toThrow(`${name}: the first argument is the text "/a"; expected a`)
+})
+
+test('a wrong value is named, with its type', () =>
+  inWorld(async zk => {
+    const { runtime } = zk
+    expect(() => new ZooKeeper({ runtime })).toThrow('the connect string is undefined; expected')
+    expect(() => new ZooKeeper({ runtime, connectString: 'zk', sessionTimeoutMs: '5000' })).toThrow(
+      'sessionTimeoutMs is the text "5000"; expected a number',
+    )
+    expect(() => new InterProcessSemaphoreV2(zk, '/a', '3')).toThrow('leasesMax is the text "3"')
+    expect(() => new recipes.DistributedDoubleBarrier(zk, '/a')).toThrow('memberCount is undefined')
+    expect(() => new LeaderLatch(zk)).toThrow('LeaderLatch: the path is undefined')
+    const mutex = new InterProcessMutex(zk, '/a')
+    await expect(mutex.acquire({ timeoutMs: '5s' })).rejects.toThrow('timeoutMs is the text "5s"')
+    expect(await zk.create('/b/c', null, { parents: true, timeoutMs: '500' })).toBe('/b/c')
+  }))
+
+test('a missing chroot is named in a warning, and in the error of a write', () =>
+  inWorld(async ({ runtime }, _, logged) => {
+    const options = { connectString: 'zk/missing' }
+    const zk = new ZooKeeper({ ...options, runtime })
+    watchFirstConnection(zk, options)
+    const text = 'the chroot /missing of the connect string does not exist'
+    await expect(zk.create('/a/b', null, { parents: true })).rejects.toThrow(text)
+    await expect(new InterProcessMutex(zk, '/a').acquire()).rejects.toThrow(text)
+    await expect(zk.getChildren('/')).rejects.toThrow(text)
+    await expect(zk.getData('/a')).rejects.toThrow('there is no such znode')
+    expect(logged()).toEqual([expect.stringContaining(text)])
+    await zk.close()
+  }))
+
+test('a program that waits for a recipe is warned only if it does not start that recipe', () =>
+  inWorld(async (zk, wait, logged) => {
+    const latch = new LeaderLatch(zk, '/a')
+    const leading = latch.untilLeader()
+    await wait(10)
+    await latch.start().untilLeader()
+    await leading
+    expect(logged()).toEqual([])
+    void Promise.allSettled([new LeaderLatch(zk, '/b').untilLeader()])
+    await Promise.allSettled([new PersistentNode(zk, '/c', '').untilThere({ timeoutMs: 5 })])
+    await wait(1)
+    await new NodeCache(zk, '/d').settled()
+    await wait(1_000)
+    const waitedFor = logged().map(
+      text => /waits for (.*), but has not called its start/.exec(text)[1],
+    )
+    expect(waitedFor).toEqual(['PersistentNode /c', 'the cache of /d', 'LeaderLatch /b'])
+  }))
+
+test('a call that times out says why its client has never connected', () =>
+  inWorld(async ({ runtime }) => {
+    const zk = new ZooKeeper({ runtime, connectString: 'zk:2999' })
+    await expect(new InterProcessMutex(zk, '/a').acquire({ timeoutMs: 100 })).rejects.toThrow(
+      /has never been connected \(zk:2999: .*refused/i,
+    )
+    await zk.close()
+  }))
+
+test('a recursive deletion that times out halfway says that it may have happened', () =>
+  inWorld(async zk => {
+    await zk.create('/a/b/c', null, { parents: true })
+    const abort = new AbortController()
+    await zk.exists('/a/b/c', () => abort.abort())
+    const options = { signal: abort.signal }
+    await expect(zk.deleteRecursive('/a', options)).rejects.toMatchObject({ mayHaveHappened: true })
+    await expect(zk.delete('/a/b', options)).rejects.toMatchObject({ mayHaveHappened: false })
+    expect(await zk.exists('/a/b')).toBeDefined()
+  }))

@@ -12,8 +12,8 @@ import { ifThere, isOutage } from './keep-trying.ts'
 import { removeOwn } from './lease.ts'
 import { createWithParents, NO_DATA } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
-import { Listeners, report } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkRecipe, report } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 import { Task } from './task.ts'
 
 export interface PersistentNodeOptions {
@@ -45,13 +45,14 @@ export class PersistentNode {
     data: Data | string,
     options: PersistentNodeOptions = {},
   ) {
+    checkRecipe('PersistentNode', zk, path)
     checkOptions(`PersistentNode ${path}`, options, { mode: true })
     this.path = path
     this.#zk = zk
     this.#data = toData(data ?? NO_DATA)
     this.#mode = options.mode ?? CreateMode.ephemeral
     this.#task = new Task(zk, `PersistentNode ${path}`)
-    this.#made = new Listeners(zk, `PersistentNode ${path}`)
+    this.#made = this.#task.errors.listeners()
   }
 
   /**
@@ -59,8 +60,11 @@ export class PersistentNode {
    * created. Call it again for another attempt. A timeout or an abort ends only the wait.
    */
   start(options: CallOptions = {}): Promise<void> {
-    if (!this.#task.hasStarted) this.#task.start(signal => this.#keep(signal))
-    return this.untilThere(options)
+    const subject = { operation: 'start', path: this.path, writes: 'inSteps' } as const
+    return withCallOptions(this.#zk, subject, options, signal => {
+      if (!this.#task.hasStarted) this.#task.start(ends => this.#keep(ends))
+      return this.untilThere({ signal })
+    })
   }
 
   untilThere(options: CallOptions = {}): Promise<void> {
@@ -78,10 +82,12 @@ export class PersistentNode {
   /** Writes new data, which is also used whenever the znode is recreated. */
   async setData(data: Data | string, options: CallOptions = {}): Promise<void> {
     const [zk, before, given] = [this.#zk, this.#data, toData(data ?? NO_DATA)]
-    this.#data = given
-    const subject = { operation: 'setData', path: this.path, isWrite: true }
+    const subject = { operation: 'setData', path: this.path, writes: 'inSteps' } as const
     try {
-      await withCallOptions(zk, subject, options, signal => this.#write(signal))
+      await withCallOptions(zk, subject, options, signal => {
+        this.#data = given
+        return this.#write(signal)
+      })
     } catch (error) {
       // The znode could never be created again with such data.
       const isInvalid = isCode(error, 'badArguments', 'marshallingError')

@@ -6,12 +6,12 @@
  * instance may not respond, because a dead instance stays listed until its session expires.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { writeAndSee } from './call-options.ts'
+import { withCallOptions, writeAndSee } from './call-options.ts'
 import { childrenOf } from './keep-trying.ts'
 import { join, parentOf, uuid } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
-import { Listeners, report } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkRecipe, Errors, report } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 import { decodeInstance, encodeInstance } from './service-instance.ts'
 import type { FoundInstance, ServiceInstance } from './service-instance.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -23,12 +23,13 @@ export class ServiceDiscovery<T = unknown> {
   readonly #own = new Map<string, { readonly node: PersistentNode; readonly mode: string }>()
   /** The open results of `find`, each with the path of its service. */
   readonly #views = new Map<TreeCache, { service: string; cache: ServiceCache<T> }>()
-  readonly #errors: Listeners<[Error]>
+  readonly #errors: Errors
 
   constructor(zk: ZooKeeper, path: string) {
+    checkRecipe('ServiceDiscovery', zk, path)
     this.#zk = zk
     this.#path = path
-    this.#errors = new Listeners(zk, `ServiceDiscovery ${path}`)
+    this.#errors = new Errors(zk, `ServiceDiscovery ${path}`)
   }
 
   /**
@@ -85,7 +86,10 @@ export class ServiceDiscovery<T = unknown> {
 
   /** Lists the names of the services that are or were registered. */
   names(options: CallOptions = {}): Promise<readonly string[]> {
-    return childrenOf(this.#zk, this.#path, options)
+    const [zk, path] = [this.#zk, this.#path]
+    const list = (signal: AbortSignal): Promise<readonly string[]> =>
+      childrenOf(zk, path, { signal })
+    return withCallOptions(zk, { operation: 'names', path }, options, list)
   }
 
   /**
@@ -100,7 +104,11 @@ export class ServiceDiscovery<T = unknown> {
     const path = join(this.#path, name)
     const tree = new TreeCache(this.#zk, path, { depthMax: 1 })
     const onClose = (): void => void this.#views.delete(tree)
-    const cache = new ServiceCache<T>(this.#zk, { path, tree, onClose }, onChange)
+    const cache = new ServiceCache<T>(
+      this.#zk,
+      { path, tree, onClose },
+      this.#errors.listeners(onChange),
+    )
     tree.onError(error => this.#errors.tell(error))
     this.#views.set(tree, { service: path, cache })
     try {
@@ -147,11 +155,10 @@ export class ServiceCache<T = unknown> {
   #instances: readonly FoundInstance<T>[] = []
 
   /** @internal */
-  constructor(zk: ZooKeeper, source: Source, onChange?: Listener<[readonly FoundInstance<T>[]]>) {
+  constructor(zk: ZooKeeper, source: Source, listeners: Listeners<[readonly FoundInstance<T>[]]>) {
     const { path, tree } = source
     this.#zk = zk
     this.#source = source
-    const listeners = new Listeners(zk, `ServiceCache ${path}`, onChange)
     tree.onSettled(() => {
       this.#instances = [...tree.childrenOf(path).values()].flatMap(node => {
         const parsed = this.#parsed.get(node) ?? this.#parse(node)

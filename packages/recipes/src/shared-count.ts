@@ -3,7 +3,7 @@
  * `SharedValue` and has the same guarantees.
  */
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { checkListener } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { SharedValue } from './shared-value.ts'
 import type { VersionedValue } from './shared-value.ts'
@@ -12,6 +12,7 @@ export class SharedCount {
   readonly #value: SharedValue
 
   constructor(zk: ZooKeeper, path: string, seed: number, onChange?: Listener<[number]>) {
+    checkRecipe('SharedCount', zk, path)
     this.#value = new SharedValue(zk, path, encodeCount(seed))
     if (onChange !== undefined) this.onChange(onChange)
   }

@@ -8,7 +8,7 @@ import { CreateMode, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { createIfAbsent, NO_DATA } from './own-znode.ts'
-import { checkListener } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
 import { overwrite, writeIfAt } from './writes.ts'
@@ -29,6 +29,7 @@ export class SharedValue {
 
   /** `seed` is the initial value, which `start` writes if the znode does not exist. */
   constructor(zk: ZooKeeper, path: string, seed: Data | string, onChange?: Listener<[Data]>) {
+    checkRecipe('SharedValue', zk, path)
     this.#zk = zk
     this.#path = path
     this.#seed = toData(seed)
@@ -38,7 +39,7 @@ export class SharedValue {
 
   /** Creates the znode if needed, and resolves when its value has been read. */
   start(options: CallOptions = {}): Promise<void> {
-    const subject = { operation: 'start', path: this.#path, isWrite: true }
+    const subject = { operation: 'start', path: this.#path, writes: 'inSteps' } as const
     return withCallOptions(this.#zk, subject, options, async signal => {
       await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
       await this.#cache.start({ signal })

@@ -7,21 +7,25 @@
  * `mayHaveHappened` property is true. To find the oldest item, a consumer lists all items, so the
  * queue should hold at most a few thousand.
  */
-import { CreateMode, orAbsent, toData } from '@baton/client'
+import { CreateMode, ErrorCode, onAbort, orAbsent, toData, ZooKeeperError } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
-import { createWithParents, join, uuid } from './own-znode.ts'
-import { withCallOptions } from './call-options.ts'
+import { createIfAbsent, createWithParents, join, uuid } from './own-znode.ts'
+import { orAbort, withCallOptions } from './call-options.ts'
 import { listInOrder, mayRepeatNumbers } from './sequence-order.ts'
+import { checkRecipe, report } from './report.ts'
 
 const PREFIX = 'qn-'
+/** After a timeout or an abort, `take` and `poll` wait this long for the reply to their deletion. */
+const LAST_REPLY_MS = 500
 
 export class SimpleDistributedQueue {
   readonly #zk: ZooKeeper
   readonly #path: string
 
   constructor(zk: ZooKeeper, path: string) {
+    checkRecipe('SimpleDistributedQueue', zk, path)
     this.#zk = zk
     this.#path = path
   }
@@ -30,7 +34,7 @@ export class SimpleDistributedQueue {
     return this.#withOptions('offer', options, async signal => {
       for (;;) {
         try {
-          const path = join(this.#path, await this.#nextPrefix(signal))
+          const path = join(this.#path, await orAbort(signal, this.#nextPrefix(signal)))
           const mode = CreateMode.persistentSequential
           await createWithParents(this.#zk, path, toData(data), mode, { signal })
           return
@@ -59,7 +63,8 @@ export class SimpleDistributedQueue {
         const taken = await this.#takeOldest(signal)
         if (taken !== undefined) return taken.data
         const read = (watched: ReadOptions): Promise<boolean> => this.#watchForItems(watched)
-        await waitForChange(this.#zk, { path, signal, read, isDone: hasItems => hasItems })
+        const isDone = (hasItems: boolean): boolean => hasItems
+        await orAbort(signal, waitForChange(this.#zk, { path, signal, read, isDone }))
       }
     })
   }
@@ -85,45 +90,85 @@ export class SimpleDistributedQueue {
     options: CallOptions,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    const subject = { operation, path: this.#path, isWrite: operation === 'offer' }
-    return withCallOptions(this.#zk, subject, options, work)
+    return withCallOptions(
+      this.#zk,
+      { operation, path: this.#path, writes: 'directly' },
+      options,
+      work,
+    )
   }
 
   async #takeOldest(signal: AbortSignal): Promise<{ readonly data: Data } | undefined> {
     for (const path of await this.#items(signal)) {
       const found = await this.#read(path, signal)
-      if (found !== undefined && (await this.#claim(path))) return { data: found.data }
+      if (found !== undefined && (await this.#claim(path, found.data, signal)))
+        return { data: found.data }
     }
     return undefined
   }
 
   #read(path: string, signal: AbortSignal): Promise<{ readonly data: Data } | undefined> {
-    return ifThere(this.#zk, () => this.#zk.getData(path, { signal }))
+    return orAbort(
+      signal,
+      ifThere(this.#zk, () => this.#zk.getData(path, { signal })),
+    )
   }
 
   /**
-   * Claims a queue item for this consumer by deleting its znode, and returns true on success. If
-   * the reply to the delete is lost and a retry finds no znode, either this consumer or another one
-   * has deleted it. The method then returns true, because delivering an item twice is better than
-   * losing it. The method takes no abort signal, because an abort after the delete would lose the
-   * item.
+   * Claims an item for this consumer, and returns true on success. An abort must not lose an item
+   * whose deletion is on its way. So the call waits a moment longer for the reply. After that, it
+   * rejects, and puts the item back as soon as the deletion turns out to have succeeded.
    */
-  async #claim(path: string): Promise<boolean> {
-    let mayBeOurs = false
-    for (;;) {
+  async #claim(path: string, data: Data, signal: AbortSignal): Promise<boolean> {
+    const zk = this.#zk
+    signal.throwIfAborted()
+    const late = new AbortController()
+    const unknown = (): Error =>
+      new ZooKeeperError(ErrorCode.requestTimeout, { isUnanswered: true })
+    let cancel = (): void => {}
+    const forget = onAbort(signal, () => {
+      cancel = zk.runtime.clock.after(LAST_REPLY_MS, () => late.abort(unknown()))
+    })
+    try {
+      return await orAbort(late.signal, this.#delete(path, signal), isOurs => {
+        if (isOurs) this.#putBack(path, data)
+      })
+    } finally {
+      forget()
+      cancel()
+    }
+  }
+
+  /**
+   * Deletes an item's znode. If the reply is lost and a retry finds no znode, either this consumer
+   * or another one has deleted it. The method then returns true, because delivering an item twice
+   * is better than losing it.
+   */
+  async #delete(path: string, signal: AbortSignal): Promise<boolean> {
+    for (let mayBeOurs = false; ;) {
       try {
         const deleted = await orAbsent(this.#zk.delete(path).then(() => true))
         return deleted ?? mayBeOurs
       } catch (error) {
         if (!isOutage(this.#zk, error)) throw error
         mayBeOurs ||= error.mayHaveHappened
+        if (!mayBeOurs) signal.throwIfAborted()
       }
     }
   }
 
+  /** The new znode has a name of its own, but keeps the item's number, and so its place. */
+  #putBack(path: string, data: Data): void {
+    const zk = this.#zk
+    const name = `${PREFIX}${uuid(zk)}-${path.slice(path.lastIndexOf(PREFIX))}`
+    createIfAbsent(zk, join(this.#path, name), data, CreateMode.persistent).catch(
+      (error: unknown) => report(zk, `putting the item ${path} back`, error),
+    )
+  }
+
   async #items(signal: AbortSignal): Promise<readonly string[]> {
     const sequence = { directory: this.#path, markers: [PREFIX] }
-    const names = await listInOrder(this.#zk, sequence, { signal })
+    const names = await orAbort(signal, listInOrder(this.#zk, sequence, { signal }))
     return names.filter(name => name.startsWith(PREFIX)).map(name => join(this.#path, name))
   }
 

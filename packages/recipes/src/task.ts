@@ -3,7 +3,10 @@ import type { ZooKeeper } from '@baton/client'
 import { orAbort } from './call-options.ts'
 import { mayPass, RETRY_MS } from './keep-trying.ts'
 import { pause } from './pause.ts'
-import { Listeners, report, wasClosed } from './report.ts'
+import { Errors, report, reportNotStarted, wasClosed } from './report.ts'
+import type { Listeners } from './report.ts'
+
+const START_WITHIN_MS = 1_000
 
 type Work = (signal: AbortSignal, isRetry: boolean) => Promise<void>
 
@@ -12,9 +15,9 @@ type Work = (signal: AbortSignal, isRetry: boolean) => Promise<void>
  * error has rejected a call of `attempt`.
  */
 export class Task {
-  readonly errors: Listeners<[Error]>
-  readonly #zk: ZooKeeper
-  readonly #name: string
+  readonly errors: Errors
+  readonly zk: ZooKeeper
+  readonly name: string
   readonly #ends = new AbortController()
   /** Aborts when the current attempt has failed or the task has been closed. */
   #failure = new AbortController()
@@ -25,9 +28,9 @@ export class Task {
   #failedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(zk: ZooKeeper, name: string) {
-    this.#zk = zk
-    this.#name = name
-    this.errors = new Listeners(zk, name)
+    this.zk = zk
+    this.name = name
+    this.errors = new Errors(zk, name)
   }
 
   get hasStarted(): boolean {
@@ -44,7 +47,7 @@ export class Task {
 
   /** Runs `work` in the background. Call this method only once. */
   start(work: Work): void {
-    if (this.hasStarted) throw new Error(`${this.#name} was already started`)
+    if (this.hasStarted) throw new Error(`${this.name} was already started`)
     this.#work = work
     this.#running = this.#run(work, false)
   }
@@ -66,12 +69,22 @@ export class Task {
   next<T>(events: Listeners<[T]>, signal: AbortSignal): Promise<T> {
     let forget = (): void => {}
     const told = new Promise<T>(resolve => (forget = events.add(resolve)))
-    return orAbort(this.#failure.signal, orAbort(signal, told)).finally(forget)
+    const result = orAbort(this.#failure.signal, orAbort(signal, told)).finally(forget)
+    if (!this.hasStarted) void this.#warnUnlessStarted(result)
+    return result
+  }
+
+  /** A program may wait first and call `start` a moment later, so this is no error for the caller. */
+  async #warnUnlessStarted(wait: Promise<unknown>): Promise<void> {
+    const ended = new AbortController()
+    void Promise.allSettled([wait]).then(() => ended.abort())
+    await pause(this.zk, START_WITHIN_MS, ended.signal)
+    if (!this.hasStarted && !this.isClosed) reportNotStarted(this.zk, this.name)
   }
 
   /** Stops the work, and resolves when it has ended. Never rejects. */
   async close(): Promise<void> {
-    this.#ends.abort(new Error(`${this.#name} was closed`))
+    this.#ends.abort(new Error(`${this.name} was closed`))
     await this.#running
     this.#failure.abort(this.#ends.signal.reason)
   }
@@ -82,22 +95,22 @@ export class Task {
       try {
         return await work(signal, isRetry)
       } catch (error) {
-        const willRetry = !signal.aborted && this.#callerCount === 0 && mayPass(this.#zk, error)
+        const willRetry = !signal.aborted && this.#callerCount === 0 && mayPass(this.zk, error)
         this.#failure.abort(error)
         if (willRetry) this.#failure = new AbortController()
         this.#report(error as Error)
         if (!willRetry) return
       }
-      await pause(this.#zk, RETRY_MS, signal)
+      await pause(this.zk, RETRY_MS, signal)
     }
   }
 
   #report(error: Error): void {
     const isRefusal = error instanceof ZooKeeperError && !(error instanceof AbortError)
-    if (wasClosed(this.#zk) || (this.isClosed && !isRefusal)) return
-    const now = this.#zk.runtime.clock.now()
+    if (wasClosed(this.zk) || (this.isClosed && !isRefusal)) return
+    const now = this.zk.runtime.clock.now()
     // The log gets only the first of a series of failed attempts.
-    if (now - this.#failedAtMs > 2 * RETRY_MS) report(this.#zk, this.#name, error)
+    if (now - this.#failedAtMs > 2 * RETRY_MS) report(this.zk, this.name, error)
     this.#failedAtMs = now
     this.errors.tell(error)
   }

@@ -17,8 +17,8 @@ import { ifThere, keepTrying, mayPass, RETRY_MS } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
 import { pause } from './pause.ts'
 import { ReadRounds, READS_MAX } from './read-rounds.ts'
-import { Listeners, report, wasClosed } from './report.ts'
-import type { Listener } from './report.ts'
+import { checkRecipe, Errors, reportNotStarted, wasClosed } from './report.ts'
+import type { Listener, Listeners } from './report.ts'
 
 export interface ChildData {
   readonly path: string
@@ -56,7 +56,7 @@ export class TreeCache {
   readonly #depthMax: number
   readonly #listeners: Listeners<[CacheEvent]>
   readonly #settledListeners: Listeners<[]>
-  readonly #errors: Listeners<[Error]>
+  readonly #errors: Errors
   /** True if a change was reported since the `onSettled` listeners were last called. */
   #hasChanges = false
   readonly #entries = new Map<string, Entry>()
@@ -78,14 +78,15 @@ export class TreeCache {
   #hasStarted = false
 
   constructor(zk: ZooKeeper, path: string, options: TreeCacheOptions = {}) {
+    checkRecipe('TreeCache', zk, path)
     checkOptions(`TreeCache ${path}`, options, { onChange: true, depthMax: true })
     const { onChange, depthMax } = options
     this.#zk = zk
     this.#root = path
     this.#depthMax = depthMax ?? Number.POSITIVE_INFINITY
-    this.#listeners = new Listeners(zk, this.#name, onChange)
-    this.#settledListeners = new Listeners(zk, this.#name)
-    this.#errors = new Listeners(zk, this.#name)
+    this.#errors = new Errors(zk, this.#name)
+    this.#listeners = this.#errors.listeners(onChange)
+    this.#settledListeners = this.#errors.listeners()
   }
 
   get #name(): string {
@@ -112,6 +113,7 @@ export class TreeCache {
 
   /** Resolves when the cache reflects every watch event that the client has received so far. */
   settled(options: CallOptions = {}): Promise<void> {
+    if (!this.#hasStarted) reportNotStarted(this.#zk, this.#name)
     const subject = { operation: 'read into the cache', path: this.#root }
     return withCallOptions(this.#zk, subject, options, async signal => {
       await orAbort(signal, this.catchUp())
@@ -233,10 +235,8 @@ export class TreeCache {
     const isNews = !this.#unread.delete(at)
     if (this.#isLeftOut(at, error)) this.#evict(at)
     this.#unread.set(at, error)
-    if (isNews && !wasClosed(this.#zk)) {
-      report(this.#zk, `reading ${path} for ${this.#name}`, error)
-      this.#errors.tell(error)
-    }
+    if (isNews && !wasClosed(this.#zk))
+      this.#errors.report(`reading ${path} for ${this.#name}`, error)
     return []
   }
 

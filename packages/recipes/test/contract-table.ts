@@ -82,14 +82,19 @@ export const TABLE = {
   },
   LeaderSelector(zk, told) {
     let lease, onLead
-    const selector = new recipes.LeaderSelector(zk, PATH, async given => {
-      const aborted = new Promise(resolve => given.signal.addEventListener('abort', resolve))
-      lease = given
-      onLead()
-      await zk.exists('/')
-      await told()
-      await aborted
-    })
+    const selector = new recipes.LeaderSelector(
+      zk,
+      PATH,
+      async given => {
+        const aborted = new Promise(resolve => given.signal.addEventListener('abort', resolve))
+        lease = given
+        onLead()
+        await zk.exists('/')
+        await told()
+        await aborted
+      },
+      { autoRequeue: true },
+    )
     const start = () =>
       new Promise((resolve, reject) => {
         onLead = resolve
@@ -172,5 +177,92 @@ export const TABLE = {
       await Promise.all(members.map(member => member.enter(options)))
       await Promise.all(members.map(member => member.leave(options)))
     })
+  },
+}
+
+const started = async recipe => (await recipe.start(), recipe)
+
+/**
+ * Every call of a recipe that takes options. A row prepares the recipe, and returns the call. Calls
+ * that wait for another program are prepared so that they need not wait.
+ */
+export const CALLS = {
+  ...Object.fromEntries(
+    Object.entries(LOCKS).map(([name, make]) => [
+      `${name}.acquire`,
+      zk => options => make(zk).acquire(options),
+    ]),
+  ),
+  'LeaderLatch.untilLeader': zk => options =>
+    new recipes.LeaderLatch(zk, PATH).start().untilLeader(options),
+  async 'LeaderLatch.participants'(zk) {
+    const latch = new recipes.LeaderLatch(zk, PATH).start()
+    await latch.untilLeader()
+    return options => latch.participants(options)
+  },
+  'LeaderSelector.participants': zk => options =>
+    new recipes.LeaderSelector(zk, PATH, () => {}).participants(options),
+  'PersistentNode.start': zk => options => new recipes.PersistentNode(zk, PATH, '0').start(options),
+  async 'PersistentNode.setData'(zk) {
+    const node = await started(new recipes.PersistentNode(zk, PATH, '0'))
+    return options => node.setData('1', options)
+  },
+  'GroupMember.start': zk => options => new recipes.GroupMember(zk, PATH, 'a').start(options),
+  async 'GroupMember.setData'(zk) {
+    const member = await started(new recipes.GroupMember(zk, PATH, 'a'))
+    return options => member.setData('1', options)
+  },
+  'ServiceDiscovery.register': zk => options =>
+    new recipes.ServiceDiscovery(zk, PATH).register({ name: 'web' }, options),
+  'ServiceDiscovery.find': zk => options =>
+    new recipes.ServiceDiscovery(zk, PATH).find('web', undefined, options),
+  'ServiceDiscovery.names': zk => options => new recipes.ServiceDiscovery(zk, PATH).names(options),
+  async 'LiveConfiguration.set'(zk) {
+    const live = await started(new recipes.LiveConfiguration(zk, PATH, { initial: 0 }))
+    return options => live.set(1, options)
+  },
+  'SharedValue.start': zk => options => new recipes.SharedValue(zk, PATH, '0').start(options),
+  async 'SharedValue.setValue'(zk) {
+    const shared = await started(new recipes.SharedValue(zk, PATH, '0'))
+    return options => shared.setValue('1', options)
+  },
+  async 'SharedCount.trySetCount'(zk) {
+    const shared = await started(new recipes.SharedCount(zk, PATH, 0))
+    return options => shared.trySetCount(shared.versioned, 1, options)
+  },
+  ...Object.fromEntries(
+    [recipes.NodeCache, recipes.PathChildrenCache, recipes.TreeCache].map(Cache => [
+      `${Cache.name}.start`,
+      zk => options => new Cache(zk, PATH).start(options),
+    ]),
+  ),
+  'DistributedAtomicLong.increment': zk => options =>
+    new recipes.DistributedAtomicLong(zk, PATH).increment(options),
+  ...Object.fromEntries(
+    ['take', 'poll', 'peek', 'offer'].map(method => [
+      `SimpleDistributedQueue.${method}`,
+      async zk => {
+        const queue = new recipes.SimpleDistributedQueue(zk, PATH)
+        await queue.offer('0')
+        return options => (method === 'offer' ? queue.offer('1', options) : queue[method](options))
+      },
+    ]),
+  ),
+  ...Object.fromEntries(
+    ['setBarrier', 'removeBarrier', 'waitOnBarrier'].map(method => [
+      `DistributedBarrier.${method}`,
+      async zk => {
+        const barrier = new recipes.DistributedBarrier(zk, PATH)
+        if (method === 'removeBarrier') await barrier.setBarrier()
+        return options => barrier[method](options)
+      },
+    ]),
+  ),
+  'DistributedDoubleBarrier.enter': zk => options =>
+    new recipes.DistributedDoubleBarrier(zk, PATH, 1).enter(options),
+  async 'DistributedDoubleBarrier.leave'(zk) {
+    const barrier = new recipes.DistributedDoubleBarrier(zk, PATH, 1)
+    await barrier.enter()
+    return options => barrier.leave(options)
   },
 }

@@ -1,0 +1,33 @@
+/** What `LeaderLatch` and `LeaderSelector` do if the leader's function fails. */
+import type { Lease } from './lease.ts'
+import { wasClosed } from './report.ts'
+import type { Task } from './task.ts'
+
+/**
+ * A leader whose function has failed waits this long before it rejoins the election. The pause
+ * prevents a busy loop, and lets another program lead.
+ */
+export const PAUSE_AFTER_FAILURE_MS = 1_000
+
+/**
+ * Runs the leader's function, and resolves with true if it has failed. The failure is reported, and
+ * the lease's signal aborts, so that work which the function has left running stops too.
+ */
+export async function hasLeaderFailed(
+  { zk, name, errors }: Task,
+  lease: Lease,
+  lead: () => unknown,
+): Promise<boolean> {
+  try {
+    await lead()
+    return false
+  } catch (error) {
+    // A leader that passes its signal on ends with the error of the abort, which is no failure.
+    const { aborted, reason } = lease.signal
+    const isAbort = aborted && (error === reason || (error as Error | undefined)?.cause === reason)
+    if (isAbort || wasClosed(zk)) return false
+    lease.requestRelease()
+    errors.report(`the leader's function of ${name}`, error)
+    return true
+  }
+}
