@@ -36,7 +36,7 @@ export async function loadProgram(
     .version(versionText(BUILD), '-v, --version', 'version, commit and date of this program')
     .option(
       '--conf <dir>',
-      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR, /etc/hadoop/conf, that of HADOOP_HOME or of hdfs, or that of the unit baton-zkfc)',
+      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR, /etc/hadoop/conf, that of HADOOP_HOME or of hdfs, that of the unit baton-zkfc, or that of the running NameNode)',
     )
     .option('-D <key=value>', 'set a configuration key; takes precedence over the files')
     .helpOption('-h, --help', 'show this text; after a command, show the help of that command')

@@ -13,9 +13,11 @@ import { detectPage } from '../shared/io/text-page.ts'
 import {
   applyRules,
   differences,
+  IDENTITY_RULES,
   joinFindings,
   JOURNAL_RULES,
   KDC_RULES,
+  listNameNodeHosts,
   merged,
   nameNodesOf,
   RIGHTS_RULES,
@@ -32,6 +34,7 @@ import {
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
+import { groupByHost } from '@baton/diagnosis/status'
 import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
 import { findDetachedNameNodes } from './name-node-processes.ts'
@@ -71,9 +74,14 @@ export async function runCheck({
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
+  const identity = client ? [] : await checkIdentity(io, files)
+  // A daemon with the id of another host would only advise a way to start under that id.
+  const meant = identity.some(({ rule }) => rule === 'id-of-other-host') ? withoutId(files) : files
   // The daemons come first, because their validation adds its warnings to `files.problems`.
-  const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, files, overrides)
-  const found = client ? files.problems.map(toUnreadable) : await checkFiles(io, files, tried)
+  const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, meant, overrides)
+  const found = client
+    ? files.problems.map(toUnreadable)
+    : [...identity, ...(await checkFiles(io, files, tried))]
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
   const here = files.sites.find(({ isHere }) => isHere) ?? files.sites[0]
@@ -114,6 +122,20 @@ function restrictToNameservice(files: Files, nameservice: string): Files {
     ...site,
     conf: site.conf.with([['dfs.internal.nameservices', nameservice]]),
   }))
+  return { ...files, sites }
+}
+
+async function checkIdentity(io: CliIo, { sites }: Files): Promise<readonly Finding[]> {
+  const conf = sites.find(({ isHere }) => isHere)?.conf
+  if (conf === undefined) return []
+  const hosts = await groupByHost(await io.runtime(), io.localAddresses(), listNameNodeHosts(conf))
+  return applyRules(IDENTITY_RULES, { conf, hosts })
+}
+
+function withoutId(files: Files): Files {
+  const sites = files.sites.map(site =>
+    site.isHere ? { ...site, conf: site.conf.with([['dfs.ha.namenode.id', '']]) } : site,
+  )
   return { ...files, sites }
 }
 

@@ -1,7 +1,7 @@
 /** Finds the krb5.conf that the JVM of this host's NameNode is told to read. */
 import { join } from 'node:path'
 import { read } from '../shared/io/readable-files.ts'
-import { listNameNodeProcesses } from './name-node-processes.ts'
+import { listHadoopProcesses } from '../shared/processes/hadoop-processes.ts'
 
 const FLAG = /-Djava\.security\.krb5\.conf=["']?([^\s"']+)/g
 /** Hadoop puts the NameNode's flags after the common ones, and the last one counts. */
@@ -15,7 +15,7 @@ export async function findNameNodeKrb5File(directory: string): Promise<string | 
     .split('\n')
   const named = lastFile(VARIABLES.flatMap(variable => lines.filter(line => variable.test(line))))
   if (named !== undefined && !named.includes('$')) return named
-  for (const { words } of await listNameNodeProcesses()) {
+  for (const { words } of await listHadoopProcesses(['namenode'])) {
     const file = lastFile(words)
     // A process in another container has files that cannot be seen from here.
     if (file !== undefined && (await read(file)) !== '') return file

@@ -8,6 +8,7 @@ import {
   listHostNames,
   type NameserviceStatus,
 } from '@baton/diagnosis/status'
+import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
 import { fail, NetworkError, sleep, type Result } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -70,11 +71,15 @@ async function runMethods(
       return { outcome: ok ? 'succeeded' : 'failed', text: cause, output }
     })
     if (outcome !== 'succeeded') continue
+    const scope =
+      subject.hadoop && needsHost(trial.method)
+        ? " That proves nothing for Hadoop's controller, which has its own ssh client."
+        : ''
     const doubt = await findDoubt(site, subject)
     return doubt === undefined
       ? report.conclude(
           0,
-          `${trial.method} has fenced ${subject.target.namenodeId}. Start it again: baton status says how.`,
+          `${trial.method} has fenced ${subject.target.namenodeId}. Start it again: baton status says how.${scope}`,
         )
       : report.conclude(
           EXIT.problem,

@@ -1,6 +1,6 @@
 /** `baton fence test`: rehearses the fencing methods from this host. It needs no running cluster. */
-import { EXIT_CODES } from '@baton/diagnosis/status'
-import { fencesNothing, type MethodTrial } from '@baton/zkfc'
+import { CREATE_KEY_FOR_HADOOP, EXIT_CODES, judgeForHadoop } from '@baton/diagnosis/status'
+import { fencesNothing, needsHost, type MethodTrial } from '@baton/zkfc'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
@@ -50,7 +50,9 @@ async function rehearseAll(
     const outcomes: MethodResult['outcome'][] = []
     report.introduce(subject)
     for (const trial of subject.trials) {
-      const { outcome } = await report.measure(subject, trial, () => rehearse(trial, signal))
+      const { outcome } = await report.measure(subject, trial, () =>
+        rehearse(subject, trial, signal),
+      )
       if (outcome === 'failed') failed.push(`method ${trial.number} against ${namenodeId}`)
       outcomes.push(outcome)
     }
@@ -58,22 +60,39 @@ async function rehearseAll(
     const decisive = outcomes.find(outcome => outcome === 'proven' || outcome === 'nothing')
     if (decisive !== 'proven') unproven.push(namenodeId)
   }
+  const bySsh = subjects.filter(({ trials }) => trials.some(({ method }) => needsHost(method)))
+  const newKey = bySsh.some(({ hadoop }) => hadoop?.keyFault)
+    ? ` This creates a key that Hadoop's controller can use: ${CREATE_KEY_FOR_HADOOP}`
+    : ''
   if (failed.length > 0) {
     return report.conclude(
       EXIT.problem,
-      `Nothing was fenced. Correct what has failed: ${failed.join(', ')}.`,
+      `Nothing was fenced. Correct what has failed: ${failed.join(', ')}.${newKey}`,
     )
   }
-  if (unproven.length === 0)
-    return report.conclude(0, 'Nothing was fenced. Fencing from this host would work.')
-  const text = `Nothing was fenced. Fencing of ${unproven.join(' and ')} is not proven, although nothing has failed. To prove it, use --really, or see "Rehearsals" in deploy/fencing.md.`
+  if (unproven.length === 0) {
+    const isUnseen = bySsh.some(({ environment, hadoop }) => environment === 'shell' && !hadoop)
+    const scope = isUnseen ? " For sshfence, that holds only for Baton's controller." : ''
+    return report.conclude(0, `Nothing was fenced. Fencing from this host would work.${scope}`)
+  }
+  const how = bySsh.some(({ hadoop }) => hadoop)
+    ? `Only a real failover proves the sshfence of Hadoop's controller.${newKey}`
+    : 'To prove it, use --really, or see "Rehearsals" in deploy/fencing.md.'
+  const text = `Nothing was fenced. Fencing of ${unproven.join(' and ')} is not proven, although nothing has failed. ${how}`
   return report.conclude(EXIT_CODES.cannotTell, text)
 }
 
-async function rehearse(trial: MethodTrial, signal: AbortSignal): Promise<MethodResult> {
+async function rehearse(
+  { hadoop }: Subject,
+  trial: MethodTrial,
+  signal: AbortSignal,
+): Promise<MethodResult> {
   if (fencesNothing(trial.method))
     return { outcome: 'nothing', text: 'it only returns an exit code', output: '' }
-  const { outcome, isUntried, text, output } = await trial.rehearse(signal)
+  const tried = { ...(await trial.rehearse(signal)), method: trial.method }
+  const { outcome, isUntried, text, output } = hadoop
+    ? judgeForHadoop(tried, hadoop.keyFault)
+    : tried
   signal.throwIfAborted()
   return { outcome: isUntried ? 'untried' : outcome, text, output }
 }

@@ -33,7 +33,8 @@ baton status shows one of these results for the fencing of each NameNode:
   CHECK REFUSED   Baton does not run the check, because it might fence
   FENCES NOTHING  the method only reports success, like shell(/bin/true)
 
-Hadoop's controllers do not rehearse. If you run them, baton status runs the rehearsals itself.
+Hadoop's controllers do not rehearse. If you run them, baton status runs the rehearsals itself. Their
+sshfence has its own ssh client, so it is never proven. It fails if that client cannot read a key.
 
 A check gets the same variables as its method. The checks baton fence agent-status and ipmi-check.sh
 only read whether the power is on, so their best result is "partly tried".

@@ -1,6 +1,6 @@
 /** Prepares `baton fence test`: the NameNodes to test against, and the environment of their methods. */
 import { readFile, stat } from 'node:fs/promises'
-import { groupByHost } from '@baton/diagnosis/status'
+import { groupByHost, readHadoopKeyFault } from '@baton/diagnosis/status'
 import { getNameNodeIds, javaAddressText, type Configuration } from '@baton/hadoop'
 import {
   findAddresses,
@@ -19,6 +19,9 @@ import type { FenceTarget, HaServiceTarget, MethodTrial } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { InputError, UsageError } from '../shared/command-line/errors.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { read } from '../shared/io/readable-files.ts'
+
+const JAVA_MAIN = 'DFSZKFailoverController'
 
 export interface TestSite {
   readonly io: CliIo
@@ -35,6 +38,8 @@ export interface Subject {
   readonly from: string | undefined
   /** The source of the environment variables that the commands get. */
   readonly environment: 'controller' | 'shell'
+  /** Present if that controller is Hadoop's own. */
+  readonly hadoop: { readonly keyFault: Awaited<ReturnType<typeof readHadoopKeyFault>> } | undefined
 }
 
 interface Selection {
@@ -84,7 +89,10 @@ async function prepare(
   const { ref, address, conf } = node
   const ip = preferredIp(await findAddresses(runtime, address.host))
   const target = { ...ref, addressText: javaAddressText(ref.host, ip, ref.port) }
-  const inherited = from && (await readControllerEnvironment(from.zkfcAddress.port))
+  const controller = from && (await createProcLocalProcesses().listener([from.zkfcAddress.port]))
+  const inherited = controller && (await readControllerEnvironment(controller.pid))
+  const isJava = controller && (await read(`/proc/${controller.pid}/cmdline`)).includes(JAVA_MAIN)
+  const hadoop = isJava ? { keyFault: await readHadoopKeyFault(runtime, conf, io.env) } : undefined
   const surroundings = { environment: inherited ?? io.env }
   try {
     const trials = prepareTrials(target, {
@@ -93,7 +101,7 @@ async function prepare(
       runtime: { ...runtime, logger: silentLogger },
     })
     const environment = inherited === undefined ? 'shell' : 'controller'
-    return { target, address, trials, from: from?.ref.namenodeId, environment }
+    return { target, address, trials, from: from?.ref.namenodeId, environment, hadoop }
   } catch (error) {
     if (!(error instanceof BadFencingConfigurationError)) throw error
     throw new InputError(error.message)
@@ -117,15 +125,11 @@ function selectMethod(subject: Subject, method: string | undefined): Subject {
 const UNREADABLE: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'])
 
 /**
- * Returns the environment of the controller on this port, if it runs as the same user. That of another
+ * Returns the environment of the controller, if it runs as the same user. That of another
  * user is never taken, because variables like PATH would let that user run programs as root.
  */
-async function readControllerEnvironment(
-  port: number,
-): Promise<Record<string, string> | undefined> {
-  const controller = await createProcLocalProcesses().listener([port])
-  if (controller === undefined) return undefined
-  const directory = `/proc/${controller.pid}`
+async function readControllerEnvironment(pid: number): Promise<Record<string, string> | undefined> {
+  const directory = `/proc/${pid}`
   try {
     if ((await stat(directory)).uid !== process.getuid?.()) return undefined
     const entries = (await readFile(`${directory}/environ`, 'utf8')).matchAll(/([^=\0]+)=([^\0]*)/g)

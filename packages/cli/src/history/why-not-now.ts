@@ -4,7 +4,7 @@
  */
 import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { whyNot } from '@baton/zkfc'
+import { whyNot, type RoleExplanation } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../status/watches.ts'
@@ -12,6 +12,12 @@ import { renderJudgement } from '../status/render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
+
+/** The stored events are those of Baton's controller, which Hadoop's has replaced since. */
+const OF_HADOOP = {
+  reason: "its controller is now Hadoop's own, which records no events",
+  advice: "read hadoop-*-zkfc-*.log in Hadoop's log folder on its host",
+}
 
 /**
  * Prints why no failover is happening. The explanation is based on the status of the running
@@ -33,9 +39,16 @@ export async function explainWhyNot(
       controller?.isAlive === false ? `${nameservice} ${id}` : [],
     ),
   )
-  const findings = whyNot(events, nodes, stopped, new Set(silent)).map(one =>
-    completeFields(commandCompleter(conf, one.nameserviceId), one, ['reason', 'advice']),
-  )
+  const isHadoops = ({ nameserviceId, namenodeId }: RoleExplanation): boolean =>
+    nameservices
+      .find(({ nameservice }) => nameservice === nameserviceId)
+      ?.nameNodes.find(({ id }) => id === namenodeId)?.controller?.software.implementation ===
+    'java'
+  const findings = whyNot(events, nodes, stopped, new Set(silent))
+    .map(one => (isHadoops(one) ? { ...one, ...OF_HADOOP } : one))
+    .map(one =>
+      completeFields(commandCompleter(conf, one.nameserviceId), one, ['reason', 'advice']),
+    )
   if (findings.length === 0 && nameservices.length === 0) return false
   if (json) {
     printJson(io, { findings, nameservices })

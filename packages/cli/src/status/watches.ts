@@ -90,7 +90,10 @@ function selectNameservices(conf: Configuration, named: string | undefined): rea
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const all = own.length === 0 ? known : known.filter(id => own.includes(id))
   if (all.length === 0) {
-    throw new ConfigurationError([`dfs.nameservices names no nameservice; ${ADVICE_WITHOUT_HA}`])
+    // Without any setting, the files have not been found, and the cluster may well have a standby.
+    const isEmpty = [...conf.keys()].every(key => conf.sourceOf(key) === 'default')
+    const advice = isEmpty ? '' : `; ${ADVICE_WITHOUT_HA}`
+    throw new ConfigurationError([`dfs.nameservices names no nameservice${advice}`])
   }
   const withStandby = all.filter(id => getNameNodeIds(conf, id).length > 0)
   return withStandby.length === 0 ? all : withStandby

@@ -4,6 +4,9 @@
 export const HOST_RULES = ['host-cut-off', 'host-silent', 'host-stopped'] as const
 type HostRuleName = (typeof HOST_RULES)[number]
 
+/** The rules that find a daemon with a wrong namespace, id or address. */
+export const IDENTITY_RULE_NAMES = ['other-namespace', 'id-of-other-host', 'loopback'] as const
+
 export type StatusRuleName =
   | HostRuleName
   | 'active-cannot-serve'
@@ -39,6 +42,7 @@ export type StatusRuleName =
   | 'frozen'
   | 'heap-nearly-full'
   | 'host-loss'
+  | 'id-of-other-host'
   | 'jmx-locked'
   | 'journal-majority'
   | 'journal-out-of-sync'
@@ -52,6 +56,7 @@ export type StatusRuleName =
   | 'journalnode-restarted'
   | 'journalnode-web-unprotected'
   | 'lock-of-other'
+  | 'loopback'
   | 'manual'
   | 'namenode-busy'
   | 'namenode-down'
@@ -67,6 +72,7 @@ export type StatusRuleName =
   | 'not-ready'
   | 'not-told'
   | 'nothing-answers'
+  | 'other-namespace'
   | 'pause-unknown'
   | 'paused'
   | 'quorum-out-of-date'
@@ -108,6 +114,7 @@ export type CheckRuleName =
   | 'foreign-election'
   | 'health-backoff'
   | 'host-loss'
+  | 'id-of-other-host'
   | 'jmx-locked'
   | 'journal-directory-temporary'
   | 'kdc-missing'
@@ -147,6 +154,7 @@ export type CheckRuleName =
   | 'one-namenode'
   | 'open-to-others'
   | 'other-nameservices'
+  | 'other-namespace'
   | 'perhaps-refused'
   | 'port-twice'
   | 'quorum-of-others'

@@ -2,7 +2,7 @@
  * Queries the JournalNodes. Txids come from QJournalProtocol, because Hadoop's values in `/jmx` are
  * up to ten seconds old, and a JournalNode would seem to lack edits that it has.
  */
-import { NamenodeProtocol, QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
+import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { wholeManifest, withNameService, type JournalPeers } from '@baton/journal'
 import {
@@ -15,15 +15,16 @@ import {
 } from '@baton/runtime'
 import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import { askJournalBeans } from './ask-journal-beans.ts'
-import type { Answer, JournalNodeFacts } from '../core/status/facts.ts'
+import type { Answer, JournalNodeFacts, Namespace } from '../core/status/facts.ts'
 import { valueOf } from '../core/status/answers.ts'
 import {
   agreeOnNamespaces,
+  chooseNamespace,
   faultsOf,
   JOURNAL_FAULTS,
   judgeJournalNodes,
 } from '../core/status/journal-faults.ts'
-import type { JournalSample, Namespace } from '../core/status/journal-faults.ts'
+import type { JournalSample } from '../core/status/journal-faults.ts'
 
 export interface JournalTools {
   readonly client: IpcClient
@@ -34,7 +35,8 @@ export interface JournalTools {
 
 /** The queries of the NameNodes, which run at the same time as those of the JournalNodes. */
 export interface PendingWriter {
-  readonly askNamespace: () => Promise<Namespace | undefined>
+  /** `isInDoubt` asks for the namespace ids too, which costs the NameNodes more. */
+  readonly askNamespaces: (isInDoubt: boolean) => Promise<readonly Namespace[]>
   readonly isActive: Promise<boolean>
 }
 
@@ -53,10 +55,7 @@ export async function askJournalNodes(
     return { at, address: formatAddress(at), first, last: first }
   }
   const nodes = await Promise.all(peers.all.map(sample))
-  // While a NameNode holds its lock, each question for the namespace occupies one of its handlers,
-  // even after this program has ended. So a healthy cluster is not asked.
-  const isPlain = agreeOnNamespaces(nodes) && (await writer.isActive)
-  const namespace = isPlain ? undefined : await writer.askNamespace()
+  const namespace = chooseNamespace(nodes, await writer.askNamespaces(!agreeOnNamespaces(nodes)))
   const judged = judgeJournalNodes(nodes, { namespace, isActive: true })
   const suspects = new Set(judged.filter(mayBePassing).map(({ address }) => address))
   if (suspects.size === 0) return judged
@@ -72,21 +71,6 @@ export async function askJournalNodes(
 function mayBePassing(node: JournalNodeFacts): boolean {
   const needsWriter = faultsOf(node).some(fault => !JOURNAL_FAULTS[fault].refusesNewWriter)
   return needsWriter || valueOf(node.answer)?.isBehind === true
-}
-
-/** Returns the namespace that the first NameNode to answer reports. Only the superuser may ask. */
-export function askNamespace(
-  client: IpcClient,
-  nameNodes: readonly Address[],
-): Promise<Namespace | undefined> {
-  return new Promise((resolve, reject) => {
-    const asked = nameNodes.map(async address => {
-      const call = client.poll(address, NamenodeProtocol.versionRequest, {}, CALL_LIMITS)
-      const info = valueOf(await toAnswer(call))?.info.storageInfo
-      if (info !== undefined) resolve({ clusterId: info.clusterID, namespaceId: info.namespceID })
-    })
-    Promise.all(asked).then(() => resolve(undefined), reject)
-  })
 }
 
 async function askOne(

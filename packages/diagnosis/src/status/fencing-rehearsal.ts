@@ -1,10 +1,11 @@
 import { resolveJavaAddressText } from '@baton/hadoop'
 import { silentLogger, type Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@baton/zkfc'
-import type { HaServiceTarget } from '@baton/zkfc'
+import { needsHost, type HaServiceTarget, type MethodRehearsal } from '@baton/zkfc'
 import type { FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
+import { judgeForHadoop, readHadoopKeyFault } from './hadoop-fencing.ts'
 
 /** The time limit of a rehearsal (a dry run of the fencing methods), including an ssh login. */
 const WITHIN_MS = 5_000
@@ -22,7 +23,11 @@ export interface FencingRehearsalOptions {
   readonly isOurs: boolean
 }
 
-type Rehearsed = Omit<FencingFacts, 'mistakes' | 'methods'>
+interface Rehearsed {
+  /** Undefined if the rehearsal has not finished in time. */
+  readonly found: readonly MethodRehearsal[] | undefined
+  readonly atMs: number
+}
 
 /** Tests at most once a minute whether a NameNode could be fenced, without harming it. */
 export class FencingRehearsal {
@@ -32,12 +37,16 @@ export class FencingRehearsal {
   readonly #mistakes: readonly string[] = []
   readonly #whyNever: string | undefined
   readonly #rehearsed: () => Promise<Rehearsed>
+  readonly #keyFault: () => ReturnType<typeof readHadoopKeyFault>
 
   constructor(target: HaServiceTarget, options: FencingRehearsalOptions) {
     this.#target = target
     this.#options = options
     this.#rehearsed = atMostEvery(options.runtime.clock, EVERY_MS, () => this.#rehearse())
-    const { environment } = options
+    const { runtime, environment } = options
+    this.#keyFault = atMostEvery(runtime.clock, EVERY_MS, () =>
+      readHadoopKeyFault(runtime, target.conf, environment),
+    )
     const { namenodeId } = target.ref
     try {
       const quiet = { ...options.runtime, logger: silentLogger }
@@ -56,38 +65,58 @@ export class FencingRehearsal {
 
   /**
    * Rehearses the fencing methods (a dry run). If `whyNot` gives a reason to skip the rehearsal,
-   * only the configuration is checked.
+   * only the configuration is checked. `hadoopBeside` names the NameNode of this host if its
+   * controller is Hadoop's own.
    */
-  async ask(whyNot: string | undefined): Promise<FencingFacts> {
-    const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
+  async ask(whyNot: string | undefined, hadoopBeside?: string): Promise<FencingFacts> {
+    const methods = this.#fencer?.methodNames ?? []
+    const usesKey = hadoopBeside !== undefined && methods.some(needsHost)
+    const keyFault = usesKey ? await this.#keyFault() : undefined
+    const hadoop = hadoopBeside !== undefined && { hadoop: { by: hadoopBeside, keyFault } }
+    const known = { mistakes: this.#mistakes, methods, ...hadoop }
     if (!this.#options.isOurs && this.#whyNever === undefined) {
       const why = 'they can be tested only from the host of another NameNode'
       return { ...known, failures: { kind: 'withheld', cause: 'wrongHost', why } }
     }
+    const { clock } = this.#options.runtime
     const why = this.#whyNever ?? whyNot
-    if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
-    return { ...known, ...(await this.#rehearsed()) }
+    const { found, atMs = clock.now() } =
+      why === undefined ? await this.#rehearsed() : NOT_REHEARSED
+    // A key that cannot be used needs no rehearsal to fail.
+    if (found === undefined && keyFault?.kind !== 'unusable') {
+      if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
+      const late = `the test did not finish within ${WITHIN_MS / 1_000} s`
+      return { ...known, failures: { kind: 'silent', cause: 'other', why: late } }
+    }
+    const tried = (found ?? methods.map(untried))
+      .map(one => (hadoop ? judgeForHadoop(one, keyFault) : one))
+      .map(one => ({ ...one, ageMs: clock.now() - atMs }))
+    const describe = ({ method, text }: MethodRehearsal): string => `${method}: ${text}`
+    const value = tried.filter(({ outcome }) => outcome === 'failed').map(describe)
+    return {
+      ...known,
+      tried,
+      failures: { kind: 'answered', value },
+      spare: describeSpareMethod(tried),
+      refusedChecks: tried.filter(({ isCheckRefused }) => isCheckRefused).map(describe),
+    }
   }
 
   async #rehearse(): Promise<Rehearsed> {
     const { ref } = this.#target
-    const { network } = this.#options.runtime
+    const { network, clock } = this.#options.runtime
     const signal = AbortSignal.timeout(WITHIN_MS)
     const target = {
       ...ref,
       addressText: await resolveJavaAddressText(ref, network, { named: false }),
     }
     const found = (await this.#fencer?.rehearse(target, signal)) ?? []
-    const describe = ({ method, text }: (typeof found)[number]): string => `${method}: ${text}`
-    if (!signal.aborted) {
-      const value = found.filter(({ outcome }) => outcome === 'failed').map(describe)
-      return {
-        failures: { kind: 'answered', value },
-        spare: describeSpareMethod(found),
-        refusedChecks: found.filter(({ isCheckRefused }) => isCheckRefused).map(describe),
-      }
-    }
-    const why = `the test did not finish within ${WITHIN_MS / 1_000} s`
-    return { failures: { kind: 'silent', cause: 'other', why } }
+    return { found: signal.aborted ? undefined : found, atMs: clock.now() }
   }
+}
+
+const NOT_REHEARSED: Partial<Rehearsed> = {}
+
+function untried(method: string): MethodRehearsal {
+  return { method, outcome: 'partly', text: 'not tried', isUntried: true }
 }

@@ -33,7 +33,7 @@ import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from
 import { CALL_LIMITS } from './answer-of.ts'
 import { askController } from './ask-controller.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
-import { askJournalNodes, askNamespace } from './ask-journal-nodes.ts'
+import { askJournalNodes } from './ask-journal-nodes.ts'
 import {
   askIsSaving,
   askCheckpoint,
@@ -45,7 +45,6 @@ import {
   dataNodeReader,
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
-import { atMostEvery } from './at-most-every.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
@@ -60,10 +59,14 @@ import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { readListeners } from './local-listeners.ts'
+import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
 import { needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
+import { readOwnId } from '../core/check/identity-rules.ts'
+import { runsJava } from '../core/status/commands.ts'
+import { listClaimants } from '../core/status/identity.ts'
 import { ADVICE_WITHOUT_HA } from '../core/status/conversion.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
 import {
@@ -95,9 +98,6 @@ export interface NameserviceWatchOptions {
   readonly startCommand?: ((namenodeId: string) => string) | undefined
 }
 
-/** The namespace changes only if the NameNodes are formatted, and reading it takes their lock. */
-const NAMESPACE_EVERY_MS = 10_000
-
 /** How a poll looks for stalls where no controller reports them. */
 export interface StallQuery {
   /** Waits until it is clear whether waiting calls are a stall. A repeated poll need not. */
@@ -109,6 +109,7 @@ type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
   readonly target: HaServiceTarget
+  readonly isLocal: boolean
   readonly fencing: FencingRehearsal
 }
 
@@ -124,7 +125,7 @@ export class NameserviceWatch {
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
-  readonly #namespace: () => ReturnType<typeof askNamespace>
+  readonly #namespaces: readonly NamespaceReader[]
   #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
 
@@ -150,9 +151,9 @@ export class NameserviceWatch {
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
-    const addresses = targets.map(({ address }) => address)
-    this.#namespace = atMostEvery(runtime.clock, NAMESPACE_EVERY_MS, () =>
-      askNamespace(client, addresses),
+    this.#namespaces = parts.map(
+      ({ target, isLocal }) =>
+        new NamespaceReader(this.#tools, target, isLocal ? runtime.disk : undefined),
     )
     this.#control = new ControlClient(client, CALL_LIMITS)
     this.#lastActive = lastActiveReader({
@@ -215,6 +216,11 @@ export class NameserviceWatch {
     const { clock } = runtime
     const { lastAnswers } = this.#tools
     const askedNameNodes = this.#askNameNodes()
+    const askNamespaces = async (isInDoubt: boolean) => {
+      const nodes = await askedNameNodes
+      const claimants = listClaimants(isInDoubt ? await this.#withNamespaceIds(nodes) : nodes)
+      return claimants.flatMap(({ namespace }) => namespace ?? [])
+    }
     const [nameNodes, coordination, journalNodes] = await Promise.all([
       askedNameNodes.then(nodes => this.#comparison.addTo(nodes)),
       this.#askCoordination(),
@@ -224,7 +230,7 @@ export class NameserviceWatch {
         lastAnswers.orLast(
           'journal',
           askJournalNodes({ ...this.#tools, conf }, this.#journal, {
-            askNamespace: this.#namespace,
+            askNamespaces,
             isActive: askedNameNodes.then(nodes => nodes.some(isActive)),
           }),
           () => true,
@@ -258,6 +264,7 @@ export class NameserviceWatch {
       coordinationServers: coordination.coordinationServers.map(locate),
       journalNodes: journalNodes?.map(locate),
       hosts,
+      ownId: readOwnId(conf, nameservice),
       listeners: await readListeners(runtime.disk),
       slowLookups: runtime.network
         .slowLookups()
@@ -387,12 +394,13 @@ export class NameserviceWatch {
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
     const [answers, contacts] = await Promise.all([
-      Promise.all(this.#parts.map(part => this.#askNameNode(part))),
+      Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at))),
       this.#askDataNodes(),
     ])
     const first = answers.map((node, at) => ({ ...node, dataNodes: contacts[at] }))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
-    const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
+    const settled = active.length < 2 ? first : await this.#askActiveAgain(first, active)
+    const found = areBeyondDoubt(settled) ? settled : await this.#withNamespaceIds(settled)
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
     // process is taken to run as the same user as the controllers.
     const isControllerUser = found.some(({ health }) => health.kind === 'answered')
@@ -412,6 +420,7 @@ export class NameserviceWatch {
         const whyNot = isRehearsed ? 'the controllers rehearse it' : silence
         const asked = fencing.ask(
           isControllerUser ? whyNot : "only the controllers' user can test them",
+          this.#findHadoopFencer(found, node),
         )
         const { lastAnswers } = this.#tools
         const isCounted = mustCount && valueOf(node.status)?.state === 'standby'
@@ -432,7 +441,7 @@ export class NameserviceWatch {
     )
   }
 
-  async #askNameNode({ target }: Part): Promise<Omit<Asked, 'dataNodes'>> {
+  async #askNameNode({ target }: Part, at: number): Promise<Omit<Asked, 'dataNodes'>> {
     const { lastAnswers } = this.#tools
     const id = target.ref.namenodeId
     const [own, controller] = await Promise.all([
@@ -459,9 +468,27 @@ export class NameserviceWatch {
       webUrl: target.web,
       startCommand: this.#options.startCommand?.(id),
       ...own,
+      namespace: await this.#namespaces[at]?.read(own),
       status,
       controller: controller === undefined ? undefined : { address, ...controller, takeover },
     }
+  }
+
+  #withNamespaceIds<T extends Asked>(nodes: readonly T[]): Promise<readonly T[]> {
+    return Promise.all(
+      nodes.map(async (node, at) => ({
+        ...node,
+        namespace: await this.#namespaces[at]?.complete(node),
+      })),
+    )
+  }
+
+  /** Returns the NameNode of this host whose controller would fence `target`, if that is Hadoop's. */
+  #findHadoopFencer(nameNodes: readonly Asked[], target: Asked): string | undefined {
+    const own = nameNodes.find((node, at) => node !== target && this.#parts[at]?.isLocal)
+    const known = own?.controller?.software?.implementation
+    const isJava = known ? known === 'java' : runsJava({ nameNodes }, 'zkfc')
+    return isJava ? own?.id : undefined
   }
 
   /** This request is separate, so that a slow check does not make the controller seem to hang. */
@@ -642,6 +669,10 @@ async function createParts(
   const isLocal = await Promise.all(targets.map(({ address }) => isThisHost(options, address.host)))
   return targets.map((target, at) => {
     const isOurs = isLocal.some((isHere, other) => isHere && other !== at)
-    return { target, fencing: new FencingRehearsal(target, { runtime, environment, isOurs }) }
+    return {
+      target,
+      isLocal: isLocal[at] === true,
+      fencing: new FencingRehearsal(target, { runtime, environment, isOurs }),
+    }
   })
 }

@@ -185,8 +185,8 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
   EADDRINUSE: address =>
     `port ${address.port} (dfs.ha.zkfc.port) is in use by another process (${formatAddress(address)})`,
   EADDRNOTAVAIL: ({ host }) =>
-    `${host} is the NameNode's configured address, but not an address of this host (is it behind NAT, ` +
-    `or in a container?): set ${ANY_ADDRESS}`,
+    `${host} is the NameNode's configured address, but not an address of this host. If dfs.ha.namenode.id ` +
+    `names the NameNode of another host, correct that key. Behind NAT or in a container, set ${ANY_ADDRESS}`,
   ENOTFOUND: ({ host }) =>
     `${host} does not resolve here: correct dfs.namenode.rpc-address or the name service`,
 }

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Teardown, until } from '../../../support/child.ts'
+import { mustRun, Teardown, until } from '../../../support/child.ts'
 import { HadoopCluster } from '../../../support/hadoop-cluster.ts'
 import { QUICK_JAVA } from '../../../support/java.ts'
 
@@ -79,6 +79,19 @@ test('baton check finds no error in a working Hadoop cluster', async () => {
   const { stdout } = await cluster.baton('check', ['--json'])
   const { findings } = JSON.parse(stdout)
   expect(findings.filter(({ severity }: { severity: string }) => severity === 'error')).toEqual([])
+})
+
+test("a key that Hadoop's sshfence cannot read is an error in status, check and fence test", async () => {
+  const key = join(cluster.directory, 'fence-key')
+  await mustRun(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key])
+  const keys = ['methods=sshfence', `ssh.private-key-files=${key}`]
+  const args = keys.flatMap(one => ['-D', `dfs.ha.fencing.${one}`])
+  for (const [command, ...words] of [['status'], ['check'], ['fence', 'test']]) {
+    const { exitCode, text } = await cluster.baton(command, [...words, ...args])
+    expect(text).toMatch(/(?:ERROR|FAILED).*Hadoop's sshfence cannot use .*fence-key/)
+    expect(text).not.toMatch(/no restart is needed|baton-zkfc/)
+    expect(exitCode).toBeGreaterThan(0)
+  }
 })
 
 test("baton switchover works with Hadoop's controllers", async () => {

@@ -48,7 +48,7 @@ export async function findHadoopHome(env: CliIo['env']): Promise<string | undefi
 }
 
 /** A tarball comes with empty site files, which must not hide those that the controller uses. */
-async function hasSettings(directory: string): Promise<boolean> {
+export async function hasSettings(directory: string): Promise<boolean> {
   const texts = await Promise.all(SITE_FILES.map(name => read(join(directory, name))))
   // A file in UTF-16 has a zero byte beside each of these letters.
   return texts.some(text => /<(?:property|\w+:include)\b/.test(text.replaceAll('\0', '')))

@@ -1,5 +1,5 @@
 import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
-import type { Disk } from '@baton/runtime'
+import { visibleText, type Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { connectToDemo } from '@baton/demo/running'
@@ -11,6 +11,7 @@ import {
   findInstalledConfiguration,
   SITE_FILES,
 } from './installed-configuration.ts'
+import { findRunningConfiguration } from './running-configuration.ts'
 
 export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
   /** True if the command has found something else to work on, which comes before the installed Hadoop. */
@@ -34,7 +35,7 @@ const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
 /**
  * Loads core-site.xml and hdfs-site.xml. They are read from the directory of `--conf DIR`, else
  * from HADOOP_CONF_DIR, else from the default directory if it contains one of them, else from
- * the installed Hadoop. With
+ * the installed Hadoop, else from the running NameNode. With
  * `--conf FILE`, that file is read after those two. Warnings are passed to `warn`, or by default
  * printed on standard error.
  */
@@ -94,7 +95,10 @@ export async function missingConfigurationHint(io: CliIo, options: Named): Promi
   const { disk } = await io.runtime()
   const { directory, files } = await findConfiguration(disk, io, options)
   const given = options.overrides.some(([key]) => SUFFICIENT_KEYS.has(key))
-  return directory === undefined && files === undefined && !given ? NOTHING_READ : ''
+  if (directory !== undefined || files !== undefined || given) return ''
+  const { account, directory: used, isTrusted = true } = (await findRunningConfiguration(io)) ?? {}
+  const other = `A process of the user ${account} seems to be a NameNode with the files in ${used}. Give that directory if you trust this user`
+  return NOTHING_READ + (isTrusted ? '' : `${visibleText(other)}\n`)
 }
 
 export interface ConfigurationPaths {
@@ -130,11 +134,14 @@ async function installedDirectory(
   overrides: Named['overrides'],
 ): Promise<ConfigurationPaths> {
   if (overrides.some(([key]) => SUFFICIENT_KEYS.has(key))) return {}
-  const directory = await findInstalledConfiguration(io)
+  const installed = await findInstalledConfiguration(io)
+  const running = installed === undefined ? await findRunningConfiguration(io) : undefined
+  const directory = installed ?? (running?.isTrusted ? running.directory : undefined)
   if (directory === undefined) return {}
   const demo = await connectToDemo()
   demo?.socket.destroy()
-  return demo === undefined ? { directory, isInstalled: true } : {}
+  // Advice must name the directory of a running NameNode, because that NameNode may stop.
+  return demo === undefined ? { directory, ...(installed && { isInstalled: true }) } : {}
 }
 
 async function defaultDirectory(disk: Disk, path: string): Promise<string | undefined> {

@@ -2,7 +2,12 @@
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
-import { HOST_RULES, type RuleName, type StatusRuleName } from '../rule-names.ts'
+import {
+  HOST_RULES,
+  IDENTITY_RULE_NAMES,
+  type RuleName,
+  type StatusRuleName,
+} from '../rule-names.ts'
 import { controllerName, hostOf } from '../status/answers.ts'
 import type { Finding as StatusFinding, Found as StatusFound } from '../status/rules/rule.ts'
 import { findUnusableJournalNodes } from '../status/unusable-members.ts'
@@ -56,6 +61,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
   ...HOST_RULES.map((name): Rule<Compared> => ({
     name,
     severity: 'warning',
+    find: running => repeatStatusFindings(running, name),
+  })),
+  ...IDENTITY_RULE_NAMES.map((name): Rule<Compared> => ({
+    name,
+    severity: 'error',
     find: running => repeatStatusFindings(running, name),
   })),
   {
@@ -324,8 +334,12 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
  */
 export function joinFindings(
   ofFiles: readonly Finding[],
-  ofDaemons: readonly Finding[],
+  ofAllDaemons: readonly Finding[],
 ): readonly Finding[] {
+  // The files and the daemons may show the same wrong id or address.
+  const ofDaemons = ofAllDaemons.filter(({ rule, about: part }) =>
+    ofFiles.every(one => one.rule !== rule || part === undefined || one.about !== part),
+  )
   const isIdle = ({ rule }: Finding): boolean => rule === 'fences-nothing'
   if (!ofDaemons.some(isIdle)) return [...ofFiles, ...ofDaemons]
   const files = ofFiles.filter(isIdle).flatMap(one => one.files)
@@ -490,6 +504,8 @@ function blameHost(
   const whole = findings.filter(one => one.about === hostOf(address) || one.rule === 'host-cut-off')
   // A daemon that is part of a lost majority has no finding of its own.
   const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole
-  const cause = causes.find(({ rule }) => HOST_RULES.some(name => name === rule))
+  const cause = causes.find(({ rule }) =>
+    [...HOST_RULES, ...IDENTITY_RULE_NAMES].some(name => name === rule),
+  )
   return cause === undefined ? {} : { causedBy: { rule: cause.rule, about: cause.about } }
 }

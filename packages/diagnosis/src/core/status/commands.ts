@@ -7,7 +7,9 @@ import type { Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
 
 export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes'> &
-  Partial<Pick<NameserviceFacts, 'nameNodes' | 'journalNodes' | 'coordinationServers'>>
+  Partial<Pick<NameserviceFacts, 'journalNodes' | 'coordinationServers'>> & {
+    readonly nameNodes?: readonly Pick<NameNodeFacts, 'address' | 'software' | 'controller'>[]
+  }
 type NameNode = Pick<NameNodeFacts, 'host' | 'startCommand'>
 type Verb = 'start' | 'restart'
 

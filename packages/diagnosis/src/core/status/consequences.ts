@@ -5,7 +5,8 @@
  */
 import { findSafeModeNeed, isUnhealthyInSafeMode } from '@baton/hadoop'
 import { findCause } from '../findings.ts'
-import { controllerName, isLate, listProblems, valueOf } from './answers.ts'
+import { IDENTITY_RULE_NAMES } from '../rule-names.ts'
+import { controllerName, hostOf, isLate, listProblems, valueOf } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
@@ -26,6 +27,27 @@ const hasSameRemedy = (effect: Finding, cause: Finding): boolean => effect.remed
 const BLANK_JOURNAL: Link = {
   causes: ['journal-majority'],
   applies: (_effect, _cause, view) => awaitsFirstEdits(view),
+}
+
+/** The findings that are to be expected about a daemon with a wrong namespace, id or address. */
+const SYMPTOMS: readonly Finding['rule'][] = [
+  ...['namenode-down', 'not-ready', 'standby-lags', 'standby-differs', 'active-cannot-serve'],
+  ...['active-without-datanodes', 'coordination-server-down', 'journalnode-behind'],
+  ...['journalnode-other-cluster', 'journal-majority', 'journal-refuses-writer'],
+] as const
+
+const IDENTITY: Link = {
+  causes: IDENTITY_RULE_NAMES,
+  applies: ({ rule, about }, cause, { nameNodes }) => {
+    if (cause.rule === 'id-of-other-host' && about === controllerName(cause.about))
+      return rule === 'controller-down'
+    if (!SYMPTOMS.includes(rule)) return false
+    const node = nameNodes.find(({ id }) => id === about)
+    if (cause.rule === 'loopback') return (node?.host ?? hostOf(about)) === cause.about
+    if (cause.about === 'JournalNodes') return /^(?:journal|namenode-down)/.test(rule)
+    // A DataNode serves only the first namespace that it meets.
+    return about === cause.about || (cause.rule === 'other-namespace' && rule.startsWith('active'))
+  },
 }
 
 /** The possible causes of a finding, by the name of its rule. */
@@ -85,7 +107,7 @@ function findRoot(findings: readonly Finding[], finding: Finding): Finding {
 }
 
 function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
-  return LINKS[effect.rule]?.flatMap(({ causes, applies = () => true }) =>
+  return [IDENTITY, ...(LINKS[effect.rule] ?? [])].flatMap(({ causes, applies = () => true }) =>
     findings.filter(
       one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, view),
     ),

@@ -7,8 +7,9 @@ import type {
   WebRefusal,
 } from '@baton/hadoop'
 import type { Address, SlowLookup, Software } from '@baton/runtime'
-import type { ControllerReport, Pause, TakeoverVerdict } from '@baton/zkfc'
+import type { ControllerReport, MethodRehearsal, Pause, TakeoverVerdict } from '@baton/zkfc'
 import type { Difference } from '../comparison/differences.ts'
+import type { HadoopKeyFault } from './hadoop-ssh-keys.ts'
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -124,6 +125,8 @@ export interface NameserviceFacts {
   readonly kubernetes?: { readonly namespace: string | undefined } | undefined
   /** The hosts on which the components run. */
   readonly hosts?: readonly HostFacts[]
+  /** The value of `dfs.ha.namenode.id` in this host's configuration. */
+  readonly ownId?: string | undefined
   /** The listening sockets of this host. Undefined if they could not be read. */
   readonly listeners?: readonly Listener[] | undefined
   /** The lookups of this process that were slow, or that no name server has answered. */
@@ -178,6 +181,15 @@ export interface LastActive {
   readonly precision: 'exact' | 'least' | 'most'
 }
 
+/** The ids that a format gives to a file system. Each source reports only some of them. */
+export interface Namespace {
+  readonly clusterId: string
+  readonly namespaceId: number | undefined
+  readonly blockPoolId?: string | undefined
+  /** The VERSION file from which the ids were read, if the NameNode does not run. */
+  readonly file?: string
+}
+
 export interface NameNodeFacts {
   readonly id: string
   /** `host:port`, like all addresses in this file. */
@@ -188,6 +200,7 @@ export interface NameNodeFacts {
   readonly software?: Software | undefined
   /** The command that starts the NameNode on its host. `commands.ts` has the default. */
   readonly startCommand?: string | undefined
+  readonly namespace?: Namespace | undefined
   readonly status: Answer<ObservedStatus>
   /** The message of the NameNode's failed health check, or an empty text if it is healthy. */
   readonly health: Answer<string>
@@ -238,6 +251,10 @@ export interface FencingFacts {
   readonly spare?: string | undefined
   /** The methods whose check this host has refused to run, each with the reason. */
   readonly refusedChecks?: readonly string[]
+  /** The result of each method in the rehearsal from this host. */
+  readonly tried?: readonly (MethodRehearsal & { readonly ageMs: number })[]
+  /** Present if Hadoop's controller on this host, beside the NameNode `by`, would run the methods. */
+  readonly hadoop?: { readonly by: string; readonly keyFault: HadoopKeyFault | undefined }
 }
 
 export interface ElectionFacts {
@@ -330,6 +347,8 @@ export interface JournalFacts {
   readonly isBehind: boolean
   /** Why the JournalNode does not count for a majority. The fault to correct first comes first. */
   readonly faults?: readonly JournalFault[]
+  /** The namespaces of all its formatted journals. Empty if it does not report them. */
+  readonly namespaces?: readonly Namespace[]
   /** Why `/jmx` could not be read. Most faults cannot be seen without it. */
   readonly unchecked?: string | undefined
   /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */

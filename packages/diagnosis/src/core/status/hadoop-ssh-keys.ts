@@ -40,7 +40,7 @@ export function findHadoopKeyFault(files: readonly KeyFile[]): HadoopKeyFault | 
   }
   const [first] = keys
   if (first === undefined || keys.some(({ type }) => type === 'ec')) return undefined
-  const why = `Hadoop's sshfence signs with the ${first.type?.toUpperCase()} key ${first.path} only by SHA-1, which sshd refuses by default from OpenSSH 8.8 on, and on RHEL 9`
+  const why = `Hadoop's sshfence signs with the ${first.type?.toUpperCase()} key ${first.path} only by SHA-1, which sshd refuses by default from OpenSSH 8.8 on, and on RHEL 9. An ECDSA key in PEM format works there`
   return { kind: 'needsSha1', path: first.path, why }
 }
 

@@ -6,7 +6,8 @@
 import { majorityOf } from '@baton/journal'
 import { maxOf, type Software } from '@baton/runtime'
 import { valueOf } from './answers.ts'
-import type { Answer, JournalFacts, JournalFault, JournalNodeFacts } from './facts.ts'
+import type { Answer, JournalFacts, JournalFault, JournalNodeFacts, Namespace } from './facts.ts'
+import { isInMajority, isSameNamespace } from './identity.ts'
 
 interface FaultKind {
   readonly refusesEdits: boolean
@@ -39,12 +40,6 @@ export const JOURNAL_FAULTS: Readonly<Record<JournalFault, FaultKind>> = {
     refusesNewWriter: false,
     text: 'lacks edits that the others have',
   },
-}
-
-export interface Namespace {
-  readonly clusterId: string
-  /** Undefined for older JournalNodes of Hadoop, which report only the cluster id. */
-  readonly namespaceId: number | undefined
 }
 
 /** What a JournalNode reported about a journal at one moment. */
@@ -145,6 +140,7 @@ export function judgeJournalNodes(
           reportsLeaseProbes,
           isBehind,
           faults,
+          namespaces: namespacesOf(sample),
           unchecked,
           ...web,
           ...tickets,
@@ -161,15 +157,21 @@ export function agreeOnNamespaces(nodes: readonly SampledJournalNode[]): boolean
   return known.flatMap(namespacesOf).every(one => known.every(sample => hasNamespace(sample, one)))
 }
 
+/** Returns the namespace by which the JournalNodes are judged, given those that NameNodes claim. */
+export function chooseNamespace(
+  nodes: readonly SampledJournalNode[],
+  claimed: readonly Namespace[],
+): Namespace | undefined {
+  const held = nodes.map(({ first }) => [valueOf(first) ?? []].flat().flatMap(namespacesOf))
+  return claimed.find(one => isInMajority(one, held)) ?? claimed[0]
+}
+
 function namespacesOf({ beans }: JournalSample): readonly Namespace[] {
   return valueOf(beans)?.namespaces ?? []
 }
 
 function hasNamespace(sample: JournalSample, wanted: Namespace): boolean {
-  return namespacesOf(sample).some(
-    ({ clusterId, namespaceId = wanted.namespaceId }) =>
-      clusterId === wanted.clusterId && namespaceId === (wanted.namespaceId ?? namespaceId),
-  )
+  return namespacesOf(sample).some(one => isSameNamespace(one, wanted))
 }
 
 /** Returns the namespace that a majority of the JournalNodes has, if there is exactly one. */

@@ -97,13 +97,13 @@ export interface NameNodeStatus extends Silence {
   readonly behindTxns: number | null
   /** Null if automatic failover is off, so that there is no controller. */
   readonly controller: ControllerStatus | null
-  /** Whether the other controllers could fence this NameNode. Null if none has reported it. */
+  /** Whether the other controllers could fence this NameNode. Null if no rehearsal is known. */
   readonly fencing: FencingStatus | null
 }
 
 /**
- * Says whether a NameNode could be fenced, according to the controllers' dry runs. First the best
- * result among each controller's fencing methods is taken. `outcome` is the worst of these results,
+ * Says whether a NameNode could be fenced, according to the controllers' dry runs, or else that of
+ * this command. First the best result among each controller's fencing methods is taken. `outcome` is the worst of these results,
  * and `ageMs` is the age of the oldest.
  */
 export interface FencingStatus {
@@ -253,7 +253,9 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
 }
 
 function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
-  const proofs = collectProofs(nameNodes, id)
+  const reported = collectProofs(nameNodes, id)
+  const { tried = [] } = nameNodes.find(node => node.id === id)?.fencing ?? {}
+  const proofs = reported.length > 0 ? reported : tried.map(one => ({ ...one, by: '' }))
   const controllers = [...new Set(proofs.map(({ by }) => by))]
   const best = controllers.flatMap(
     by => pickBestProof(proofs.filter(proof => proof.by === by)) ?? [],

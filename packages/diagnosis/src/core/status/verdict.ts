@@ -175,7 +175,7 @@ function explainNoFailover(view: View, findings: readonly Finding[]): Survival {
   const worst = [...obstacles, ...findings].find(({ gist }) => gist !== undefined)
   if (worst === undefined) return { text: 'No standby can take over' }
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
-  const { failoverRisk } = ruleOf(worst)
+  const failoverRisk = ruleOf(worst).failoverRisk?.(view)
   const text = `${failoverRisk ?? 'No standby can take over'}: ${[...new Set(same)].join(', ')}`
   return { text, allowsTakeover: failoverRisk !== undefined }
 }

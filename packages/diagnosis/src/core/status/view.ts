@@ -4,6 +4,7 @@ import { causeOf, isLate, mayServeOthers, reportOf, valueOf } from './answers.ts
 import { listMembers, withEvidence } from './evidence.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
+import { findForeignNameNodes, listHiddenDaemons } from './identity.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
 import { findDueHandover, takeoverBy, type DueHandover } from './readiness.ts'
 
@@ -66,9 +67,13 @@ export function buildView(answers: NameserviceFacts): View {
     const takeover = takeoverBy(node, cluster)
     return takeover !== undefined && canTakeHandover(takeover)
   }
+  const foreign = findForeignNameNodes(cluster).map(({ node }) => node)
+  const hidden = listHiddenDaemons(cluster).flatMap(({ node }) => node ?? [])
+  const isUnfit = (node: NameNodeFacts): boolean => foreign.includes(node) || hidden.includes(node)
+  const dueHandover = findDueHandover(cluster)
   // A pause counts even if only another controller knows it, because that one keeps the role.
   const candidates = nameNodes
-    .filter(node => takesHandover(node) && ![node, ...active].some(isPaused))
+    .filter(node => takesHandover(node) && ![node, ...active].some(isPaused) && !isUnfit(node))
     .sort((a, b) => obstacleCount(a) - obstacleCount(b))
   const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
   const isJournalLost =
@@ -81,7 +86,7 @@ export function buildView(answers: NameserviceFacts): View {
     candidates,
     wrongAddresses,
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
-    dueHandover: findDueHandover(cluster),
+    dueHandover: dueHandover && isUnfit(dueHandover.to) ? undefined : dueHandover,
     electionState: election,
     isJournalLost,
     isNewWriterRefused,

@@ -1,5 +1,5 @@
 /** Rules that check whether the old active NameNode could be fenced in a failover. */
-import { ageText } from '@baton/runtime'
+import { ageText, shellWord } from '@baton/runtime'
 import { fencesNothing, requiresOperator } from '@baton/zkfc'
 import {
   aboutFencing,
@@ -10,7 +10,9 @@ import {
   valueOf,
   type ReportedProof,
 } from '../answers.ts'
+import { commandToRestart, runsJava } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { CREATE_KEY_FOR_HADOOP } from '../hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../lease-faults.ts'
 import { FENCES_NOTHING } from '../fencing-words.ts'
 import type { View } from '../view.ts'
@@ -20,12 +22,19 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'fencing-would-fail',
     severity: 'error',
-    failoverRisk: 'If it hangs, no standby can take over',
+    // Hadoop's controller has to fence even a NameNode that has exited.
+    failoverRisk: view =>
+      runsJava(view, 'zkfc') ? undefined : 'If it hangs, no standby can take over',
     find: view => view.active.flatMap(node => fencing(view, node).withoutSpare),
   },
   {
     name: 'fencing-of-standby',
-    severity: 'warning',
+    // Hadoop's controller could never take the role back.
+    severity: ({ others }) =>
+      others.some(one => one.fencing.hadoop?.keyFault?.kind === 'unusable') ? 'error' : 'warning',
+    failoverRisk: ({ candidates }) =>
+      candidates.length > 0 ? 'A later failover would fail' : undefined,
+    allowsSwitchover: true,
     isAboutRehearsal: true,
     find: view => {
       const { others, active } = view
@@ -42,7 +51,8 @@ export const FENCING_RULES: readonly Rule[] = [
     severity: 'warning',
     allowsFencing: true,
     isAboutRehearsal: true,
-    find: view => view.nameNodes.flatMap(node => fencing(view, node).withSpare),
+    find: view =>
+      view.nameNodes.flatMap(node => [...fencing(view, node).withSpare, ...doubtKey(view, node)]),
   },
   {
     name: 'fencing-check-refused',
@@ -62,7 +72,7 @@ export const FENCING_RULES: readonly Rule[] = [
     // JournalNodes reject the writes of an old active NameNode that was not fenced. Other shared
     // storage does not, so the problem is more severe there.
     severity: ({ journalNodes }) => (journalNodes === undefined ? 'error' : 'warning'),
-    failoverRisk: 'A failover could damage the file system',
+    failoverRisk: () => 'A failover could damage the file system',
     fencingSummary: FENCES_NOTHING,
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
@@ -208,9 +218,10 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const { id, fencing: asked } = node
   const about = aboutFencing(id)
   const when = view.active.includes(node) ? '' : ' while it is active and has no lease'
+  const forHadoop = adviseForHadoop(view, node)
+  const correct = 'correct this cause, or dfs.ha.fencing.methods (no restart is needed)'
   const remedy =
-    'correct this cause, or dfs.ha.fencing.methods (no restart is needed). Otherwise no standby' +
-    ` takes over from ${id} if it hangs${when}`
+    forHadoop ?? `${correct}. Otherwise no standby takes over from ${id} if it hangs${when}`
   const proofs = collectProofs(view.nameNodes, id)
   const leaseSpare = isCoveredByLease(view, node)
     ? `A failover would still work: the lease of its own controller is enough`
@@ -238,12 +249,37 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
         : {
             ...about,
             why: `${why}. ${spare}`,
-            remedy: isLast
-              ? 'correct this cause, or dfs.ha.fencing.methods (no restart is needed). If the cause is already gone, this warning ends with the next rehearsal, or when you restart that controller'
-              : 'correct this method too, or remove it from dfs.ha.fencing.methods',
+            remedy:
+              forHadoop ??
+              (isLast
+                ? `${correct}. If the cause is already gone, this warning ends with the next rehearsal, or when you restart that controller`
+                : 'correct this method too, or remove it from dfs.ha.fencing.methods'),
           },
     ),
   }
+}
+
+/** Returns the advice on a failing method, if Hadoop's controller would run that method. */
+function adviseForHadoop(
+  view: View,
+  { id, fencing: { hadoop } }: NameNodeFacts,
+): string | undefined {
+  const by = view.nameNodes.find(one => (hadoop ? one.id === hadoop.by : one.id !== id))
+  if (by === undefined || !(hadoop || runsJava(view, 'zkfc', by.host))) return undefined
+  const correct = hadoop?.keyFault
+    ? `create a key with ${CREATE_KEY_FOR_HADOOP}, add FILE.pub to authorized_keys on the hosts of the other NameNodes, and name only FILE in dfs.ha.fencing.ssh.private-key-files`
+    : 'correct this cause, or dfs.ha.fencing.methods'
+  const when = view.active.includes(by) ? `, so restart it once ${by.id} is a standby` : ''
+  return `on ${by.host}: ${correct}. Hadoop's controller reads changed settings only at its start${when}: ${commandToRestart(view, 'zkfc', by.host)}`
+}
+
+/** Reports a key with which Hadoop's `sshfence` can log in only if sshd still accepts SHA-1. */
+function doubtKey(view: View, node: NameNodeFacts): readonly Found[] {
+  const { kind, why = '', path = '' } = node.fencing.hadoop?.keyFault ?? {}
+  if (kind !== 'needsSha1') return []
+  const test = `ssh -o PubkeyAcceptedKeyTypes=ssh-rsa -i ${shellWord(path)} ${node.host} true`
+  const remedy = `${test} shows whether that sshd accepts the key. If not, ${adviseForHadoop(view, node)}`
+  return [{ ...aboutFencing(node.id), why, remedy }]
 }
 
 function describeFault({

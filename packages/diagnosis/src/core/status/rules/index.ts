@@ -5,6 +5,7 @@ import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordinati
 import { DIFFERENCE_RULE } from './differences.ts'
 import { FENCING_RULES } from './fencing.ts'
 import { FOREIGN_ELECTION_RULE } from './foreign-election.ts'
+import { IDENTITY_RULES } from './identity.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
 import { NAME_SERVER_RULE } from './name-servers.ts'
@@ -19,6 +20,7 @@ import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
 export const RULES: readonly Rule[] = [
   ...DANGER_RULES,
+  ...IDENTITY_RULES,
   FOREIGN_ELECTION_RULE,
   ...OUTAGE_RULES,
   ...PAUSE_RULES,

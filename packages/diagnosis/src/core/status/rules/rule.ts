@@ -27,7 +27,7 @@ export interface RuleProperties {
   /** The problem does not block a switchover, because the switchover may end it. */
   readonly allowsSwitchover?: true
   /** The verdict's words in place of "No standby can take over", if some failovers still work. */
-  readonly failoverRisk?: string
+  readonly failoverRisk?: (view: View) => string | undefined
   /** The words of the switchover's check of fencing, in place of "would fail". */
   readonly fencingSummary?: string
   /** Another fencing method would work, so the switchover's check of fencing ignores the problem. */

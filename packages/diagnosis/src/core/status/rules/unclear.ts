@@ -1,5 +1,6 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
+import { needsHost } from '@baton/zkfc'
 import { aboutFencing, causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
 import { adviseStatusOn, firewallOf } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
@@ -98,7 +99,13 @@ export const NOTICE_RULES: readonly Rule[] = [
     severity: 'notice',
     fencingSummary: 'configured, but not tested from here',
     find: view =>
-      view.active.flatMap(({ id, fencing: { mistakes, failures } }) => {
+      view.active.flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
+        if (hadoop && valueOf(failures)?.length === 0 && methods.some(needsHost)) {
+          const why =
+            "Hadoop's controller has its own ssh client, which no rehearsal can try. Only its key files were checked"
+          const remedy = `on the host of ${id}, check that fuser is installed, and that authorized_keys has the key. Only a real failover proves more`
+          return [{ ...aboutFencing(id), why, remedy }]
+        }
         const { nameNodes, adviceOnRights } = view
         const other = [...view.candidates, ...nameNodes].find(node => node.id !== id)
         const isTried = failures.kind === 'answered' || collectProofs(nameNodes, id).length > 0

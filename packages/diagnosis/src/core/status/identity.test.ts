@@ -1,0 +1,215 @@
+import { expect, test } from 'vitest'
+import { listCauses } from '../findings.ts'
+import { NO_ANSWER, REFUSED } from './facts.ts'
+import { buildStatus } from './status.ts'
+
+/* A cluster with Hadoop's own daemons on the hosts h1 to h3, as seen from h2. */
+
+const tell = value => ({ kind: 'answered', value })
+const JAVA = { implementation: 'java', version: '3.4.3' }
+const OURS = { clusterId: 'c', namespaceId: 1, blockPoolId: 'BP-1' }
+const OTHER = { clusterId: 'c', namespaceId: 2, blockPoolId: 'BP-2' }
+const NO_ROUTE = { kind: 'silent', cause: 'unreachable', why: 'its host cannot be reached' }
+const NO_NAME = { ...NO_ROUTE, isUnknownHost: true }
+const CLOSED = { kind: 'silent', cause: 'other', why: 'another program answers there' }
+
+const controller = (n, answer = tell(null)) => ({
+  controller: {
+    address: `h${n}:8019`,
+    answer,
+    ...(answer.kind === 'answered' && { software: JAVA }),
+  },
+})
+const nameNode = (n, more = {}) => ({
+  ...{ id: `nn${n}`, host: `h${n}`, address: `h${n}:8020`, software: JAVA, namespace: OURS },
+  status: tell({ state: n === 1 ? 'active' : 'standby', readyToBecomeActive: true }),
+  ...{ health: tell(''), lastTxid: tell(9), safeMode: tell('') },
+  fencing: { methods: ['shell(off)'], mistakes: [], failures: tell([]) },
+  ...controller(n),
+  ...more,
+})
+const STOPPED = { status: REFUSED, lastTxid: REFUSED, software: undefined, namespace: undefined }
+const journalNode = (n, more = {}) => ({
+  ...{ address: `h${n}:8485`, software: JAVA },
+  answer: tell({ lastTxid: 9, epoch: 2, isBehind: false, namespaces: [OURS], ...more }),
+})
+const withThirdJournalNode = answer => ({
+  journalNodes: [journalNode(1), journalNode(2), { address: 'h3:8485', answer }],
+})
+const hostsWith = ownIp =>
+  [1, 2, 3].map(n => ({
+    names: [`h${n}`],
+    ips: [n === 2 ? ownIp : `10.0.0.${n}`],
+    isLocal: n === 2,
+  }))
+const lock = { namenodeId: 'nn1', session: '0x1', sinceMs: 0, controllerAddress: 'h1:8019' }
+
+function screenOf(changes) {
+  const { verdict, findings } = buildStatus({
+    ...{ nameservice: 'ns', atMs: 0, adviceOnRights: '', misconfigured: '' },
+    ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
+    nameNodes: [nameNode(1), nameNode(2)],
+    election: tell({ isFormatted: true, lock, breadcrumb: 'nn1', pauses: [] }),
+    coordinationServers: [
+      { address: 'h3:2181', answer: tell({ mode: 'standalone', zxid: '0x1' }) },
+    ],
+    journalNodes: [1, 2, 3].map(n => journalNode(n)),
+    hosts: hostsWith('10.0.0.2'),
+    listeners: [],
+    ...changes,
+  })
+  const shown = listCauses(findings).map(({ rule, remedy }) => `${rule}: ${remedy}`)
+  return [verdict.text, ...shown].join('\n')
+}
+
+const standby = more => ({ nameNodes: [nameNode(1), nameNode(2, more)] })
+const active = more => ({ nameNodes: [nameNode(1, more), nameNode(2)] })
+
+test.each([
+  [
+    'a standby of another namespace has no DataNodes',
+    {
+      nameNodes: [1, 2].map(n =>
+        nameNode(
+          n,
+          n === 1
+            ? { dataNodes: { liveCount: 3, heardCount: 3 } }
+            : { namespace: OTHER, dataNodes: { liveCount: 0, heardCount: 0 } },
+        ),
+      ),
+    },
+    /No standby can take over: nn2 has another namespace\nother-namespace: .*safe place.*$/,
+  ],
+  [
+    'the DataNodes have joined the standby of another namespace',
+    {
+      nameNodes: [1, 2].map(n =>
+        nameNode(
+          n,
+          n === 1
+            ? { dataNodes: { liveCount: 0, heardCount: 0, blockCount: 5 } }
+            : { namespace: OTHER, dataNodes: { liveCount: 3, heardCount: 3 } },
+        ),
+      ),
+    },
+    /nn2 has another namespace\nother-namespace: .*$/,
+  ],
+  [
+    'no NameNode is active, and only the second fits the JournalNodes',
+    { nameNodes: [nameNode(1, { status: nameNode(2).status, namespace: OTHER }), nameNode(2)] },
+    /other-namespace: .*once nn2 is active.* on h1: /,
+  ],
+  [
+    'the JournalNodes do not fit the files of the stopped NameNode of this host',
+    {
+      nameNodes: [nameNode(1, STOPPED), nameNode(2, { ...STOPPED, namespace: OURS })],
+      journalNodes: [1, 2, 3].map(n =>
+        journalNode(n, { namespaces: [OTHER], faults: ['otherCluster'] }),
+      ),
+    },
+    /another namespace\nother-namespace: first run baton status on h1.*"Lost journals".*$/,
+  ],
+  [
+    'the own name resolves to loopback',
+    { hosts: hostsWith('127.0.1.1'), listeners: [{ ip: '127.0.1.1', port: 8020 }] },
+    /No standby can take over: h2 resolves to 127.0.1.1\nloopback: map h2 .*\/etc\/hosts.*$/,
+  ],
+  [
+    'the own name resolves to loopback, but the daemons listen on all addresses',
+    { hosts: hostsWith('127.0.1.1'), listeners: [{ ip: '*', port: 8020 }] },
+    /nn2 can take over.*$/,
+  ],
+  [
+    'the id of the other NameNode keeps the daemons from starting',
+    { ownId: 'nn1', ...standby({ ...STOPPED, ...controller(2, REFUSED) }) },
+    /nn2 is down\nid-of-other-host: set dfs.ha.namenode.id to nn2.*$/,
+  ],
+  [
+    'a host without a NameNode has the id of one',
+    { ownId: 'nn1', hosts: [] },
+    /nn2 can take over.*$/,
+  ],
+])('identity replaces its symptoms if %s', (_, changes, screen) => {
+  expect(screenOf(changes)).toMatch(screen)
+})
+
+test.each([
+  [
+    'nothing listens on this host',
+    standby(controller(2, REFUSED)),
+    /nn2 is down\ncontroller-down: on h2: hdfs --daemon start zkfc$/,
+  ],
+  [
+    'this host listens at another address',
+    { ...standby(controller(2, REFUSED)), listeners: [{ ip: '10.9.9.9', port: 8019 }] },
+    /nn2 refuses connections\ncontroller-down: .* only at 10.9.9.9/,
+  ],
+  [
+    'another host refuses',
+    withThirdJournalNode(REFUSED),
+    /if ss -ltn on h3 lists port 8485.*firewall. Otherwise, on h3: hdfs --daemon start journalnode/,
+  ],
+  ['one port has no route', withThirdJournalNode(NO_ROUTE), /a firewall rejects this one[^;]*$/],
+  ['another host is slow', withThirdJournalNode(NO_ANSWER), /run baton status on h3\. If the/],
+  ['a name does not resolve', withThirdJournalNode(NO_NAME), /getent hosts h3/],
+  ['another program answers', withThirdJournalNode(CLOSED), /ss -ltnp on h3.*-journalnode-\*.log/],
+  ['only the web port answers', active({ status: REFUSED }), /do not start it, because it runs/],
+  [
+    'the controller of a silent NameNode keeps the lock',
+    active(STOPPED),
+    /no-active: the controller of nn1 still holds the lock.* baton status on h1/,
+  ],
+])('the advice goes only as far as the evidence if %s', (_, changes, screen) => {
+  expect(screenOf(changes)).toMatch(screen)
+})
+
+const keyFault = { kind: 'unusable', path: '/key', why: 'cannot use /key' }
+const badKey = by => ({
+  fencing: {
+    methods: ['sshfence'],
+    mistakes: [],
+    failures: tell(['bad']),
+    hadoop: { by, keyFault },
+  },
+})
+const unit = (name, isUnused) => ({
+  setup: { units: { zkfc: { name, host: 'h2', state: 'stopped', isUnused } } },
+})
+
+test.each([
+  [
+    'a key of the standby is unusable',
+    active(badKey('nn2')),
+    /No standby can take over: nn1 could not be fenced\n.*ssh-keygen.*start: hdfs --daemon stop zkfc/,
+  ],
+  [
+    'a key of the active NameNode is unusable',
+    standby(badKey('nn1')),
+    /A later failover would fail.*\n.*once nn1 is a standby/,
+  ],
+  [
+    'no NameNode becomes active',
+    active({ status: nameNode(2).status }),
+    /read the end of hadoop-\*-zkfc-\*.log in Hadoop's log folder on h1/,
+  ],
+  [
+    'a daemon of Hadoop 2 is down',
+    {
+      nameNodes: [nameNode(1, { software: { ...JAVA, version: '2.10.2' } }), nameNode(2, STOPPED)],
+    },
+    /on h2: hadoop-daemon.sh start namenode/,
+  ],
+  [
+    "Baton's unit is only installed",
+    { ...standby(controller(2, REFUSED)), ...unit('baton-zkfc', true) },
+    /on h2: hdfs --daemon start zkfc$/,
+  ],
+  [
+    "this host has already changed to Baton's unit",
+    { ...standby(controller(2, REFUSED)), ...unit('baton-zkfc', false) },
+    /on h2: systemctl start baton-zkfc/,
+  ],
+  ['a JournalNode is empty', withThirdJournalNode(tell(null)), /copy the directory of the journal/],
+])("the advice fits Hadoop's daemons if %s", (_, changes, screen) => {
+  expect(screenOf(changes)).toMatch(screen)
+})

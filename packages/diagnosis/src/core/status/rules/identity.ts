@@ -1,0 +1,128 @@
+/** The rules for daemons that are not who the configuration says. They replace their symptoms. */
+import { hostOf, reportOf, valueOf } from '../answers.ts'
+import { adviseStatusOn, scriptTo, startCommandFor } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { describeNamespace, findCopiedId, findForeignNameNodes } from '../identity.ts'
+import {
+  findLoopbackNames,
+  listHiddenDaemons,
+  NAME_NODE_ID_KEY,
+  type ForeignNameNode,
+} from '../identity.ts'
+import { faultsOf, lacksMajority } from '../journal-faults.ts'
+import { podOf } from '../pods.ts'
+import type { View } from '../view.ts'
+import type { Found, Rule } from './rule.ts'
+
+const LOST_JOURNALS = '"Lost journals" in deploy/runbook.md'
+const NEVER_FORMAT =
+  'format a NameNode, or delete its directories: one of them holds the only copy of your file system'
+
+const riskOfFailover = ({ candidates }: View): string | undefined =>
+  candidates.length > 0 ? 'A failover could fail' : undefined
+
+export const IDENTITY_RULES: readonly Rule[] = [
+  {
+    name: 'other-namespace',
+    severity: view => (isJournalForeign(view) && view.active.length === 0 ? 'critical' : 'error'),
+    failoverRisk: riskOfFailover,
+    find: view =>
+      isJournalForeign(view)
+        ? [foreignJournal(view)]
+        : findForeignNameNodes(view).map(found => foreignNameNode(view, found)),
+  },
+  {
+    name: 'id-of-other-host',
+    // The daemons may have got the right id with -D, or may have started before the files changed.
+    severity: ({ nameNodes }) => (nameNodes.some(findWrongRole) ? 'error' : 'warning'),
+    find: view => {
+      const copied = findCopiedId(view)
+      return view.nameNodes.flatMap((node): readonly Found[] => {
+        const role = findWrongRole(node)
+        const gist = role && `the controller on ${node.host} acts for ${role}`
+        if (copied?.about === node.id) return [{ ...copied, ...(gist && { gist }) }]
+        if (gist === undefined) return []
+        const why = `the controller at ${node.controller?.address} should be that of ${node.id}, but says that it acts for ${role}`
+        const remedy = `stop that controller, and run baton check on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
+        return [{ about: node.id, why, remedy, gist }]
+      })
+    },
+  },
+  {
+    name: 'loopback',
+    severity: view => (listHiddenDaemons(view).some(({ node }) => node) ? 'error' : 'warning'),
+    failoverRisk: riskOfFailover,
+    find: view =>
+      findLoopbackNames(view).flatMap(({ name, names, ip, remedy }) => {
+        const hidden = listHiddenDaemons(view).filter(({ address }) =>
+          names.includes(hostOf(address)),
+        )
+        if (hidden.length === 0) return []
+        const what = hidden.map(one => one.what).join(', ')
+        const first = hidden.some(({ node }) => node && view.active.includes(node))
+          ? '. If a NameNode there is active, HDFS is down meanwhile'
+          : ''
+        return {
+          about: name,
+          why: `that name is the loopback address ${ip} on this host, so the other hosts cannot reach ${what}`,
+          remedy: `${remedy}. Then restart these daemons, one at a time${first}`,
+          ...(hidden.some(({ node }) => node) && { gist: `${name} resolves to ${ip}` }),
+        }
+      }),
+  },
+]
+
+/** Returns the id for which a NameNode's controller acts, if that is not the id of the NameNode. */
+function findWrongRole({ id, controller }: NameNodeFacts): string | undefined {
+  const { namenodeId = id } = reportOf(controller) ?? {}
+  return namenodeId === id ? undefined : namenodeId
+}
+
+/** True if the JournalNodes lack a majority because they have a namespace that no NameNode uses. */
+function isJournalForeign({ journalNodes = [], nameNodes }: View): boolean {
+  const isKnown = nameNodes.some(({ namespace }) => namespace)
+  return isKnown && lacksMajority(journalNodes, one => faultsOf(one).includes('otherCluster'))
+}
+
+function foreignJournal(view: View): Found {
+  const { journalNodes = [], nameNodes, active } = view
+  const foreign = journalNodes.filter(one => faultsOf(one).includes('otherCluster'))
+  const held = foreign.flatMap(({ answer }) => valueOf(answer)?.namespaces ?? [])
+  const own = nameNodes.flatMap(({ id, namespace }) =>
+    namespace ? `${id} has ${describeNamespace(namespace)}` : [],
+  )
+  const unknown = active.length === 0 ? nameNodes.find(({ namespace }) => !namespace) : undefined
+  const first = unknown
+    ? `first ${adviseStatusOn(view, unknown.host)}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
+    : ''
+  return {
+    about: 'JournalNodes',
+    why: `${foreign.length} of ${journalNodes.length} have another namespace, with ${[...new Set(held.map(describeNamespace))].join(' or ')}, but ${own.join(', and ')}. They refuse a NameNode that starts or takes over`,
+    remedy: `${first}check that dfs.namenode.shared.edits.dir and dfs.journalnode.edits.dir are those of this cluster. If they are, hdfs namenode -format on some host has replaced the journal: follow ${LOST_JOURNALS}`,
+    never: NEVER_FORMAT,
+    gist: 'the JournalNodes have another namespace',
+  }
+}
+
+/**
+ * A format also replaces the journal, so the NameNode that fits the JournalNodes may be the empty
+ * one. Only the operator knows which files are the real ones, so the advice deletes nothing.
+ */
+function foreignNameNode(view: View, { node, owner }: ForeignNameNode): Found {
+  const { id, host, namespace } = node
+  const ids = [node, owner].map(one => one.namespace && describeNamespace(one.namespace))
+  const stop = view.setup?.units.namenode
+    ? `systemctl stop ${view.setup.units.namenode.name}`
+    : scriptTo(view, 'stop', 'namenode')
+  const replace = podOf(view, host)
+    ? `back up the volume of ${id}, and give its pod an empty one`
+    : `on ${host}: ${namespace?.file ? '' : `${stop}, `}move the contents of dfs.namenode.name.dir to a safe place, run hdfs namenode -bootstrapStandby -nonInteractive, then ${startCommandFor(view, node)}`
+  const once = view.active.includes(owner) ? '' : `once ${owner.id} is active, `
+  return {
+    about: id,
+    why: `it has another namespace than ${owner.id}, as after a format of both. It has ${ids[0]}, and ${owner.id} has ${ids[1]}`,
+    remedy: `check the address of ${id} in the files of this host. If it is right, then ${once}see with hdfs dfs -ls / whether ${owner.id} has your files. If so, ${replace}, and restart the DataNodes. If your files are those of ${id}, follow ${LOST_JOURNALS}`,
+    never: NEVER_FORMAT,
+    gist: `${id} has another namespace`,
+  }
+}
