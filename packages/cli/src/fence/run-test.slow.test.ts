@@ -1,7 +1,10 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { execa } from 'execa'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'baton-fence-test-'))
@@ -78,4 +81,26 @@ test.each([
   ['--really names no NameNode', ['--really'], {}, 2, 'needs the id'],
 ])('baton fence test says so if %s', async (_name, args, changes, rc, text) => {
   expect(await fenceTest(args, changes)).toEqual({ rc, text: expect.stringContaining(text) })
+})
+
+test.each([
+  ['a key that it cannot read fails', 'pkcs8', 1, /FAILED.*cannot use[^]*ssh-keygen -t ecdsa/],
+  ['a usable key is no proof', 'sec1', 3, /Only a real failover proves/],
+])("beside Hadoop's controller, %s", async (_name, type, rc, text) => {
+  const listen = 'net.createServer().listen(0, function () { console.log(this.address().port) })'
+  const controller = execa(process.execPath, ['-e', listen, 'DFSZKFailoverController'], {
+    reject: false,
+    env: { FORCE_COLOR: '0' },
+  })
+  onTestFinished(() => void controller.kill())
+  const [port] = await once(controller.stdout, 'data')
+  const key = join(directory, type)
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  writeFileSync(key, privateKey.export({ type, format: 'pem' }), { mode: 0o600 })
+  const changes = {
+    [METHODS]: 'sshfence',
+    'dfs.ha.fencing.ssh.private-key-files': key,
+    'dfs.ha.zkfc.port': String(port).trim(),
+  }
+  expect(await fenceTest([], changes)).toEqual({ rc, text: expect.stringMatching(text) })
 })
