@@ -5,7 +5,7 @@ import { needsHost, type HaServiceTarget, type MethodRehearsal } from '@baton/zk
 import type { FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
-import { judgeForHadoop, readHadoopKeyFault } from './hadoop-fencing.ts'
+import { hasFuser, judgeForHadoop, readHadoopKeyFault } from './hadoop-fencing.ts'
 
 /** The time limit of a rehearsal (a dry run of the fencing methods), including an ssh login. */
 const WITHIN_MS = 5_000
@@ -72,7 +72,10 @@ export class FencingRehearsal {
     const methods = this.#fencer?.methodNames ?? []
     const usesKey = hadoopBeside !== undefined && methods.some(needsHost)
     const keyFault = usesKey ? await this.#keyFault() : undefined
-    const hadoop = hadoopBeside !== undefined && { hadoop: { by: hadoopBeside, keyFault } }
+    const lacksFuser = usesKey && !(await hasFuser(this.#options.runtime.disk))
+    const hadoop = hadoopBeside !== undefined && {
+      hadoop: { by: hadoopBeside, keyFault, lacksFuser },
+    }
     const known = { mistakes: this.#mistakes, methods, ...hadoop }
     if (!this.#options.isOurs && this.#whyNever === undefined) {
       const why = 'they can be tested only from the host of another NameNode'

@@ -38,6 +38,14 @@ export async function readHadoopKeyFault(
   return Number(/^OpenSSH_(\d+\.\d)/.exec(stderr)?.[1]) <= LAST_WITH_SHA1 ? undefined : fault
 }
 
+/** Looks in the usual PATH of an ssh login, to which Hadoop adds `/sbin` and `/usr/sbin`. */
+export async function hasFuser(disk: Runtime['disk']): Promise<boolean> {
+  const folders = ['/usr/local/bin', '/usr/bin', '/bin', '/sbin', '/usr/sbin']
+  const found = await Promise.allSettled(folders.map(folder => disk.stat(`${folder}/fuser`)))
+  // A folder that this user may not search could have the program.
+  return found.some(one => one.status === 'rejected' || one.value !== undefined)
+}
+
 /** Says what a rehearsal with the system's ssh shows for Hadoop's controller. It is never a proof. */
 export function judgeForHadoop<T extends Pick<MethodRehearsal, 'method' | 'outcome' | 'text'>>(
   tried: T,

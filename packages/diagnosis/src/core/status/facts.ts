@@ -254,7 +254,12 @@ export interface FencingFacts {
   /** The result of each method in the rehearsal from this host. */
   readonly tried?: readonly (MethodRehearsal & { readonly ageMs: number })[]
   /** Present if Hadoop's controller on this host, beside the NameNode `by`, would run the methods. */
-  readonly hadoop?: { readonly by: string; readonly keyFault: HadoopKeyFault | undefined }
+  readonly hadoop?: {
+    readonly by: string
+    readonly keyFault: HadoopKeyFault | undefined
+    /** True if the methods include `sshfence`, and this host lacks the program `fuser`. */
+    readonly lacksFuser: boolean
+  }
 }
 
 export interface ElectionFacts {

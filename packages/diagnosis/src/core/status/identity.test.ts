@@ -163,6 +163,7 @@ test.each([
   expect(screenOf(changes)).toMatch(screen)
 })
 
+const BY_SSH = { methods: ['sshfence'], mistakes: [], failures: tell([]) }
 const keyFault = { kind: 'unusable', path: '/key', why: 'cannot use /key' }
 const badKey = by => ({
   fencing: {
@@ -208,6 +209,32 @@ test.each([
     "this host has already changed to Baton's unit",
     { ...standby(controller(2, REFUSED)), ...unit('baton-zkfc', false) },
     /on h2: systemctl start baton-zkfc/,
+  ],
+  [
+    'the host of the active NameNode is lost',
+    {
+      nameNodes: [
+        nameNode(1, {
+          ...STOPPED,
+          status: NO_ANSWER,
+          ...controller(1, NO_ANSWER),
+          fencing: BY_SSH,
+        }),
+        nameNode(2),
+      ],
+      journalNodes: [{ address: 'h1:8485', answer: NO_ANSWER }, journalNode(2), journalNode(3)],
+    },
+    /\nhost-silent: waiting does not help if h1 is down.*make sure that nn1 is off/,
+  ],
+  [
+    'the active NameNode has exited, and nobody takes over',
+    { ...active(STOPPED), election: tell({ isFormatted: true, breadcrumb: 'nn1', pauses: [] }) },
+    /\nno-active: Hadoop's controller must fence nn1 .*zkfc-\*.log .* on h2/,
+  ],
+  [
+    'this host has no fuser',
+    active({ fencing: { ...BY_SSH, hadoop: { by: 'nn2', lacksFuser: true } } }),
+    /install the package psmisc/,
   ],
   ['a JournalNode is empty', withThirdJournalNode(tell(null)), /copy the directory of the journal/],
 ])("the advice fits Hadoop's daemons if %s", (_, changes, screen) => {

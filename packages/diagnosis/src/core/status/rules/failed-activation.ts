@@ -1,8 +1,8 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
-import { FAILURE_ADVICE } from '@baton/zkfc'
+import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
-import { commandOn, firewallOf } from '../commands.ts'
+import { commandForLog, commandOn, firewallOf, runsJava } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { runsInPods } from '../pods.ts'
 import type { View } from '../view.ts'
@@ -59,6 +59,23 @@ function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
   const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with baton retry`
   if (answersItsController(old)) return recover
   return `${recover}. If that host is gone for good, ${adviseDeletion(view, node, [])}`
+}
+
+/**
+ * Returns the advice while Hadoop's controller of `next` has to fence a silent NameNode. That
+ * controller does not report a failed fence, and has no lease for a host that is lost.
+ */
+export function adviseOnHadoopFence(view: View, next: NameNodeFacts): string | undefined {
+  const old = view.nameNodes.find(({ id }) => id === view.electionState?.breadcrumb)
+  if (old?.status.kind !== 'silent' || !runsJava(view, 'zkfc', next.host)) return undefined
+  const { id, host, status, fencing } = old
+  const must = `Hadoop's controller must fence ${id} before ${next.id} takes over`
+  const isOnlySsh = fencing.methods.length > 0 && fencing.methods.every(needsHost)
+  const first =
+    isOnlySsh && status.evidence?.isHostUp === false
+      ? `waiting does not help if ${host} is down: ${must}, and sshfence needs that host`
+      : `${must}. If nothing has changed in a minute, the log says why: ${commandForLog(view, 'zkfc', [next.host])}`
+  return `${first}. The outage also ends when ${id} answers again. If it cannot come back, ${adviseDeletion(view, next, [])}`
 }
 
 function adviseOnOldAddress(view: View, { node, failure }: Failing): string {

@@ -52,7 +52,11 @@ export const FENCING_RULES: readonly Rule[] = [
     allowsFencing: true,
     isAboutRehearsal: true,
     find: view =>
-      view.nameNodes.flatMap(node => [...fencing(view, node).withSpare, ...doubtKey(view, node)]),
+      view.nameNodes.flatMap(node => [
+        ...fencing(view, node).withSpare,
+        ...doubtKey(view, node),
+        ...missFuser(node),
+      ]),
   },
   {
     name: 'fencing-check-refused',
@@ -280,6 +284,13 @@ function doubtKey(view: View, node: NameNodeFacts): readonly Found[] {
   const test = `ssh -o PubkeyAcceptedKeyTypes=ssh-rsa -i ${shellWord(path)} ${node.host} true`
   const remedy = `${test} shows whether that sshd accepts the key. If not, ${adviseForHadoop(view, node)}`
   return [{ ...aboutFencing(node.id), why, remedy }]
+}
+
+function missFuser({ fencing: { hadoop } }: NameNodeFacts): readonly Found[] {
+  if (!hadoop?.lacksFuser) return []
+  const why = "this host has no fuser, which Hadoop's sshfence runs on the host that it fences"
+  const remedy = 'install the package psmisc on the hosts of all NameNodes'
+  return [{ ...aboutFencing(hadoop.by), why, remedy }]
 }
 
 function describeFault({

@@ -21,7 +21,12 @@ import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import { listAnswers, type View } from '../view.ts'
-import { adviseOnFailure, failuresIn, type Failing } from './failed-activation.ts'
+import {
+  adviseOnFailure,
+  adviseOnHadoopFence,
+  failuresIn,
+  type Failing,
+} from './failed-activation.ts'
 import { adviseOnObserver } from './observers.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import type { Finding, Found, Rule } from './rule.ts'
@@ -353,6 +358,8 @@ function hangs(view: View, node: NameNodeFacts): Found {
   // Without the kill, a NameNode that answers its health checks is never replaced.
   const report = reportOf(node.controller)
   const staysForGood = report?.silence?.isKillOff && (report.health.leftMs ?? null) === null
+  const isHostLost = node.controller?.answer.kind === 'silent'
+  const afterFence = candidate && isHostLost ? adviseOnHadoopFence(view, candidate) : undefined
   const isWitnessed = isRejecting || report !== undefined
   const why = `it has the active role but does not answer, so clients ${isWitnessed ? 'cannot' : 'may be unable to'} write: ${seen}`
   const otherwise = isWitnessed
@@ -364,7 +371,8 @@ function hangs(view: View, node: NameNodeFacts): Found {
         `no other NameNode can take over, so ${adviseOnSilence(view, node)}`)
       : staysForGood
         ? `${adviseOnSilence(view, node)}. Then ${candidate.id} takes over`
-        : `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}${otherwise}`
+        : (afterFence ??
+          `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}${otherwise}`)
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
@@ -430,14 +438,17 @@ function adviseOnOutage(view: View): string | undefined {
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return undefined
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
+  // The lock of a controller that runs does not expire.
+  const isHeld = owner?.status.kind === 'silent' && owner.controller?.answer.kind === 'answered'
+  const afterFence = candidate && !isHeld ? adviseOnHadoopFence(view, candidate) : undefined
+  if (afterFence !== undefined) return afterFence
   if (owner?.status.kind === 'answered') {
     return `${owner.id} holds the lock and takes over: ${log(owner)}`
   }
   if (candidate === undefined) return adviseOnObserver(view)
   if (election === undefined) return adviseManualFailover(view, candidate)
   if (owner === undefined) return log(candidate)
-  // The lock of a controller that runs does not expire.
-  if (owner.controller?.answer.kind === 'answered') {
+  if (isHeld) {
     return `the controller of ${owner.id} still holds the lock, and releases it if ${owner.id} has failed. Check again in a few seconds. If nothing has changed, ${adviseStatusOn(view, owner.host)}, because ${owner.id} may be silent only for this host`
   }
   return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`
