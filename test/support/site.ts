@@ -41,6 +41,7 @@ export function sampleProperties(file: string): Map<string, string> {
 }
 
 const LOG4J = `log4j.rootLogger=INFO,c
+log4j.logger.http.requests=WARN
 log4j.appender.c=org.apache.log4j.ConsoleAppender
 log4j.appender.c.target=System.err
 log4j.appender.c.layout=org.apache.log4j.PatternLayout

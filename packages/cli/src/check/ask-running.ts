@@ -8,6 +8,7 @@ import { formatAddress, parentDirectory, type Address, type Runtime } from '@bat
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { read } from '../shared/io/readable-files.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
 import { resolveHosts } from './resolve-hosts.ts'
@@ -56,6 +57,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
     ...clocks,
     nameservices: znodes?.nameservices,
     namedNodes: znodes?.namedNodes ?? [],
+    log4j: await read(`${site.directory}/log4j.properties`),
   }
 }
 

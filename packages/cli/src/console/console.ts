@@ -11,6 +11,7 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
+import type { NameserviceWatch } from '@baton/diagnosis/status'
 import { queryStatuses, withWatches } from '../status/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
 import { HistoryReader } from './history-reader.ts'
@@ -80,7 +81,7 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     runtime: { ...runtime, logger: cliLogger(io.stderr) },
     hostName: io.process.host,
   })
-  return withWatches(io, conf, nameservice, async watches => {
+  const serveWatches = async (watches: readonly NameserviceWatch[]): Promise<number> => {
     const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
     const feed = new ConsoleFeed(runtime.clock, {
       poll: () => queryStatuses(watches, { isPatient: false, mayDump: false }),
@@ -98,5 +99,6 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     } finally {
       history.close()
     }
-  })
+  }
+  return withWatches(io, conf, nameservice, serveWatches, { reusesBeans: true })
 }

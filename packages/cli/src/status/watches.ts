@@ -34,6 +34,7 @@ export async function withWatches<T>(
   conf: Configuration,
   named: string | undefined,
   task: (watches: readonly NameserviceWatch[]) => Promise<T>,
+  { reusesBeans = false } = {},
 ): Promise<T> {
   const patient = await io.runtime()
   const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
@@ -45,7 +46,7 @@ export async function withWatches<T>(
   const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
   const watches = await Promise.all(
     selectNameservices(conf, named).map(nameservice =>
-      NameserviceWatch.create({ ...common, ...here, nameservice, ticketsUntilMs }),
+      NameserviceWatch.create({ ...common, ...here, nameservice, ticketsUntilMs, reusesBeans }),
     ),
   )
   try {

@@ -155,6 +155,7 @@ export type CheckRuleName =
   | 'open-to-others'
   | 'other-nameservices'
   | 'other-namespace'
+  | 'request-log'
   | 'perhaps-refused'
   | 'port-twice'
   | 'quorum-of-others'

@@ -1,5 +1,5 @@
 /** Queries a NameNode through HAServiceProtocol and its web port. */
-import type { Checkpoint } from '@baton/hadoop'
+import type { Checkpoint, WebAccess } from '@baton/hadoop'
 import {
   askServiceStatus,
   COMMON_KEYS,
@@ -17,7 +17,7 @@ import {
   RemoteException,
   revealBlocksFromFuture,
 } from '@baton/hadoop'
-import type { Clock, HttpAccess } from '@baton/runtime'
+import type { Clock } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
@@ -29,7 +29,7 @@ import type { LastAnswers } from './last-answers.ts'
 export interface NameNodeTools {
   readonly client: IpcClient
   readonly clock: Clock
-  readonly web: HttpAccess
+  readonly web: WebAccess
   readonly lastAnswers: LastAnswers
 }
 

@@ -14,6 +14,7 @@ import {
   misspeltNameService,
   openWebClientTls,
   QJournalProtocol,
+  RecentBeans,
   type Configuration,
   type LogIn,
 } from '@baton/hadoop'
@@ -61,6 +62,7 @@ import { lastActiveReader } from './last-active.ts'
 import { readListeners } from './local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
 import { needsObserver, RemoteStalls } from './remote-stalls.ts'
+import { reuseInConsole } from './reused-beans.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
@@ -94,6 +96,8 @@ export interface NameserviceWatchOptions {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
+  /** Makes polls reuse answers of the NameNodes' web ports. Only for a program that acts on none. */
+  readonly reusesBeans?: boolean
   /** Returns the command that starts a NameNode. The default is Hadoop's own script. */
   readonly startCommand?: ((namenodeId: string) => string) | undefined
 }
@@ -117,6 +121,9 @@ interface Part {
 export class NameserviceWatch {
   readonly #options: NameserviceWatchOptions
   readonly #tools: NameNodeTools
+  /** Like `#tools`, but for the readings that every poll repeats. */
+  readonly #pollTools: NameNodeTools
+  readonly #recent: RecentBeans | undefined
   readonly #control: ControlClient
   readonly #parts: readonly Part[]
   readonly #stalls = new Map<string, RemoteStalls>()
@@ -148,8 +155,11 @@ export class NameserviceWatch {
     })
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
     this.#tools = { client, clock: runtime.clock, web, lastAnswers: new LastAnswers(runtime.clock) }
+    const recent = options.reusesBeans ? new RecentBeans(runtime.clock, reuseInConsole) : undefined
+    this.#recent = recent
+    this.#pollTools = { ...this.#tools, web: { ...web, recent } }
     const targets = parts.map(({ target }) => target)
-    this.#askDataNodes = dataNodeReader(this.#tools, targets, runtime.clock)
+    this.#askDataNodes = dataNodeReader(this.#pollTools, targets, runtime.clock)
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     this.#namespaces = parts.map(
       ({ target, isLocal }) =>
@@ -397,6 +407,7 @@ export class NameserviceWatch {
       Promise.all(this.#parts.map((part, at) => this.#askNameNode(part, at))),
       this.#askDataNodes(),
     ])
+    this.#recent?.follow(answers.map(({ status }) => valueOf(status)))
     const first = answers.map((node, at) => ({ ...node, dataNodes: contacts[at] }))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const settled = active.length < 2 ? first : await this.#askActiveAgain(first, active)
@@ -430,10 +441,10 @@ export class NameserviceWatch {
           found.some(one => valueOf(one.safeMode))
         const [rehearsal, pendingReportCount, missingBlockCount, checkpoint] = await Promise.all([
           lastAnswers.orLast(`fencing of ${node.id}`, asked, () => true),
-          isCounted ? askPendingReportCount(this.#tools, target) : undefined,
+          isCounted ? askPendingReportCount(this.#pollTools, target) : undefined,
           isWitness ? askMissingBlockCount(this.#tools, target) : undefined,
           isActive(node) && !isBusy(node) && node.lastTxid.kind === 'answered'
-            ? askCheckpoint(this.#tools, target)
+            ? askCheckpoint(this.#pollTools, target)
             : undefined,
         ])
         return { ...node, pendingReportCount, missingBlockCount, checkpoint, fencing: rehearsal }
@@ -445,7 +456,7 @@ export class NameserviceWatch {
     const { lastAnswers } = this.#tools
     const id = target.ref.namenodeId
     const [own, controller] = await Promise.all([
-      askNameNode(this.#tools, target),
+      askNameNode(this.#pollTools, target),
       this.#coordination &&
         lastAnswers.orLast(
           `controller of ${id}`,

@@ -18,6 +18,10 @@ export interface BeanQuery {
 export interface WebAccess extends HttpAccess {
   /** Is called after every request to `/jmx`, with the URL of the web port. */
   readonly onRead?: (url: string, failure: JmxFailure | undefined) => void
+  /** Answers in place of the server where it can: see `RecentBeans`. */
+  readonly recent?:
+    | { read(url: string, query: BeanQuery, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> }
+    | undefined
 }
 
 export interface WebEndpoint {
@@ -58,9 +62,12 @@ export async function readBean(
   query: BeanQuery,
   withinMs: number,
 ): Promise<BeanAnswer> {
-  const answer = await request(web, query, withinMs)
-  web.access.onRead?.(web.url, answer.failure)
-  return answer
+  const ask = async (): Promise<BeanAnswer> => {
+    const answer = await request(web, query, withinMs)
+    web.access.onRead?.(web.url, answer.failure)
+    return answer
+  }
+  return web.access.recent?.read(web.url, query, ask) ?? ask()
 }
 
 async function request(

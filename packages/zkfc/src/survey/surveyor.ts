@@ -24,7 +24,7 @@ import {
   SAFE_MODE,
   unlessOfPeer,
 } from '@baton/hadoop'
-import type { IpcClient, WebAccess } from '@baton/hadoop'
+import type { IpcClient, RecentBeans, WebAccess } from '@baton/hadoop'
 import { fail, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
@@ -37,7 +37,7 @@ import { QUERY_MS, takeoverOf } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
-import { fetchServingFacts } from './serving-facts.ts'
+import { confirmServingFacts, fetchServingFacts } from './serving-facts.ts'
 
 interface Limits {
   readonly limitMs: number
@@ -61,6 +61,7 @@ export interface Sources extends Targets {
   readonly runtime: Pick<Runtime, 'clock' | 'network'>
   readonly ipc: IpcClient
   readonly access: WebAccess
+  readonly recent: RecentBeans
   readonly journal: SurveyedQuorum | undefined
   readonly parentPath: string
   readonly checkpointPeriodMs: number
@@ -185,13 +186,12 @@ async function fetchEditLog(s: Sources): Promise<Facts['editLog']> {
 function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
   const sourceOf = (target: HaServiceTarget) => ({
     id: target.ref.namenodeId,
-    web: webOf(s, target),
+    web: { access: { ...s.access, recent: s.recent }, url: target.web },
     fetchStatus: () => fetchStatus(s, target, QUERY_MS),
   })
-  return fetchServingFacts(
-    sourceOf(s.local),
-    s.others.map(sourceOf),
-    readStaleIntervalMs(s.local.conf),
+  const staleIntervalMs = readStaleIntervalMs(s.local.conf)
+  return confirmServingFacts(s.recent, () =>
+    fetchServingFacts(sourceOf(s.local), s.others.map(sourceOf), staleIntervalMs),
   )
 }
 

@@ -98,4 +98,6 @@ export interface Running {
   /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */
   readonly nameservices: readonly string[] | undefined
   readonly namedNodes: readonly NamedNode[]
+  /** The text of `log4j.properties` beside the site files, or '' if it cannot be read. */
+  readonly log4j: string
 }

@@ -14,6 +14,7 @@ import { findUnusableJournalNodes } from '../status/unusable-members.ts'
 import type { Running, Server } from './facts.ts'
 import type { Finding, Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
+import { findRequestLog } from './request-log.ts'
 import { findOddLines } from './host-spellings.ts'
 import { formatValuesByHost } from './difference-rules.ts'
 
@@ -248,6 +249,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       })
     },
   },
+  { name: 'request-log', severity: 'notice', find: findRequestLog },
   {
     name: 'other-nameservices',
     severity: 'notice',
