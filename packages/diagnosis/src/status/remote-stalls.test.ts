@@ -103,8 +103,6 @@ test.each([
   ],
   ['namespaceLock', 'the queue at the lock never shrinks', rpc(1), CONSTANT_QUEUE],
   ['none', 'the queue shrinks only between the samples', rpc(1), MOVING_QUEUE],
-  ['none', 'a controller gets the lock', rpc(1), CONSTANT_QUEUE, { countLockGrants: clock.now }],
-  ['namespaceLock', 'a controller waits too', rpc(1), CONSTANT_QUEUE, { countLockGrants: () => 7 }],
   ['editLogSync', 'an edit stays unsynced', rpc(1), unsynced('true')],
   ['none', 'the NameNode does not sync every edit', rpc(1), unsynced('false')],
 ])('the stall after 15 s is "%s" if %s', async (cause, _, ...world) => {

@@ -1,6 +1,6 @@
 /** Finds stalls through a NameNode's ports, where no controller of Baton reports them. */
-import { STALL_SAMPLE_MS, StallObserver } from '@baton/hadoop'
-import type { ServiceReport, StallObserverOptions } from '@baton/hadoop'
+import { isSuspicious, NameNodeSampler, STALL_SAMPLE_MS } from '@baton/hadoop'
+import type { ServiceReport, SamplerOptions } from '@baton/hadoop'
 import type { ControllerReport } from '@baton/zkfc'
 import { sleep, type Clock } from '@baton/runtime'
 
@@ -20,13 +20,13 @@ export function needsObserver({ service, lease, transition }: ControllerReport):
   return service === undefined && !lease?.isFrozen && !transition
 }
 
-export interface RemoteStallsOptions extends StallObserverOptions {
+export interface RemoteStallsOptions extends SamplerOptions {
   /** Is asked before each sample but the first. If it says no, the sampling ends. */
   readonly mayObserve?: () => Promise<boolean>
 }
 
 export class RemoteStalls {
-  readonly #observer: StallObserver
+  readonly #sampler: NameNodeSampler
   readonly #clock: Clock
   readonly #mayObserve: RemoteStallsOptions['mayObserve']
   readonly #closed = new AbortController()
@@ -36,7 +36,7 @@ export class RemoteStalls {
 
   constructor(options: RemoteStallsOptions) {
     this.#mayObserve = options.mayObserve
-    this.#observer = new StallObserver(options)
+    this.#sampler = new NameNodeSampler(options)
     this.#clock = options.runtime.clock
   }
 
@@ -44,35 +44,38 @@ export class RemoteStalls {
   async ask(isActive: boolean, isPatient: boolean): Promise<ServiceReport> {
     this.#asked = { atMs: this.#clock.now(), isActive }
     if (this.#first === undefined) {
-      this.#first = this.#observer.sample(isActive)
+      this.#first = this.#sampler.observe({ isActive, isThorough: true })
       this.#settled = new Promise(resolve => void this.#follow(resolve))
     }
     if (isPatient) await (isActive ? this.#settled : this.#first)
-    return this.#observer.report
+    return this.#sampler.report
   }
 
   close(): void {
     // The NameNode may be frozen by now, and an ordinary close would then stay unread.
-    if (this.#mayObserve) this.#observer.suspend()
+    if (this.#mayObserve) this.#sampler.suspend()
     this.#closed.abort()
-    this.#observer.close()
+    this.#sampler.close()
   }
 
   async #follow(onSettled: () => void): Promise<void> {
-    const [observer, clock, { signal }] = [this.#observer, this.#clock, this.#closed]
+    const [sampler, clock, { signal }] = [this.#sampler, this.#clock, this.#closed]
     await this.#first
     const beganMs = clock.now()
     let next = sleep(clock, SECOND_SAMPLE_MS, signal)
-    while (clock.now() - this.#asked.atMs < UNASKED_MS_MAX) {
+    for (let isSettled = false; clock.now() - this.#asked.atMs < UNASKED_MS_MAX;) {
+      const [{ evidence, report }, nowMs] = [sampler, clock.now()]
       const isOver =
-        clock.now() - beganMs > (observer.hasSeenLife ? VERDICT_MS_MAX : SILENCE_MS_MAX)
-      if (isOver || observer.report.stall !== null || !observer.isSuspicious(beganMs)) onSettled()
+        nowMs - beganMs > (evidence.aliveAtMs === undefined ? SILENCE_MS_MAX : VERDICT_MS_MAX)
+      isSettled ||=
+        isOver || report.stall !== null || !isSuspicious(evidence, { nowMs, byMs: beganMs })
+      if (isSettled) onSettled()
       await next
       if ((await this.#mayObserve?.()) === false || signal.aborted) break
       next = sleep(clock, STALL_SAMPLE_MS, signal)
-      await observer.sample(this.#asked.isActive)
+      await sampler.observe({ isActive: this.#asked.isActive, isThorough: !isSettled })
     }
-    observer.suspend()
+    sampler.suspend()
     this.#first = undefined
     onSettled()
   }

@@ -168,8 +168,8 @@ test.each([
   ['has a constant queue at its lock, and no NNTop', () => ({ waitingCount: 9 })],
   ['always has an edit on its way', s => ({ txid: s + 1, confirmedTxid: s })],
   ['has made one collection of 7 s', s => ({ pausedMs: 1000 * Math.max(0, s - 5) })],
-])('a NameNode that %s does not stall, whatever its cached metrics say', (_, read) => {
-  expect(judge({ metrics: { queueLength: 1000, busyCount: 10 } }, read)).toBeUndefined()
+])('a NameNode that %s does not stall', (_, read) => {
+  expect(judge({}, read)).toBeUndefined()
 })
 
 test.each([

@@ -118,13 +118,8 @@ const CAUSES = {
       'if the holder of the lock waits for a script, a disk or another service, repair that. Once the lock is free, search the log of the NameNode for "lock held" to see the whole call. A switchover needs the lock too',
   },
   unknown: {
-    find: ({ call, metrics }) => {
-      const busy = metrics?.busyCount ? `${metrics.busyCount} busy handlers and ` : ''
-      const queue = call?.isRejected
-        ? '; it rejects calls as too busy'
-        : metrics?.queueLength && `; its last metrics show ${busy}a queue of ${metrics.queueLength}`
-      return `the cause is unknown${queue || ''}`
-    },
+    find: ({ call }) =>
+      `the cause is unknown${call?.isRejected ? '; it rejects calls as too busy' : ''}`,
     advice:
       'if the handlers wait for a script, a disk or another service, repair that. Otherwise read the log of the NameNode, and check the processors, memory and disks of its host',
   },

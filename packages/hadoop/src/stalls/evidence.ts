@@ -1,13 +1,15 @@
 /*
  * What is known about a NameNode that may stall, and how each reading changes it. Any part may be
  * missing. Times are those of the observer's monotonic clock. Hadoop caches its metrics for a period
- * that the site chooses, so no verdict rests on them alone: only `metrics` is cached.
+ * that the site chooses, so no evidence comes from them.
  */
 import type { Threads } from './threads.ts'
 
 export interface Evidence {
   /** When the JVM last showed that it runs. A stopped process or a lost host is no stall. */
   readonly aliveAtMs?: number
+  /** True if the last readings were slow, which hints at garbage collection, and calls are not prompt. */
+  readonly isWebSlow?: boolean
   /** Present while a call at the clients' port waits, or is rejected as too busy. */
   readonly call?: { readonly sinceMs: number; readonly isRejected: boolean } | undefined
   /** Present while threads wait for the namespace lock, and nothing shows that it changes hands. */
@@ -28,7 +30,6 @@ export interface Evidence {
   readonly rises?: readonly Rise[] | undefined
   /** Present while FairCallQueue keeps some users waiting, although it may serve our call at once. */
   readonly fairQueue?: FairQueueWait | undefined
-  readonly metrics?: { readonly queueLength: number; readonly busyCount: number } | undefined
   readonly threads?: Threads | undefined
   readonly dumpedAtMs?: number
   readonly stuckAtDumpCount?: number | undefined

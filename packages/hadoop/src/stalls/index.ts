@@ -1,4 +1,7 @@
 export * from './causes.ts'
 export type { ResourceUse } from './evidence.ts'
+export { isSuspicious, type ServiceReport } from './explanation.ts'
+export { deadlockIn } from './java-threads.ts'
 export * from './jvm-counters.ts'
-export * from './stall-observer.ts'
+export * from './name-node-sampler.ts'
+export type * from './sample.ts'

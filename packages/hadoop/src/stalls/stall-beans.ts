@@ -12,7 +12,7 @@ import {
 } from '../web/name-node-beans.ts'
 import { WAITING_COUNT } from '../web/held-lock.ts'
 import { STALL_MS } from './evidence.ts'
-import type { Evidence, FairQueueReading, NamespaceReading, ResourceUse, Rise } from './evidence.ts'
+import type { FairQueueReading, NamespaceReading, ResourceUse, Rise } from './evidence.ts'
 
 /** A request keeps a thread of the web server even after its timeout, so the timeout is long. */
 const READ_MS = 60_000
@@ -130,13 +130,12 @@ export async function fetchResourceUse(web: WebEndpoint): Promise<ResourceUse | 
   return nanos === undefined || nanos < 0 ? undefined : { cpuMs: nanos / 1e6 }
 }
 
-export async function fetchRpcMetrics(
+/** Hadoop caches this number for a period that the site chooses. */
+export async function fetchQueueLength(
   web: WebEndpoint,
   port: number,
-  withinMs = READ_MS,
-): Promise<NonNullable<Evidence['metrics']>> {
+  withinMs: number,
+): Promise<number> {
   const name = `Hadoop:service=NameNode,name=RpcActivityForPort${port}`
-  const { bean = {} } = await readBean(web, { name }, withinMs)
-  const { CallQueueLength = 0, NumInProcessHandler = 0 } = bean
-  return { queueLength: Number(CallQueueLength), busyCount: Number(NumInProcessHandler) }
+  return (await fetchNumber(web, { name, attribute: 'CallQueueLength' }, withinMs)) ?? 0
 }

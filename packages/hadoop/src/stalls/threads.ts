@@ -1,4 +1,5 @@
 /** Finds out from a thread dump what the handlers of a NameNode's client port wait for. */
+import { isHandler, parseThreads, type JavaThread } from './java-threads.ts'
 
 export type Activity = 'lock' | 'logging' | 'groups' | 'editLog' | 'idle' | 'other'
 
@@ -26,8 +27,7 @@ export interface Doing {
 
 type Group = Doing & { readonly count: number }
 
-interface JavaThread {
-  readonly text: string
+interface Stack extends JavaThread {
   /** The methods on the stack, the innermost first. `/stacks` shows only 20. */
   readonly frames: readonly string[]
 }
@@ -57,28 +57,28 @@ const FRAME = /^\s+(?:at )?(?:[^\s(]*\/)?([a-zA-Z][\w$.<>]+)\(/gm
 
 /** Reads a dump in the format of `jstack` or of `/stacks`. Returns undefined if it has no handlers. */
 export function readThreads(dump: string, port: number): Threads | undefined {
-  const threads = dump.split(/\n(?="|Thread \d+ \()/).map(text => ({
-    text,
-    frames: Array.from(text.matchAll(FRAME), ([, frame = '']) => frame),
+  const threads = parseThreads(dump).map(thread => ({
+    ...thread,
+    frames: Array.from(thread.text.matchAll(FRAME), ([, frame = '']) => frame),
   }))
-  const name = new RegExp(`^.*IPC Server handler \\d+ on (default port )?${port}(" |\\):)`)
-  const handlers = threads.filter(({ text }) => name.test(text))
+  const handlers = threads.filter(one => isHandler(one) && one.name.endsWith(` ${port}`))
   if (handlers.length === 0) return undefined
-  const owners = indexOwners(threads)
-  const doing = (thread: JavaThread): Doing => {
-    const [own, blocker] = [describe(thread), findBlocker(thread, owners)]
+  // A search for the owner of each waiter's monitor would hold up the controller.
+  const owners = new Map(threads.flatMap(thread => thread.holds.map(key => [key, thread] as const)))
+  const doing = (thread: Stack): Doing => {
+    const [own, blocker] = [describe(thread), owners.get(thread.waitsFor ?? '')]
     const origin = blocker ? describe(blocker) : own
     const activity = own.activity === 'other' ? origin.activity : own.activity
     return { ...origin, activity, operation: own.operation }
   }
-  const findBusy = (some: readonly JavaThread[]): readonly Doing[] =>
+  const findBusy = (some: readonly Stack[]): readonly Doing[] =>
     some.map(doing).filter(({ activity }) => activity !== 'idle' && activity !== 'lock')
   // No dump names the holder of this lock, unless it halts the JVM to search the whole heap.
   const possible = threads.filter(({ frames }) => !frames.some(frame => OUTSIDE_LOCK.test(frame)))
   const holders = group(findBusy(possible.filter(thread => operationOf(thread) !== undefined)))
   // A deep stack hides its operation, so any busy handler may hold the lock.
   const [holder] = holders.length > 0 ? holders : group(findBusy(possible.filter(isHandler)))
-  const syncer = threads.find(({ text }) => /^.*FSEditLogAsync/.test(text))
+  const syncer = threads.find(({ name }) => name.includes('FSEditLogAsync'))
   return {
     handlerCount: handlers.length,
     waiterCount: handlers.filter(thread => doing(thread).activity === 'lock').length,
@@ -88,7 +88,6 @@ export function readThreads(dump: string, port: number): Threads | undefined {
   }
 }
 
-const isHandler = ({ text }: JavaThread): boolean => /^.*IPC Server handler/.test(text)
 const isForeign = (frame: string): boolean => !PLATFORM.test(frame) && !HADOOP.test(frame)
 
 /** Groups threads that do the same thing, the largest group first. */
@@ -102,7 +101,7 @@ function group(doings: readonly Doing[]): readonly Group[] {
   return [...groups.values()].sort((a, b) => b.count - a.count)
 }
 
-function describe(thread: JavaThread): Doing {
+function describe(thread: Stack): Doing {
   const { text, frames } = thread
   const [found] = frames.flatMap(frame => ACTIVITIES.filter(([, sign]) => sign.test(frame)))
   // The method that Hadoop has called names a plug-in better than the libraries that it uses.
@@ -126,27 +125,7 @@ function describe(thread: JavaThread): Doing {
   }
 }
 
-/** Returns the owner of the monitor that a thread waits for. */
-function findBlocker(
-  thread: JavaThread,
-  owners: ReadonlyMap<string, JavaThread>,
-): JavaThread | undefined {
-  const [, key] = /(?:Blocked by|waiting to lock) (\d+|<\w+>)/.exec(thread.text) ?? []
-  return key === undefined ? undefined : owners.get(key)
-}
-
-/** Lists the threads by id and by monitor. A search for each waiter would hold up the controller. */
-function indexOwners(threads: readonly JavaThread[]): ReadonlyMap<string, JavaThread> {
-  const owners = new Map<string, JavaThread>()
-  for (const thread of threads) {
-    for (const [, key = ''] of thread.text.matchAll(/(?:^Thread|- locked) (\d+|<\w+>)/g)) {
-      if (!thread.text.includes(`- waiting on ${key}`)) owners.set(key, thread)
-    }
-  }
-  return owners
-}
-
-function operationOf({ frames }: JavaThread): string | undefined {
+function operationOf({ frames }: Stack): string | undefined {
   const outermost = frames.findLast(frame => UNDER_LOCK.test(frame))
   // Its recursion hides the outer frames.
   if (outermost?.includes('ContentSummary')) return 'getContentSummary'

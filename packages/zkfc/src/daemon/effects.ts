@@ -20,7 +20,8 @@ const CARRY_OUT: Carriers = {
   getStatus: (p, e) => p.nameNode.askStatus(e.id),
   checkHealth: (p, e) => p.nameNode.checkHealth(e.id),
   closeHealth: p => p.nameNode.closeHealth(),
-  askNamespace: (p, e) => p.nameNode.askNamespace(e.id),
+  askNamespace: (p, e) =>
+    void p.sampler.awaitLock().then(() => p.owner.step({ kind: 'namespaceAnswered', id: e.id })),
   checkWebPort: (p, e) => void p.process.checkWebPort(e.id),
   sampleProcess: (p, e) => void p.process.sample(e),
   killProcess: (p, e) => p.process.end(e.identity),
@@ -52,8 +53,8 @@ const CARRY_OUT: Carriers = {
   askEpochs: (p, e) => p.lease?.own.askEpochs(e.id),
   sampleEdits: p => void p.lease?.own.sampleEdits(),
   checkFreeze: (p, e) => {
-    // The check would take the observer's unread call for a client's.
-    p.stalls?.observer.suspend()
+    // The check would take the sampler's unread call for a client's.
+    p.sampler.suspend()
     void p.lease?.own.checkFreeze(e)
   },
   recordLease: (p, e) => p.lease?.own.record(e.record),

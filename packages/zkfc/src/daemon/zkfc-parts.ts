@@ -1,5 +1,5 @@
 import type { SessionCredentials } from '@baton/client'
-import { IpcClient, RecentBeans, type serviceAuthorization } from '@baton/hadoop'
+import { IpcClient, NameNodeSampler, RecentBeans, type serviceAuthorization } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService, WebAccess } from '@baton/hadoop'
 import type { Address, NetworkError, Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -21,7 +21,7 @@ import { HaServiceClient } from '../name-node/ha-service-client.ts'
 import { createLease } from '../lease/lease.ts'
 import type { JournalQuorum } from '../lease/journal-quorum.ts'
 import { LeaseZnode } from '../lease/lease-znode.ts'
-import { NameNodeProcess } from '../process/name-node-process.ts'
+import { NameNodeProcess, type ReadJvmCounters } from '../process/name-node-process.ts'
 import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
@@ -33,7 +33,7 @@ import { QUERY_MS } from '../core/survey/facts.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { SessionKey, SessionStore } from '../storage/session-store.ts'
 import type { Targets } from '../config/ha-service-target.ts'
-import { StallWatch, type ReadJvmCounters } from '../stalls/stall-watch.ts'
+import { StallWatch } from '../stalls/stall-watch.ts'
 import { WebPort } from '../web/web-port.ts'
 import { ZkSessionIo } from '../zookeeper/zk-session-io.ts'
 import { ZkfcRpcServer } from '../control/zkfc-rpc-server.ts'
@@ -203,41 +203,30 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     blockingDisks: () => findBlockingDisks(runtime, config),
   }
   const survey = (wanted: Wanted): Promise<Facts> => fetchFacts(sources, wanted)
+  const { readJvmCounters } = options
+  const sampler = new NameNodeSampler({
+    runtime,
+    ipc,
+    target: targets.local,
+    web: nameNodePort,
+    mayDump: config.threadDumpBytesMax > 0 && config.threadDumpTimeoutMs > 0,
+    isLocal: true,
+  })
   const process = new NameNodeProcess({
     runtime,
     config,
     localProcesses,
+    readJvmCounters,
     nameNode,
+    sampler,
     survey,
     events,
     step,
     ports: rpcPorts(targets.local),
     web: nameNodePort,
-    onDump: text => stalls?.observer.takeDump(text),
   })
-  const { readJvmCounters } = options
-  // The process is unknown after a reconnect, until the NameNode answers a health check again.
-  let jvm = process.identity
-  const stalls: StallWatch | undefined =
-    readJvmCounters &&
-    new StallWatch({
-      runtime,
-      ipc,
-      events,
-      core: owner.core,
-      target: targets.local,
-      web: nameNodePort,
-      mayDump: config.threadDumpBytesMax > 0 && config.threadDumpTimeoutMs > 0,
-      readCounters: async () => {
-        jvm = process.identity ?? jvm
-        return jvm && readJvmCounters(jvm)
-      },
-      findStuckHandlers: async nowMs => jvm && localProcesses.findStuckHandlers?.(jvm, nowMs),
-      readResources: async () => jvm && localProcesses.readResources?.(jvm),
-      countLockGrants: () => nameNode.lockGrantCount,
-      isWorkMeasured: () => owner.core.health.leftMsAt(runtime.clock.now()) !== null,
-      runDump: dump => (jvm ? process.runUncounted(jvm, dump) : dump()),
-    })
+  const stalls =
+    readJvmCounters && new StallWatch({ runtime, events, sampler, process, core: owner.core })
 
   // Fencing. The controller's lease is used only if JournalNodes hold the shared edits.
   const lease =
@@ -299,7 +288,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
     freezeProblem: () => process.freezeProblem,
     lacksAttachSocket: () => process.lacksAttachSocket,
-    service: () => stalls?.observer.report,
+    service: () => stalls && sampler.report,
     activeAtMs: () => heartbeat.activeAtMs,
   })
   const awaitingTakeover: ((takeover: TakeoverVerdict) => void)[] = []
@@ -357,6 +346,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     protections,
+    sampler,
     stalls,
     survey,
     awaitingTakeover,

@@ -92,12 +92,3 @@ test('the next transition ends the repetitions of a step-down', () => {
   client.openForActive(3, 1000)
   expect(signals[1].aborted).toBe(true)
 })
-
-test('a failed request for the namespace lock is an answer, but does not show that the lock is free', async () => {
-  const answers = [Promise.resolve({}), Promise.reject(new IpcError('reset', ADDRESS, ''))]
-  const ids = []
-  const client = new HaServiceClient({ call: () => answers.shift() }, {}, ({ id }) => ids.push(id))
-  for (const id of [1, 2]) client.askNamespace(id)
-  await new Promise(setImmediate)
-  expect([ids, client.lockGrantCount]).toEqual([[1, 2], 1])
-})

@@ -3,13 +3,11 @@ import {
   IpcError,
   isLoopbackOrAny,
   isTooBusy,
-  NamenodeProtocol,
   RemoteException,
-  unlessOfPeer,
 } from '@baton/hadoop'
 import type { CallOptions, IpcClient, IpcConnection } from '@baton/hadoop'
 import type { Address, Network } from '@baton/runtime'
-import type { Called, CallOutcome, ProgressInput, HealthInput } from '../core/inputs-and-effects.ts'
+import type { Called, CallOutcome, HealthInput } from '../core/inputs-and-effects.ts'
 
 const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedException'
 
@@ -24,20 +22,18 @@ export class HaServiceClient {
   readonly #ipc: IpcClient
   readonly #address: Address
   readonly #healthAddress: Address
-  readonly #step: (input: HealthInput | ProgressInput | Called) => void
+  readonly #step: (input: HealthInput | Called) => void
   #health: IpcConnection | undefined
   #connecting: AbortController | undefined
   #active: IpcConnection | undefined
   #opening: AbortController | undefined
   /** Ends the repetitions of a rejected step-down, which must not overtake the next transition. */
   #steppingDown: AbortController | undefined
-  /** How many requests of `askNamespace` have got the namespace lock. */
-  lockGrantCount = 0
 
   constructor(
     ipc: IpcClient,
     addresses: { readonly address: Address; readonly healthAddress: Address },
-    step: (input: HealthInput | ProgressInput | Called) => void,
+    step: (input: HealthInput | Called) => void,
   ) {
     this.#ipc = ipc
     this.#address = addresses.address
@@ -103,18 +99,6 @@ export class HaServiceClient {
       () => this.#step({ kind: 'healthReplied', id }),
       (error: unknown) => this.#onHealthCallFailed(id, error),
     )
-  }
-
-  /**
-   * Checks that the namespace lock is free. `versionRequest` takes that lock and writes nothing to
-   * the audit log. It goes to the same port as transitions, not to the lifeline port. An error
-   * counts as an answer, unless it is a rejection for overload.
-   */
-  askNamespace(id: number): void {
-    void this.#ipc
-      .call(this.#address, NamenodeProtocol.versionRequest, {}, NO_TIMEOUT)
-      .then(() => (this.lockGrantCount += 1), unlessOfPeer)
-      .then(() => this.#step({ kind: 'namespaceAnswered', id }))
   }
 
   #onHealthCallFailed(id: number, error: unknown): void {

@@ -3,7 +3,7 @@ import { open, readFile } from 'node:fs/promises'
 import { parseJvmCounters } from '@baton/hadoop'
 import type { Admit } from '@baton/runtime'
 import { ifReadable } from '../process/proc-files.ts'
-import type { ReadJvmCounters } from '../stalls/stall-watch.ts'
+import type { ReadJvmCounters } from '../process/name-node-process.ts'
 
 /** The file has 32 or 64 KiB, most of it unused. */
 const BYTES_MAX = 65_536

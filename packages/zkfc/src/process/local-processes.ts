@@ -1,5 +1,4 @@
-import type { ResourceUse } from '@baton/hadoop'
-import type { CallPorts } from '@baton/hadoop'
+import type { CallPorts, ProcessSample, ResourceUse } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
@@ -17,7 +16,7 @@ import {
 } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessSampler } from './process-sampler.ts'
-import type { DumpJavaThreads, JavaDump, ProcessSample } from './process-sampler.ts'
+import type { DumpJavaThreads, JavaDump } from './process-sampler.ts'
 import { StopCheck, threadStateNow } from './stop-check.ts'
 import {
   countJournalConnections,
@@ -104,9 +103,11 @@ export interface LocalProcesses {
    * undefined if the process has exited or cannot be inspected, and never rejects. The method is
    * absent where processes cannot be sampled at all.
    */
-  sample?(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined>
-  /** Returns since when each RPC handler has slept that is in the middle of a call. It never rejects. */
-  findStuckHandlers?(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]>
+  sample?(
+    identity: ProcessIdentity,
+    withHandlers: boolean,
+    nowMs: number,
+  ): Promise<ProcessSample | undefined>
   /** Reads the process's use of processors and swap space. It never rejects. */
   readResources?(identity: ProcessIdentity): Promise<ResourceUse | undefined>
   /**
@@ -223,12 +224,12 @@ export class ProcessScan implements LocalProcesses {
     return sockets.every(({ inode }) => inodes.includes(inode)) ? 'gone' : 'alive'
   }
 
-  sample(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined> {
-    return this.#sampler.sample(identity, withHandlers)
-  }
-
-  findStuckHandlers(identity: ProcessIdentity, nowMs: number): Promise<readonly number[]> {
-    return this.#sampler.findStuckHandlers(identity, nowMs)
+  sample(
+    identity: ProcessIdentity,
+    withHandlers: boolean,
+    nowMs: number,
+  ): Promise<ProcessSample | undefined> {
+    return this.#sampler.sample(identity, withHandlers, nowMs)
   }
 
   readResources(identity: ProcessIdentity): Promise<ResourceUse | undefined> {

@@ -92,45 +92,18 @@ test('no warning is logged if the NameNode exits while the controller searches f
   expect(warnings).toEqual([])
 })
 
-test('a slow thread dump is not repeated meanwhile, is recorded, and counts in the next sample', async () => {
-  const [answers, samples, events] = [[], [], []]
-  const after = (_, run) => (setImmediate(run), () => {})
+test('each attach to the JVM is recorded, also if it gives no dump', async () => {
+  const [events, dumps] = [[], [{ text: '' }, { problem: 'it did not answer' }]]
   const process = new NameNodeProcess({
-    runtime: { clock: { after } },
-    localProcesses: {
-      sample: () => Promise.resolve({}),
-      dumpThreads: () => new Promise(resolve => answers.push(resolve)),
-    },
-    events: { send: event => events.push(event) },
-    step: ({ sample }) => samples.push(sample),
+    runtime: { clock: {} },
+    localProcesses: { dumpThreads: async () => dumps.shift() },
+    sampler: { sample: async host => void (await host.attach()) },
+    events: { send: ({ text, isAttach }) => events.push([text.split(': ')[1], isAttach]) },
+    step() {},
   })
-  await process.sample({ withThreads: true })
-  await process.sample({ withThreads: true })
-  for (const answer of answers) answer({ text: '' })
-  await process.sample({})
-  await process.sample({})
-  expect(samples.map(one => one.deadlock)).toEqual([undefined, undefined, [], undefined])
-  expect(events).toMatchObject([{ isAttach: true }])
-})
-
-test('the samples leave out the CPU time of a dump for a stall, but no other work', async () => {
-  let [cpuMs, nowMs] = [0, 0]
-  const seen = []
-  const process = new NameNodeProcess({
-    runtime: { clock: { now: () => nowMs } },
-    localProcesses: { sample: async () => ({ cpuMs }) },
-    step: ({ sample }) => seen.push(sample.cpuMs),
-  })
-  const use = (ms, tookMs = 0) => {
-    nowMs += tookMs
-    cpuMs += ms
-    return process.sample({})
-  }
-  await use(100)
-  await process.runUncounted({}, () => use(1500))
-  await use(100)
-  await process.runUncounted({}, () => use(9000))
-  await process.runUncounted({}, () => use(1900, 3000))
-  await process.runUncounted({}, () => use(110, 2000))
-  expect(seen).toEqual([100, 100, 200, 9200, 11_100, 11_210])
+  for (let count = 0; count < 3; count++) await process.sample({ identity: { pid: 7 } })
+  expect(events).toEqual([
+    ['it shows no deadlock', true],
+    ['it did not answer', true],
+  ])
 })

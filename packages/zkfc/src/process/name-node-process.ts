@@ -1,5 +1,6 @@
-import { fetchProgress, fetchThreadDump, sampleTxid, type WebEndpoint } from '@baton/hadoop'
-import { within, type Runtime } from '@baton/runtime'
+import { deadlockIn, fetchProgress, fetchThreadDump, sampleTxid } from '@baton/hadoop'
+import type { JvmCounters, NameNodeHost, NameNodeSampler, WebEndpoint } from '@baton/hadoop'
+import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import {
@@ -10,10 +11,11 @@ import {
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from './freeze-problems.ts'
-import { deadlockIn } from './java-deadlock.ts'
 import type { HaServiceClient } from '../name-node/ha-service-client.ts'
 import type { Inspection, LocalProcesses } from './local-processes.ts'
 import { SuccessorCheck } from './successor-check.ts'
+
+export type ReadJvmCounters = (identity: ProcessIdentity) => Promise<JvmCounters | undefined>
 
 export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -29,8 +31,8 @@ export interface NameNodeProcessOptions {
   >
   readonly events: Pick<EventSender, 'send'>
   readonly step: (input: InputBody) => void
-  /** Gets each dump that was taken in search of a deadlock. */
-  readonly onDump?: (text: string) => void
+  readonly sampler: Pick<NameNodeSampler, 'sample'>
+  readonly readJvmCounters: ReadJvmCounters | undefined
 }
 
 /**
@@ -38,12 +40,8 @@ export interface NameNodeProcessOptions {
  * search reads all open files of this user's processes.
  */
 const RECHECK_MS = 30_000
-/** A sample waits this long for a successor or a dump. More would leave a gap in the proof of a hang. */
-const SAMPLE_LIMIT_MS = 1000
-/** A dump that takes more time or CPU time may have met the NameNode's own work, so it counts. */
-const DUMP_MS_MAX = 2000
-/** This share of a CPU counts even during a dump, so that a barely busy NameNode stays busy. */
-const COUNTED_SHARE = 0.1
+/** A sample waits this long for a successor. More would leave a gap in the proof of a hang. */
+const SUCCESSOR_LIMIT_MS = 1000
 
 /** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
@@ -60,12 +58,7 @@ export class NameNodeProcess {
   #connectionCount = 0
   #checkAtMs = -Infinity
   #lastWarning = ''
-  #isDumping = false
-  /** The result of a thread dump until a sample reports it. A large JVM needs seconds for a dump. */
-  #deadlock: readonly string[] | undefined
-  /** The CPU time of the dumps that have explained stalls, and the total before a running one. */
-  #dumpsCpuMs = 0
-  #beforeDump: { readonly atMs: number; readonly cpuMs: number } | undefined
+  #watched: { readonly key: string; readonly host: NameNodeHost } | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
 
@@ -82,8 +75,9 @@ export class NameNodeProcess {
     return this.#freezeProblem
   }
 
-  get identity(): ProcessIdentity | undefined {
-    return this.#identity
+  /** The process that was found last. After a reconnect, the NameNode may not answer for long. */
+  get host(): NameNodeHost | undefined {
+    return this.#watched?.host
   }
 
   get lacksAttachSocket(): boolean {
@@ -98,7 +92,6 @@ export class NameNodeProcess {
     this.#connectionCount += 1
     this.#inspection = undefined
     this.#identity = undefined
-    this.#deadlock = undefined
     this.#checkAtMs = this.#socketCheckAtMs = -Infinity
   }
 
@@ -124,9 +117,10 @@ export class NameNodeProcess {
   }
 
   async #accept({ identity, problem }: Inspection): Promise<void> {
-    const { runtime, localProcesses, config } = this.#options
+    const { runtime, config } = this.#options
     this.#freezeProblem = problem
     this.#identity = identity
+    const host = identity && this.#watch(identity)
     if (problem !== undefined) {
       this.#checkAtMs = runtime.clock.now() + RECHECK_MS
       if (config.leaseMs === 0 && config.hungLimitMs === 0) return
@@ -136,7 +130,7 @@ export class NameNodeProcess {
       )
     }
     if (identity === undefined) return
-    if ((await localProcesses.sample?.(identity, false)) !== undefined) return
+    if ((await host?.readProcess(false)) !== undefined) return
     this.#warn(
       `cannot watch the NameNode's process: the statistics in /proc/${identity.pid} are not ` +
         `readable. If the NameNode hangs or is busy for ${config.healthTimeoutMs} ms, it is fenced`,
@@ -181,64 +175,40 @@ export class NameNodeProcess {
   }
 
   async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
-    const { id, identity, isThorough, withThreads, withHandlers, withTxid } = effect
-    const { runtime, localProcesses, web, step } = this.#options
-    const checked = isThorough ? this.#successors.run(SAMPLE_LIMIT_MS) : undefined
-    const sample = await localProcesses.sample?.(identity, withHandlers)
-    if (sample === undefined) return step({ kind: 'processSampled', id })
-    const cpuMs = sample.cpuMs - this.#uncountedMs(sample.cpuMs)
-    const [ofWeb] = await Promise.all([
-      withTxid && (sample.isStopped ? { isWebSilent: false } : sampleTxid(web)),
-      withThreads && !sample.isStopped
-        ? within(runtime.clock, SAMPLE_LIMIT_MS, this.#findDeadlock(identity))
-        : undefined,
-    ])
-    const deadlock = this.#deadlock
-    this.#deadlock = undefined
-    const more = { cpuMs, ...ofWeb, ...(deadlock && { deadlock }) }
+    const { sampler, step } = this.#options
+    const checked = effect.isThorough ? this.#successors.run(SUCCESSOR_LIMIT_MS) : undefined
+    const sample = await sampler.sample(this.#watch(effect.identity), effect)
+    if (sample === undefined) return step({ kind: 'processSampled', id: effect.id })
     await checked
     const facts = this.#successors.take()
-    step({ kind: 'processSampled', id, sample: { ...sample, ...more }, ...(facts && { facts }) })
+    step({ kind: 'processSampled', id: effect.id, sample, ...(facts && { facts }) })
   }
 
-  /** Keeps the CPU time of `dump` out of the samples, where it would pass for work and earn patience. */
-  async runUncounted(identity: ProcessIdentity, dump: () => Promise<void>): Promise<void> {
-    const read = async (): Promise<number | undefined> =>
-      (await this.#options.localProcesses.sample?.(identity, false))?.cpuMs
-    this.#beforeDump = {
-      cpuMs: (await read()) ?? Infinity,
-      atMs: this.#options.runtime.clock.now(),
+  /** Returns the same object as long as the process and the health connection are the same. */
+  #watch(identity: ProcessIdentity): NameNodeHost {
+    const { runtime, localProcesses, readJvmCounters } = this.#options
+    const key = `${identity.pid} ${identity.startTicks} ${this.#connectionCount}`
+    if (this.#watched?.key === key) return this.#watched.host
+    const host: NameNodeHost = {
+      readProcess: async withHandlers =>
+        localProcesses.sample?.(identity, withHandlers, runtime.clock.now()),
+      readCounters: async () => readJvmCounters?.(identity),
+      readResources: async () => localProcesses.readResources?.(identity),
+      attach: () => this.#attach(identity),
     }
-    try {
-      await dump()
-    } finally {
-      this.#dumpsCpuMs = this.#uncountedMs((await read()) ?? 0)
-      this.#beforeDump = undefined
-    }
+    this.#watched = { key, host }
+    return host
   }
 
-  #uncountedMs(cpuMs: number): number {
-    if (this.#beforeDump === undefined) return this.#dumpsCpuMs
-    const tookMs = this.#options.runtime.clock.now() - this.#beforeDump.atMs
-    const costMs = Math.max(0, Math.round(cpuMs - this.#beforeDump.cpuMs - tookMs * COUNTED_SHARE))
-    return this.#dumpsCpuMs + (Math.max(tookMs, costMs) > DUMP_MS_MAX ? 0 : costMs)
-  }
-
-  /** Takes a thread dump, and records the attach. Each dump halts all threads, so none may pile up. */
-  async #findDeadlock(identity: ProcessIdentity): Promise<void> {
+  async #attach(identity: ProcessIdentity): Promise<string | undefined> {
     const { localProcesses, events } = this.#options
-    if (this.#isDumping) return
-    this.#isDumping = true
     const dump = await localProcesses.dumpThreads?.(identity)
-    this.#isDumping = false
-    if (dump === undefined) return
-    const deadlock = 'text' in dump ? deadlockIn(dump.text) : undefined
-    const result =
-      'problem' in dump ? dump.problem : `it shows ${deadlock?.length ? 'a' : 'no'} deadlock`
+    if (dump === undefined) return undefined
+    const found = 'text' in dump && deadlockIn(dump.text).length > 0 ? 'a' : 'no'
+    const result = 'problem' in dump ? dump.problem : `it shows ${found} deadlock`
     const text = `asked its NameNode's JVM for a thread dump, because requests were stuck: ${result}`
     events.send({ kind: 'decision', text, isAttach: true })
-    this.#deadlock = deadlock
-    if ('text' in dump) this.#options.onDump?.(dump.text)
+    return 'text' in dump ? dump.text : undefined
   }
 
   /**

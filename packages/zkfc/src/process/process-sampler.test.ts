@@ -6,8 +6,9 @@ const IDENTITY = {
   ...{ pid: 9, startTicks: '77', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },
   ports: [8020],
 }
-const stat = (state: string, name = 'java (x)'): string =>
-  `9 (${name}) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
+const status = (state, name) => `Name:\t${name}\nState:\t${state}\nvoluntary_ctxt_switches:\t55\n`
+const stat = (state: string): string =>
+  `9 (java (x)) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
 
 /**
  * Fake /proc files for a NameNode that has two storage directories on two disks, and its log file
@@ -16,9 +17,8 @@ const stat = (state: string, name = 'java (x)'): string =>
 const FILES: Record<string, string> = {
   '/proc/9/stat': stat('S'),
   '/proc/9/io': 'rchar: 7\nwchar: 8\nread_bytes: 4096\nwrite_bytes: 8192\n',
-  '/proc/9/task/9/stat': stat('S'),
-  '/proc/9/task/10/stat': stat('D', 'FSEditLogAsync'),
-  '/proc/9/task/10/status': 'voluntary_ctxt_switches:\t55\nnonvoluntary_ctxt_switches:\t3\n',
+  '/proc/9/task/9/status': status('S', 'main'),
+  '/proc/9/task/10/status': status('D', 'FSEditLogAsync'),
   '/proc/9/fd/3': '/data/1/in_use.lock',
   '/proc/9/fd/4': '/data/2/in_use.lock',
   '/proc/9/fd/5': '/var/log/namenode.log',
@@ -67,6 +67,7 @@ test('a sample of the NameNode process has its CPU time, its disk waits and the 
     readBytes: 4096,
     diskWaits: ['10/55'],
     requestDiskWaits: [],
+    stuckSinceMs: [],
     disks: [
       { name: '8:16', finishedCount: 124, waitingCount: 7 },
       { name: '8:32', finishedCount: 1, waitingCount: 0 },
@@ -80,15 +81,15 @@ test.each([
 ])(
   'a NameNode thread that waits for a disk counts as a sign of a hang only if it serves clients: %s',
   async (name, waits) => {
-    const { sampler } = world({ '/proc/9/task/10/stat': stat('D', name) })
+    const { sampler } = world({ '/proc/9/task/10/status': status('D', name) })
     expect((await sampler.sample(IDENTITY, true)).diskWaits).toEqual(waits)
   },
 )
 
 test('a routine sample reads few files, and no sample reads many without a pause, however many threads there are', async () => {
   const handlers = Array.from({ length: 2000 }, (_, at) => [
-    `/proc/9/task/${100 + at}/stat`,
-    stat('S', 'IPC Server hand'),
+    `/proc/9/task/${100 + at}/status`,
+    status('S', 'IPC Server hand'),
   ])
   const { sampler, turns } = world(Object.fromEntries(handlers))
   await sampler.sample(IDENTITY, true)
@@ -96,12 +97,21 @@ test('a routine sample reads few files, and no sample reads many without a pause
   expect(turns.filter(readCount => readCount > 100)).toEqual([])
   turns.splice(0, Infinity, 0)
   expect((await sampler.sample(IDENTITY, false)).diskWaits).toEqual(['10/55'])
-  expect(turns).toEqual([5])
+  expect(turns).toEqual([24])
+})
+
+test.each([
+  ['IPC Server hand', [0]],
+  ['java', []],
+])('a thread named %s that sleeps for 2 s is stuck since %j', async (name, since) => {
+  const { sampler } = world({ '/proc/9/task/11/status': status('S', name) })
+  const stuckAt = async nowMs => (await sampler.sample(IDENTITY, false, nowMs)).stuckSinceMs
+  expect([await stuckAt(0), await stuckAt(1000), await stuckAt(2000)]).toEqual([[], [], since])
 })
 
 test('only sleeping RPC handlers count as waiting handlers', async () => {
   const waitsOf = async (state, name) => {
-    const { sampler } = world({ '/proc/9/task/10/stat': stat(state, name) })
+    const { sampler } = world({ '/proc/9/task/10/status': status(state, name) })
     return (await sampler.sample(IDENTITY, true)).handlerWaits
   }
   expect(await waitsOf('S', 'IPC Server hand')).toEqual(['10/55'])

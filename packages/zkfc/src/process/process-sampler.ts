@@ -1,13 +1,8 @@
-import type { ResourceUse } from '@baton/hadoop'
+import type { ProcessSample, ResourceUse } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import type { NameNodeSample } from '../core/name-node/hang-verdict.ts'
 import { ifReadable, ifThere, numberAfter, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
-import { HandlerScan } from './stuck-handlers.ts'
 import { ThreadWaits, type Wait } from './thread-waits.ts'
-
-/** One sample of the NameNode's process, read from /proc. */
-export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid' | 'deadlock'>
 
 /** A thread dump in the format of `jstack`, or why a JVM that was asked gave none. */
 export type JavaDump = { readonly text: string } | { readonly problem: string }
@@ -40,7 +35,6 @@ export class ProcessSampler {
   readonly #proc: ProcReader
   readonly #dumpJavaThreads: DumpJavaThreads
   #known: Known | undefined
-  #handlers: { readonly startTicks: string; readonly scan: HandlerScan } | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
@@ -48,20 +42,12 @@ export class ProcessSampler {
   }
 
   /** Implements `LocalProcesses.sample`. */
-  sample(identity: ProcessIdentity, withHandlers: boolean): Promise<ProcessSample | undefined> {
-    return ifReadable(() => this.#sample(identity, withHandlers))
-  }
-
-  /** Implements `LocalProcesses.findStuckHandlers`. */
-  async findStuckHandlers(
-    { pid, startTicks }: ProcessIdentity,
+  sample(
+    identity: ProcessIdentity,
+    withHandlers: boolean,
     nowMs: number,
-  ): Promise<readonly number[]> {
-    if (this.#handlers?.startTicks !== startTicks) {
-      this.#handlers = { startTicks, scan: new HandlerScan(this.#proc, pid) }
-    }
-    const { scan } = this.#handlers
-    return (await ifReadable(() => scan.scan(nowMs))) ?? []
+  ): Promise<ProcessSample | undefined> {
+    return ifReadable(() => this.#sample(identity, withHandlers, nowMs))
   }
 
   /** Implements `LocalProcesses.readResources`. */
@@ -100,6 +86,7 @@ export class ProcessSampler {
   async #sample(
     identity: ProcessIdentity,
     withHandlers: boolean,
+    nowMs: number,
   ): Promise<ProcessSample | undefined> {
     const { pid, startTicks } = identity
     const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
@@ -110,7 +97,9 @@ export class ProcessSampler {
     }
     const { disks, threads } = this.#known
     const counts = disks.size === 0 ? '' : this.#proc.readNow('/proc/diskstats')
-    const waits = await threads.read(withHandlers)
+    const seen = await threads.read(withHandlers, nowMs)
+    // The few handlers of a routine sample prove no hang.
+    const waits = withHandlers ? seen : seen.filter(({ role }) => role === 'editLog')
     const namesOf = (holds: (wait: Wait) => boolean): readonly string[] =>
       waits.filter(holds).map(({ name }) => name)
     return {
@@ -118,8 +107,9 @@ export class ProcessSampler {
       cpuMs: stat.cpuTicks * TICK_MS,
       readBytes: numberAfter('read_bytes', this.#proc.readNow(`/proc/${pid}/io`)),
       diskWaits: namesOf(({ isDisk }) => isDisk),
-      requestDiskWaits: namesOf(({ isDisk, isRequest }) => isDisk && isRequest),
+      requestDiskWaits: namesOf(({ isDisk, role }) => isDisk && role !== 'editLog'),
       ...(withHandlers && { handlerWaits: namesOf(({ isDisk }) => !isDisk) }),
+      stuckSinceMs: seen.flatMap(({ isStuck, sinceMs }) => (isStuck ? sinceMs : [])),
       disks: [...disks].flatMap(name => diskIn(counts, name)),
     }
   }

@@ -1,24 +1,25 @@
-import { ifThere, numberAfter, parseStat } from './proc-files.ts'
-import type { ProcReader } from './proc-files.ts'
+import { ifThere, type ProcReader } from './proc-files.ts'
 
 /*
- * These patterns recognize the threads that write edits and serve RPCs, by the shortened thread
- * name in `/proc/PID/task/TID/stat`. Some builds of Java 8 name every thread `java`, so that name
- * counts too. Other threads are ignored. A thread that writes metrics, for example, can wait for a
- * disk without delaying any client.
+ * These patterns recognize the threads that write edits and serve RPCs, by the 15 characters of their
+ * names that the kernel keeps. Other threads are ignored. A thread that writes metrics, for example,
+ * can wait for a disk without delaying any client.
  */
 const ROLES = [
-  ['editLog', /^\d+ \(FSEditLog/],
-  ['handler', /^\d+ \((IPC Server hand|IPC Ser\S*\.\.|java\))/],
-  // An RPC server's listener, for example, may sleep for long in good health. It cannot be told from
-  // a handler if the JVM names no threads, or shortens their names in the middle.
-  ['server', /^\d+ \(IPC Ser/],
+  ['editLog', /^Name:\tFSEditLog/],
+  ['handler', /^Name:\tIPC Server hand/],
+  // Some builds of Java 8 name every thread `java`, and others shorten names in the middle. Such a
+  // thread may be an RPC server's listener, for example, which sleeps for long in good health.
+  ['unnamed', /^Name:\t(IPC Ser\S*\.\.|java\n)/],
+  ['server', /^Name:\tIPC Ser/],
 ] as const
 type Role = (typeof ROLES)[number][0] | 'other'
 
-const roleIn = (stat: string): Role => ROLES.find(([, name]) => name.test(stat))?.[0] ?? 'other'
-
 const THREADS_PER_TURN = 32
+/** A routine sample reads this many handlers for the first time, and as many for the second time. */
+const STEP = 10
+/** An idle handler wakes up every second (Hadoop `CallQueueManager.take`). */
+const STUCK_MS = 1_900
 
 export interface Wait {
   /**
@@ -26,67 +27,93 @@ export interface Wait {
    * same name in two samples means that the thread is still in the same wait.
    */
   readonly name: string
+  readonly role: Role
   readonly isDisk: boolean
-  readonly isRequest: boolean
+  /** The time of the first sample that has shown this wait. */
+  readonly sinceMs: number
+  /** True for a handler that sleeps in the middle of a call. No port reveals it while others are free. */
+  readonly isStuck: boolean
 }
 
 /**
- * Finds the waiting threads of one process. A NameNode can have thousands of threads, so their
- * roles are remembered, and a routine sample reads only the thread that writes edits.
+ * Finds the waiting threads of one process. A NameNode can have thousands of threads, so their roles
+ * are remembered. A routine sample reads the thread that writes edits, and the handlers in turns.
  */
 export class ThreadWaits {
   readonly #proc: ProcReader
   readonly #folder: string
   /** A role is undefined after the first sight, when a thread may still have its parent's name. */
-  #roles: ReadonlyMap<string, Role | undefined> = new Map()
+  #threads = new Map<string, { role?: Role; wait?: Wait | undefined }>()
   #editLog: string | undefined
+  /** The handlers in the order in which they are due. */
+  #handlers: readonly string[] = []
+  #turnMs = -Infinity
+  #isAnyStuck = false
 
   constructor(proc: ProcReader, pid: number) {
     this.#proc = proc
     this.#folder = `/proc/${pid}/task`
   }
 
-  async read(withHandlers: boolean): Promise<readonly Wait[]> {
-    const isWanted = (role: Role): boolean => (withHandlers ? role !== 'other' : role === 'editLog')
-    const ofEditLog = withHandlers ? undefined : this.#readKnownEditLog()
-    if (ofEditLog !== undefined) return ofEditLog
-    const roles = new Map<string, Role | undefined>()
+  async read(withHandlers: boolean, nowMs: number): Promise<readonly Wait[]> {
+    // Listing the threads is costly, so a routine sample does that only to find the edit log's.
+    const known = withHandlers ? undefined : this.#editLog
+    const threads = known ? [known] : this.#list(withHandlers)
+    const due = withHandlers ? [] : this.#takeTurn(nowMs)
     const waits: Wait[] = []
-    let readCount = 0
-    for (const thread of this.#proc.listNow(this.#folder)) {
-      const known = this.#roles.get(thread)
-      roles.set(thread, known)
-      if (known !== undefined && !isWanted(known)) continue
-      if (++readCount % THREADS_PER_TURN === 0) await this.#proc.nextTurn()
-      const stat = this.#read(thread, 'stat') ?? ''
-      const role = roleIn(stat)
-      if (this.#roles.has(thread)) roles.set(thread, role)
-      const wait = isWanted(role) ? this.#waitOf(thread, role, parseStat(stat)?.state) : undefined
+    for (const [at, thread] of [...new Set([...threads, ...due])].entries()) {
+      if (at % THREADS_PER_TURN === THREADS_PER_TURN - 1) await this.#proc.nextTurn()
+      const wait = this.#readThread(thread, nowMs)
       if (wait !== undefined) waits.push(wait)
     }
-    this.#roles = roles
-    this.#editLog = [...roles].find(([, role]) => role === 'editLog')?.[0]
+    if (known === undefined || this.#threads.get(known)?.role !== 'editLog') this.#sortByRole()
+    this.#isAnyStuck = waits.some(({ isStuck }) => isStuck)
     return waits
   }
 
-  /** Listing the threads is costly. Returns undefined if that is needed to find the right one. */
-  #readKnownEditLog(): readonly Wait[] | undefined {
-    if (this.#editLog === undefined) return undefined
-    const stat = this.#read(this.#editLog, 'stat') ?? ''
-    if (roleIn(stat) !== 'editLog') return undefined
-    const wait = this.#waitOf(this.#editLog, 'editLog', parseStat(stat)?.state)
-    return wait ? [wait] : []
+  /** Reading hundreds of handlers is costly, so they take turns until one is stuck. */
+  #takeTurn(nowMs: number): readonly string[] {
+    const all = this.#handlers
+    if (this.#isAnyStuck) return all
+    if (nowMs - this.#turnMs < STUCK_MS) return []
+    this.#turnMs = nowMs
+    this.#handlers = [...all.slice(STEP), ...all.slice(0, STEP)]
+    return all.slice(0, 2 * STEP)
   }
 
-  #waitOf(thread: string, role: Role, state: string | undefined): Wait | undefined {
-    const isWaiting = state === 'D' || (state === 'S' && role === 'handler')
-    const status = isWaiting ? this.#read(thread, 'status') : undefined
-    if (status === undefined) return undefined
-    const name = `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`
-    return { name, isDisk: state === 'D', isRequest: role !== 'editLog' }
+  #list(withHandlers: boolean): readonly string[] {
+    const threads = this.#proc.listNow(this.#folder)
+    const alive = new Set(threads)
+    for (const thread of this.#threads.keys()) if (!alive.has(thread)) this.#threads.delete(thread)
+    return threads.filter(thread => {
+      const role = this.#threads.get(thread)?.role
+      return role === undefined || (withHandlers ? role !== 'other' : role === 'editLog')
+    })
   }
 
-  #read(thread: string, file: string): string | undefined {
-    return ifThere(() => this.#proc.readNow(`${this.#folder}/${thread}/${file}`))
+  #sortByRole(): void {
+    const withRole = (wanted: Role): string[] =>
+      [...this.#threads].flatMap(([thread, { role }]) => (role === wanted ? thread : []))
+    this.#editLog = withRole('editLog')[0]
+    const handlers = withRole('handler')
+    if (handlers.length === this.#handlers.length) return
+    // The handlers of one port have consecutive ids. This order gives each sample some of every port.
+    const turnCount = Math.ceil(handlers.length / STEP)
+    this.#handlers = handlers.sort((a, b) => (Number(a) % turnCount) - (Number(b) % turnCount))
+  }
+
+  #readThread(thread: string, nowMs: number): Wait | undefined {
+    const status = ifThere(() => this.#proc.readNow(`${this.#folder}/${thread}/status`)) ?? ''
+    const role: Role = ROLES.find(([, name]) => name.test(status))?.[0] ?? 'other'
+    const state = /\nState:\t(.)/.exec(status)?.[1]
+    const mayServe = role === 'handler' || role === 'unnamed'
+    const isWaiting = state === 'D' ? role !== 'other' : state === 'S' && mayServe
+    const name = `${thread}/${/\nvoluntary_ctxt_switches:\t(\d+)/.exec(status)?.[1]}`
+    const before = this.#threads.get(thread)
+    const sinceMs = before?.wait?.name === name ? before.wait.sinceMs : nowMs
+    const isStuck = role === 'handler' && nowMs - sinceMs >= STUCK_MS
+    const wait = isWaiting ? { name, role, isDisk: state === 'D', sinceMs, isStuck } : undefined
+    this.#threads.set(thread, { wait, ...(before && { role }) })
+    return wait
   }
 }

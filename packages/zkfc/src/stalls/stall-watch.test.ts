@@ -1,4 +1,11 @@
-import { ClientProtocol, Configuration, implement, IpcClient, IpcServer } from '@baton/hadoop'
+import {
+  ClientProtocol,
+  Configuration,
+  implement,
+  IpcClient,
+  IpcServer,
+  NameNodeSampler,
+} from '@baton/hadoop'
 import { NetworkError, silentLogger as logger, sleep } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -8,9 +15,9 @@ import { StallWatch } from './stall-watch.ts'
 
 // An ordinary close would stay unread in a frozen NameNode's socket, like that of a client that gave up.
 test.each([
-  ['the watch sees the freeze', stalls => stalls.observer.suspend()],
-  ['the sockets are checked', stalls => carryOut({ stalls }, { kind: 'checkFreeze' })],
-  ['the controller stops', stalls => stalls.stop()],
+  ['the watch sees the freeze', sampler => sampler.suspend()],
+  ['the sockets are checked', sampler => carryOut({ sampler }, { kind: 'checkFreeze' })],
+  ['the controller stops', sampler => new StallWatch({ sampler }).stop()],
 ])("the idle connection to the clients' port is reset when %s", async (_, act) => {
   const runtime = createNodeRuntime()
   const server = new IpcServer(runtime, { address: { host: '127.0.0.1', port: 0 } })
@@ -26,14 +33,14 @@ test.each([
       destroy: () => ends.push('reset'),
     })
   }
-  const stalls = new StallWatch({
+  const sampler = new NameNodeSampler({
     runtime,
     ipc: new IpcClient({ ...runtime, network: { connect } }, { user: 'hdfs' }),
     target: { conf: Configuration.fromEntries([]), address },
     web: { access: runtime, url: '' },
   })
-  await stalls.observer.sample(true)
-  act(stalls)
+  await sampler.observe({ isActive: true })
+  act(sampler)
   expect(ends).toEqual(['reset'])
 })
 
@@ -61,18 +68,22 @@ test.each([
   const call = (_method, _request, { signal }) =>
     sleep(clock, Math.max(state.slowMs, endsAt * 1000 + 500 - clock.now()), signal)
   const connect = () => Promise.reject(new NetworkError('ECONNREFUSED', ''))
-  const stalls = new StallWatch({
-    runtime: { clock, logger },
-    core: {
-      nameNode: state,
-      lease: state,
-      health: { watch: { transitionAt: () => state.transition } },
-    },
-    events: { send: event => events.push(event) },
+  const runtime = { clock, logger }
+  const sampler = new NameNodeSampler({
+    runtime,
     ipc: { open: async () => ({ call, close() {}, destroy() {} }) },
     target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
     web: { access: { clock, network: { connect } }, url: 'http://nn1' },
-    readCounters: async () => ({ ticks: clock.now(), pausedMs: 0 }),
+    isLocal: true,
+  })
+  const readCounters = async () => ({ ticks: clock.now(), pausedMs: 0 })
+  const health = { watch: { transitionAt: () => state.transition }, leftMsAt: () => null }
+  const stalls = new StallWatch({
+    runtime,
+    sampler,
+    core: { nameNode: state, lease: state, health },
+    events: { send: event => events.push(event) },
+    process: { host: { readCounters, readProcess: async () => {}, readResources: async () => {} } },
   })
   onTestFinished(() => stalls.stop())
   void stalls.run()

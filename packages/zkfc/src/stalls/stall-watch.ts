@@ -1,21 +1,20 @@
-import { describeStall, HEAP_ADVICE, STALL_SAMPLE_MS, StallObserver } from '@baton/hadoop'
-import type { JvmCounters, Stall, StallCause, StallObserverOptions } from '@baton/hadoop'
-import { sleep } from '@baton/runtime'
+import { describeStall, HEAP_ADVICE, STALL_SAMPLE_MS } from '@baton/hadoop'
+import type { NameNodeHost, NameNodeSampler, Stall, StallCause } from '@baton/hadoop'
+import { sleep, type Runtime } from '@baton/runtime'
 import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
 import type { StallRecord } from '../core/events.ts'
-import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { EventSender } from '../history/event-sender.ts'
 
-export type ReadJvmCounters = (identity: ProcessIdentity) => Promise<JvmCounters | undefined>
-
-export interface StallWatchOptions extends StallObserverOptions {
+export interface StallWatchOptions {
+  readonly runtime: Pick<Runtime, 'clock' | 'logger'>
+  readonly sampler: NameNodeSampler
+  readonly process: { readonly host: NameNodeHost | undefined }
   readonly core: Pick<ZkFailoverController, 'nameNode' | 'lease' | 'health'>
   readonly events: Pick<EventSender, 'send'>
 }
 
 /** Records the stalls of the controller's NameNode. It reads the core, and gives it no input. */
 export class StallWatch {
-  readonly observer: StallObserver
   readonly #options: StallWatchOptions
   readonly #stopped = new AbortController()
   #current: { readonly sinceMs: number; readonly causes: Set<StallCause>; last: Stall } | undefined
@@ -23,21 +22,21 @@ export class StallWatch {
 
   constructor(options: StallWatchOptions) {
     this.#options = options
-    this.observer = new StallObserver(options)
   }
 
   async run(): Promise<void> {
-    const { core, runtime } = this.#options
+    const { core, runtime, sampler, process } = this.#options
     const { signal } = this.#stopped
-    for (let mayBeBrief = false; !signal.aborted; mayBeBrief = !mayBeBrief) {
+    while (!signal.aborted) {
       const next = sleep(runtime.clock, STALL_SAMPLE_MS, signal)
       const { reported } = core.nameNode
-      const goesOn = this.#current !== undefined && reported !== 'standby'
+      const isActive = this.#current ? reported !== 'standby' : reported === 'active'
+      const isWorkMeasured = core.health.leftMsAt(runtime.clock.now()) !== null
       // The core would take an unread call of a frozen NameNode for a client's, and the work on our
       // requests for progress of a transition.
       const isInTransition = core.health.watch.transitionAt(runtime.clock.now()) !== null
-      if (core.lease.isFrozen || isInTransition) this.observer.suspend()
-      else await this.observer.sample(reported === 'active' || goesOn, mayBeBrief)
+      if (core.lease.isFrozen || isInTransition) sampler.suspend()
+      else await sampler.observe({ isActive, isWorkMeasured, host: process.host })
       if (!signal.aborted) this.#record(isInTransition)
       await next
     }
@@ -45,18 +44,18 @@ export class StallWatch {
 
   stop(): void {
     this.#stopped.abort()
-    this.observer.suspend()
-    this.observer.close()
+    this.#options.sampler.suspend()
+    this.#options.sampler.close()
   }
 
   #record(isInTransition: boolean): void {
     const { clock, logger } = this.#options.runtime
-    const { stall, heapWarning } = this.observer.report
+    const { stall, heapWarning } = this.#options.sampler.report
     if (heapWarning !== null && stall === null && !this.#hasWarned) {
       logger.warn({}, `the NameNode may soon stall: ${heapWarning}. To fix this, ${HEAP_ADVICE}`)
     }
     this.#hasWarned = heapWarning !== null
-    if (this.#current && this.observer.isStallUndecided) {
+    if (this.#current && this.#options.sampler.isStallUndecided) {
       // A NameNode serves nobody while it steps down, which can take as long as a held lock.
       const durationMs = Math.round(clock.wallTime() - this.#current.sinceMs)
       if (isInTransition) this.#current.last = { ...this.#current.last, durationMs }

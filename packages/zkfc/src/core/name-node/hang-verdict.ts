@@ -18,43 +18,13 @@
  * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`, but
  * only on average. So the use of the CPU or a disk must also show over the whole silence.
  */
-export interface NameNodeSample {
+import type { Sample } from '@baton/hadoop'
+
+export interface NameNodeSample extends Sample {
   /** The time at which the sample was taken, on the controller's monotonic clock. */
   readonly atMs: number
-  readonly isStopped: boolean
-  /** The CPU time of all threads since the process started. */
-  readonly cpuMs: number
-  /** The bytes read from disk since the process started, including swapped-out memory. */
-  readonly readBytes: number
-  /**
-   * One entry for each thread that is blocked on a disk while it writes edits or serves a request.
-   * An entry is a name that identifies this one wait.
-   */
-  readonly diskWaits: readonly string[]
-  /** The entries of `diskWaits` that block only a single request, not the edit log. */
-  readonly requestDiskWaits?: readonly string[]
-  /**
-   * The waits of the sleeping RPC handlers, named like `diskWaits`. An idle handler begins a new
-   * wait every second (Hadoop `CallQueueManager.take`). Absent if they were not read.
-   */
-  readonly handlerWaits?: readonly string[]
-  /** The disks that hold the NameNode's storage directories. */
-  readonly disks: readonly DiskSample[]
-  /** The deadlocked threads that block requests. Absent if there is no thread dump. */
-  readonly deadlock?: readonly string[]
-  /** The txid of the newest edit. Absent if the web port did not report it. */
-  readonly txid?: number
-  /** True if the process is not stopped, yet its web port gave no answer. Absent if not checked. */
-  readonly isWebSilent?: boolean
   /** True if another NameNode is ready to take over. Absent if that was not checked. */
   readonly hasSuccessor?: boolean
-}
-
-export interface DiskSample {
-  readonly name: string
-  /** The number of reads, writes and flushes that the disk has completed since the host booted. */
-  readonly finishedCount: number
-  readonly waitingCount: number
 }
 
 export type HangVerdict =

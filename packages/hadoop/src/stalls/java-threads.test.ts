@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { deadlockIn } from './java-deadlock.ts'
+import { deadlockIn } from './java-threads.ts'
 
 /** A thread as OpenJDK 17 prints it, without the lines that do not concern locks. */
 const thread = (name: string, ...lines: string[]): string =>

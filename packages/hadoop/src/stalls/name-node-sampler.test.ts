@@ -1,22 +1,30 @@
 import { createServer } from 'node:http'
 import { NetworkError } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { captured } from '../../test/stalls/captured.ts'
 import { Configuration } from '../conf/index.ts'
 import { IpcError, RemoteException } from '../ipc/index.ts'
-import { StallObserver } from './stall-observer.ts'
+import { NameNodeSampler } from './name-node-sampler.ts'
 
 const runtime = createNodeRuntime()
 const TOO_BUSY = new RemoteException('RetriableException', 'Server too busy', { fatal: false })
 const DUMP = String(captured('audit.stacks'))
 
 /** Observes a NameNode that has no beans, with a clock that only `run` advances. */
-async function start(options = {}) {
-  const node = { error: undefined, collectingShare: 0, dumpCount: 0, callCount: 0, readCount: 0 }
+async function start({ isWorkMeasured = false, ...options } = {}) {
+  const node = {
+    error: undefined,
+    collectingShare: 0,
+    dumpCount: 0,
+    callCount: 0,
+    readCount: 0,
+    cpuMs: 0,
+  }
   const server = createServer(({ url }, response) => {
     node.readCount += 1
     node.dumpCount += Number(url === '/stacks')
+    if (node.bean) return response.end(JSON.stringify({ beans: [node.bean] }))
     response.writeHead(url === '/stacks' ? 200 : 403).end(url === '/stacks' ? DUMP : '')
   })
   await new Promise(resolve => server.listen(0, '127.0.0.1', resolve))
@@ -26,13 +34,19 @@ async function start(options = {}) {
     if (node.error) throw node.error
   }
   let [nowMs, pausedMs] = [0, 0]
-  const observer = new StallObserver({
+  const host = {
+    readProcess: async () => ({ cpuMs: node.cpuMs }),
+    readCounters: async () => ({ ticks: nowMs, pausedMs, oldShare: 0 }),
+    readResources: async () => undefined,
+    attach: async () => DUMP,
+  }
+  const sampler = new NameNodeSampler({
     runtime: { ...runtime, clock: { now: () => nowMs, after: () => () => {} } },
     ipc: { open: async () => ({ call, close() {}, destroy() {} }) },
     target: { conf: Configuration.fromEntries([]), address: { port: 8020 } },
     web: { access: runtime, url: `http://127.0.0.1:${server.address().port}` },
     mayDump: true,
-    readCounters: async () => ({ ticks: nowMs, pausedMs, oldShare: 0 }),
+    isLocal: true,
     ...options,
   })
   const skip = ms => {
@@ -43,11 +57,11 @@ async function start(options = {}) {
     node.error = error
     for (let left = seconds; left > 0; left -= 2) {
       skip(2000)
-      await observer.sample(isActive)
+      await sampler.observe({ isActive, isWorkMeasured, host })
     }
-    return observer.report.stall?.cause
+    return sampler.report.stall?.cause
   }
-  return { node, observer, run, skip }
+  return { node, host, sampler, run, skip }
 }
 
 test('each stall gets one dump, but an hour gets only ten', async () => {
@@ -61,9 +75,9 @@ test('each stall gets one dump, but an hour gets only ten', async () => {
 })
 
 test('no dump is taken during garbage collection, or if there is one already', async () => {
-  const { node, observer, run } = await start()
+  const { node, host, sampler, run } = await start()
   await run(8, TOO_BUSY)
-  observer.takeDump(DUMP)
+  await sampler.sample(host, { withThreads: true })
   expect([await run(6, TOO_BUSY), await run(2)]).toEqual(['logging', undefined])
   node.collectingShare = 0.9
   expect([await run(20, TOO_BUSY), node.dumpCount]).toEqual(['garbageCollection', 0])
@@ -97,9 +111,9 @@ test('a cause that has long been over gives way to the present one', async () =>
 })
 
 test('a freeze in the middle of a collection is no stall', async () => {
-  const { node, observer, run, skip } = await start()
+  const { node, sampler, run, skip } = await start()
   await run(12)
-  observer.suspend()
+  sampler.suspend()
   node.collectingShare = 1
   skip(30_000)
   node.collectingShare = 0
@@ -110,19 +124,19 @@ test('once a dump has explained a stall, the beans are read only every 10 s', as
   const { node, run } = await start()
   await run(14, TOO_BUSY)
   node.readCount = 0
-  expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 9])
+  expect([await run(30, TOO_BUSY), node.readCount]).toEqual(['logging', 6])
 })
 
 test.each([
   ['a moment is the same stall, without a second dump', 0, 26_000, 1],
   ['an unobserved hour is a new stall', 3_600_000, 12_000, 2],
 ])('a stall that is found again after %s', async (_, gapMs, ...expected) => {
-  const { node, observer, run, skip } = await start()
+  const { node, sampler, run, skip } = await start()
   await run(14, TOO_BUSY)
-  observer.suspend()
+  sampler.suspend()
   skip(gapMs)
   expect(await run(14, TOO_BUSY)).toBe('logging')
-  expect([observer.report.stall.durationMs, node.dumpCount]).toEqual(expected)
+  expect([sampler.report.stall.durationMs, node.dumpCount]).toEqual(expected)
 })
 
 test.each([
@@ -131,10 +145,64 @@ test.each([
 ])(
   'a stall with the cause %s costs no request while the controller measures work',
   async (cause, mayDump) => {
-    const { node, run } = await start({ mayDump, isWorkMeasured: () => true })
+    const { node, run } = await start({ mayDump, isWorkMeasured: true })
     await run(12, TOO_BUSY)
     node.readCount = 0
     expect([await run(80, TOO_BUSY), node.readCount]).toEqual([cause, 0])
     expect(await run(2)).toBeUndefined()
   },
 )
+
+test('a slow attach is not repeated meanwhile, and counts in the next sample of that process', async () => {
+  const clock = { now: () => 0, after: (_, run) => (setImmediate(run), () => {}) }
+  const { host, sampler } = await start({ runtime: { ...runtime, clock } })
+  const answers = []
+  host.attach = () => new Promise(resolve => answers.push(resolve))
+  const deadlockOf = async (wanted, of = host) => (await sampler.sample(of, wanted)).deadlock
+  const answer = () => (answers.shift()(''), new Promise(setImmediate))
+  const attach = { withThreads: true }
+  expect([await deadlockOf(attach), await deadlockOf(attach), answers.length]).toEqual([
+    undefined,
+    undefined,
+    1,
+  ])
+  await answer()
+  expect([await deadlockOf({}), await deadlockOf(attach)]).toEqual([[], undefined])
+  await answer()
+  expect(await deadlockOf({}, { ...host })).toBeUndefined()
+})
+
+test('the samples leave out the processor time of a dump, but no other work', async () => {
+  const { node, host, sampler, skip } = await start()
+  const use = async (cpuMs, tookMs) => {
+    skip(tookMs)
+    node.cpuMs += cpuMs
+    return (await sampler.sample(host, {})).cpuMs
+  }
+  const seen = []
+  host.attach = async () => {
+    for (let second = 0; second < 3; second++) seen.push(await use(1000, 1000))
+  }
+  await use(100, 1000)
+  await sampler.sample(host, { withThreads: true })
+  expect([...seen, await use(500, 1000)]).toEqual([200, 300, 1300, 1800])
+})
+
+const IDLE = {
+  JournalTransactionInfo: 'LastAppliedOrWrittenTxId: 8',
+  NameJournalStatus: 'Written txid 8',
+  TopUserOpCounts: '{"windows":[{"windowLenMs":1,"ops":[]}]}',
+  FsLockQueueLength: 0,
+}
+
+test.each([
+  [undefined, 'gets the lock', async () => {}],
+  ['namespaceLock', 'gets only errors', () => Promise.reject(new IpcError('reset', {}, ''))],
+])('a constant queue at the lock is the stall %s if the controller %s', async (cause, _, ask) => {
+  const call = vi.fn(ask).mockResolvedValueOnce({})
+  const open = async () => ({ call: async () => {}, close() {}, destroy() {} })
+  const { node, sampler, run } = await start({ ipc: { call, open }, mayDump: false })
+  node.bean = { ...IDLE, FsLockQueueLength: 13 }
+  for (let count = 0; count < 14; count++) await sampler.awaitLock().then(() => run(2))
+  expect(await run(2)).toBe(cause)
+})

@@ -1,3 +1,29 @@
+/** Parses a JVM's thread dump, in the format of `jstack` or of Hadoop's `/stacks`. */
+
+export interface JavaThread {
+  readonly name: string
+  readonly text: string
+  /** The address of the lock that the thread waits for. `/stacks` gives the id of its holder instead. */
+  readonly waitsFor: string | undefined
+  /** What others wait for if they wait for this thread: the addresses of its monitors, or its id. */
+  readonly holds: readonly string[]
+}
+
+export function parseThreads(dump: string): readonly JavaThread[] {
+  return dump.split(/\n(?="|Thread \d+ \()/).map(text => {
+    // A thread in `Object.wait` has released that monitor, although the dump shows it as locked.
+    const released = matches(text, /- waiting on <(\w+)/g)
+    return {
+      text,
+      name: /^(?:"|Thread \d+ \()(.*)(?:" |\):)/.exec(text)?.[1] ?? '',
+      waitsFor: /(?:- (?:waiting to lock|parking to wait for) +<|Blocked by )(\w+)/.exec(text)?.[1],
+      holds: matches(text, /(?:^Thread |- locked <)(\w+)/g).filter(one => !released.includes(one)),
+    }
+  })
+}
+
+export const isHandler = ({ name }: JavaThread): boolean => name.startsWith('IPC Server handler ')
+
 /**
  * Returns the sorted names of the deadlocked threads in `dump`, which is the output of `jstack`. A
  * deadlock counts only if it blocks an RPC handler. Other deadlocks, for example between two
@@ -9,7 +35,7 @@ export function deadlockIn(dump: string): readonly string[] {
   const names = parts.flatMap(cycleIn)
   if (names.length === 0) return []
   const locks = parts.flatMap(text => matches(text, /(?:object|synchronizer) (0x[0-9a-f]+)/g))
-  const isHeldUp = heldUpBy(threadsIn(all), locks).some(({ name }) => REQUEST.test(name))
+  const isHeldUp = heldUpBy(parseThreads(all), locks).some(isHandler)
   return isHeldUp ? [...new Set(names)].sort() : []
 }
 
@@ -25,32 +51,6 @@ function cycleIn(text: string): readonly string[] {
   const cycle: string[] = []
   for (; name !== '' && !cycle.includes(name); name = heldBy.get(name) ?? '') cycle.push(name)
   return cycle
-}
-
-const REQUEST = /^IPC Server handler /
-const RELEASED = /- waiting on <0x[0-9a-f]+/g
-const LOCKED = /- locked <0x[0-9a-f]+/g
-
-const addressIn = (line: string): string => line.slice(line.indexOf('0x'))
-
-interface JavaThread {
-  readonly name: string
-  /** The address of the lock that the thread waits for. `holds` has the addresses of its locks. */
-  readonly waitsFor: string | undefined
-  readonly holds: readonly string[]
-}
-
-function threadsIn(dump: string): readonly JavaThread[] {
-  return dump.split('\n"').map(text => {
-    // A thread in `Object.wait` has released that monitor, although the dump shows it as locked.
-    const released = text.match(RELEASED)?.map(addressIn) ?? []
-    const locked = text.match(LOCKED)?.map(addressIn) ?? []
-    return {
-      name: /^"?(.*)" /.exec(text)?.[1] ?? '',
-      waitsFor: /- (?:waiting to lock|parking to wait for) +<(0x[0-9a-f]+)>/.exec(text)?.[1],
-      holds: locked.filter(lock => !released.includes(lock)),
-    }
-  })
 }
 
 /** Returns the threads that wait for one of `locks`, directly or through other threads. */
