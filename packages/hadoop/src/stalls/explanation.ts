@@ -77,6 +77,12 @@ export function findLastingWait({ call, handlers, lock, sync, fairQueue }: Evide
   return minOf(waits.map(wait => (wait ? wait.sinceMs : Infinity)))
 }
 
+/** True if the last readings show no wait, and no edit but the two of a roll of the edit log. */
+export function isIdle({ namespace = [], lock, sync }: Evidence): boolean {
+  const [first, last] = [namespace[0], namespace.at(-1)]
+  return !lock && !sync && first !== last && (last?.txid ?? 0) - (first?.txid ?? 0) <= 2
+}
+
 export function isSeenTwice(wait: Evidence['sync']): boolean {
   return wait !== undefined && wait.seenAtMs > wait.sinceMs
 }

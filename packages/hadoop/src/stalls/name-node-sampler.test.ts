@@ -206,3 +206,20 @@ test.each([
   for (let count = 0; count < 14; count++) await sampler.awaitLock().then(() => run(2))
   expect(await run(2)).toBe(cause)
 })
+
+test('an idle NameNode gets few requests, and their processor time is no work', async () => {
+  const open = async () => ({ call: async () => {}, close() {}, destroy() {} })
+  const { node, host, sampler, run } = await start({ ipc: { call: async () => {}, open } })
+  Object.defineProperty(node, 'cpuMs', { get: () => 4 * node.readCount })
+  node.bean = IDLE
+  const countPerMinute = async () => {
+    const before = node.readCount
+    for (let count = 0; count < 30; count++) {
+      await Promise.all([sampler.awaitLock(), sampler.sample(host, {})])
+      await run(2)
+    }
+    return node.readCount - before
+  }
+  await countPerMinute()
+  expect([await countPerMinute(), (await sampler.sample(host, {})).cpuMs]).toEqual([6, 0])
+})

@@ -25,7 +25,7 @@ import {
   STALL_MS,
 } from './evidence.ts'
 import { withCollection, withFairQueue, withNamespace, type Evidence } from './evidence.ts'
-import { explain, findLastingWait, isCollecting, isSeenTwice } from './explanation.ts'
+import { explain, findLastingWait, isCollecting, isIdle, isSeenTwice } from './explanation.ts'
 import { LATE_MS, reportService, type Explanation, type ServiceReport } from './explanation.ts'
 import { deadlockIn } from './java-threads.ts'
 import { OwnCost } from './own-cost.ts'
@@ -58,7 +58,9 @@ export const STALL_SAMPLE_MS = 2_000
 /** A sample waits this long for its readings. Later ones count for the next sample. */
 const PROMPT_MS = 1_000
 /** The time between two requests for the same bean, unless clients wait. Hadoop 3.4 logs each one. */
-const EVERY_MS = { working: 4_000, idle: 4_000, explained: 10_000, heap: 10_000, absent: 120_000 }
+const EVERY_MS = { working: 4_000, explained: 10_000, idle: 12_000, rare: 60_000, absent: 120_000 }
+/** A heap that is this full may soon need a warning, so it is read more often. */
+const HIGH_SHARE = 0.8
 /** By default, the call queue has this many places for each handler. */
 const FULL_QUEUE_MIN = 100
 /** With these causes the NameNode works, whether or not it answers our requests. */
@@ -241,14 +243,17 @@ export class NameNodeSampler {
       observing.isThorough ||
       this.isStallUndecided ||
       findLastingWait(evidence) < Infinity ||
+      nowMs - this.#lock.askedMs > PROMPT_MS ||
       isCollecting(evidence, nowMs, COLLECTING_SHARE / 2)
     const usualMs = isAlert ? 0 : EVERY_MS.working
     const isAdmitted = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
     const mayAsk = isAdmitted && !(observing.isWorkMeasured && this.#mayKeepQuiet)
-    const webMs = !mayAsk ? undefined : usualMs
+    const restMs = !isActive || isIdle(evidence) ? EVERY_MS.idle : EVERY_MS.working
+    const webMs = !mayAsk ? undefined : isAlert ? 0 : restMs
     const isExplained = this.#explanation.stall && evidence.threads && evidence.call
     const namespaceMs = mayAsk && isExplained && !isAdvancing(evidence) ? EVERY_MS.explained : webMs
-    const heapMs = EVERY_MS.heap
+    const heapShare = evidence.collections?.at(-1)?.oldShare ?? evidence.heapShares?.at(-1) ?? 0
+    const heapMs = isAlert || heapShare >= HIGH_SHARE ? EVERY_MS.explained : EVERY_MS.rare
     const isUnsampled = isActive && host && nowMs - this.#lastMs.process > STALL_SAMPLE_MS
     const readResources = this.#isLate && (() => this.#readResources(host))
     return [
@@ -326,7 +331,7 @@ export class NameNodeSampler {
   async #readFairQueue(): Promise<void> {
     const reading = await beans.fetchFairQueue(this.#web, this.#port, this.#options.target.conf)
     const isLate = (reading?.waitMs ?? 0) > PROMPT_MS
-    if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.working : EVERY_MS.explained
+    if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.working : EVERY_MS.idle
     this.#add({
       fairQueue: reading && withFairQueue(this.#found.fairQueue, reading, this.#clock.now()),
     })
@@ -343,7 +348,15 @@ export class NameNodeSampler {
       this.#isEditLogAsync ??= await beans.fetchIsEditLogAsync(this.#web, this.#options.target.conf)
     }
     const last = this.#found.namespace?.at(-1)
-    const reading = await beans.fetchNamespaceReading(this.#web, this.#isEditLogAsync ?? true, last)
+    const { grantCount } = this.#lock
+    const reading = await beans.fetchNamespaceReading(this.#web, {
+      last,
+      syncsEveryEdit: this.#isEditLogAsync ?? true,
+      isLockFree:
+        grantCount > (last?.lockGrantCount ?? grantCount) &&
+        !this.#isLate &&
+        this.#lock.askedMs === Infinity,
+    })
     if (reading === undefined) {
       const gapMs = this.#clock.now() - (last?.atMs ?? -Infinity)
       if (gapMs > GAP_MS_MAX) this.#add({ lock: undefined, sync: undefined, namespace: [] })
@@ -396,7 +409,10 @@ export class NameNodeSampler {
     if (isWebRefusal(failure?.kind)) this.#lastMs.refusal = this.#clock.now()
     if (failure?.kind === 'closed') {
       this.#add({ heapShares: [], ...(this.#ticks === undefined && { collections: [] }) })
-    } else if (failure?.kind !== 'silent') this.#add({ aliveAtMs: this.#clock.now() })
+    } else if (failure?.kind !== 'silent') {
+      this.#add({ aliveAtMs: this.#clock.now() })
+      this.#cost.countRequest()
+    }
   }
 
   #add(more: Evidence): void {

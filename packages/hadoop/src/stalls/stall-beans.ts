@@ -27,12 +27,12 @@ const RISE_FACTOR = 2
 /** Without `syncsEveryEdit`, an edit such as a new access time may stay unsynced in good health. */
 export async function fetchNamespaceReading(
   web: WebEndpoint,
-  syncsEveryEdit: boolean,
-  last: NamespaceReading | undefined,
+  known: { last: NamespaceReading | undefined; syncsEveryEdit: boolean; isLockFree: boolean },
 ): Promise<Omit<NamespaceReading, 'atMs'> | undefined> {
+  const { last, syncsEveryEdit, isLockFree } = known
   const txid = await fetchTxid(web, READ_MS)
   if (txid === undefined) return undefined
-  const waitingCount = (await fetchNumber(web, WAITING_COUNT, READ_MS)) ?? 0
+  const waitingCount = isLockFree ? 0 : ((await fetchNumber(web, WAITING_COUNT, READ_MS)) ?? 0)
   if (last?.confirmedTxid === txid) return { txid, waitingCount, confirmedTxid: txid }
   const confirmedTxid = syncsEveryEdit ? await fetchConfirmedTxid(web, READ_MS) : undefined
   return { txid, waitingCount, confirmedTxid }
