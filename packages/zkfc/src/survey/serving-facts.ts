@@ -29,11 +29,11 @@ export function reuseInSurveys(
   // A survey waits for an interval after the last one, so it takes a little longer than that.
   const [ownMs, otherMs] = [Math.min(29_000, handoverAfterMs / 2 || Infinity), 59_000]
   return (attribute, value, url) => {
-    if (attribute === 'FsLockQueueLength' || attribute === 'PendingDataNodeMessageCount') return 0
+    if (attribute === 'FsLockQueueLength') return 0
     if (url !== own.url) return otherMs
     // Unless this number is 0, it only selects how the DataNodes are read.
     if (attribute === 'NumLiveDataNodes' && value !== 0) return otherMs
-    const isVital = own.isActive() ? attribute === 'Safemode' : attribute.endsWith('Nodes')
+    const isVital = own.isActive() ? attribute === 'Safemode' : /Live|Stale/.test(attribute)
     return isVital ? 0 : ownMs
   }
 }
