@@ -47,8 +47,9 @@ export function reportService(
 ): ServiceReport {
   const heapWarning = findHeapWarning(evidence, nowMs) ?? null
   if (!known.stall || known.interruptedMs !== undefined) return { stall: null, heapWarning }
-  const { sinceMs, seenAtMs: _, ...stall } = known.stall
-  return { stall: { ...stall, durationMs: Math.round(nowMs - sinceMs) }, heapWarning }
+  const { sinceMs, cause, symptom, why, advice } = known.stall
+  const durationMs = Math.round(nowMs - sinceMs)
+  return { stall: { cause, durationMs, symptom, why, advice }, heapWarning }
 }
 
 /** True if something that began by `byMs` may still turn out to be a stall. */
