@@ -20,6 +20,7 @@ const COMMANDS: CommandGroups = {
   },
   'Setting up and testing': {
     demo: async () => (await import('./demo/command.ts')).demoCommand(),
+    adopt: async () => (await import('./adopt/command.ts')).adoptCommand(),
     init: async () => (await import('./init/command.ts')).initCommand(),
     check: async () => (await import('./check/command.ts')).checkCommand(),
     fence: async () => (await import('./fence/command.ts')).fenceCommand(),

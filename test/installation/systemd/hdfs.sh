@@ -12,6 +12,8 @@ case $1 in
   namenode) class=hdfs.server.namenode.NameNode level=INFO ;;
   secondarynamenode) class=hdfs.server.namenode.SecondaryNameNode level=INFO ;;
   datanode) class=hdfs.server.datanode.DataNode level=INFO ;;
+  journalnode) class=hdfs.qjournal.server.JournalNode level=INFO ;;
+  zkfc) class=hdfs.tools.DFSZKFailoverController level=INFO ;;
   dfs) class=fs.FsShell ;;
   dfsadmin) class=hdfs.tools.DFSAdmin ;;
   haadmin) class=hdfs.tools.DFSHAAdmin ;;

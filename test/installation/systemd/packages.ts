@@ -37,5 +37,7 @@ export function packageOfCommit(commit: string, format: Format): Promise<string>
   return cached(`baton-ha-${commit}.${format}`, script, ROOT)
 }
 
-export const buildDeb = (folder: string): Promise<string> => buildPackage(folder, 'deb')
+/** BATON_TEST_DEB can name a package that is already built. */
+export const buildDeb = async (folder: string): Promise<string> =>
+  process.env['BATON_TEST_DEB'] ?? buildPackage(folder, 'deb')
 export const debOfCommit = (commit: string): Promise<string> => packageOfCommit(commit, 'deb')

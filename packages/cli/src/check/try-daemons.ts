@@ -35,7 +35,7 @@ interface Daemon {
   readonly accounts: readonly string[]
 }
 
-const CONTROLLER = { name: 'the controller', accounts: ['hdfs'] }
+export const CONTROLLER = { name: 'the controller', accounts: ['hdfs'] }
 export const JOURNAL_NODE = { name: 'the JournalNode', accounts: ['hdfs'] }
 export const SERVER = { name: 'the coordination server', accounts: ['baton', 'zookeeper'] }
 const CLIENT_AGENT = { name: 'the client agent', accounts: ['baton'] }

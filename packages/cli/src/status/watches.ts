@@ -81,7 +81,10 @@ export async function queryStatusOnce(
   }
 }
 
-function selectNameservices(conf: Configuration, named: string | undefined): readonly string[] {
+export function selectNameservices(
+  conf: Configuration,
+  named: string | undefined,
+): readonly string[] {
   const known = getNameServiceIds(conf)
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown

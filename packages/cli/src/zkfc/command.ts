@@ -37,7 +37,7 @@ The steps differ if you do not use the archive:
 - With npm, or if you copy baton.sh instead of linking it, set BATON_PROGRAM=/path/to/baton in
   hadoop-env.sh.
 
-Then run stop-dfs.sh && start-dfs.sh. To keep HDFS running, follow "The order" in deploy/migrate.md
+Then run stop-dfs.sh && start-dfs.sh. To keep HDFS running, follow "By hand" in deploy/migrate.md
 instead: use hdfs --daemon stop zkfc && hdfs --daemon start zkfc, and the same for journalnode.
 
 Under Hadoop's scripts, Baton uses only the JVM flags for logins, ACLs, the trust store and krb5.conf.

@@ -60,6 +60,7 @@ export type StatusRuleName =
   | 'manual'
   | 'namenode-busy'
   | 'namenode-down'
+  | 'namenode-not-supervised'
   | 'namenode-stalls'
   | 'namenode-unknown'
   | 'no-active'

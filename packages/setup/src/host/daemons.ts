@@ -62,7 +62,7 @@ export function recognize(process: HostProcess): Recognized | undefined {
       index > script && !arg.startsWith('-') && !WITH_VALUE.test(args[index - 1] ?? ''),
   )
   const kind = BATON_KINDS.find(one => one === args[at])
-  const isTool = ['backup', 'restore', 'check'].includes(args[at + 1] ?? '')
+  const isTool = ['backup', 'restore', 'check', '--ensemble'].includes(args[at + 1] ?? '')
   return kind === undefined || isTool ? undefined : found(kind, 'baton', at)
 }
 
@@ -143,4 +143,17 @@ export async function openFilesOf(host: Host, { pid }: HostProcess): Promise<rea
 export async function lockedBy(host: Host, process: HostProcess): Promise<readonly string[]> {
   const locks = (await openFilesOf(host, process)).filter(path => basename(path) === 'in_use.lock')
   return [...new Set(locks.map(path => dirname(path)))].sort()
+}
+
+/** Lists the TCP ports on which a process listens on every interface. */
+export async function wildcardPortsOf(
+  host: Host,
+  process: HostProcess,
+): Promise<readonly number[]> {
+  const own = await openFilesOf(host, process)
+  const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
+  const listeners = tables.join('\n').matchAll(/: 0+:(\w{4}) \S+ 0A(?: +\S+){5} +(\d+)/g)
+  return [...listeners]
+    .filter(([, , inode]) => own.includes(`socket:[${inode}]`))
+    .map(([, port = '']) => Number.parseInt(port, 16))
 }

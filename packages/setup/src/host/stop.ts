@@ -4,16 +4,30 @@ import type { Host, HostProcess } from './host.ts'
 
 const STOP_WITHIN_MS = 120_000
 
-/** Stops a daemon through its unit or with SIGTERM, and waits until its process is gone. */
-export async function stopDaemon(host: Host, { kind, process, starter }: Daemon): Promise<void> {
+/**
+ * Stops a daemon through its unit or with SIGTERM, and waits until its process is gone. It sends
+ * SIGKILL only if `killAfterMs` is given.
+ */
+export async function stopDaemon(
+  host: Host,
+  { kind, process, starter }: Daemon,
+  killAfterMs = Infinity,
+): Promise<void> {
   // A unit's command may fail, and the daemon may end by itself, so only the wait below decides.
   if (starter.by === 'unit') await host.run(['systemctl', 'stop', starter.unit.name])
-  if (await exists(host, process)) await host.run(['sh', '-c', 'kill "$0"', String(process.pid)])
+  const signal = (name: string) =>
+    host.run(['sh', '-c', 'kill -s "$0" "$1"', name, `${process.pid}`])
+  if (await exists(host, process)) await signal('TERM')
+  const killAtMs = host.now() + killAfterMs
   await waitFor(
     host,
     STOP_WITHIN_MS,
     `The ${kind} (process ${process.pid}) has not stopped within ${STOP_WITHIN_MS / 1000} s.`,
-    async () => !(await exists(host, process)),
+    async () => {
+      if (!(await exists(host, process))) return true
+      if (host.now() >= killAtMs) await signal('KILL')
+      return false
+    },
   )
 }
 

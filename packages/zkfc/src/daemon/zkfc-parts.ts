@@ -287,6 +287,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     fencingProofs: () => fence.proofs(),
     lease: () => (lease ? { ...lease.own.offer, ...owner.core.lease.report } : null),
     freezeProblem: () => process.freezeProblem,
+    isUnsupervised: () => process.isUnsupervised,
     lacksAttachSocket: () => process.lacksAttachSocket,
     service: () => stalls && sampler.report,
     activeAtMs: () => heartbeat.activeAtMs,

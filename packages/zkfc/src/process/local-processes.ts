@@ -1,4 +1,6 @@
 import type { CallPorts, ProcessSample, ResourceUse } from '@baton/hadoop'
+import type { Exec } from '@baton/runtime'
+import { isUnsupervised } from './supervision.ts'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { describeFreezeProblem } from '../core/controller/report.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
@@ -117,6 +119,8 @@ export interface LocalProcesses {
   dumpThreads?(identity: ProcessIdentity): Promise<JavaDump | undefined>
   /** True if the process is a JVM that cannot be asked for a thread dump. Never rejects. */
   lacksAttachSocket?(identity: ProcessIdentity): Promise<boolean>
+  /** True if it is certain that nothing would restart the process. Never rejects. */
+  isUnsupervised?(identity: ProcessIdentity, exec: Exec): Promise<boolean>
 }
 
 /** A scan of /proc gives up after this many processes or file descriptors. */
@@ -242,6 +246,14 @@ export class ProcessScan implements LocalProcesses {
 
   lacksAttachSocket(identity: ProcessIdentity): Promise<boolean> {
     return this.#sampler.lacksAttachSocket(identity)
+  }
+
+  isUnsupervised({ pid }: ProcessIdentity, exec: Exec): Promise<boolean> {
+    return isUnsupervised(
+      pid,
+      async path => (await ifReadable(() => this.#proc.read(path))) ?? '',
+      exec,
+    )
   }
 
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused' {

@@ -18,7 +18,7 @@ import { SuccessorCheck } from './successor-check.ts'
 export type ReadJvmCounters = (identity: ProcessIdentity) => Promise<JvmCounters | undefined>
 
 export interface NameNodeProcessOptions {
-  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger' | 'exec'>
   readonly localProcesses: LocalProcesses
   readonly nameNode: HaServiceClient
   /** All RPC ports of the NameNode. Its process has to own every one of them. */
@@ -61,6 +61,8 @@ export class NameNodeProcess {
   #watched: { readonly key: string; readonly host: NameNodeHost } | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
+  #isUnsupervised = false
+  #supervisionCheckAtMs = -Infinity
 
   constructor(options: NameNodeProcessOptions) {
     this.#options = options
@@ -80,6 +82,11 @@ export class NameNodeProcess {
     return this.#watched?.host
   }
 
+  /** True if the controller may kill the NameNode, and nothing would restart it. */
+  get isUnsupervised(): boolean {
+    return this.#isUnsupervised
+  }
+
   get lacksAttachSocket(): boolean {
     return this.#lacksAttachSocket
   }
@@ -92,7 +99,7 @@ export class NameNodeProcess {
     this.#connectionCount += 1
     this.#inspection = undefined
     this.#identity = undefined
-    this.#checkAtMs = this.#socketCheckAtMs = -Infinity
+    this.#checkAtMs = this.#socketCheckAtMs = this.#supervisionCheckAtMs = -Infinity
   }
 
   /**
@@ -107,7 +114,10 @@ export class NameNodeProcess {
     const previous = this.#inspection
     this.#inspection = undefined
     if (previous !== undefined) return this.#accept(previous)
-    if (runtime.clock.now() < this.#checkAtMs) return this.#checkAttachSocket()
+    if (runtime.clock.now() < this.#checkAtMs) {
+      void this.#checkSupervision()
+      return this.#checkAttachSocket()
+    }
     this.#checkAtMs = Infinity
     const connectionCount = this.#connectionCount
     const inspection = (await nameNode.sharesHost(runtime.network))
@@ -149,6 +159,18 @@ export class NameNodeProcess {
       runtime.logger.info({}, `${NO_ATTACH_SOCKET.cause}. To fix this, ${NO_ATTACH_SOCKET.remedy}`)
     }
     this.#lacksAttachSocket = isMissing
+  }
+
+  /** The check is repeated, because an operator may add `Restart=` to the running unit. */
+  async #checkSupervision(): Promise<void> {
+    const { runtime, localProcesses, config } = this.#options
+    const identity = this.#identity
+    if (identity === undefined || runtime.clock.now() < this.#supervisionCheckAtMs) return
+    this.#supervisionCheckAtMs = runtime.clock.now() + RECHECK_MS
+    const mayKill =
+      this.#freezeProblem === undefined && (config.leaseMs > 0 || config.hungLimitMs > 0)
+    const isAlone = mayKill && (await localProcesses.isUnsupervised?.(identity, runtime.exec))
+    if (identity === this.#identity) this.#isUnsupervised = isAlone === true
   }
 
   #warn(text: string): void {

@@ -36,7 +36,11 @@ export async function bootWithPackage(folder: string, teardown: Teardown, deb: s
   return hosts
 }
 
-async function writeSite(host: SystemdHost, path: string, properties: Properties): Promise<void> {
+export async function writeSite(
+  host: SystemdHost,
+  path: string,
+  properties: Properties,
+): Promise<void> {
   const lines = Object.entries(properties).map(
     ([key, value]) => `  <property><name>${key}</name><value>${value}</value></property>\n`,
   )

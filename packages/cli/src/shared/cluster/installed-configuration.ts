@@ -8,7 +8,9 @@ import { notReadable, read } from '../io/readable-files.ts'
 import { showUnit } from '../processes/show-unit.ts'
 
 export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
-const DROP_IN = '/etc/systemd/system/baton-zkfc.service.d/10-baton-init.conf'
+const DROP_INS = ['init', 'adopt'].map(
+  name => `/etc/systemd/system/baton-zkfc.service.d/10-baton-${name}.conf`,
+)
 const DROP_IN_BYTES_MAX = 1_048_576
 
 /** Looks where `hdfs` looks without HADOOP_CONF_DIR, and then in the unit of the controller. */
@@ -30,10 +32,11 @@ export async function findInstalledConfiguration(io: CliIo): Promise<string | un
   return directory !== undefined && (await hasSettings(directory)) ? directory : undefined
 }
 
-/** Returns the NameNodes' account, if the steps of `baton init` have set up a controller here. */
+/** Returns the NameNodes' account, if `baton init` or `baton adopt` has set up a controller here. */
 export async function findInstalledAccount(disk: Disk): Promise<string | undefined> {
-  const dropIn = await readFile(disk, DROP_IN, DROP_IN_BYTES_MAX).catch(notReadable)
-  return /^User=([\w.@-]+)$/m.exec(new TextDecoder().decode(dropIn))?.[1]
+  const files = DROP_INS.map(path => readFile(disk, path, DROP_IN_BYTES_MAX).catch(notReadable))
+  const text = (await Promise.all(files)).map(bytes => new TextDecoder().decode(bytes)).join('\n')
+  return /^User=([\w.@-]+)$/m.exec(text)?.[1]
 }
 
 /** Returns the folder that the environment names, or else the one whose `bin/hdfs` is in PATH. */

@@ -60,15 +60,15 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
         )
         .map(({ pid }) => {
           const [unit, another] = units
-          const start =
+          const move =
             unit === undefined || another !== undefined
-              ? 'start it from a systemd unit with Restart=on-failure, such as deploy/init/hadoop-hdfs-namenode.service'
-              : `run systemctl start ${unit.name}`
+              ? 'run sudo baton adopt namenode, which restarts it in a unit with Restart=on-failure'
+              : `stop it in the way in which it was started, and run systemctl start ${unit.name}`
           return {
             key: 'Restart',
             files: [],
             why: `systemd would not restart the NameNode of this host (process ${pid}), as after start-dfs.sh or an init script. After it has been fenced, there is no standby until somebody starts it again`,
-            remedy: `unless a cluster manager restarts it: if it is active, baton switchover must succeed first. Then stop it in the way in which it was started, and ${start}`,
+            remedy: `unless a cluster manager restarts it: if it is active, baton switchover must succeed first. Then ${move}`,
           }
         }),
   },

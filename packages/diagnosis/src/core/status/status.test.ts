@@ -1196,6 +1196,13 @@ test('a standby whose controller the JournalNodes refuse is not said to take ove
   expect(hostLoss).toBeNull()
 })
 
+test('baton status warns of a NameNode that nothing would restart', () => {
+  const standby = told('nn2', { isUnsupervised: true })
+  const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
+  const remedy = expect.stringContaining('baton adopt namenode')
+  expect(status.findings).toMatchObject([{ severity: 'warning', about: 'nn2', remedy }])
+})
+
 test('baton status names the JVM flag without which a deadlock cannot be proven', () => {
   const standby = told('nn2', { lacksAttachSocket: true })
   const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })

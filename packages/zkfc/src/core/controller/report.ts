@@ -79,6 +79,8 @@ export interface ControllerReport {
   readonly service?: ServiceReport | undefined
   /** Present if the NameNode is a JVM whose deadlocks cannot be proven (`NO_ATTACH_SOCKET`). */
   readonly lacksAttachSocket?: true
+  /** Present if the controller may kill its NameNode, and nothing would restart that. Since 0.7. */
+  readonly isUnsupervised?: true
   /** The transition that the NameNode is carrying out, or null. */
   readonly transition?: TransitionReport | null
   /** The address of each NameNode and controller, according to this controller's configuration. */
@@ -207,6 +209,7 @@ export interface ReportSources {
   readonly fencingProofs: () => readonly FencingProof[]
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
+  readonly isUnsupervised: () => boolean
   readonly lacksAttachSocket: () => boolean
   readonly service: () => ServiceReport | undefined
   readonly activeAtMs: () => number | undefined
@@ -285,6 +288,7 @@ export class Reporter {
       failure: this.#view?.failure ? reportFailure(this.#view.failure) : null,
       fencing: this.#view?.fencing ?? null,
       silence: reportSilence(health.watch.silenceAt(now), wallTime()),
+      ...(this.#sources.isUnsupervised() && { isUnsupervised: true }),
       ...(this.#sources.lacksAttachSocket() && { lacksAttachSocket: true }),
       service: this.#sources.service(),
       transition: health.watch.transitionAt(now),

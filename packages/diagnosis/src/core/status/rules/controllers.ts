@@ -8,6 +8,7 @@ import {
   joinIds,
   listProblems,
   reportOf,
+  valueOf,
   whyNot,
 } from '../answers.ts'
 import { commandToRestart, restartThere, scriptTo } from '../commands.ts'
@@ -109,6 +110,18 @@ export const CONTROLLER_RULES: readonly Rule[] = [
           )
           .slice(0, 1),
       ),
+  },
+  {
+    name: 'namenode-not-supervised',
+    severity: 'warning',
+    find: ({ nameNodes }) =>
+      nameNodes
+        .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
+        .map(({ id, host, status }) => ({
+          about: id,
+          why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. Its controller may kill it in a failover, and then it stays down`,
+          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? 'run baton switchover, and then ' : ''}on ${host}: sudo baton adopt namenode`,
+        })),
   },
   {
     name: 'no-attach-socket',

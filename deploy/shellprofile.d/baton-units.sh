@@ -1,0 +1,86 @@
+# shellcheck shell=bash disable=SC2329,SC2317
+#
+# Makes "hdfs --daemon start|stop|status", and with it start-dfs.sh and stop-dfs.sh, act on the
+# systemd units of adopted daemons. baton adopt installs this file, and --undo removes it.
+# It does nothing on a host where the daemon is not adopted, or while its unit is disabled.
+# To bypass the unit once, set BATON_UNITS=off.
+
+if ! declare -F baton_hadoop_daemon_handler >/dev/null; then
+  eval "baton_$(declare -f hadoop_daemon_handler)"
+fi
+
+# hadoop_daemon_handler MODE DAEMON CLASS PIDFILE OUTFILE [ARGUMENT]...
+function hadoop_daemon_handler {
+  local mode=$1 daemonname=$2 pidfile=$4 unit state pid
+  if [[ ${mode} == default ]] || ! unit=$(baton_unit_of "${daemonname}"); then
+    baton_hadoop_daemon_handler "$@"
+    return
+  fi
+  state=$(systemctl is-active "${unit}")
+  pid=$(systemctl show --value --property=MainPID "${unit}")
+
+  # A daemon that somebody has started outside its unit is left to Hadoop.
+  if [[ ${pid} == 0 ]] && hadoop_status_daemon "${pidfile}"; then
+    if [[ ${mode} == stop && ${state} == activating ]]; then baton_systemctl stop "${unit}"; fi
+    baton_hadoop_daemon_handler "$@"
+    return
+  fi
+
+  case ${mode}:${state} in
+    status:active)
+      echo "${daemonname} is running as process ${pid}, in ${unit}."
+      ;;
+    status:*)
+      echo "${daemonname} is stopped: ${unit} is ${state}."
+      exit 3
+      ;;
+    stop:*)
+      baton_systemctl stop "${unit}"
+      ;;
+    start:active)
+      hadoop_error "${daemonname} is running as process ${pid}, in ${unit}.  Stop it first."
+      exit 1
+      ;;
+    start:*)
+      if (($# == 5)); then
+        baton_systemctl start "${unit}"
+      elif [[ ${daemonname} == namenode && ${state} != activating ]]; then
+        # An upgrade needs options such as -rollingUpgrade, which the unit must not repeat.
+        hadoop_error "WARNING: With options, the NameNode starts outside ${unit}, so nothing" \
+          "restarts it. When it no longer needs them, stop it and start it without options."
+        baton_hadoop_daemon_handler "$@"
+      else
+        hadoop_error "ERROR: ${unit} takes no options. As root, run: systemctl edit ${unit}"
+        exit 1
+      fi
+      ;;
+  esac
+}
+
+# Prints the unit of an adopted daemon. Fails if Hadoop should handle the daemon itself.
+function baton_unit_of {
+  local file=/var/lib/baton-adopt/$1.unit unit own pid=$$
+  [[ ${BATON_UNITS-} != off && -r ${file} ]] || return 1
+  unit=$(<"${file}")
+  systemctl -q is-enabled "${unit}" 2>/dev/null || return 1
+  # The unit itself may run "hdfs --daemon".
+  own=" $(systemctl show --value --property=MainPID,ControlPID "${unit}" | tr '\n' ' ')"
+  while ((pid > 1)); do
+    [[ ${own} != *" ${pid} "* ]] || return 1
+    pid=$(sed -n 's/^PPid:\t//p' "/proc/${pid}/status" 2>/dev/null)
+  done
+  echo "${unit}"
+}
+
+function baton_systemctl {
+  local program=/usr/bin/systemctl
+  [[ -x ${program} ]] || program=/bin/systemctl
+  if ((EUID == 0)); then
+    "${program}" "$@" || exit
+  elif sudo -n -l "${program}" "$@" >/dev/null 2>&1; then
+    sudo -n "${program}" "$@" || exit
+  else
+    hadoop_error "ERROR: $(id -un) may not $1 $2 on ${HOSTNAME}. As root, run: systemctl $1 $2"
+    exit 1
+  fi
+}

@@ -1,0 +1,42 @@
+import { Option } from 'commander'
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { countParser, jsonOption } from '../shared/command-line/common-options.ts'
+
+export function adoptCommand(): BatonCommand {
+  return new BatonCommand('adopt')
+    .description("replace this host's Java daemons with Baton's while HDFS serves, or go back")
+    .argument('[part...]', 'zkfc, journalnode, server, namenode or all')
+    .option('--dry-run', 'print the plan, and change nothing')
+    .option('--yes', 'do not ask')
+    .option('--undo', 'start the daemons as before the adoption, and remove what it has added')
+    .option(
+      '--wait <seconds>',
+      'how long each part may take to count again',
+      countParser('--wait'),
+      600,
+    )
+    .option('--accept <risk,...>', 'continue in spite of a refusal that names this risk')
+    .addOption(jsonOption())
+    .addOption(new Option('--probe <question>').hideHelp())
+    .examples(
+      ['sudo baton adopt', "lists this host's daemons, and names the next step"],
+      [
+        'sudo baton adopt all',
+        "on each host; on the active NameNode's host\nafter baton switchover",
+      ],
+      ['sudo baton adopt namenode zkfc --dry-run', 'the plan for replacing only the controller'],
+      ['sudo baton adopt all --undo', 'goes back to Java'],
+    )
+    .notes(`
+The command takes each daemon's account, files, flags and environment from its process. The NameNode stays
+Hadoop's: it restarts once, as a standby, in a systemd unit that restarts it. After a failure or an
+interruption, the old or the new daemon runs, and the same command continues. See deploy/migrate.md.
+
+The risks for --accept:
+- no-restart: nothing restarts the NameNode after Baton's controller has killed it.
+- no-fencing: after --undo, Hadoop's controller cannot fence, so it cannot fail over.
+- no-lock: the lock in ZooKeeper is not available, so you must see to it that one host adopts at a time.
+- unverified: other members run, but do not tell the daemon's account whether they count.`)
+    .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
+    .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
+}

@@ -1,0 +1,54 @@
+import type { AdoptionPlan, Overview } from '@baton/setup'
+import { table } from '../shared/io/print.ts'
+
+export type Result = 'planned' | 'refused' | 'unchanged' | 'done' | 'failed'
+
+export function overviewText({ host, daemons, next }: Overview): string {
+  const rows = daemons.map(({ part, software, pid, user, startedBy, isAdopted }) => [
+    part,
+    software === 'java' ? 'Java' : 'Baton',
+    String(pid),
+    user,
+    startedBy === 'hand' ? 'a script or by hand' : startedBy,
+    isAdopted ? 'yes' : 'no',
+  ])
+  const head = ['PART', 'SOFTWARE', 'PID', 'ACCOUNT', 'STARTED BY', 'ADOPTED']
+  const listing =
+    rows.length === 0 ? `No part of an HA cluster runs on ${host}.\n` : table([head, ...rows])
+  return `${listing}\nNext: ${next}\n`
+}
+
+export function planLines(
+  host: string,
+  { isUndo, steps, refusals, warnings }: AdoptionPlan,
+): readonly string[] {
+  if (refusals.length > 0) {
+    const reasons = refusals.flatMap(({ text, remedy, risk }) => [
+      `- ${text}`,
+      `  -> ${remedy}${risk === undefined ? '' : ` To continue anyway, add --accept ${risk}.`}`,
+    ])
+    return [`Nothing was changed on ${host}, for these reasons:`, ...reasons]
+  }
+  const notes = warnings.map(text => `WARNING ${text}`)
+  if (steps.length === 0) return [`Nothing to ${isUndo ? 'undo' : 'adopt'} on ${host}.`, ...notes]
+  const numbered = steps.flatMap(({ text, adoption }, at) => [
+    `${at + 1}. ${text}`,
+    ...adoption.files.map(({ path }) => `     ${isUndo ? 'removes' : 'adds'} ${path}`),
+  ])
+  return [...notes, ...(notes.length > 0 ? [''] : []), `The plan for ${host}:`, ...numbered, '']
+}
+
+export function planJson(
+  host: string,
+  plan: AdoptionPlan,
+  result: Result,
+  failure?: string,
+): object {
+  const steps = plan.steps.map(({ adoption: { part, unit, files }, text }) => ({
+    part,
+    text,
+    unit,
+    files: files.map(({ path }) => path),
+  }))
+  return { host, steps, refusals: plan.refusals, warnings: plan.warnings, result, failure }
+}

@@ -1,0 +1,326 @@
+/**
+ * Carries out a plan. Between the stop of one daemon and the start of the other, nothing interrupts
+ * a step. If the new daemon fails, the step starts the previous one again. The record is written first
+ * and removed last, so the same command can continue after a kill or a power loss.
+ */
+import { messageOf } from '@baton/runtime'
+import { findDaemons, processesOf, type Daemon } from '../host/daemons.ts'
+import type { Host } from '../host/host.ts'
+import { startAsRecorded } from '../host/start-record.ts'
+import { stopDaemon } from '../host/stop.ts'
+import { systemctl, unitOf } from '../host/systemd.ts'
+import { SetupError } from '../setup-error.ts'
+import type { Cluster, View } from './cluster.ts'
+import { NOUNS, type Refusal, type Risk } from './parts.ts'
+import { heldBy, type Plan, type Step } from './plan.ts'
+import { hasTxids, isNeeded, reasonsToKeep, whyNotCounting } from './quorum.ts'
+import {
+  keepsUnit,
+  readRecords,
+  RECORD_DIRECTORY,
+  recordPath,
+  writeRecord,
+  type Adoption,
+} from './records.ts'
+import { askerOf, isAdopted } from './survey.ts'
+
+export interface Run {
+  readonly host: Host
+  readonly cluster: Cluster
+  readonly accepted: readonly Risk[]
+  /** How long each daemon may take until it counts again. */
+  readonly waitMs: number
+  readonly say: (text: string) => void
+  readonly isInterrupted: () => boolean
+}
+
+const POLL_MS = 1_000
+const REPEAT_MS = 15_000
+const ROLL_EVERY_MS = 10_000
+/** Hadoop's scripts kill a daemon too if it ignores SIGTERM. */
+const KILL_AFTER_MS = 30_000
+/** How long a cluster may need to recover from the previous step, such as an election. */
+const SETTLE_MS = 30_000
+/** A unit's script needs some time until it runs Java. */
+const APPEAR_MS = 60_000
+const CONTINUE = 'Run the same command again to continue.'
+
+/**
+ * If this program is killed after it has asked a daemon to stop, this script starts the adoption's
+ * unit. On the way back, it first gives the Java daemon time to appear.
+ */
+const RESCUE = `for _ in $(seq 600); do kill -0 "$0" || break; sleep 0.1; done
+kill -0 "$0" && exit; sleep "$1"
+pgrep -f "$2" || systemctl enable --now "$3"`
+const JAVA_PATTERNS = {
+  journalnode: 'server[.]JournalNode',
+  server: 'zookeeper[.]server[.].*Main',
+  namenode: 'namenode[.]NameNode',
+  zkfc: 'tools[.]DFSZKFailoverController',
+}
+
+/** The operator has interrupted the command at a moment when a daemon runs. */
+class Interruption extends SetupError {
+  constructor() {
+    super('failure', `Interrupted. ${CONTINUE}`)
+  }
+}
+
+export async function carryOut(run: Run, plan: Plan): Promise<void> {
+  for (const step of plan.steps) {
+    const stops = step.stops && (await awaitConsent(run, plan, step))
+    if (run.isInterrupted()) throw new Interruption()
+    await (plan.isUndo ? undo : adopt)(run, step.adoption, stops)
+  }
+}
+
+/** The plan may be minutes old, so the cluster, the lock and the process are checked again. */
+async function awaitConsent(run: Run, plan: Plan, { adoption, stops }: Step): Promise<Daemon> {
+  const { host, cluster } = run
+  const { part, identity } = adoption
+  const untilMs = host.now() + SETTLE_MS
+  const asker = await askerOf(host, identity)
+  for (;;) {
+    const lock =
+      plan.lockServers.length === 0 ? undefined : await cluster.lock(plan.lockServers, 'take')
+    const reasons: readonly Refusal[] = [
+      ...(lock && 'failure' in lock
+        ? [{ text: `The lock is lost: ${lock.failure}`, remedy: CONTINUE }]
+        : []),
+      ...(lock && 'holder' in lock && lock.holder ? [heldBy(lock.holder)] : []),
+      ...reasonsToKeep(part, await cluster.view(asker), plan.isUndo),
+    ]
+    const reason = reasons.find(({ risk }) => risk === undefined || !run.accepted.includes(risk))
+    if (reason === undefined) break
+    if (run.isInterrupted()) throw new Interruption()
+    if (host.now() >= untilMs) {
+      throw new SetupError(
+        'failure',
+        `The ${NOUNS[part]} was not stopped. ${reason.text} ${reason.remedy}`,
+      )
+    }
+    await host.sleep(POLL_MS)
+  }
+  const running = await processesOf(host, part)
+  if (stops !== undefined && running.some(({ process }) => process.pid === stops.process.pid))
+    return stops
+  throw new SetupError(
+    'failure',
+    `The ${NOUNS[part]} has exited since the plan was made. ${CONTINUE}`,
+  )
+}
+
+async function adopt(run: Run, adoption: Adoption, old: Daemon | undefined): Promise<void> {
+  const { host, say } = run
+  const { part, unit } = adoption
+  await writeRecord(host, adoption)
+  let why: string | undefined
+  try {
+    await install(host, adoption)
+    await exchange(run, { adoption, old, delaySeconds: 0 }, () => startUnit(run, adoption))
+    why = await awaitCounting(run, adoption, unit)
+  } catch (error) {
+    if (error instanceof Interruption) throw error
+    return fallBack(run, adoption, `${messageOf(error)} See journalctl -u ${unit}.`)
+  }
+  if (why !== undefined) {
+    const text = `${unit} runs, but the ${NOUNS[part]} does not count after ${run.waitMs / 1000} s: ${why}.`
+    // A NameNode may need an hour for its start, and another restart would not be quicker.
+    const view = await run.cluster.view(await askerOf(host, adoption.identity))
+    const canStop = part !== 'namenode' && reasonsToKeep(part, view, true).length === 0
+    if (canStop) return fallBack(run, adoption, text)
+    throw new SetupError('failure', `${text} Stop no other daemon now. ${CONTINUE}`)
+  }
+  await writeRecord(host, { ...adoption, isFinished: true })
+  say(`The ${NOUNS[part]} is adopted.`)
+}
+
+/** Starts the previous daemon again after a failed adoption, and then throws. */
+async function fallBack(run: Run, adoption: Adoption, failure: string): Promise<never> {
+  const { part, identity } = adoption
+  const noun = NOUNS[part]
+  const isRunning = (await processesOf(run.host, part)).length > 0
+  // Since the plan, a failover or another failure may have made the running daemon indispensable.
+  if (isRunning && isNeeded(part, await run.cluster.view(await askerOf(run.host, identity)))) {
+    throw new SetupError('failure', `${failure} The cluster needs the running ${noun}. ${CONTINUE}`)
+  }
+  run.say(failure)
+  const outcome = await restore(run, adoption).then(
+    why => (why === undefined ? 'runs as before.' : `runs, but does not count yet: ${why}.`),
+    (error: unknown) =>
+      error instanceof Interruption
+        ? 'was started again.'
+        : `has not come back either: ${messageOf(error)} Stop no other daemon until it runs.`,
+  )
+  throw new SetupError('failure', `${failure} The previous ${noun} ${outcome}`)
+}
+
+async function restore(run: Run, adoption: Adoption): Promise<string | undefined> {
+  const { host } = run
+  const daemon = (await findDaemons(host)).find(({ kind }) => kind === adoption.part)
+  if (daemon === undefined || isAdopted(daemon, adoption)) {
+    if (keepsUnit(adoption)) await removeFiles(host, adoption)
+    await exchange(run, { adoption, old: daemon, delaySeconds: 10 }, () => startOld(run, adoption))
+  }
+  await forget(host, adoption)
+  return awaitCounting(run, adoption)
+}
+
+async function undo(run: Run, adoption: Adoption, daemon: Daemon | undefined): Promise<void> {
+  const { host, say } = run
+  const { part, unit } = adoption
+  const isStopped = (await processesOf(host, part)).length === 0
+  if (keepsUnit(adoption) || (daemon === undefined && !isStopped)) {
+    await forget(host, adoption)
+    return say(`The files for the ${NOUNS[part]} are removed.`)
+  }
+  await writeRecord(host, { ...adoption, isFinished: false, pid: 0 })
+  let why: string | undefined
+  try {
+    await exchange(run, { adoption, old: daemon, delaySeconds: 10 }, () => startOld(run, adoption))
+    why = await awaitCounting(run, adoption)
+  } catch (error) {
+    if (error instanceof Interruption) throw error
+    const running = (await findDaemons(host)).find(({ kind }) => kind === part)
+    if (running !== undefined && !isAdopted(running, { ...adoption, pid: 0 })) {
+      throw new SetupError(
+        'failure',
+        `${messageOf(error)} The Java ${NOUNS[part]} runs. ${CONTINUE}`,
+      )
+    }
+    if (adoption.start.by === 'unit') await host.run(['systemctl', 'stop', adoption.start.unit])
+    await systemctl(host, 'enable', unit)
+    await startUnit(run, adoption)
+    await writeRecord(host, adoption)
+    throw new SetupError('failure', `${messageOf(error)} See its log. ${unit} runs again.`)
+  }
+  await forget(host, adoption)
+  if (why === undefined) return say(`The Java ${NOUNS[part]} runs as before.`)
+  const text = `The Java ${NOUNS[part]} runs, but does not count after ${run.waitMs / 1000} s: ${why}.`
+  throw new SetupError('failure', `${text} Stop no other daemon now. ${CONTINUE}`)
+}
+
+interface Exchange {
+  readonly adoption: Adoption
+  readonly old: Daemon | undefined
+  readonly delaySeconds: number
+}
+
+async function exchange(
+  { host, say }: Run,
+  { adoption: { part, unit }, old, delaySeconds }: Exchange,
+  start: () => Promise<void>,
+): Promise<void> {
+  if (old === undefined) return start()
+  const { pid } = old.process
+  const finish = host.ifKilled([
+    'sh',
+    '-c',
+    RESCUE,
+    `${pid}`,
+    `${delaySeconds}`,
+    JAVA_PATTERNS[part],
+    unit,
+  ])
+  try {
+    say(`Stopping the ${NOUNS[part]} (process ${pid})`)
+    await stopDaemon(host, old, KILL_AFTER_MS)
+    await start()
+  } finally {
+    finish()
+  }
+}
+
+async function install(host: Host, { files, unit }: Adoption): Promise<void> {
+  for (const file of files) await host.write(file)
+  await systemctl(host, 'daemon-reload')
+  await systemctl(host, 'enable', unit)
+}
+
+async function startUnit({ host, say }: Run, { unit }: Adoption): Promise<void> {
+  say(`Starting ${unit}`)
+  await host.run(['systemctl', 'reset-failed', unit])
+  await systemctl(host, 'start', unit)
+}
+
+/** Disabling the new unit also releases the old one, and Hadoop's scripts. */
+async function startOld({ host, say }: Run, adoption: Adoption): Promise<void> {
+  await disable(host, adoption)
+  // The unit may be waiting to restart a daemon that has failed.
+  await host.run(['systemctl', 'stop', adoption.unit])
+  say(`Starting the Java ${NOUNS[adoption.part]}`)
+  await startAsRecorded(host, adoption.start)
+}
+
+/** `systemctl disable` would also remove a unit that is a link, and disable those in its `Also=`. */
+async function disable(host: Host, adoption: Adoption): Promise<void> {
+  if (keepsUnit(adoption) && adoption.wasEnabled) return
+  await host.remove(`/etc/systemd/system/multi-user.target.wants/${adoption.unit}`)
+  await systemctl(host, 'daemon-reload')
+}
+
+/** Removes the files that no other part needs. */
+async function removeFiles(host: Host, { part, files, directories }: Adoption): Promise<void> {
+  const others = Object.values(await readRecords(host)).filter(record => record.part !== part)
+  const needed = others.flatMap(record => record.files.map(({ path }) => path))
+  for (const { path } of files) if (!needed.includes(path)) await host.remove(path)
+  for (const directory of directories) await host.remove(directory)
+  await systemctl(host, 'daemon-reload')
+}
+
+async function forget(host: Host, adoption: Adoption): Promise<void> {
+  await disable(host, adoption)
+  if (!keepsUnit(adoption)) {
+    await host.run(['systemctl', 'stop', adoption.unit])
+    await host.run(['systemctl', 'reset-failed', adoption.unit])
+  }
+  await removeFiles(host, adoption)
+  await host.remove(recordPath(adoption.part))
+  await host.remove(RECORD_DIRECTORY)
+}
+
+/**
+ * Waits until the daemon counts, and returns undefined. At the limit, it returns what is missing.
+ * It throws if the daemon exits, which systemd may hide by restarting `unit`.
+ */
+async function awaitCounting(
+  run: Run,
+  { part, identity }: Adoption,
+  unit?: string,
+): Promise<string | undefined> {
+  const { host, cluster, say } = run
+  const asker = await askerOf(host, identity)
+  const beganMs = host.now()
+  const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
+  let [saidMs, rolledMs] = [-Infinity, -Infinity]
+  let pid: number | undefined
+  let first: View | undefined
+  for (;;) {
+    const view = await cluster.view(asker)
+    const why = whyNotCounting(part, view, first)
+    const [running] = await processesOf(host, part)
+    const now = unit === undefined ? undefined : await unitOf(host, unit)
+    pid ??= running?.process.pid
+    const isLate = pid === undefined && host.now() - beganMs > APPEAR_MS
+    if (
+      pid !== running?.process.pid ||
+      isLate ||
+      (now && (!now.isActive || now.restarts > restarts))
+    ) {
+      throw new SetupError('failure', `The ${NOUNS[part]} has exited after its start.`)
+    }
+    if (why === undefined && pid !== undefined) return undefined
+    if (run.isInterrupted()) throw new Interruption()
+    if (host.now() - beganMs >= run.waitMs) return why ?? 'it has no process'
+    if (why !== undefined && host.now() - saidMs >= REPEAT_MS) {
+      say(`Waiting until the ${NOUNS[part]} counts: ${why}`)
+      saidMs = host.now()
+    }
+    if (part === 'journalnode' && hasTxids(view)) first ??= view
+    // A restarted JournalNode takes no edit until the next segment begins.
+    if (first !== undefined && host.now() - rolledMs >= ROLL_EVERY_MS) {
+      rolledMs = host.now()
+      await cluster.rollEdits(asker)
+    } else await host.sleep(part === 'namenode' ? 3 * POLL_MS : POLL_MS)
+  }
+}

@@ -1,0 +1,99 @@
+/** What an adoption needs to know about the rest of the cluster. The command line implements it. */
+import type { Account } from '../host/host.ts'
+import type { Variables } from '../machine.ts'
+import type { Part } from './parts.ts'
+
+/** How to run `baton` with the account, files and settings of a daemon. */
+export interface Identity {
+  readonly part: Part
+  readonly user: string
+  readonly account: Account
+  /** The directory of the site files, or the path of zoo.cfg. */
+  readonly conf: string
+  readonly env: Variables
+  readonly cwd: string
+  /** Options of `baton`, such as `-D key=value`. */
+  readonly options: readonly string[]
+}
+
+/** A JournalNode or a coordination server. */
+export interface Member {
+  readonly address: string
+  readonly isHere: boolean
+  readonly isBaton: boolean
+  readonly isVoter: boolean
+  /** Why the member does not count for a majority. Absent if it counts. */
+  readonly fault?: string
+  /** The member runs, but does not tell this account its state. */
+  readonly isRefusing?: boolean
+  readonly lastTxid?: number
+}
+
+export interface NameNodeView {
+  readonly id: string
+  readonly address: string
+  readonly isHere: boolean
+  /** Absent if the NameNode has not reported its state. */
+  readonly state?: string
+  /** Why the NameNode could not take over now. Absent if it could, or is active. */
+  readonly fault?: string
+  readonly isInSafeMode: boolean
+  readonly isUpgrading: boolean
+  /** Its controller has reported that nothing would restart it. */
+  readonly isUnsupervised: boolean
+  /** Absent if automatic failover is off. `fault` says why it is not in the election. */
+  readonly controller?: {
+    readonly isBaton: boolean
+    readonly holdsLock: boolean
+    readonly fault?: string
+  }
+}
+
+/** A nameservice with its JournalNodes, or an ensemble, which has no NameNodes. */
+export interface Group {
+  readonly nameNodes: readonly NameNodeView[]
+  readonly members: readonly Member[]
+}
+
+export interface View {
+  readonly groups: readonly Group[]
+  /** The coordination servers that the daemon's files name. */
+  readonly servers: readonly Member[]
+}
+
+/** What Baton's daemon would do with the files and settings of the Java daemon. */
+export interface Trial {
+  /** Why Baton's daemon would not start, or would lack a protection. */
+  readonly problems: readonly string[]
+  /** The real paths of the directories for its data. */
+  readonly directories: readonly string[]
+  /** The ports that a server would open on only some interfaces, and the keys for their addresses. */
+  readonly narrowPorts: readonly { readonly key: string; readonly port: number }[]
+  /** What Hadoop's controller could not do with the fencing methods. */
+  readonly hadoopFencing: readonly {
+    readonly text: string
+    readonly remedy: string
+    readonly isFatal: boolean
+  }[]
+}
+
+export interface Failed {
+  readonly failure: string
+}
+
+export interface Lock {
+  /** The host that is adopting, if that is another one. */
+  readonly holder?: string
+  /** The znodes at the root of the ensemble. */
+  readonly znodes: readonly string[]
+}
+
+export interface Cluster {
+  view(identity: Identity): Promise<View | Failed>
+  /** Tries the start of Baton's daemon, without opening a port or changing a file. */
+  trial(identity: Identity): Promise<Trial | Failed>
+  /** Asks the active NameNodes to begin a new segment of the edit log. They may refuse. */
+  rollEdits(identity: Identity): Promise<unknown>
+  /** Reads the lock that lets one host adopt at a time. `take` also takes it, until the command ends. */
+  lock(servers: readonly string[], how: 'read' | 'take'): Promise<Lock | Failed>
+}

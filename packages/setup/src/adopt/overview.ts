@@ -1,0 +1,111 @@
+/** What `baton adopt` shows without arguments: this host's daemons, and the cluster's next step. */
+import { shellWord } from '@baton/runtime'
+import { findDaemons, type Daemon } from '../host/daemons.ts'
+import type { Host } from '../host/host.ts'
+import type { Cluster, View } from './cluster.ts'
+import { identityOf } from './identity.ts'
+import { isPart, PARTS, type Part } from './parts.ts'
+import { restartsByItself } from './plan.ts'
+import { readRecords } from './records.ts'
+
+interface ListedDaemon {
+  readonly part: Part
+  readonly software: Daemon['software']
+  readonly pid: number
+  readonly user: string
+  /** `hand`, the name of a unit, or that of a manager. */
+  readonly startedBy: string
+  readonly unit: string | null
+  /** True for Baton's daemon in a unit, and for a NameNode that its unit restarts. */
+  readonly isAdopted: boolean
+}
+
+export interface Overview {
+  readonly host: string
+  readonly daemons: readonly ListedDaemon[]
+  readonly next: string
+}
+
+export async function makeOverview(
+  host: Host,
+  cluster: Cluster,
+  isRoot: boolean,
+): Promise<Overview> {
+  const all = await findDaemons(host)
+  const daemons = PARTS.flatMap(part =>
+    all.filter(({ kind }) => kind === part).map(one => listed(part, one)),
+  )
+  const next = isRoot
+    ? await findNextStep(host, cluster, all, daemons)
+    : 'Run sudo baton adopt to see the next step.'
+  return { host: host.name, daemons, next }
+}
+
+function listed(part: Part, daemon: Daemon): ListedDaemon {
+  const { software, process, user, starter } = daemon
+  const unit = starter.by === 'unit' ? starter.unit.name : null
+  return {
+    part,
+    software,
+    pid: process.pid,
+    user,
+    startedBy: starter.by === 'manager' ? starter.name : (unit ?? 'hand'),
+    unit,
+    isAdopted:
+      part === 'namenode' ? restartsByItself(daemon) : software === 'baton' && unit !== null,
+  }
+}
+
+async function findNextStep(
+  host: Host,
+  cluster: Cluster,
+  all: readonly Daemon[],
+  daemons: readonly ListedDaemon[],
+): Promise<string> {
+  const open = Object.values(await readRecords(host)).find(({ isFinished }) => !isFinished)
+  if (open !== undefined) {
+    return `An earlier command has not finished. Run baton adopt ${open.part}, or add --undo to go back.`
+  }
+  const own = PARTS.flatMap(part => all.filter(({ kind, conf }) => kind === part && conf !== ''))
+  if (own.some(({ starter }) => starter.by === 'manager')) {
+    return 'A manager runs daemons of this host. Follow "By hand" in deploy/migrate.md.'
+  }
+  const asker = own.find(({ kind }) => kind === 'namenode' || kind === 'zkfc') ?? own[0]
+  if (asker === undefined || !isPart(asker.kind)) {
+    return 'Run baton adopt on a host with a running NameNode, JournalNode or ZooKeeper.'
+  }
+  const view = await cluster.view(await identityOf(host, asker.kind, asker))
+  if ('failure' in view) return `The state of the cluster is unknown: ${view.failure}`
+  return nextStep(
+    view,
+    asker,
+    daemons.some(({ isAdopted }) => !isAdopted),
+  )
+}
+
+/** The hosts without an active NameNode come first, and this host before the others. */
+function nextStep({ groups, servers }: View, { user, conf }: Daemon, hasWorkHere: boolean): string {
+  const nameNodes = groups.flatMap(group => group.nameNodes)
+  const hostOf = ({ address }: { readonly address: string }): string => address.replace(/:\d+$/, '')
+  const left = [
+    ...nameNodes.filter(
+      ({ controller, isUnsupervised }) => controller?.isBaton === false || isUnsupervised,
+    ),
+    ...[...groups.flatMap(({ members }) => members), ...servers].filter(({ isBaton }) => !isBaton),
+  ]
+  const hosts = [...new Set(left.filter(({ isHere }) => !isHere).map(hostOf))]
+  const active = nameNodes.filter(({ state }) => state === 'active')
+  const free = hosts.filter(name => !active.some(one => hostOf(one) === name))
+  const isWorkHere = hasWorkHere || left.some(({ isHere }) => isHere)
+  const command = 'run as root: baton adopt all'
+  if (isWorkHere && !active.some(({ isHere }) => isHere)) return `On this host, ${command}`
+  if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
+  if (isWorkHere || hosts.length > 0) {
+    const switchover = `sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
+    const last = isWorkHere ? 'this host' : hosts.join(', then on ')
+    return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
+  }
+  return nameNodes.length === 0
+    ? "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
+    : "Nothing is left to adopt: all controllers, JournalNodes and coordination servers are Baton's."
+}

@@ -1,0 +1,26 @@
+/** The daemons that `baton adopt` handles, and the risks that an operator can accept. */
+
+/** The order of an adoption. The controller is last, because it may kill the NameNode. */
+export const PARTS = ['journalnode', 'server', 'namenode', 'zkfc'] as const
+export type Part = (typeof PARTS)[number]
+
+export const NOUNS: Readonly<Record<Part, string>> = {
+  journalnode: 'JournalNode',
+  server: 'coordination server',
+  namenode: 'NameNode',
+  zkfc: 'controller',
+}
+
+export const RISKS = ['no-restart', 'no-fencing', 'no-lock', 'unverified'] as const
+export type Risk = (typeof RISKS)[number]
+
+export interface Refusal {
+  readonly text: string
+  readonly remedy: string
+  /** With `--accept` and this word, the refusal is only a warning. */
+  readonly risk?: Risk
+}
+
+export function isPart(word: string): word is Part {
+  return PARTS.some(part => part === word)
+}

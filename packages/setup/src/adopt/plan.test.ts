@@ -1,0 +1,186 @@
+import { expect, test } from 'vitest'
+import { FakeCluster } from '../../test/fake-cluster.ts'
+import { javaCommand } from '../../test/fake-host.ts'
+import { makeOverview } from './overview.ts'
+
+const DOWN = { fault: 'is down' }
+const reasons = async (cluster: FakeCluster, request = {}) =>
+  (await cluster.plan(request)).refusals.map(({ text }) => text)
+
+/** Replaces the running JournalNode. */
+function restart({ host }: FakeCluster, more: object, flags = []): void {
+  host.running.shift()
+  host.spawn(javaCommand('journalnode', flags), more)
+}
+
+test.each<[string, (cluster: FakeCluster) => unknown]>([
+  [
+    'nn1 on this host is the active',
+    ({ changes }) =>
+      Object.assign(changes, { nn1: { state: 'active' }, nn2: { state: 'standby' } }),
+  ],
+  [
+    'nn1 on this host is the active',
+    ({ changes }) => (changes.nn1 = { controller: { holdsLock: true } }),
+  ],
+  ['nn1 is an observer', ({ changes }) => (changes.nn1 = { state: 'observer' })],
+  ['No NameNode says that it is active', ({ changes }) => (changes.nn2 = { state: 'standby' })],
+  [
+    'JournalNode, the others would be no majority of 3: host3:1 is down',
+    ({ changes }) => (changes.jn3 = DOWN),
+  ],
+  [
+    'server, the others would be no majority of 3: host2:1 is down',
+    ({ changes }) => (changes.zk2 = DOWN),
+  ],
+  [
+    'server, the others would be no majority of 2',
+    ({ changes }) => (changes.zk2 = { isVoter: false }),
+  ],
+  [
+    'host2 is running baton adopt now',
+    cluster => (cluster.locked = { holder: 'host2', znodes: [] }),
+  ],
+  [
+    'the lock in ZooKeeper is not available',
+    cluster => (cluster.locked = { failure: 'no rights' }),
+  ],
+  ['is in safe mode', ({ changes }) => (changes.nn2 = { isInSafeMode: true })],
+  ['upgrade of HDFS is not finalized', ({ changes }) => (changes.nn2 = { isUpgrading: true })],
+  [
+    'upgrade of HDFS is not finalized',
+    ({ host }) => {
+      host.links.set('/proc/102/fd/9', '/data/name/in_use.lock')
+      host.directories.add('/data/name/previous')
+    },
+  ],
+  [
+    'has its data in /old, but its files name',
+    ({ host }) => host.links.set('/proc/100/fd/9', '/old/ns/in_use.lock'),
+  ],
+  [
+    'belongs to Cloudera Manager',
+    cluster => restart(cluster, { cwd: '/run/cloudera-scm-agent/process/7' }),
+  ],
+  [
+    'belongs to process 104 (supervisord)',
+    cluster => restart(cluster, { parentPid: cluster.host.spawn(['/usr/bin/supervisord']).pid }),
+  ],
+  [
+    'belongs to process 104 (bash)',
+    cluster => restart(cluster, { parentPid: cluster.host.spawn(['bash', 'loop.sh']).pid }),
+  ],
+  ['Several JournalNodes run', ({ host }) => host.spawn(javaCommand('journalnode'))],
+  [
+    '-Djava.security.manager, a protection',
+    cluster => restart(cluster, {}, ['-Djava.security.manager']),
+  ],
+  [
+    'baton-zkfc.service is missing',
+    ({ host }) => host.files.delete('/lib/systemd/system/baton-zkfc.service'),
+  ],
+  [
+    'adopted-zkfc.env exists already',
+    ({ host }) => host.put('/etc/baton/adopted-zkfc.env', 'mine'),
+  ],
+])('an adoption refuses with "%s", and changes nothing', async (text, arrange) => {
+  const cluster = new FakeCluster()
+  arrange(cluster)
+  cluster.host.beforeChange = what => expect.unreachable(what)
+  expect(await reasons(cluster)).toEqual([expect.stringContaining(text)])
+})
+
+test('all reasons come in one list, each with a remedy', async () => {
+  const cluster = new FakeCluster()
+  Object.assign(cluster.changes, { jn2: DOWN, zk3: DOWN, nn2: { isInSafeMode: true } })
+  cluster.tried = { problems: ['hadoop.rpc.protection is unknown'] }
+  const { refusals } = await cluster.plan()
+  expect(refusals.filter(({ remedy }) => remedy !== '')).toHaveLength(6)
+})
+
+test('all daemons of a host with an agent of Ambari are refused', async () => {
+  const cluster = new FakeCluster()
+  cluster.host.put('/etc/ambari-agent/conf/ambari-agent.ini', '')
+  expect((await reasons(cluster)).filter(text => text.includes('Ambari'))).toHaveLength(4)
+})
+
+test("a daemon that runs below the operator's login shell is adopted", async () => {
+  const cluster = new FakeCluster()
+  restart(cluster, { parentPid: cluster.host.spawn(['-bash']).pid })
+  expect(await reasons(cluster)).toEqual([])
+})
+
+test('a daemon is not stopped if systemd would stop a running service with it', async () => {
+  const cluster = new FakeCluster('units')
+  const { host } = cluster
+  host.addUnit('zookeeper.service', javaCommand('server'), 'RequiredBy=kafka.service')
+  host.addUnit('kafka.service', ['kafka'])
+  expect(await reasons(cluster)).toEqual([])
+  host.systemctl('start', 'kafka.service')
+  expect(await reasons(cluster)).toEqual([expect.stringContaining('would stop kafka.service')])
+})
+
+test('a server listens on every interface with the ports on which ZooKeeper does', async () => {
+  const cluster = new FakeCluster()
+  const row = (address: string, inode: number) =>
+    `   0: ${address} 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1000        0 ${inode} 1\n`
+  cluster.host.put('/proc/net/tcp', row('00000000:0885', 71) + row('00000000:1F90', 72))
+  cluster.host.links.set('/proc/101/fd/9', 'socket:[71]')
+  const narrowPorts = Object.entries({ clientPortAddress: 2181, 'admin.serverAddress': 8080 })
+  cluster.tried = { narrowPorts: narrowPorts.map(([key, port]) => ({ key, port })) }
+  await cluster.adopt({ parts: ['server'] })
+  expect(cluster.host.running.at(-1).args.join(' ')).toBe(
+    'node baton -D clientPortAddress=0.0.0.0 server /etc/zk/zoo.cfg',
+  )
+})
+
+test('no controller stays with a NameNode that nothing restarts, unless a flag accepts that', async () => {
+  const cluster = new FakeCluster()
+  const refusal = [expect.stringContaining('nothing would restart it')]
+  expect(await reasons(cluster, { parts: ['zkfc'] })).toEqual(refusal)
+  const accepted = await cluster.plan({ parts: ['zkfc'], accepted: ['no-restart'] })
+  expect(accepted).toMatchObject({ refusals: [], warnings: expect.arrayContaining(refusal) })
+  await cluster.adopt({ parts: ['namenode'] })
+  await cluster.adopt({ parts: ['zkfc'] })
+  expect(await reasons(cluster, { parts: ['namenode'], isUndo: true })).toEqual(refusal)
+})
+
+test("the way back refuses if Hadoop's controller could not fence, or Java is gone", async () => {
+  const cluster = new FakeCluster()
+  await cluster.adopt()
+  cluster.tried = { hadoopFencing: [{ text: 'no key', remedy: 'make one', isFatal: true }] }
+  expect(await reasons(cluster, { isUndo: true })).toEqual(['no key'])
+  cluster.host.files.delete('/usr/bin/java')
+  expect(await reasons(cluster, { parts: ['server'], isUndo: true })).toEqual([
+    expect.stringContaining('hadoop cannot run /usr/bin/java'),
+  ])
+})
+
+test('the way back replaces a controller during an outage, and a member that is down at any time', async () => {
+  const cluster = new FakeCluster()
+  await cluster.adopt()
+  Object.assign(cluster.changes, { nn2: { state: 'standby' }, jn2: DOWN })
+  cluster.host.systemctl('stop', 'baton-journalnode.service')
+  expect(await reasons(cluster, { parts: ['zkfc', 'journalnode'], isUndo: true })).toEqual([])
+})
+
+test("the next step takes the active NameNode's host last", async () => {
+  const cluster = new FakeCluster()
+  const next = async () => (await makeOverview(cluster.host, cluster, true)).next
+  const finish = (number: number) =>
+    Object.assign(cluster.changes, {
+      [`jn${number}`]: { isBaton: true },
+      [`zk${number}`]: { isBaton: true },
+      [`nn${number}`]: { controller: { isBaton: true } },
+    })
+  expect(await next()).toBe('On this host, run as root: baton adopt all')
+  await cluster.adopt()
+  finish(1)
+  expect(await next()).toBe('On host3, run as root: baton adopt all')
+  finish(3)
+  expect(await next()).toBe(
+    `On a NameNode's host, run "sudo -u hadoop baton --conf /etc/hadoop switchover". Then, on host2, run as root: baton adopt all`,
+  )
+  finish(2)
+  expect(await next()).toMatch(/^Nothing is left to adopt/)
+})

@@ -1,0 +1,259 @@
+/** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
+import type { Daemon } from '../host/daemons.ts'
+import { describeStart } from '../host/start-record.ts'
+import { hasMonitoring, lostProtections } from './identity.ts'
+import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
+import { reasonsToKeep, UPGRADING } from './quorum.ts'
+import { keepsUnit, recordPath, type Adoption } from './records.ts'
+import { isAdopted, type PartFacts, type Proposal, type Request, type Survey } from './survey.ts'
+
+export interface Step {
+  readonly adoption: Adoption
+  /** The process that the step stops. */
+  readonly stops?: Daemon
+  readonly text: string
+}
+
+export interface Plan {
+  readonly isUndo: boolean
+  readonly steps: readonly Step[]
+  readonly refusals: readonly Refusal[]
+  readonly warnings: readonly string[]
+  /** The servers that hold the lock. It is empty if the steps run without one. */
+  readonly lockServers: readonly string[]
+}
+
+/** What one part adds to the plan. A text is a warning. */
+type Entry = Step | Refusal | string
+
+/** ZooKeeper and HDFS itself create these znodes. */
+const OWN_ZNODES = ['zookeeper', 'hadoop-ha', 'baton-adopt']
+const BY_HAND = 'Follow "By hand" in deploy/migrate.md.'
+
+export function planAdoption(survey: Survey, request: Request): Plan {
+  const { isUndo, accepted } = request
+  const order = (isUndo ? PARTS.toReversed() : PARTS).filter(part => request.parts.includes(part))
+  const entries = order.flatMap(part => planPart(survey.parts[part], request))
+  const steps = entries.filter(entry => typeof entry !== 'string' && 'adoption' in entry)
+  const all = [
+    ...entries,
+    ...requireRestart(survey, steps, isUndo),
+    ...requireLock(survey, steps, isUndo),
+  ]
+  const reasons = all.filter(entry => typeof entry !== 'string' && 'remedy' in entry)
+  const distinct = [...new Map(reasons.map(reason => [reason.text, reason])).values()]
+  const isAccepted = ({ risk }: Refusal): boolean => risk !== undefined && accepted.includes(risk)
+  return {
+    isUndo,
+    steps,
+    refusals: distinct.filter(reason => !isAccepted(reason)),
+    warnings: [
+      ...distinct.filter(isAccepted).map(({ text }) => text),
+      ...all.filter(entry => typeof entry === 'string'),
+    ],
+    lockServers: survey.lock !== undefined && 'znodes' in survey.lock ? survey.servers : [],
+  }
+}
+
+function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[] {
+  const { part, daemons, record } = facts
+  const [daemon, another] = daemons
+  const noun = NOUNS[part]
+  if (isUndo && record === undefined) {
+    const isByHand = daemon?.software === 'baton'
+    return isByHand
+      ? [`baton adopt has not started Baton's ${noun}, so that stays. ${BY_HAND}`]
+      : []
+  }
+  if (another !== undefined) {
+    const pids = daemons.map(({ process }) => process.pid).join(', ')
+    return [{ text: `Several ${noun}s run on this host: processes ${pids}.`, remedy: BY_HAND }]
+  }
+  if (record !== undefined && isUndo) return planUndo(facts, record)
+  if (daemon !== undefined && !isAdopted(daemon, record)) return planReplacement(facts, daemon)
+  if (record !== undefined && !record.isFinished) {
+    const text = `Continue the adoption of the ${noun}: start ${record.unit}, and wait until it counts.`
+    return [{ adoption: record, text }]
+  }
+  if (daemon !== undefined) return []
+  if (record !== undefined)
+    return [`The ${noun} is adopted, but stopped: systemctl start ${record.unit}`]
+  return isAll
+    ? []
+    : [{ text: `No ${noun} runs on this host.`, remedy: 'Start it as usual first.' }]
+}
+
+function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
+  const { part, proposal } = facts
+  const { starter, process, user, conf } = daemon
+  const noun = NOUNS[part]
+  if (starter.by === 'manager') {
+    return [
+      {
+        text: `The ${noun} belongs to ${starter.name}, which may start it again.`,
+        remedy: BY_HAND,
+      },
+    ]
+  }
+  if (proposal === undefined) {
+    return [
+      {
+        text: `Process ${process.pid} does not show which files the ${noun} reads.`,
+        remedy: BY_HAND,
+      },
+    ]
+  }
+  const { adoption } = proposal
+  const old = `process ${process.pid} of ${user}, with ${conf}`
+  const text =
+    part === 'namenode'
+      ? `Restart the standby NameNode (${old}) in ${adoption.unit}, which restarts it after a kill.`
+      : `Stop the ${noun} (${old}), and start Baton's in ${adoption.unit}.`
+  const entries: (Entry | false | undefined)[] = [
+    { adoption, stops: daemon, text },
+    ...protectCluster(facts, false),
+    ...protectDaemon(facts, proposal),
+    ...(part === 'namenode' ? [] : lostProtections(part, daemon)),
+    part !== 'namenode' &&
+      hasMonitoring(daemon) &&
+      `Baton's ${noun} has no JMX port and loads no Java agent. See deploy/monitoring.md.`,
+    starter.by === 'hand' &&
+      starter.inside !== undefined &&
+      `${starter.inside} has started the ${noun}. Make sure that it does not start Java's again.`,
+    proposal.warning,
+  ]
+  return entries.filter(entry => entry !== false && entry !== undefined)
+}
+
+/** The reasons that apply in both directions. */
+function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
+  const { part, view, dependents = [], startProblems = [] } = facts
+  const isSingle =
+    part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
+  return [
+    ...(view === undefined ? [] : reasonsToKeep(part, view, isUndo)),
+    ...(isSingle
+      ? ['This is the only coordination server, so no failover is possible while it restarts.']
+      : []),
+    ...dependents.map(unit => ({
+      text: `systemd would stop ${unit} together with the ${NOUNS[part]}.`,
+      remedy: `In ${unit}, replace Requires=, BindsTo= or PartOf= with Wants=.`,
+    })),
+    ...startProblems.map(problem => ({
+      text: `The ${NOUNS[part]} could not be started as before: ${problem}`,
+      remedy: isUndo
+        ? `Repair that, or correct "start" in ${recordPath(part)}.`
+        : 'Repair that first.',
+    })),
+  ]
+}
+
+/** The reasons why the new daemon would fail, or would differ from the old one. */
+function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly Refusal[] {
+  const { adoption, differences, obstacles, openDirectories } = proposal
+  const noun = NOUNS[part]
+  const problems = trial === undefined ? [] : 'failure' in trial ? [trial.failure] : trial.problems
+  const directories = trial !== undefined && 'directories' in trial ? trial.directories : []
+  const foreign =
+    problems.length > 0 || part === 'namenode'
+      ? []
+      : openDirectories.filter(one => !directories.includes(one))
+  const reasons: (Refusal | false)[] = [
+    !proposal.isUnitInstalled && {
+      text: `${adoption.unit} is missing or masked.`,
+      remedy: "Install Baton's package, which has the units: see deploy/install.md.",
+    },
+    proposal.isUpgrading && UPGRADING,
+    differences.length > 0 && {
+      text: `In its new unit, the NameNode would differ: ${differences.join('; ')}.`,
+      remedy: 'If hadoop-env.sh has changed since its start, restart the NameNode as usual first.',
+    },
+    foreign.length > 0 && {
+      text: `The ${noun} has its data in ${foreign.join(', ')}, but its files name ${directories.join(', ')}.`,
+      remedy: `Correct ${adoption.identity.conf}.`,
+    },
+    ...problems.map(problem => ({
+      text: `Baton's ${noun} cannot use this configuration: ${problem}`,
+      remedy: `Correct that. To test it, run baton check as ${adoption.identity.user}.`,
+    })),
+    ...obstacles.map(path => ({ text: `${path} exists already.`, remedy: 'Move that file away.' })),
+  ]
+  return reasons.filter(reason => reason !== false)
+}
+
+function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
+  const {
+    part,
+    daemons: [daemon],
+    trial,
+  } = facts
+  const noun = NOUNS[part]
+  if (keepsUnit(adoption) || (daemon !== undefined && !isAdopted(daemon, adoption))) {
+    return [
+      { adoption, text: `Remove the files that were added for the ${noun}. It needs no restart.` },
+    ]
+  }
+  const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`
+  const fencing = trial !== undefined && 'hadoopFencing' in trial ? trial.hadoopFencing : []
+  const unknown = trial !== undefined && 'failure' in trial ? [trial.failure] : []
+  return [
+    ...fencing.map(({ text, remedy, isFatal }): Entry =>
+      isFatal ? { text, remedy, risk: 'no-fencing' } : `${text} ${remedy}`,
+    ),
+    ...unknown.map(why => `It is unknown whether Hadoop's controller could fence: ${why}`),
+    { adoption, text, ...(daemon && { stops: daemon }) },
+    ...protectCluster(facts, true),
+  ]
+}
+
+/** Baton's controller may kill its NameNode, so something must restart that. */
+function requireRestart(
+  { parts }: Survey,
+  steps: readonly Step[],
+  isUndo: boolean,
+): readonly Refusal[] {
+  const has = (part: Part): boolean => steps.some(({ adoption }) => adoption.part === part)
+  const text =
+    "Baton's controller may kill the NameNode of this host, and nothing would restart it."
+  if (isUndo) {
+    const stays = parts.zkfc.daemons.some(({ software }) => software === 'baton') && !has('zkfc')
+    const remedy = 'Take the controller back too: baton adopt zkfc namenode --undo.'
+    return stays && has('namenode') ? [{ text, remedy, risk: 'no-restart' }] : []
+  }
+  const {
+    daemons: [daemon],
+    record,
+  } = parts.namenode
+  const isRestarted = daemon === undefined ? record !== undefined : restartsByItself(daemon)
+  if (!has('zkfc') || has('namenode') || isRestarted) return []
+  const remedy = 'Adopt the running NameNode too: baton adopt namenode zkfc.'
+  return [{ text, remedy, risk: 'no-restart' }]
+}
+
+/** True if systemd restarts the daemon after it was killed, and after it has exited with an error. */
+export function restartsByItself({ starter }: Daemon): boolean {
+  if (starter.by !== 'unit') return false
+  return starter.unit.mainPid !== 0 && ['always', 'on-failure'].includes(starter.unit.restart)
+}
+
+function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean): readonly Entry[] {
+  if (lock === undefined || !steps.some(({ stops }) => stops)) return []
+  if ('failure' in lock) {
+    const text = `It is unknown whether another host is adopting, because the lock in ZooKeeper is not available: ${lock.failure}`
+    return [{ text, remedy: 'Make sure that no other host does.', risk: 'no-lock' }]
+  }
+  if (lock.holder !== undefined) return [heldBy(lock.holder)]
+  const others = lock.znodes.filter(name => !OWN_ZNODES.includes(name)).map(name => `/${name}`)
+  if (isUndo || others.length === 0 || !steps.some(({ adoption }) => adoption.part === 'server'))
+    return []
+  return [
+    `Other programs use this ZooKeeper: ${others.slice(0, 5).join(', ')}. See "Other programs" in deploy/limits.md.`,
+  ]
+}
+
+export function heldBy(holder: string): Refusal {
+  return {
+    text: `${holder} is running baton adopt now, and two hosts at once could cost a quorum its majority.`,
+    remedy: 'Run this command again when that host has finished.',
+  }
+}

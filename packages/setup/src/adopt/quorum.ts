@@ -1,0 +1,144 @@
+/** Decides whether the cluster can do without a daemon for a moment, and whether it counts again. */
+import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
+import { NOUNS, type Part, type Refusal } from './parts.ts'
+
+const SEE_STATUS = 'Repair what baton status reports, and run this command again.'
+
+/** Returns the reasons against stopping this host's daemon now. */
+export function reasonsToKeep(
+  part: Part,
+  view: View | Failed,
+  isUndo: boolean,
+): readonly Refusal[] {
+  const noun = NOUNS[part]
+  if ('failure' in view) {
+    const text = `The state of the cluster is unknown: ${view.failure}`
+    return [{ text, remedy: 'Correct that, and run this command again.' }]
+  }
+  const groups = ownGroups(part, view)
+  if (groups.length === 0) {
+    const text = `The files of the ${noun} name no ${noun} with an address of this host.`
+    return [{ text, remedy: 'Run baton check as its account, and correct the addresses.' }]
+  }
+  // Going back may be the remedy for an outage, so only the stop itself must be harmless.
+  const needsService = !isUndo || part === 'journalnode' || part === 'namenode'
+  const hasMembers = part === 'journalnode' || part === 'server'
+  return groups.flatMap(group => [
+    ...(hasMembers ? protectMajority(part, group) : protectRole(part, group)),
+    ...(needsService ? requireCalm(group) : []),
+  ])
+}
+
+/** True if this host has the active NameNode, or a member that counts and completes a majority. */
+export function isNeeded(part: Part, view: View | Failed): boolean {
+  if ('failure' in view) return false
+  return ownGroups(part, view).some(group => {
+    const nameNode = here(group.nameNodes)
+    if (part === 'namenode' || part === 'zkfc') return nameNode?.state === 'active'
+    return here(group.members)?.fault === undefined && protectMajority(part, group).length > 0
+  })
+}
+
+function ownGroups(part: Part, { groups }: View): readonly Group[] {
+  const hasMembers = part === 'journalnode' || part === 'server'
+  return groups.filter(group =>
+    (hasMembers ? group.members : group.nameNodes).some(({ isHere }) => isHere),
+  )
+}
+
+function protectMajority(part: Part, { members }: Group): readonly Refusal[] {
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const others = voters.filter(({ isHere }) => !isHere)
+  // HDFS serves without a coordination service, but the active NameNode exits without its journal.
+  if (others.length === voters.length || (part === 'server' && others.length === 0)) return []
+  const isMajority = (count: number): boolean => 2 * count > voters.length
+  const out = others.filter(({ fault }) => fault !== undefined)
+  if (isMajority(others.length - out.length)) return []
+  const text = `Without this ${NOUNS[part]}, the others would be no majority of ${voters.length}`
+  if (!isMajority(others.length)) {
+    return [{ text: `${text}.`, remedy: 'Add members until there are three.' }]
+  }
+  const faults = `${text}: ${out.map(({ address, fault }) => `${address} ${fault}`).join('; ')}.`
+  if (!isMajority(others.length - out.filter(({ isRefusing }) => !isRefusing).length)) {
+    return [{ text: faults, remedy: SEE_STATUS }]
+  }
+  const remedy = "Check with baton status on a NameNode's host that all of them count."
+  return [{ text: faults, remedy, risk: 'unverified' }]
+}
+
+function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
+  return nameNodes.flatMap(({ id, isHere, state, fault, controller }): readonly Refusal[] => {
+    if (!isHere) return []
+    if (state === 'active' || controller?.holdsLock) {
+      const text = `${id} on this host is the active NameNode.`
+      return [
+        {
+          text,
+          remedy: "Do the other hosts first. Then run baton switchover as the NameNode's account.",
+        },
+      ]
+    }
+    if (part === 'zkfc') return []
+    if (state === undefined) return [{ text: `${id} ${fault}.`, remedy: SEE_STATUS }]
+    if (state !== 'observer') return []
+    const remedy = `Run hdfs haadmin -transitionToStandby ${id}, and make it an observer again afterwards.`
+    return [{ text: `${id} is an observer, and would restart as a standby.`, remedy }]
+  })
+}
+
+function requireCalm({ nameNodes }: Group): readonly Refusal[] {
+  if (nameNodes.length === 0) return []
+  const active = nameNodes.filter(({ state }) => state === 'active')
+  const reasons: (Refusal | false)[] = [
+    active.length !== 1 && {
+      text: `${active.length === 0 ? 'No NameNode says' : 'Several NameNodes say'} that it is active.`,
+      remedy: SEE_STATUS,
+      ...(nameNodes.every(({ state, isHere }) => !state && !isHere) && { risk: 'unverified' }),
+    },
+    active.some(one => one.isInSafeMode) && {
+      text: 'The active NameNode is in safe mode.',
+      remedy: 'Run this command again when safe mode has ended.',
+    },
+    nameNodes.some(one => one.isUpgrading) && UPGRADING,
+  ]
+  return reasons.filter(reason => reason !== false)
+}
+
+export const UPGRADING: Refusal = {
+  text: 'An upgrade of HDFS is not finalized.',
+  remedy: 'Complete the upgrade and finalize it, or roll it back.',
+}
+
+/**
+ * Says why this host's new daemon does not count yet, or returns undefined. `first` is an earlier
+ * view of the same process: only a JournalNode that has taken an edit since is in the open segment.
+ */
+export function whyNotCounting(part: Part, view: View | Failed, first?: View): string | undefined {
+  if ('failure' in view) return view.failure
+  const groups = ownGroups(part, view)
+  if (groups.length === 0) return 'its files do not name this host'
+  const before = first && ownGroups(part, first)
+  const faults = groups.map(({ members, nameNodes }, at) => {
+    const [member, nameNode] = [here(members), here(nameNodes)]
+    if (part === 'namenode') return nameNode?.fault
+    if (part === 'zkfc') return nameNode?.controller?.fault
+    if (member?.isRefusing) return undefined
+    if (part === 'server' || member?.fault !== undefined) return member?.fault
+    const firstTxid = here(before?.[at]?.members ?? [])?.lastTxid ?? Infinity
+    return (member?.lastTxid ?? 0) > firstTxid ? undefined : 'has not received an edit yet'
+  })
+  const fault = faults.find(one => one !== undefined)
+  return fault && `it ${fault}`
+}
+
+/** True if this host's JournalNode has reported its last txid for all its journals. */
+export function hasTxids(view: View | Failed): view is View {
+  if ('failure' in view) return false
+  return ownGroups('journalnode', view).every(
+    ({ members }) => here(members)?.lastTxid !== undefined,
+  )
+}
+
+function here<T extends Member | NameNodeView>(all: readonly T[]): T | undefined {
+  return all.find(({ isHere }) => isHere)
+}

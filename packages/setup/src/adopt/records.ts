@@ -1,0 +1,64 @@
+/** The record of an adopted part. It is written before the first change, and removed after the last. */
+import type { Host, HostFile } from '../host/host.ts'
+import type { StartRecord } from '../host/start-record.ts'
+import { SetupError } from '../setup-error.ts'
+import type { Identity } from './cluster.ts'
+import { PARTS, type Part } from './parts.ts'
+
+export const RECORD_DIRECTORY = '/var/lib/baton-adopt'
+
+/** This is stored as JSON, and later releases must read it. It may contain secrets. */
+export interface Adoption {
+  readonly format: 1
+  readonly part: Part
+  /** False until the new daemon has counted for the first time, and again during an undo. */
+  readonly isFinished: boolean
+  /** The unit that runs the daemon after the adoption. */
+  readonly unit: string
+  /** True if that unit was enabled before the adoption. */
+  readonly wasEnabled: boolean
+  readonly identity: Identity
+  /** The process that was adopted, and how it was started. */
+  readonly pid: number
+  readonly start: StartRecord
+  readonly files: readonly HostFile[]
+  /** The directories that were created for the files, the deepest first. */
+  readonly directories: readonly string[]
+}
+
+export type Adoptions = Readonly<Partial<Record<Part, Adoption>>>
+
+export function recordPath(part: Part): string {
+  return `${RECORD_DIRECTORY}/${part}.json`
+}
+
+export async function readRecords(host: Host): Promise<Adoptions> {
+  const records: Partial<Record<Part, Adoption>> = {}
+  for (const part of PARTS) {
+    const text = await host.read(recordPath(part))
+    if (text !== undefined) records[part] = parseRecord(recordPath(part), text)
+  }
+  return records
+}
+
+function parseRecord(path: string, text: string): Adoption {
+  try {
+    const record = JSON.parse(text) as Adoption | null
+    if (record?.format === 1) return record
+  } catch (error) {
+    // The parser's message may quote a secret.
+    if (!(error instanceof SyntaxError)) throw error
+  }
+  const remedy = 'Install the release that wrote it, or restore the file from a backup.'
+  throw new SetupError('failure', `${path} is damaged, or of a newer release of Baton. ${remedy}`)
+}
+
+export function writeRecord(host: Host, record: Adoption): Promise<void> {
+  const text = `${JSON.stringify(record, undefined, 2)}\n`
+  return host.write({ path: recordPath(record.part), text, mode: 0o600 })
+}
+
+/** True if the daemon keeps the unit that it had, which only gets a drop-in. */
+export function keepsUnit({ start, unit }: Adoption): boolean {
+  return start.by === 'unit' && start.unit === unit
+}

@@ -1,0 +1,34 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { expect, onTestFinished, test } from 'vitest'
+import { createNodeHost } from './node-host.ts'
+
+const host = createNodeHost()
+
+test('a command gets exactly its arguments and variables, and no command line shows the variables', async () => {
+  const odd = `a 'b' "c" $HOME\n\\`
+  const nobody = process.getuid() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
+  const script =
+    'printf "%s|" "$0" "$SECRET" "${HOME-unset}" "$(id -u)"; grep -c "hu[s]h" /proc/$$/cmdline'
+  const { stdout } = await host.run(['sh', '-c', script, odd], {
+    ...(nobody && { as: nobody }),
+    env: { SECRET: `hush${odd}` },
+  })
+  expect(stdout).toBe(`${odd}|hush${odd}|unset|${nobody?.uid ?? process.getuid()}|0\n`)
+})
+
+test('a file is written with its mode, and a directory is removed only if it is empty', async () => {
+  const folder = mkdtempSync(`${tmpdir()}/host-`)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const path = `${folder}/new/file`
+  await host.write({ path, text: 'text', mode: 0o440 })
+  await host.remove(`${folder}/new`)
+  expect([await host.read(path), (await host.stat(path)).mode]).toEqual(['text', 0o440])
+  for (const each of [path, path, `${folder}/new`]) await host.remove(each)
+  expect(readdirSync(folder)).toEqual([])
+})
+
+test('the list of processes has this one', async () => {
+  const own = (await host.processes()).find(({ pid }) => pid === process.pid)
+  expect(own).toMatchObject({ parentPid: process.ppid, uid: process.getuid(), cwd: process.cwd() })
+})

@@ -1,0 +1,38 @@
+/** Finds out whether anything would restart a NameNode that the controller has killed. */
+import type { Exec } from '@baton/runtime'
+
+const ANSWER_WITHIN_MS = 5_000
+const RESTARTING = /^Restart=(?:always|on-failure)$/m
+/** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */
+const INTERACTIVE_SHELL = /^-?(?:\S*\/)?(?:ba|z|k)?sh\0(?:(?:-[il]+|--login)\0)*$/
+
+/**
+ * Returns true only if that is certain: no living parent could be a supervisor, and the process is
+ * not the main one of a unit with `Restart=`. `read` returns an empty text for a hidden file.
+ */
+export async function isUnsupervised(
+  pid: number,
+  read: (path: string) => Promise<string>,
+  exec: Exec,
+): Promise<boolean> {
+  const status = await read(`/proc/${pid}/status`)
+  const [, parent = '0'] = /^PPid:\t(\d+)$/m.exec(status) ?? []
+  // The end of a container's main process usually makes its runtime start the container again.
+  if (/^NSpid:\t\d+\t/m.test(status)) return false
+  if (INTERACTIVE_SHELL.test(await read(`/proc/${parent}/cmdline`))) return parent !== '1'
+  if (!['systemd\n', 'init\n'].includes(await read(`/proc/${parent}/comm`))) return false
+  const groups = await read(`/proc/${pid}/cgroup`)
+  const [, path = '', unit] = /^\d+:(?:name=systemd)?:(.*)\/([^/\n]+\.service)$/m.exec(groups) ?? []
+  if (unit === undefined) return true
+  if (path.includes('/user@')) return false
+  // A process that was started over ssh or by cron is in their unit, which does not restart it.
+  const { stdout } = await exec.run(
+    ['systemctl', 'show', '--property=MainPID,Restart', '--', unit],
+    {
+      env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' },
+      timeoutMs: ANSWER_WITHIN_MS,
+    },
+  )
+  const [, mainPid] = /^MainPID=(\d+)$/m.exec(stdout) ?? []
+  return mainPid !== undefined && !(Number(mainPid) === pid && RESTARTING.test(stdout))
+}
