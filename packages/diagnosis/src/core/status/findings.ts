@@ -50,7 +50,7 @@ export const CUT_OFF: Finding = {
   rule: 'nothing-answers',
   severity: 'unclear',
   about: 'this host',
-  why: 'no component of the cluster answers. This host is cut off, or its configuration belongs to another cluster',
+  why: 'no component of the cluster answers. They are all down, this host is cut off, or its configuration belongs to another cluster',
   remedy:
     'run this on the host of a NameNode. If everything really is down, start the coordination service and the' +
     ' JournalNodes, then the NameNodes, then the controllers',
