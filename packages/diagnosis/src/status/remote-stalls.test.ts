@@ -119,6 +119,7 @@ test('a NameNode whose last edit is confirmed is asked about its journal again o
   await vi.advanceTimersByTimeAsync(15_000)
   expect(requests.filter(text => text.includes('NameJournalStatus'))).toHaveLength(1)
   bean.JournalTransactionInfo = 'LastAppliedOrWrittenTxId: 9'
-  await vi.advanceTimersByTimeAsync(15_000)
+  // An idle NameNode is read every 12 s, and the wait has to last for 10 s more.
+  await vi.advanceTimersByTimeAsync(25_000)
   expect((await stalls.ask(true, false)).stall.cause).toBe('editLogSync')
 })

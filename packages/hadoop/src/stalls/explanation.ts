@@ -78,10 +78,10 @@ export function findLastingWait({ call, handlers, lock, sync, fairQueue }: Evide
   return minOf(waits.map(wait => (wait ? wait.sinceMs : Infinity)))
 }
 
-/** True if the last readings show no wait, and no edit but the two of a roll of the edit log. */
-export function isIdle({ namespace = [], lock, sync }: Evidence): boolean {
-  const [first, last] = [namespace[0], namespace.at(-1)]
-  return !lock && !sync && first !== last && (last?.txid ?? 0) - (first?.txid ?? 0) <= 2
+/** Says what the last readings show. The two edits of a roll of the edit log are no work. */
+export function findPace({ namespace = [], lock, sync }: Evidence): 'waiting' | 'working' | 'idle' {
+  if (lock || sync) return 'waiting'
+  return (namespace.at(-1)?.txid ?? 0) - (namespace[0]?.txid ?? 0) > 2 ? 'working' : 'idle'
 }
 
 export function isSeenTwice(wait: Evidence['sync']): boolean {

@@ -25,7 +25,7 @@ import {
   STALL_MS,
 } from './evidence.ts'
 import { withCollection, withFairQueue, withNamespace, type Evidence } from './evidence.ts'
-import { explain, findLastingWait, isCollecting, isIdle, isSeenTwice } from './explanation.ts'
+import { explain, findLastingWait, findPace, isCollecting, isSeenTwice } from './explanation.ts'
 import { LATE_MS, reportService, type Explanation, type ServiceReport } from './explanation.ts'
 import { deadlockIn } from './java-threads.ts'
 import { OwnCost } from './own-cost.ts'
@@ -58,7 +58,14 @@ export const STALL_SAMPLE_MS = 2_000
 /** A sample waits this long for its readings. Later ones count for the next sample. */
 const PROMPT_MS = 1_000
 /** The time between two requests for the same bean, unless clients wait. Hadoop 3.4 logs each one. */
-const EVERY_MS = { working: 4_000, explained: 10_000, idle: 12_000, rare: 60_000, absent: 120_000 }
+const EVERY_MS = {
+  waiting: 4_000,
+  working: 8_000,
+  explained: 10_000,
+  idle: 12_000,
+  rare: 60_000,
+  absent: 120_000,
+}
 /** A heap that is this full may soon need a warning, so it is read more often. */
 const HIGH_SHARE = 0.8
 /** By default, the call queue has this many places for each handler. */
@@ -245,10 +252,10 @@ export class NameNodeSampler {
       findLastingWait(evidence) < Infinity ||
       nowMs - this.#lock.askedMs > PROMPT_MS ||
       isCollecting(evidence, nowMs, COLLECTING_SHARE / 2)
-    const usualMs = isAlert ? 0 : EVERY_MS.working
+    const usualMs = isAlert ? 0 : EVERY_MS.waiting
     const isAdmitted = nowMs - this.#lastMs.refusal > AFTER_REFUSAL_MS || this.#isLate
     const mayAsk = isAdmitted && !(observing.isWorkMeasured && this.#mayKeepQuiet)
-    const restMs = !isActive || isIdle(evidence) ? EVERY_MS.idle : EVERY_MS.working
+    const restMs = EVERY_MS[isActive ? findPace(evidence) : 'idle']
     const webMs = !mayAsk ? undefined : isAlert ? 0 : restMs
     const isExplained = this.#explanation.stall && evidence.threads && evidence.call
     const namespaceMs = mayAsk && isExplained && !isAdvancing(evidence) ? EVERY_MS.explained : webMs
@@ -331,7 +338,7 @@ export class NameNodeSampler {
   async #readFairQueue(): Promise<void> {
     const reading = await beans.fetchFairQueue(this.#web, this.#port, this.#options.target.conf)
     const isLate = (reading?.waitMs ?? 0) > PROMPT_MS
-    if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.working : EVERY_MS.idle
+    if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.waiting : EVERY_MS.idle
     this.#add({
       fairQueue: reading && withFairQueue(this.#found.fairQueue, reading, this.#clock.now()),
     })

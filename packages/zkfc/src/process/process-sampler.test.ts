@@ -103,10 +103,10 @@ test('a routine sample reads few files, and no sample reads many without a pause
 test.each([
   ['IPC Server hand', [0]],
   ['java', []],
-])('a thread named %s that sleeps for 2 s is stuck since %j', async (name, since) => {
+])('a thread named %s that sleeps for 4 s is stuck since %j', async (name, since) => {
   const { sampler } = world({ '/proc/9/task/11/status': status('S', name) })
   const stuckAt = async nowMs => (await sampler.sample(IDENTITY, false, nowMs)).stuckSinceMs
-  expect([await stuckAt(0), await stuckAt(1000), await stuckAt(2000)]).toEqual([[], [], since])
+  expect([await stuckAt(0), await stuckAt(1000), await stuckAt(4000)]).toEqual([[], [], since])
 })
 
 test('only sleeping RPC handlers count as waiting handlers', async () => {

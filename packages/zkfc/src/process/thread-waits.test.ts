@@ -24,7 +24,7 @@ test('a wait keeps its start until the thread wakes up', async () => {
 test('once one handler is stuck, routine samples read them all', async () => {
   let [nowMs, waits] = [0, []]
   const threads = watch(thread => (thread >= 398 ? 7 : nowMs))
-  for (; nowMs <= 90_000; nowMs += 1000) waits = await threads.read(false, nowMs)
+  for (; nowMs <= 170_000; nowMs += 1000) waits = await threads.read(false, nowMs)
   expect([waits.length, waits.filter(({ isStuck }) => isStuck).length]).toEqual([400, 2])
 })
 
@@ -33,7 +33,7 @@ test('a routine sample reads 20 handlers from all ports, and repeats the 10 that
   const threads = watch(() => nowMs)
   const scans = []
   for (let count = 0; count < 42; count++) {
-    const waits = await threads.read(false, (nowMs += 2000))
+    const waits = await threads.read(false, (nowMs += 4000))
     if (count >= 2) scans.push(waits.map(({ name }) => parseInt(name)))
   }
   const repeated = scans.map(ids => ids.slice(0, 10))

@@ -16,8 +16,9 @@ const ROLES = [
 type Role = (typeof ROLES)[number][0] | 'other'
 
 const THREADS_PER_TURN = 32
-/** A routine sample reads this many handlers for the first time, and as many for the second time. */
+/** In each turn, this many handlers are read for the first time, and as many for the second time. */
 const STEP = 10
+const TURN_MS = 3_900
 /** An idle handler wakes up every second (Hadoop `CallQueueManager.take`). */
 const STUCK_MS = 1_900
 
@@ -75,7 +76,7 @@ export class ThreadWaits {
   #takeTurn(nowMs: number): readonly string[] {
     const all = this.#handlers
     if (this.#isAnyStuck) return all
-    if (nowMs - this.#turnMs < STUCK_MS) return []
+    if (nowMs - this.#turnMs < TURN_MS) return []
     this.#turnMs = nowMs
     this.#handlers = [...all.slice(STEP), ...all.slice(0, STEP)]
     return all.slice(0, 2 * STEP)
