@@ -48,6 +48,7 @@ test('a failover says that the lease fenced the old NameNode, and has the later 
   const kill = [60_000, 'nn1', 'leaseChanged', { what: 'ended', cause: 'it was replaced' }]
   expect(historyFrom([...NN1_ACTIVE, ...rows, kill]).failovers[0]).toMatchObject({
     fencing: 'nn1 was fenced by the lease of its own controller',
+    clientWait: expect.stringMatching(/without the client agent .*until 00:02:06 UTC/),
     isPlanned: false,
     actions: [
       { kind: 'leaseTakeover', atMs: 5900, namenodeId: 'nn1' },

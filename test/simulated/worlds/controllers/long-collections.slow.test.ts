@@ -36,6 +36,7 @@ test('the history names the collection as the cause, and counts it as outage', a
   const { to, why, withoutActive } = roleChanges(events).at(-1)
   expect(`${to}: ${why}`).toMatch(/^nn2: nn1 stood still for .*, as in a garbage collection$/)
   expect(withoutActive.leastMs).toBeGreaterThan(4000)
+  expect(events.find(event => event.outage?.why === why)?.namenodeId).toBe('nn1')
 })
 
 test.each(['nameNodeDown', 'controllerDown', 'cutFromTwoJournalNodes', 'safeMode', 'allPaused'])(
