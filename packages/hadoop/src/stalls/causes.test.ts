@@ -59,7 +59,14 @@ test.each([
     /SlowAuthorizer[\w$.]+/g,
     SCRIPT,
   ],
-  ['idle.stacks', 'unknown', 'the cause is unknown'],
+  ['idle.stacks', 'unknown', 'the cause is unknown; all 10 handlers are idle'],
+  [
+    'idle.stacks',
+    'groupLookups',
+    'idle, and the thread that reads calls waits for group lookups in Groups.getGroups',
+    /ipc\.Server\$Listener\$Reader\.doRunLoop/g,
+    'security.Groups.getGroups',
+  ],
 ])('the dump %s shows the cause %s: %s', (name, cause, why, ...change) => {
   const stall = judge({ ...WAITS, threads: threadsIn(name, ...change) })
   expect(stall).toMatchObject({ cause, why: expect.stringContaining(why) })

@@ -14,13 +14,17 @@ export interface Stall {
   readonly advice: string
 }
 
+interface Whereabouts {
+  /** What most handlers do, or the thread for which they wait. */
+  readonly origin?: Doing | undefined
+  readonly isLocked?: boolean
+  readonly place: string | undefined
+}
+
 /** What the evidence from the time of the stall shows. Each text is present only if it is true. */
-interface Signs extends Evidence {
+interface Signs extends Evidence, Whereabouts {
   readonly collecting: string | undefined
   readonly starving: string | undefined
-  /** What most handlers do, or the holder of the lock for which they wait. */
-  readonly origin: Doing | undefined
-  readonly isLocked: boolean
 }
 
 interface Row {
@@ -39,6 +43,8 @@ const FULL_SHARE = 0.9
 const STARVED_SHARE = 0.1
 /** A JVM needs this share of one processor before its load can be blamed. */
 const WORKING_SHARE = 0.35
+/** With this many threads in the run queue, a starving JVM stalls even if others sleep. */
+const CROWD_MIN = 4
 const SWAP_BYTES_MIN = 16 * 1024 * 1024
 const FAULTS_PER_SECOND_MIN = 10
 const USERS_MAX = 3
@@ -65,7 +71,9 @@ const CAUSES = {
   },
   processor: {
     find: signs => {
-      const isExplained = isAsleep(signs) || signs.sync || findFlood(signs)
+      // A thread that waits for a processor in the middle of a system call seems to sleep.
+      const isWaiting = isAsleep(signs) && (measureRate(signs, 'queuedMs') ?? 0) < CROWD_MIN
+      const isExplained = isWaiting || signs.sync || findFlood(signs)
       return (!isExplained || (measureRate(signs, 'cpuMs') ?? 1) < STARVED_SHARE) && signs.starving
     },
     advice: `check the CPU limit of its unit or container, and run top on its host to see what else uses the processors. ${OTHER_HOST}`,
@@ -151,15 +159,20 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
     lock: ifLasting(lock, SHORT_MS),
     sync: ifLasting(sync, SHORT_MS),
   }
-  const { origin, isLocked, place } = followWait(fresh)
+  const where = followWait(fresh)
   const collecting = share >= COLLECTING_SHARE ? describeCollecting(share) : undefined
-  const signs = { ...fresh, origin, isLocked, collecting, starving: findStarving(fresh, origin) }
+  const signs = { ...fresh, ...where, collecting, starving: findStarving(fresh, where.origin) }
   const isServing = isAdvancing(signs) || (fairQueue?.isStall && !isCallLate)
   const usual = isServing ? CAUSES.callQueue.symptom : 'served no client'
   // The one dump that a stall gets may be outdated when the stall has lasted long.
   const isOld = fresh.threads && nowMs - dumpedAtMs > OLD_DUMP_MS
   const age = isOld ? ` (in a thread dump ${ageText(nowMs - dumpedAtMs)} earlier)` : ''
-  const more = [signs.starving, collecting, place && place + age, describeFairQueue(signs)]
+  const more = [
+    signs.starving,
+    collecting,
+    where.place && where.place + age,
+    describeFairQueue(signs),
+  ]
   return STALL_CAUSES.flatMap(cause => {
     const { find, symptom = usual, advice }: Row = CAUSES[cause]
     const found = find(signs)
@@ -230,31 +243,31 @@ function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | un
 }
 
 /** Follows a wait to its origin: if the handlers wait for the lock, its holder's activity counts. */
-function followWait({ threads, lock, stuckAtDumpCount = Infinity }: Evidence): {
-  readonly origin?: Doing | undefined
-  readonly isLocked: boolean
-  readonly place: string | undefined
-} {
-  const { handlerCount = 0, waiterCount = 0, most, holder } = threads ?? {}
+function followWait({ threads, lock, stuckAtDumpCount = Infinity }: Evidence): Whereabouts {
+  const { handlerCount = 0, waiterCount = 0, most, holder, reader } = threads ?? {}
   const areMost = (count = 0): boolean => count > Math.min(handlerCount, stuckAtDumpCount) / 2
   const handlers = (count: number): string =>
     `${count === handlerCount ? 'all' : `${count} of`} ${handlerCount} handlers`
-  const own = most && `${handlers(most.count)} ${describeDoing(most, most.count)}`
-  if (areMost(most?.count)) return { origin: most, isLocked: false, place: own }
+  const busy = most && `${handlers(most.count)} ${describeDoing(most, most.count)}`
+  if (areMost(most?.count)) return { origin: most, place: busy }
   const origin = holder?.isCertain ? holder : undefined
-  const areWaiting = waiterCount > 0 && areMost(waiterCount + (origin?.count ?? 0))
-  const count = areWaiting || lock === undefined ? waiterCount : lock.waitingCount
-  const who =
-    areWaiting || lock === undefined
-      ? handlers(count)
-      : count === 1
-        ? 'a thread'
-        : `${count} threads`
   const name = holder?.operation ? `the operation ${holder.operation}` : 'an unknown operation'
-  const holds = `${holder?.isCertain === false ? 'may hold' : 'holds'}${holder ? ` while it ${describeDoing(holder, 1)}` : ''}`
-  const locked = `${who} ${count === 1 ? 'waits' : 'wait'} for the namespace lock, which ${name} ${holds}`
-  if (areWaiting || lock) return { origin, isLocked: true, place: locked }
-  return { isLocked: false, place: waiterCount > (most?.count ?? 0) ? locked : own }
+  const holds = holder
+    ? `${origin ? 'holds' : 'may hold'} while it ${describeDoing(holder, 1)}`
+    : 'holds'
+  const waitFor = (count: number): string =>
+    `${count === 1 ? 'waits' : 'wait'} for the namespace lock, which ${name} ${holds}`
+  const waiting = `${handlers(waiterCount)} ${waitFor(waiterCount)}`
+  if (waiterCount > 0 && areMost(waiterCount + (origin?.count ?? 0))) {
+    return { origin, isLocked: true, place: waiting }
+  }
+  if (lock) {
+    const who = lock.waitingCount === 1 ? 'a thread' : `${lock.waitingCount} threads`
+    return { origin, isLocked: true, place: `${who} ${waitFor(lock.waitingCount)}` }
+  }
+  if (most || waiterCount > 0) return { place: waiterCount > (most?.count ?? 0) ? waiting : busy }
+  const reading = reader ? `, and the thread that reads calls ${describeDoing(reader, 1)}` : ''
+  return { origin: reader, place: threads && `${handlers(handlerCount)} are idle${reading}` }
 }
 
 const AWAITED: Readonly<Partial<Record<Activity, string>>> = {

@@ -13,6 +13,8 @@ export interface Threads {
   readonly holder: (Group & { readonly isCertain: boolean }) | undefined
   /** What the thread does that syncs the edit log. */
   readonly syncer: Doing | undefined
+  /** What a busy thread does that reads calls from the sockets. It also authorizes connections. */
+  readonly reader: Doing | undefined
 }
 
 export interface Doing {
@@ -79,12 +81,14 @@ export function readThreads(dump: string, port: number): Threads | undefined {
   // A deep stack hides its operation, so any busy handler may hold the lock.
   const [holder] = holders.length > 0 ? holders : group(findBusy(possible.filter(isHandler)))
   const syncer = threads.find(({ name }) => name.includes('FSEditLogAsync'))
+  const readers = threads.filter(({ name }) => RegExp(`^Socket Reader .* ${port}$`).test(name))
   return {
     handlerCount: handlers.length,
     waiterCount: handlers.filter(thread => doing(thread).activity === 'lock').length,
     most: group(findBusy(handlers))[0],
     holder: holder && { ...holder, isCertain: holders.length === 1 },
     syncer: syncer && doing(syncer),
+    reader: findBusy(readers).find(({ place }) => !place.endsWith('Reader.doRunLoop')),
   }
 }
 
