@@ -22,11 +22,18 @@ export interface NameNodeBeans {
 
 /**
  * Answers a GET request for `/jmx`. The query `qry=BEAN` returns a whole bean, and
- * `get=BEAN::ATTRIBUTE` returns one attribute. `target` is the path and query of the request.
+ * `get=BEAN::ATTRIBUTE` returns one attribute. `/conf?name=KEY` returns one of `keys`. `target` is
+ * the path and query of the request.
  */
-export function answerWeb(all: NameNodeBeans, target: string): HttpAnswer {
+export function answerWeb(
+  all: NameNodeBeans,
+  keys: ReadonlyMap<string, string>,
+  target: string,
+): HttpAnswer {
   const base = 'http://namenode'
   const url = URL.canParse(target, base) ? new URL(target, base) : undefined
+  const key = url?.pathname === '/conf' ? (url.searchParams.get('name') ?? '') : ''
+  if (keys.has(key)) return json({ property: { key, value: keys.get(key) } }, 200)
   if (url?.pathname !== '/jmx') return json({ message: 'not found: only /jmx is available' }, 404)
   const query = url.searchParams.get('get') ?? url.searchParams.get('qry')
   const [asked, attribute] = query?.split('::') ?? []

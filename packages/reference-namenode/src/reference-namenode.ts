@@ -416,8 +416,13 @@ export class ReferenceNameNode {
     // would collide when several reference NameNodes run on one host.
     if (startHttp === undefined || conf.sourceOf(key) === 'default') return
     const address = httpAddress(conf, nameserviceId, namenodeId)
+    const keys = new Map([
+      ['dfs.ha.automatic-failover.enabled', String(this.#automaticFailover)],
+      ['dfs.nameservice.id', nameserviceId],
+      ['dfs.ha.namenode.id', namenodeId],
+    ])
     try {
-      this.#web = await startHttp(address, async target => answerWeb(this.#beans, target))
+      this.#web = await startHttp(address, async target => answerWeb(this.#beans, keys, target))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       // Log a warning instead of failing the startup. The NameNode works without its web server,

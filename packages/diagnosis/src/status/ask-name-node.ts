@@ -5,6 +5,7 @@ import {
   COMMON_KEYS,
   fetchCheckpoint,
   fetchDataNodeContact,
+  fetchIsManual,
   fetchNameNodeSoftware,
   fetchNumber,
   fetchPendingReportCount,
@@ -74,6 +75,19 @@ async function askSafeMode(
   if (isLate(answer)) return answer
   const value = await fetchSafeModeByRpc(tools.client, target.address, ANSWER_WITHIN_MS)
   return value === undefined ? answer : { kind: 'answered', value }
+}
+
+const SETTING_EVERY_MS = 60_000
+
+/** Returns a function that says whether automatic failover is off. A repair counts at once. */
+export function manualFailoverReader(
+  { web, clock, lastAnswers }: NameNodeTools,
+  { ref, web: url }: HaServiceTarget,
+): () => Promise<boolean | undefined> {
+  const ask = () => fetchIsManual({ access: web, url }, ref)
+  const askRarely = atMostEvery(clock, SETTING_EVERY_MS, ask)
+  const read = async () => (await askRarely()) && ask()
+  return () => lastAnswers.orLast(`failover at ${url}`, read(), () => true)
 }
 
 export function askPendingReportCount(

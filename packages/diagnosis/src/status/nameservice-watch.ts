@@ -44,6 +44,7 @@ import {
   askState,
   awaitAnswer,
   dataNodeReader,
+  manualFailoverReader,
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
@@ -124,6 +125,7 @@ export class NameserviceWatch {
   /** Like `#tools`, but for the readings that every poll repeats. */
   readonly #pollTools: NameNodeTools
   readonly #recent: RecentBeans | undefined
+  readonly #askIsManual: readonly (() => Promise<boolean | undefined>)[]
   readonly #control: ControlClient
   readonly #parts: readonly Part[]
   readonly #stalls = new Map<string, RemoteStalls>()
@@ -160,6 +162,7 @@ export class NameserviceWatch {
     this.#pollTools = { ...this.#tools, web: { ...web, recent } }
     const targets = parts.map(({ target }) => target)
     this.#askDataNodes = dataNodeReader(this.#pollTools, targets, runtime.clock)
+    this.#askIsManual = targets.map(target => manualFailoverReader(this.#tools, target))
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     this.#namespaces = parts.map(
       ({ target, isLocal }) =>
@@ -455,8 +458,9 @@ export class NameserviceWatch {
   async #askNameNode({ target }: Part, at: number): Promise<Omit<Asked, 'dataNodes'>> {
     const { lastAnswers } = this.#tools
     const id = target.ref.namenodeId
-    const [own, controller] = await Promise.all([
+    const [own, isManual, controller] = await Promise.all([
       askNameNode(this.#pollTools, target),
+      this.#coordination && this.#askIsManual[at]?.(),
       this.#coordination &&
         lastAnswers.orLast(
           `controller of ${id}`,
@@ -480,6 +484,7 @@ export class NameserviceWatch {
       startCommand: this.#options.startCommand?.(id),
       ...own,
       namespace: await this.#namespaces[at]?.read(own),
+      isManual,
       status,
       controller: controller === undefined ? undefined : { address, ...controller, takeover },
     }

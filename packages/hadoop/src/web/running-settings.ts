@@ -35,17 +35,28 @@ export async function fetchRunningSettings(web: WebEndpoint): Promise<RunningSet
   return { keys, jvm }
 }
 
-/** Hadoop's `ConfServlet` substitutes variables only in JSON. Before 2.8, the query selects that. */
-export async function fetchKeys({ access, url }: WebEndpoint): Promise<RunningSettings['keys']> {
+/**
+ * Reads all keys, or only the key `name`. Hadoop's `ConfServlet` substitutes variables only in JSON.
+ * Before 2.8, the query selects that format, and `name` is ignored.
+ */
+export async function fetchKeys(
+  { access, url }: WebEndpoint,
+  name?: string,
+): Promise<RunningSettings['keys']> {
   try {
     const question = {
       withinMs: WITHIN_MS,
       bytesMax: BYTES_MAX,
       accept: 'application/json',
     }
-    const { status, text } = await askHttp(access, `${url}/conf?format=json`, question)
+    const { status, text } = await askHttp(
+      access,
+      `${url}/conf?format=json${name ? `&name=${name}` : ''}`,
+      question,
+    )
     if (status !== 200) return fail(`HTTP status ${status}`)
-    const properties: unknown = JSON.parse(text)?.properties
+    const answer = JSON.parse(text)
+    const properties: unknown = answer?.property ? [answer.property] : answer?.properties
     if (!Array.isArray(properties)) return fail('the answer has no properties')
     return succeed(
       new Map(

@@ -200,6 +200,8 @@ export interface EventDetails {
     readonly isAlreadyActive?: true
     /** Present if the NameNode is an observer, so that its controller stays out of the election. */
     readonly isObserver?: true
+    /** Why the NameNode could not become active, if that keeps its controller out. Since 0.7. */
+    readonly refusal?: string
     /** Present if the kill that `silenceJudged` has just announced was not permitted. */
     readonly isKillRefused?: true
     /** Present if the controller has attached to the NameNode's JVM. */

@@ -92,6 +92,8 @@ export type CallOutcome =
       readonly text: string
       /** True if the call failed because Kerberos gave out no ticket. */
       readonly lacksTickets?: boolean
+      /** True if the NameNode refused a transition, because automatic failover is off in it. */
+      readonly isManual?: boolean
     }
 
 /** The error that is returned to a caller of ZKFCProtocol. */
@@ -190,6 +192,8 @@ export interface Fenced {
   readonly unresolved?: boolean
   /** True if nothing was tried, because the controller has no Kerberos tickets. */
   readonly lacksTickets?: boolean
+  /** True if the NameNode has refused to step down only because automatic failover is off in it. */
+  readonly isManual?: boolean
 }
 
 /** An RPC request that this controller serves. The core replies with an `answer` effect. */

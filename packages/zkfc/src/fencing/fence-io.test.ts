@@ -47,6 +47,7 @@ async function ask(call: unknown, resolve: Resolve, whyLockedOut?: string): Prom
     },
     ipc: { call } as IpcClient,
     connectTimeoutMs: 1,
+    stepDownLimitMs: 5000,
     whyLockedOut: () => whyLockedOut,
     targets: [{ ref: NN2, address: NN2 } as never],
     others: [],
@@ -100,6 +101,36 @@ test.each([
       ? Promise.resolve({ state })
       : Promise.reject(denial)
   expect((await ask(call, never)).inputs).toMatchObject([{ kind: 'fenced', id: 0, ok }])
+})
+
+describe('a NameNode that refuses to step down because automatic failover is off', () => {
+  const reject = (className, text) => Promise.reject(new RemoteException(className, text, {}))
+  const answering = (state, health) => (_address, method) => {
+    if (method === HAServiceProtocol.getServiceStatus) return state()
+    if (method === HAServiceProtocol.monitorHealth) return health()
+    return reject('AccessControlException', 'denied since automatic HA is not enabled')
+  }
+  const healthy = async () => ({})
+  const unhealthy = () => reject('org.apache.hadoop.ha.HealthCheckFailedException', 'no resources')
+
+  test.each([
+    ['is spared if it is active and healthy', 'active', healthy, [false, true]],
+    ['may be fenced if it is unhealthy', 'active', unhealthy, [false, undefined]],
+    ['needs no fencing if it is a standby', 'standby', unhealthy, [true, undefined]],
+  ])('%s', async (_what, state, health, expected) => {
+    const { inputs } = await ask(
+      answering(async () => ({ state }), health),
+      never,
+    )
+    expect(inputs.map(({ ok, isManual }) => [ok, isManual])).toEqual([expected])
+  })
+
+  test('is spared if the further questions would exceed the time limit', async () => {
+    const b = await ask(answering(never, never), never)
+    b.timers.get(4000)()
+    await turns()
+    expect(b.inputs).toMatchObject([{ ok: false, isManual: true }])
+  })
 })
 
 describe('resolving the IP address of the NameNode to fence', () => {

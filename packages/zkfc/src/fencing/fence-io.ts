@@ -1,5 +1,11 @@
-import { HAServiceProtocol, IpcError, javaAddressText, RemoteException } from '@baton/hadoop'
-import type { IpcClient } from '@baton/hadoop'
+import {
+  HAServiceProtocol,
+  IpcError,
+  javaAddressText,
+  RemoteException,
+  unlessOfPeer,
+} from '@baton/hadoop'
+import type { CallOptions, IpcClient } from '@baton/hadoop'
 import {
   assert,
   CoreRunner,
@@ -9,6 +15,7 @@ import {
   preferredIp,
   succeed,
   unreachable,
+  within,
 } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
@@ -20,7 +27,12 @@ import type {
   Request,
 } from '../core/fencing/fencing-messages.ts'
 import { FencingSequence, HADOOP_CONNECT_MS } from '../core/fencing/fencing-sequence.ts'
-import { describeError, fetchState } from '../name-node/ha-service-client.ts'
+import {
+  describeError,
+  fetchState,
+  isRefusedAsManual,
+  isUnhealthy,
+} from '../name-node/ha-service-client.ts'
 import { fetchReadiness } from '../name-node/own-name-node.ts'
 import { logFields } from './index.ts'
 import type { FenceTarget, NodeFencer } from './index.ts'
@@ -56,6 +68,7 @@ export interface FenceIoOptions extends RehearserOptions {
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
 const OLD_STATE_LIMITS = { connectTimeoutMs: 400, rpcTimeoutMs: 2000 }
+const IS_MANUAL = { ok: false, text: 'automatic failover is off in it', isManual: true } as const
 
 type Senders = {
   readonly [R in Request]: (node: NodeRef, signal: AbortSignal) => Promise<Answers[R]>
@@ -207,7 +220,8 @@ export class FenceIo {
 
   /** The sequence cancels the call at its limit. Until then, even a slow login may go on. */
   async #askToStepDown(node: NodeRef, signal: AbortSignal): Promise<Answers['stepDown']> {
-    const { ipc, connectTimeoutMs, stepDownLimitMs, fencers } = this.#options
+    const { ipc, connectTimeoutMs, stepDownLimitMs, fencers, runtime } = this.#options
+    const untilMs = runtime.clock.now() + stepDownLimitMs
     const limits = { rpcTimeoutMs: stepDownLimitMs, connectTimeoutMs, signal }
     this.#refreshed = fencers.refresh()
     try {
@@ -215,6 +229,12 @@ export class FenceIo {
       await ipc.call(this.#addressOf(node), transitionToStandby, { source: 'zkfc' }, limits)
       return { ok: true, text: 'it confirmed standby' }
     } catch (error) {
+      if (isRefusedAsManual(error)) {
+        // The answer must come before the limit, at which the NameNode would count as silent.
+        const leftMs = (untilMs - runtime.clock.now()) * 0.8
+        const answer = await within(runtime.clock, leftMs, this.#askManual(node, limits))
+        return answer ?? IS_MANUAL
+      }
       // An observer denies the request. Its state is as good as a confirmation, because a NameNode
       // tells it only between transitions.
       if (error instanceof RemoteException && error.className.endsWith('.AccessControlException')) {
@@ -225,12 +245,28 @@ export class FenceIo {
       }
       const code = error instanceof IpcError ? error.code : ''
       const isUnreachable = UNREACHABLE.has(code)
-      const isWithdrawn = this.#options.runtime.network
+      const isWithdrawn = runtime.network
         .slowLookups()
         .some(lookup => lookup.name === node.host && lookup.isWithdrawn === true)
       const unresolved = code === 'unknownHost' || (isUnreachable && isWithdrawn)
       return { ok: false, text: describeError(error), unresolved, isUnreachable }
     }
+  }
+
+  /** Asks a NameNode in which automatic failover is off whether it is active and healthy. */
+  async #askManual(node: NodeRef, limits: CallOptions): Promise<Answers['stepDown']> {
+    const { ipc } = this.#options
+    const address = this.#addressOf(node)
+    const [said, fault] = await Promise.all([
+      fetchState(ipc, address, limits),
+      ipc.call(address, HAServiceProtocol.monitorHealth, {}, limits).then(
+        () => undefined,
+        (error: unknown) => (isUnhealthy(error) ? describeError(error) : unlessOfPeer(error)),
+      ),
+    ])
+    if (said.ok && said.state === 'standby') return { ok: true, text: 'it confirmed standby' }
+    if (fault === undefined) return IS_MANUAL
+    return { ok: false, text: `${IS_MANUAL.text}, and it is not healthy: ${fault}` }
   }
 
   async #readPlan(node: NodeRef, signal: AbortSignal): Promise<Answers['plan']> {

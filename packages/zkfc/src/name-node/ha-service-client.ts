@@ -105,8 +105,7 @@ export class HaServiceClient {
     // Do not report a call that failed because the connection closed. The `onClose` handler reports
     // that once for all pending calls.
     if (error instanceof IpcError && ENDED.has(error.code)) return
-    const unhealthy = error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
-    const how = unhealthy ? 'unhealthy' : isTooBusy(error) ? 'busy' : 'error'
+    const how = isUnhealthy(error) ? 'unhealthy' : isTooBusy(error) ? 'busy' : 'error'
     this.#step({ kind: 'healthCallFailed', id, how, text: describeError(error) })
   }
 
@@ -222,11 +221,24 @@ export function classifyCallError(error: unknown): CallOutcome {
     ok: false,
     text,
     ...(/contact any KDC|no answer from the KDC/.test(text) && { lacksTickets: true }),
+    ...(isRefusedAsManual(error) && { isManual: true }),
   } as const
   if (!(error instanceof IpcError)) return { ...failed, how: 'remote' }
   const how =
     error.code === 'refused' ? 'refused' : NOT_SENT.has(error.code) ? 'notConnected' : 'noAnswer'
   return { ...failed, how }
+}
+
+/** True for the error of `NameNode.checkHaStateChange`, whose text is the same since Hadoop 2.0. */
+export function isRefusedAsManual(error: unknown): boolean {
+  return (
+    error instanceof RemoteException && error.shortMessage.includes('automatic HA is not enabled')
+  )
+}
+
+/** True if the NameNode has answered a health check with a failure. */
+export function isUnhealthy(error: unknown): boolean {
+  return error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
 }
 
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']

@@ -176,11 +176,16 @@ async function startBesideHadoop() {
   HINDRANCES.controllerDown(cluster, 'nn2')
   // The checker of kills asks only whether some controller runs there.
   cluster.runningControllers.set('nn2', { status: () => ({ role: 'standby' }) })
+  let isListening = false
   cluster.sim.host('nn2').spawn('java', async runtime => {
     const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: 8019 } })
     server.register(ZKFCProtocol.name, {})
     await server.listen()
+    isListening = true
   })
+  await cluster.sim.runUntil(() => isListening)
+  // The other controller's connection to the old process has to end first.
+  await cluster.sim.runFor(10)
   return seen
 }
 

@@ -6,6 +6,7 @@ import {
   COMMON_KEYS,
   fatalJournalLookups,
   fetchCheckpoint,
+  fetchIsManual,
   fetchNumber,
   fetchPendingReportCount,
   fetchSafeModeByRpc,
@@ -37,6 +38,7 @@ import { QUERY_MS, takeoverOf } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
+import { fetchDenial, fetchMembership } from './refusal-facts.ts'
 import { confirmServingFacts, fetchServingFacts } from './serving-facts.ts'
 
 interface Limits {
@@ -72,6 +74,8 @@ export interface Sources extends Targets {
 }
 
 const CONNECT_MS = 1000
+/** How long the answer about another controller waits for the web port of its NameNode. */
+const PEER_WEB_MS = 400
 
 /** Fetches the wanted facts in parallel. */
 export async function survey(sources: Sources, wanted: Wanted): Promise<Facts> {
@@ -128,6 +132,14 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   fencing: strictly(s => s.fencing()),
   hungPath: s => Promise.resolve(s.hungPath()),
   blockingDisks: strictly(s => s.blockingDisks()),
+  isManual: strictly(s => fetchIsManual(webOf(s), s.local.ref)),
+  denial: strictly((s, limitMs) => fetchDenial(s.ipc, s.local, limitMs)),
+  members: async (s, limitMs) => {
+    const asked = [s.local, ...s.others].map(target =>
+      within(s.runtime.clock, limitMs, fetchMembership(s.ipc, target, limitMs)),
+    )
+    return (await Promise.all(asked)).filter(member => member !== undefined)
+  },
 }
 
 function fetchStatus(
@@ -230,7 +242,11 @@ async function askPeer(s: Sources, target: HaServiceTarget, limitMs: number): Pr
   }
   const controller = answer.kind === 'answered' ? answer.value : undefined
   if (controller?.takeover !== undefined) return { id, controller }
-  return { id, controller, status: await fetchStatus(s, target, limitMs) }
+  const [status, isManual] = await Promise.all([
+    fetchStatus(s, target, limitMs),
+    within(s.runtime.clock, PEER_WEB_MS, fetchIsManual(webOf(s, target), target.ref)),
+  ])
+  return { id, controller, status, isManual }
 }
 
 /** With an answer that suffices for every purpose, a NameNode whose host is gone delays nothing. */

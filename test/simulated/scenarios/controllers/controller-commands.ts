@@ -1,5 +1,5 @@
 import { ZooKeeper } from '@baton/client'
-import { ZKFCProtocol } from '@baton/hadoop'
+import { HAServiceProtocol, ZKFCProtocol } from '@baton/hadoop'
 import { describeEvent, znodeData } from '@baton/zkfc'
 import { PARENT, RPC_PORT, ZKFC_PORT } from '../../worlds/controllers/cluster-conf.ts'
 import { readCautiousSettings } from '../../../support/cautious-settings.ts'
@@ -62,6 +62,20 @@ export async function openControllers(text) {
      */
     blind: () => void (cluster.isBlind = true),
     'safe-mode': ([id]) => runningNameNodes.get(id).setSafeMode(true),
+    /** From its next start on, the NameNode has `manual` or `automatic` failover. */
+    configure: ([id, how]) => void cluster.manualIds[how === 'manual' ? 'add' : 'delete'](id),
+    /** An operator makes a NameNode active under manual failover. */
+    activate: ([id]) => {
+      cluster.observe({ kind: 'movedByHand' })
+      cluster.ask('activate', ipc =>
+        ipc.call(
+          { host: id, port: RPC_PORT },
+          HAServiceProtocol.transitionToActive,
+          BY_USER,
+          ASK_OPTIONS,
+        ),
+      )
+    },
     fences: ([mode]) => void (cluster.fenceMode = () => mode),
     lose: ([id]) => (id === 'server' ? cluster.loseData() : sim.host(id).disk.wipe()),
     format: () => cluster.format(formatZkMain),
@@ -109,6 +123,7 @@ export async function openControllers(text) {
   return { told, commands, end: () => cluster.end(), dispose: () => cluster.dispose() }
 }
 
+const BY_USER = { source: 'user' }
 const ASK_OPTIONS = { rpcTimeoutMs: 60_000 }
 
 /**

@@ -66,6 +66,8 @@ export class Cluster {
   sessions = new Map()
   /** What each NameNode lacks to answer calls, and until when, by NameNode id. See `makeBusy`. */
   busy = new Map()
+  /** The NameNodes that have automatic failover off from their next start on. */
+  manualIds = new Set()
   count
   #checkers
   fenceMode

@@ -11,6 +11,7 @@ import { cpuMsOf, isCollecting, rejectAsTooBusy } from './jvm.ts'
 import { SessionAnswers } from './session-answers.ts'
 import { CallFinder, tapNetwork } from './wire-tap.ts'
 
+const MANUAL = ['dfs.ha.automatic-failover.enabled', 'false']
 const isTransition = call => call.startsWith('transitionTo')
 
 /* The main functions of the simulated processes. They run the same code as in production. */
@@ -67,7 +68,7 @@ export async function nameNodeMain(cluster, id, runtime, self) {
   await orEnd(self, async () => {
     const node = await ReferenceNameNode.start({
       runtime: { ...wrapped, network },
-      conf: withJournal(cluster.conf(id)),
+      conf: withJournal(cluster.conf(id)).with(cluster.manualIds.has(id) ? [MANUAL] : []),
       nameserviceId: NAMESERVICE,
       namenodeId: id,
       startHttp: cluster.options.hasJvms ? simHttp(runtime.network) : undefined,

@@ -18,7 +18,10 @@ async function partitionUntil(event, afterMs = 0) {
     count: what => seen.push(what),
   })
   await cluster.start()
-  await cluster.sim.runFor(3000)
+  await cluster.sim.runFor(2900)
+  // The request to step down must need a new connection.
+  cluster.sim.network.reset('nn1', 'nn2')
+  await cluster.sim.runFor(100)
   const { process } = cluster.nameNodes.get('nn1')
   seen.length = 0
   cluster.cutOff(['nn1'], JOURNAL_HOSTS)

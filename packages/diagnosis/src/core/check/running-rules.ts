@@ -80,6 +80,11 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: running => repeatStatusFindings(running, 'without-ha'),
   },
   {
+    name: 'still-manual',
+    severity: 'error',
+    find: running => repeatStatusFindings(running, 'still-manual'),
+  },
+  {
     name: 'standby-differs',
     severity: 'error',
     find: running => repeatStatusFindings(running, 'standby-differs'),

@@ -13,6 +13,7 @@ import { waitsForOtherProblems } from './rules/outage.ts'
 import { ruleOf } from './rules/index.ts'
 import { deferTo } from './rules/safe-mode.ts'
 import type { Finding } from './rules/rule.ts'
+import { findUnguardedManual } from './rules/still-manual.ts'
 import type { View } from './view.ts'
 
 interface Link {
@@ -57,7 +58,7 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'namenode-stalls': [{ causes: ['journal-majority'] }],
   'heap-nearly-full': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
   'not-told': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
-  'controller-down': [BLANK_JOURNAL],
+  'controller-down': [{ causes: ['still-manual'], applies: isAboutUnguardedManual }, BLANK_JOURNAL],
   'not-formatted': [BLANK_JOURNAL],
   'host-loss': [
     { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
@@ -138,6 +139,11 @@ function markOutage(view: View, findings: readonly Finding[]): readonly Finding[
 /** True if the rule and the component identify the finding, as `causedBy` requires. */
 function isUnique(findings: readonly Finding[], { rule, about }: Finding): boolean {
   return findings.filter(one => one.rule === rule && one.about === about).length === 1
+}
+
+/** The standby's controller may be Hadoop's, so the advice to start it has to wait. */
+function isAboutUnguardedManual(_: Finding, { about }: Finding, view: View): boolean {
+  return findUnguardedManual(view)?.id === about
 }
 
 function isSlowedByHeap({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {

@@ -209,6 +209,8 @@ export interface NameNodeFacts {
   readonly safeMode: Answer<string>
   /** The NameNode's contact with the DataNodes. Undefined if its web port does not report it. */
   readonly dataNodes?: DataNodeFacts | undefined
+  /** True if automatic failover is on in this host's files, but off in the running NameNode. */
+  readonly isManual?: boolean | undefined
   /** How a standby differs from the active NameNode. */
   readonly differences?: readonly Difference[]
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */

@@ -7,6 +7,7 @@ import {
   hearsDataNodes,
   isFault,
   judgeTakeover,
+  manualFailoverIn,
   mayLackDataNodesOf,
 } from '@baton/zkfc'
 import type { Obstacle, SafeModeRisk, ServingFacts, TakeoverVerdict } from '@baton/zkfc'
@@ -45,6 +46,7 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
     unresolved: journalNodes
       .filter(({ answer }) => answer.kind === 'silent' && answer.isUnknownHost)
       .map(({ address }) => hostOf(address)),
+    refusal: node.isManual ? manualFailoverIn(node.id) : undefined,
     isHealthy: (valueOf(health) ?? '') === '',
   }
   return judgeTakeover(facts, false)

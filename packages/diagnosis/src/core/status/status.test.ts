@@ -2045,3 +2045,21 @@ test('the advice to start the unit of a NameNode says that systemd may be faster
   const { findings } = buildStatus({ ...well, setup, nameNodes: [nn1, { ...nn2, status: silent }] })
   expect(findings[0].remedy).toContain('systemctl start nn. systemd may')
 })
+
+test('a NameNode that still has manual failover is restarted only when that is safe', () => {
+  const advice = (nameNodes, more = {}) =>
+    buildStatus({ ...well, nameNodes, ...more }).findings.flatMap(one =>
+      one.rule === 'still-manual' ? `${one.severity} ${one.about}: ${one.remedy}` : [],
+    )
+  const [old1, old2] = [nn1, nn2].map(node => ({ ...node, isManual: true }))
+  const wait = expect.stringMatching(/^\w+ nn1: leave it running/)
+  expect(advice([old1, old2], { election: tell({ ...election, lock: undefined }) })).toEqual([
+    expect.stringMatching(/^error nn2: once the controller of nn1 holds the lock: .*restart it/),
+    wait,
+  ])
+  expect(advice([old1, old2])).toEqual([expect.stringMatching(/^error nn2: check .*restart/), wait])
+  expect(advice([{ ...old1, safeMode: tell('Safe mode is ON') }, nn2])).toEqual([wait])
+  expect(advice([old1, nn2])).toEqual([
+    expect.stringMatching(/^warning nn1: check .*restart it on nn1.*nn2 takes over/),
+  ])
+})

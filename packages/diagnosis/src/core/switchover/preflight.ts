@@ -57,6 +57,7 @@ export function preflight(
   const checks = [
     ...runChecks(status, from, target, pauses),
     ...checkTakeover(nameNodes, target),
+    ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
   ]
   const isBlocked = findings.some(
@@ -99,6 +100,13 @@ function checkTakeover(
       isOk: false,
     })),
   ]
+}
+
+/** The active NameNode would refuse to step down. `checkTakeover` covers the same in the target. */
+function checkStillManual(findings: readonly Finding[], { id }: NameNodeStatus): readonly Check[] {
+  const isManual = findings.some(({ rule, about }) => rule === 'still-manual' && about === id)
+  const name = `automatic failover in ${id}`
+  return isManual ? [{ name, value: 'off in its running process', isOk: false }] : []
 }
 
 /** The check is left out in the usual case, in which the active NameNode is not in safe mode. */

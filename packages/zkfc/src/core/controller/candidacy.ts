@@ -8,6 +8,8 @@ import type { HealthCause, HealthMonitor } from '../name-node/health-monitor.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import type { Facts } from '../survey/facts.ts'
+import type { RefusalWatch } from '../survey/refusal-watch.ts'
 
 /*
  * Decides when the controller joins and leaves the election (Java:
@@ -15,6 +17,8 @@ import type { StepContext } from '../step-context.ts'
  *
  * | the local NameNode                  | the controller                                       |
  * | is healthy and an observer          | stays out of the election                            |
+ * | is a standby that would refuse to   | stays out of the election                            |
+ * |   become active (`RefusalWatch`)    |                                                      |
  * | is healthy and in any other state   | joins the election, unless a cede period is running  |
  * | is unhealthy                        | leaves the election and keeps the breadcrumb         |
  * | is not responding                   | leaves the election, and deletes the breadcrumb only |
@@ -23,7 +27,7 @@ import type { StepContext } from '../step-context.ts'
  * |   in a row                          | breadcrumb (HADOOP-9905)                             |
  *
  * While an operator has paused automatic failover, the controller does not leave the election for
- * any of these reasons. When the pause ends, it acts on the health and state that the NameNode has
+ * any of these reasons but a refusal. When the pause ends, it acts on the health and state that the NameNode has
  * then.
  *
  * The state that the NameNode reports is not compared with the expected state while a call to the
@@ -36,7 +40,7 @@ const BAD_STATE_DELAY_MS = 1000
 
 /** Why the controller leaves the election, and so what it does once its session is closed. */
 interface Quit {
-  readonly reason: 'health' | 'badState' | 'observer' | 'cede' | 'stop'
+  readonly reason: 'health' | 'badState' | 'observer' | 'refusal' | 'cede' | 'stop'
   readonly proof?: InactivityProof | undefined
   /** If the reason is `cede`, this is the id of the cedeActive request that awaits an answer. */
   readonly request?: number | undefined
@@ -59,6 +63,7 @@ interface Parts {
   readonly process: ActiveProcess
   readonly pauses: Pauses
   readonly election: Election
+  readonly refusals: Pick<RefusalWatch, 'refusal' | 'objection'>
 }
 
 export class Candidacy {
@@ -84,10 +89,24 @@ export class Candidacy {
   // Joining
 
   joinIfEligible(): void {
-    const { context, health, nameNode, election } = this.#parts
+    const { context, health, nameNode, election, refusals } = this.#parts
     const { isRetired, delayUntilMs } = this.state
     if (!health.isHealthy || nameNode.isObserver || isRetired || this.isLeaving) return
-    if (context.now >= delayUntilMs) election.join()
+    if (context.now >= delayUntilMs && refusals.objection === undefined) election.join()
+  }
+
+  /** Called when `RefusalWatch` has learned something. `facts` are those of its survey, if any. */
+  onRefusalsKnown({ members = [], breadcrumb }: Facts = {}): void {
+    const { session, election, refusals } = this.#parts
+    if (session.isWanted) {
+      if (refusals.refusal !== undefined && !this.isLeaving) this.quit({ reason: 'refusal' })
+      return
+    }
+    // A NameNode that an operator has made active, as under manual failover, is in no breadcrumb.
+    const named = [this.#settings.local.namenodeId, ...(breadcrumb?.ok ? breadcrumb.value : [])]
+    if (members.some(({ id, isActive }) => isActive && !named.includes(id)))
+      election.onUnnamedActive()
+    this.joinIfEligible()
   }
 
   /** Keeps the controller from joining the election for `periodMs`. */
@@ -133,8 +152,9 @@ export class Candidacy {
     const { nameNode, process, election } = this.#parts
     nameNode.forgetMismatches()
     if (state !== 'active') return
-    if (election.isActive) process.record()
-    else election.onActivatedByHand()
+    if (election.isActive) return process.record()
+    this.joinIfEligible()
+    election.onActivatedByHand()
   }
 
   #compareWithExpected(state: ServiceState): void {

@@ -6,6 +6,7 @@ import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Candidacy } from './candidacy.ts'
+import { SERVICE_FAILED } from './graceful-failover.ts'
 
 interface Parts {
   readonly context: StepContext
@@ -86,9 +87,17 @@ export class CedeRequests {
   }
 
   /** Called when the transitionToStandby of a cedeActive has ended, with or without success. */
-  onSteppedDown({ cede, isForSwitchover, hasSteppedDown }: EndedCall): void {
-    const { pauses, election, candidacy } = this.#parts
+  onSteppedDown({ cede, isForSwitchover, hasSteppedDown, outcome }: EndedCall): void {
+    const { context, nameNode, pauses, election, candidacy } = this.#parts
     assert(cede !== undefined, 'a call for cedeActive must name its period')
+    // Without the lock, Hadoop's controller would fence our NameNode for this refusal.
+    if (!outcome.ok && outcome.isManual && nameNode.isActive) {
+      const message = `${this.#settings.localName} cannot step down, because automatic failover is off in its running process. Run baton status`
+      context.event({ kind: 'decision', text: `keeps the lock: ${message}` })
+      const error = { className: SERVICE_FAILED, message }
+      if (cede.request !== undefined) context.emit({ kind: 'answer', request: cede.request, error })
+      return
+    }
     const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
     candidacy.stayOutFor(cede.periodMs)
     candidacy.quit({ reason: 'cede', proof, request: cede.request })

@@ -19,6 +19,7 @@ import type {
 } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import type { RefusalWatch } from '../survey/refusal-watch.ts'
 
 /*
  * A graceful failover, run by the target's controller (Java:
@@ -105,6 +106,7 @@ interface Parts {
   readonly breadcrumb: Pick<Breadcrumb, 'owner'>
   readonly nameNode: LocalNameNode
   readonly pauses: Pauses
+  readonly refusals: Pick<RefusalWatch, 'objection'>
 }
 
 export class GracefulFailover {
@@ -162,6 +164,10 @@ export class GracefulFailover {
     }
     if (this.#parts.nameNode.isObserver) {
       return this.#end(failed(`${name} is in observer state. Cannot be failover target`))
+    }
+    const { objection } = this.#parts.refusals
+    if (objection !== undefined) {
+      return this.#end(failed(`${name} cannot be failover target: ${objection}`))
     }
     this.#readLock()
   }

@@ -19,6 +19,7 @@ import type { FailoverSettings } from '../settings.ts'
 import { StepContext } from '../step-context.ts'
 import { EditLogRoller } from '../survey/edit-log-roller.ts'
 import { ReadinessWatch } from '../survey/readiness-watch.ts'
+import { RefusalWatch } from '../survey/refusal-watch.ts'
 import type { Standing } from '../survey/standing.ts'
 import { StandstillHandover } from '../survey/standstill-handover.ts'
 import { StopGuard } from '../survey/stop-guard.ts'
@@ -43,7 +44,9 @@ import { Shutdown } from './shutdown.ts'
  *   Breadcrumb                                  owns the breadcrumb
  *   OfferedLease                                owns the lease znode
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
- *   Surveys, Successors                         request facts, and judge who can take over
+ *   Successors                                  judges who can take over
+ *   RefusalWatch                                foresees that our standby would refuse the role
+ *   Surveys                                     requests facts about the cluster
  *   HealthMonitor                               judges the NameNode's health
  *   ActiveProcess                               identifies the NameNode's process
  *
@@ -68,6 +71,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #candidacy: Candidacy
   readonly #cedes: CedeRequests
   readonly #surveys = new Surveys(this.#context)
+  readonly #refusals: RefusalWatch
   readonly #roller: EditLogRoller
   readonly #stopGuard: StopGuard
   readonly #standstill: StandstillHandover
@@ -94,6 +98,13 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.leaseZnode = leaseZnode
     this.lease = lease
     this.breadcrumb = breadcrumb
+    const surveys = this.#surveys
+    const ids = {
+      own: settings.local.namenodeId,
+      others: settings.others.map(one => one.namenodeId),
+    }
+    const refusals = new RefusalWatch(ids, context, surveys)
+    this.#refusals = refusals
     const base = {
       context,
       process,
@@ -104,6 +115,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       lease,
       leaseZnode,
       breadcrumb,
+      refusals,
     }
     const election = new Election(settings, base)
     const candidacy = new Candidacy(settings, { ...base, election })
@@ -111,8 +123,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#candidacy = candidacy
     this.graceful = new GracefulFailover(settings, { ...base, election })
     this.#cedes = new CedeRequests(settings, { ...base, election, candidacy })
-    const surveys = this.#surveys
-    const successors = new Successors(settings, context)
+    const successors = new Successors(settings, context, refusals)
     this.shutdown = new Shutdown(settings, { ...base, election, candidacy, surveys })
     this.successors = successors
     const forHandovers = { context, surveys, successors, cedes: this.#cedes }
@@ -210,6 +221,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         this.election.begin(input.appData)
         return this.health.begin()
       case 'beginSurveys':
+        this.#refusals.begin()
         if (this.#settings.rollsEdits) this.#roller.askLater(this.#standing)
         return this.readiness.begin(this.#standing, input.hasMetrics)
       case 'surveyed':
@@ -251,6 +263,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'fenced':
         return this.#onElectionNews(this.election.onFenced(input))
       case 'healthConnected':
+        this.#refusals.onConnected()
+        return this.#onHealthNews(this.health.step(input, this.#hangFacts))
       case 'healthConnectFailed':
       case 'healthConnectionEnded':
       case 'statusReplied':
@@ -319,6 +333,9 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#stopGuard.onSurveyed(facts)
       case 'standstill':
         return this.#standstill.onSurveyed(input, this.#mayResign)
+      case 'refusal':
+        this.#refusals.onSurveyed(input)
+        return this.#candidacy.onRefusalsKnown(facts)
       case 'successor':
         return this.shutdown.onSuccessorFound(successors.isAnyReady(facts, 'stop'))
     }
@@ -333,9 +350,15 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
   #onHealthNews(news: HealthNews | undefined): void {
     if (news === undefined) return
-    if (news.kind === 'status') return this.#candidacy.onStatus(news.state, news.askedMs)
+    if (news.kind === 'status') {
+      this.#refusals.onStatus(news.state)
+      return this.#candidacy.onStatus(news.state, news.askedMs)
+    }
     if (news.health === 'healthy') return this.#candidacy.joinIfEligible()
-    if (news.health === 'notResponding') this.nameNode.onSilent()
+    if (news.health === 'notResponding') {
+      this.nameNode.onSilent()
+      this.#refusals.onSilent()
+    }
     if (this.isPaused) return
     this.graceful.onUnhealthy()
     this.#candidacy.onUnhealthy(news.cause)
@@ -352,6 +375,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
       return this.graceful.onCalled(input)
     }
     this.#onNameNodeCalled(ended)
+    if (!ended.outcome.ok && ended.outcome.isManual) {
+      this.#refusals.onRefusedAsManual()
+      this.#candidacy.onRefusalsKnown()
+    }
     this.nameNode.next()
   }
 

@@ -82,6 +82,10 @@ const CANNOT_WRITE =
   'is active but can no longer write, because another controller has raised the epoch on the ' +
   'JournalNodes. It is sent to standby'
 
+const SPARES_MANUAL =
+  'The active NameNode keeps its role and is not fenced, because automatic failover is off in its ' +
+  'running process. Run baton status'
+
 const ENDS = ['off', 'givingUp', 'surrender'] as const
 
 const PHASES: PhaseTable<Phase> = {
@@ -370,6 +374,9 @@ export class Activation implements SessionUser {
     if (verdict.kind === 'fenced') {
       return this.#proceed(this.fencing.isComplete ? 'writeCrumb' : 'gracefulFence')
     }
+    // A healthy NameNode with manual failover cannot step down for a controller. It keeps its role,
+    // unless ours is active too.
+    if (input.isManual && !this.#nameNode.isActive) return this.#fail({ text: SPARES_MANUAL })
     if (this.state.phase === 'gracefulFence') return this.#proceed('fence')
     const namesOwn = includes(this.#breadcrumb.names, this.#settings.local)
     return this.#fail(verdict.reason, namesOwn && this.#nameNode.isActive)

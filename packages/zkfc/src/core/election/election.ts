@@ -266,6 +266,11 @@ export class Election {
     return undefined
   }
 
+  /** Called when another NameNode is active, and no breadcrumb is known to name it. */
+  onUnnamedActive(): void {
+    this.elector.distrustMissingBreadcrumb()
+  }
+
   /** Ends the backoff after a failed attempt. Returns false if there is no such backoff. */
   retryNow(): boolean {
     const { phase, failure } = this.state

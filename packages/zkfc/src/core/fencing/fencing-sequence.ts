@@ -267,13 +267,14 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     }
   }
 
-  #onStepDownFailed({ text, unresolved = false }: Omit<FencingResult, 'ok'>): void {
+  #onStepDownFailed({ text, unresolved = false, isManual }: Omit<FencingResult, 'ok'>): void {
     const { context, old } = this
     context.forget('stepDown')
     old.onStepDownFailed()
     this.state.takeover = this.#findTakeover()
     this.#enter('checkingLock')
-    context.emit({ kind: 'fenced', id: this.state.id, ok: false, text, unresolved })
+    const why = { text, unresolved, ...(isManual && { isManual }) }
+    context.emit({ kind: 'fenced', id: this.state.id, ok: false, ...why })
   }
 
   /** Returns the takeover to which this attempt belongs. Each outage of the host begins a new one. */

@@ -36,6 +36,8 @@ export interface ControllerView {
   lockedAt?: number | undefined
   /** The time since which the controller has stayed out of the election for an observer. */
   observerAt?: number | undefined
+  /** Why the controller stays out of the election for a standby, and since when. */
+  refusal?: { readonly text: string; readonly at: number } | undefined
   /** The NameNode whose controller holds the lock, while this controller is standby. */
   holder?: string | undefined
   /** The time until which the controller stays out of the election after a cedeActive request. */
@@ -119,6 +121,7 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
     case 'electionJoined':
       view.cededUntil = undefined
       view.observerAt = undefined
+      view.refusal = undefined
       return
     case 'lockAcquired':
       view.lockedAt = at
@@ -153,6 +156,7 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
     case 'decision':
       if (event.isAlreadyActive === true) becomeActive(view, at)
       if (event.isObserver === true) view.observerAt = at
+      if (event.refusal !== undefined) view.refusal = { text: event.refusal, at }
       if (event.fencingStep !== undefined) {
         const { leftMs, ...step } = event.fencingStep
         const untilMs = leftMs === null ? null : at + leftMs

@@ -80,6 +80,12 @@ const ROWS: readonly Row[] = [
       reason: 'it is an observer, and an observer never takes over',
       advice: `if it should, run \`baton haadmin -transitionToStandby --forcemanual ${namenodeId}\``,
     },
+  ({ refusal }) =>
+    refusal !== undefined && {
+      since: refusal.at,
+      reason: `its controller stays out of the election, because ${refusal.text}`,
+      advice: 'run `baton status`',
+    },
   ({ fencing }) => {
     if (fencing?.step === undefined) return undefined
     const { namenodeId, sinceMs, step } = fencing

@@ -5,6 +5,9 @@
  * If it gives none, as Hadoop's controller does, the reader passes in the facts that it can observe.
  *
  * | obstacle        | the takeover would fail or serve no data, because                         |
+ * | manualFailover  | automatic failover is off in the running NameNode, so it refuses          |
+ * | rights          | a service ACL of the NameNode denies its controller                       |
+ * | namespace       | the NameNode has another namespace than the active one, so it exits       |
  * | journalNodes    | the host reaches no majority of the JournalNodes, so the NameNode exits   |
  * | journalNodeName | the name of a JournalNode does not resolve, so the NameNode exits as well |
  * |                 | (Hadoop 3.4.3 `Util.getAddressesList`)                                    |
@@ -18,8 +21,9 @@
  * | paused          | automatic failover is paused for this NameNode or for the active one      |
  *
  * `readiness.ts` adds the obstacles in the NameNode itself: safe mode, DataNodes and lag. An
- * unknown fact is never an obstacle. No obstacle keeps a controller out of the election, so every
- * failover that Hadoop's controller would attempt is still attempted.
+ * unknown fact is never an obstacle. The first three are refusals (`survey/refusal-watch.ts`), with
+ * which an activation is certain to fail. No other obstacle keeps a controller out of the election,
+ * so every failover that could succeed under Hadoop's controller is still attempted.
  */
 import type { Result } from '@baton/runtime'
 import type { RehearsalOutcome } from '../fencing/fence-results.ts'
@@ -38,6 +42,8 @@ export interface TakeoverFacts {
   readonly controller: Standing | 'silent' | undefined
   /** The ids of the NameNodes that the breadcrumb names, or why it could not be read. */
   readonly breadcrumb: Result<readonly string[]>
+  /** Why the NameNode would refuse to become active. */
+  readonly refusal?: Obstacle | undefined
   /** The names of JournalNodes that do not resolve. */
   readonly unresolved: readonly string[]
   /** Whether a majority of the JournalNodes has answered the standby's host. */
@@ -75,6 +81,7 @@ export const TAKEOVER_ANSWER_MS = TAKEOVER_CHECK_MS + 1000
 export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): TakeoverVerdict {
   const { nameNode, others } = facts
   const obstacles = [
+    facts.refusal ?? [],
     ...CHECKS.flatMap(([kind, check]) => {
       const text = check(facts, nameNode.id)
       return text === undefined ? [] : [{ kind, text }]
@@ -90,6 +97,10 @@ export function judgeTakeover(facts: TakeoverFacts, isConfirmed: boolean): Takeo
 /** True if the NameNode can take over from one that steps down, as in a switchover. */
 export function canTakeHandover({ obstacles }: TakeoverVerdict): boolean {
   return obstacles.every(({ kind }) => kind === 'lag' || kind === 'fencing')
+}
+
+export function manualFailoverIn(id: string): Obstacle {
+  return { kind: 'manualFailover', text: `automatic failover is off in the running ${id}` }
 }
 
 type Check = (facts: TakeoverFacts, id: string) => string | undefined
@@ -151,7 +162,8 @@ function checkElection(facts: TakeoverFacts, id: string): string | undefined {
   if (nameNode.status === undefined) return `${id} does not answer`
   if (nameNode.status.state !== 'standby') return `${id} is not a standby`
   if (isHealthy === false) return `${id} is not healthy`
-  if (controller === undefined) return undefined
+  // A refusal is the reason why the controller neither waits for the lock nor has a session.
+  if (controller === undefined || facts.refusal !== undefined) return undefined
   if (controller.health.state !== 'healthy') return `${subject} does not see it as healthy`
   if (controller.role !== 'standby') return `${subject} does not wait for the lock`
   if (controller.session.state !== 'connected') return `${subject} has no session`

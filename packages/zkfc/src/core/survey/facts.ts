@@ -47,6 +47,19 @@ export interface Facts {
   readonly fencing?: Readonly<Record<string, Fencing>>
   readonly hungPath?: string
   readonly blockingDisks?: readonly string[]
+  /** True if automatic failover is off in our running NameNode. */
+  readonly isManual?: boolean
+  /** The message with which a service ACL of our NameNode denies this controller. */
+  readonly denial?: string
+  /** The NameNodes that are not silent, including ours. */
+  readonly members?: readonly Membership[]
+}
+
+export interface Membership {
+  readonly id: string
+  readonly isActive: boolean
+  /** The cluster id and the namespace id, which the JournalNodes compare with their own. */
+  readonly namespace: string | undefined
 }
 
 /** What the controller of another NameNode answers when it is asked about a takeover. */
@@ -58,6 +71,8 @@ export interface Peer {
   readonly isDown?: true
   /** The state of its NameNode. It is queried only if the controller runs and gives no answer. */
   readonly status?: ObservedStatus | undefined
+  /** True if automatic failover is off in its NameNode. It is queried together with `status`. */
+  readonly isManual?: boolean | undefined
 }
 
 export function takeoverOf({ controller }: Peer): TakeoverVerdict | undefined {
@@ -76,6 +91,7 @@ export type Purpose =
   | 'stopGuard'
   | 'successor'
   | 'standstill'
+  | 'refusal'
 
 export interface Surveyed {
   readonly kind: 'surveyed'

@@ -5,10 +5,16 @@ import { findObstacle, knownContact, NO_FACTS } from '../readiness/readiness.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import { updateTailing } from '../readiness/tailing.ts'
 import type { Tailing } from '../readiness/tailing.ts'
-import { canTakeHandover, judgeTakeover, TAKEOVER_CHECK_MS } from '../readiness/takeover.ts'
+import {
+  canTakeHandover,
+  judgeTakeover,
+  manualFailoverIn,
+  TAKEOVER_CHECK_MS,
+} from '../readiness/takeover.ts'
 import type { TakeoverVerdict } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
+import type { RefusalWatch } from './refusal-watch.ts'
 import type { Standing } from './standing.ts'
 import type { Facts, Peer, Wanted } from './facts.ts'
 
@@ -28,12 +34,18 @@ const LATE = `no answer within ${TAKEOVER_CHECK_MS} ms`
 export class Successors {
   readonly #settings: FailoverSettings
   readonly #context: StepContext
+  readonly #refusals: Pick<RefusalWatch, 'refusal'>
   #own: ServingFacts | undefined
   #tailing: Tailing | undefined
   readonly #seen = new Map<string, ServingFacts & { readonly atMs: number }>()
   #logged = { text: '', atMs: -Infinity }
 
-  constructor(settings: FailoverSettings, context: StepContext) {
+  constructor(
+    settings: FailoverSettings,
+    context: StepContext,
+    refusals: Pick<RefusalWatch, 'refusal'>,
+  ) {
+    this.#refusals = refusals
     this.#settings = settings
     this.#context = context
   }
@@ -99,6 +111,7 @@ export class Successors {
       safeMode: undefined,
     }
     const ofHost = {
+      refusal: this.#refusals.refusal,
       journal,
       unresolved,
       hungPath,
@@ -111,13 +124,17 @@ export class Successors {
   }
 
   /** Returns the answer of another NameNode's controller. Without one, our observations count. */
-  judgePeer({ id, controller, status }: Peer, { unresolved = [] }: Facts): TakeoverVerdict {
+  judgePeer(
+    { id, controller, status, isManual }: Peer,
+    { unresolved = [] }: Facts,
+  ): TakeoverVerdict {
     if (typeof controller === 'object' && controller.takeover) return controller.takeover
     const seen = this.others.find(other => other.id === id)
     const nameNode = { ...NO_FACTS, ...seen, id, status, safeMode: undefined }
     const others = [...this.others, this.#own ?? []].flat()
     const breadcrumb = succeed([this.#settings.local.namenodeId])
-    return judgeTakeover({ nameNode, others, controller, breadcrumb, unresolved }, false)
+    const refusal = isManual ? manualFailoverIn(id) : undefined
+    return judgeTakeover({ nameNode, others, controller, breadcrumb, unresolved, refusal }, false)
   }
 
   /** True if another NameNode can take over from ours now. The reason is logged. */

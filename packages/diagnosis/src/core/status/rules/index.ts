@@ -15,6 +15,7 @@ import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
 import type { Finding, Rule, RuleProperties } from './rule.ts'
 import { STALL_RULES } from './stalls.ts'
+import { STILL_MANUAL_RULE } from './still-manual.ts'
 import { TICKET_RULE } from './tickets.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
@@ -32,6 +33,7 @@ export const RULES: readonly Rule[] = [
   ...ACTIVE_SERVICE_RULES,
   ...READINESS_RULES,
   ...CONTROLLER_RULES,
+  STILL_MANUAL_RULE,
   ...ROLE_RULES,
   ...FENCING_RULES,
   ...UNCLEAR_RULES,

@@ -129,6 +129,10 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   edits: explainEdits,
+  rights: (_, { address, host }, { text }) => ({
+    why: `${text}. So it could not be made active`,
+    remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run hdfs dfsadmin -fs hdfs://${address} -refreshServiceAcl`,
+  }),
   disk: (_, { host }, { text }) => ({
     why: `${text}. If the NameNode uses that disk too, it cannot become active`,
     remedy: `on ${host}: read dmesg, and check whether that file system is frozen or its storage is gone`,

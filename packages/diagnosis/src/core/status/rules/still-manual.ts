@@ -1,0 +1,96 @@
+/**
+ * Automatic failover is on in the files, but a NameNode was started before that. The advice leads
+ * through the change with one move of the role: the active NameNode's controller takes the lock, the
+ * standbys are restarted, and the restart of the active NameNode is an ordinary failover.
+ */
+import { valueOf } from '../answers.ts'
+import { commandOn } from '../commands.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import { takeoverBy } from '../readiness.ts'
+import type { View } from '../view.ts'
+import { delayMove, type Found, type Rule } from './rule.ts'
+
+const IS_OFF = 'automatic failover is on in the files of this host, but off in the running NameNode'
+
+export const STILL_MANUAL_RULE: Rule = {
+  name: 'still-manual',
+  severity: view =>
+    view.candidates.length === 0 && view.others.some(node => isManual(view, node))
+      ? 'error'
+      : 'warning',
+  find: view => [
+    ...view.nameNodes
+      .filter(node => !view.active.includes(node) && isManual(view, node))
+      .map(node => explainStandby(view, node)),
+    ...view.active.filter(node => isManual(view, node)).map(node => explainActive(view, node)),
+  ],
+}
+
+/** A controller also knows it from a refused call, if the web port cannot be read. */
+function isManual(view: View, node: NameNodeFacts): boolean {
+  const { obstacles = [] } = takeoverBy(node, view) ?? {}
+  return node.isManual === true || obstacles.some(({ kind }) => kind === 'manualFailover')
+}
+
+function adviseRestart(view: View, { host }: NameNodeFacts): string {
+  return `check that its files set dfs.ha.automatic-failover.enabled, and restart it ${commandOn(view, 'restart', 'namenode', host)}`
+}
+
+/**
+ * Returns the active NameNode if it has manual failover and its controller does not hold the lock.
+ * Hadoop's controller beside a standby would then fence it, or make a second NameNode active.
+ */
+export function findUnguardedManual(view: View): NameNodeFacts | undefined {
+  return view.active.find(
+    node =>
+      node.isManual &&
+      (hasHadoopController(node) || view.electionState?.lock?.namenodeId !== node.id),
+  )
+}
+
+/** Hadoop's controller keeps the lock only after a transition, which this NameNode refuses. */
+function hasHadoopController({ controller }: NameNodeFacts): boolean {
+  return controller !== undefined && valueOf(controller.answer) === null
+}
+
+function explainStandby(view: View, node: NameNodeFacts): Found {
+  const first = findUnguardedManual(view)
+  const when =
+    first === undefined
+      ? ''
+      : hasHadoopController(first)
+        ? `once the controller of ${node.id} is stopped: `
+        : `once the controller of ${first.id} holds the lock: `
+  return {
+    about: node.id,
+    why: `${IS_OFF}, so it refuses to become active for a controller`,
+    remedy: when + adviseRestart(view, node),
+    gist: `automatic failover is off in the running ${node.id}`,
+  }
+}
+
+function explainActive(view: View, node: NameNodeFacts): Found {
+  const { id } = node
+  const isUnguarded = findUnguardedManual(view) === node
+  return {
+    about: id,
+    why: `${IS_OFF}, so it refuses to step down for a controller, and no switchover is possible`,
+    remedy: adviseOnActive(view, node),
+    ...(isUnguarded && {
+      never: `run Hadoop's controller beside a standby now: it would fence ${id}`,
+    }),
+  }
+}
+
+function adviseOnActive(view: View, node: NameNodeFacts): string {
+  const { id } = node
+  if (hasHadoopController(node)) {
+    return `Hadoop's controller cannot hold the lock for it. Stop the other controllers, and restart the standbys that have this problem. When a standby has left safe mode, stop ${id}, start the other controllers, and start ${id} again`
+  }
+  const [next] = view.candidates
+  const isInSafeMode = (valueOf(node.safeMode) ?? '') !== ''
+  if (next === undefined || delayMove(view, isInSafeMode) !== '') {
+    return 'leave it running until the other problems are corrected, and then run baton status again'
+  }
+  return `${adviseRestart(view, node)}. ${next.id} takes over when ${id} has exited`
+}
