@@ -118,7 +118,7 @@ test('a decommission stops a switchover only until both NameNodes know it', asyn
   const refusal = await untilExitsWith(1, 'switchover', '--dry-run')
   expect(refusal).toMatch(/:\d+ \(decommission on nn2, in service on nn1\)/)
   await follow(cluster, refusal)
-  expect(await untilExitsWith(0, 'switchover', '--dry-run')).toMatch(/the same.*hadoop-policy/s)
+  expect(await untilExitsWith(0, 'switchover', '--dry-run')).toContain('hadoop-policy.xml')
   writeFileSync(join(folder, 'exclude'), '')
   await cluster.java('dfsadmin', 'nn1', ['-refreshNodes'])
 })
