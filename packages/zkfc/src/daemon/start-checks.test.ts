@@ -32,7 +32,10 @@ test('a controller on a loopback address warns that other hosts cannot reach it'
 })
 
 test.each([
-  ['EADDRNOTAVAIL', /not an address of this host .*rpc-bind-host to 0\.0\.0\.0/],
+  [
+    'EADDRNOTAVAIL',
+    /not an address of this host.*dfs\.ha\.namenode\.id.*rpc-bind-host to 0\.0\.0\.0/,
+  ],
   ['ENOTFOUND', /does not resolve here/],
   ['EADDRINUSE', /port 8019 \(dfs\.ha\.zkfc\.port\) is in use/],
 ])('the bind error %s is explained', (code, message) => {
