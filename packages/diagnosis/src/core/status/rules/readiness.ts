@@ -129,6 +129,12 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   edits: explainEdits,
+  // The rule `other-namespace` replaces this finding if this command can read the namespaces too.
+  namespace: (_, { id, host }, { text }) => ({
+    why: `${text}, so it would exit in a failover`,
+    remedy: `on ${host}: stop ${id}, and run baton status as its user, which then compares its files`,
+    never: 'format a NameNode, or delete its directories',
+  }),
   rights: (_, { address, host }, { text }) => ({
     why: `${text}. So it could not be made active`,
     remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run hdfs dfsadmin -fs hdfs://${address} -refreshServiceAcl`,
