@@ -32,7 +32,7 @@ interface Result {
 
 /** The figure, the name of its value, the title, the unit and the goal. */
 const ROWS = [
-  ['rest', 'cpuPercent', 'active controller at rest: share of a core', '%', 'at most 2 %'],
+  ['rest', 'cpuPercent', 'active controller at rest: share of a core', '%', 'at most 1.5 %'],
   ['rest', 'megabytes', 'at rest: memory', 'MB', 'at most 100 MB'],
   ['rest', 'blockMs', 'at rest: longest block of the event loop', 'ms', 'at most 20 ms'],
   ['freeze', 'blockMs', 'freeze: longest block of the event loop', 'ms', 'at most 20 ms'],

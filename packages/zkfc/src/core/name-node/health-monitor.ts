@@ -400,7 +400,7 @@ export class HealthMonitor implements TransitionListener {
     return this.state.silentSinceMs + healthTimeoutMs + (dumpMs > 0 ? checkIntervalMs + dumpMs : 0)
   }
 
-  /** Asks the web port, and returns true, if its silence would give the NameNode more time. */
+  /** Asks the web port, and returns true, if its silence would give a contender more time. */
   #checksWeb(): boolean {
     const s = this.state
     const untilMs = this.#webLimitAtMs
