@@ -186,7 +186,7 @@ export class ZooKeeper {
   readonly #chroot: string
   readonly #defaultAcl: readonly ACL[] | undefined
   readonly #tracesCallers: boolean
-  readonly #beforeClose: (() => void)[] = []
+  readonly #beforeClose = new Set<() => void>()
   readonly #listeners = new Set<(state: SessionState) => void>()
 
   constructor(options: ZooKeeperOptions) {
@@ -254,8 +254,9 @@ export class ZooKeeper {
   }
 
   /** @internal Calls `run` inside `close`, before the servers are asked to end the session. */
-  beforeClose(run: () => void): void {
-    this.#beforeClose.push(run)
+  beforeClose(run: () => void): Cancel {
+    this.#beforeClose.add(run)
+    return () => void this.#beforeClose.delete(run)
   }
 
   /** True if the client is closing or in a final state, so that no call can succeed. */
@@ -578,7 +579,7 @@ export class ZooKeeper {
    * `timeoutMs` passes first, the client stops trying and the session expires on the servers.
    */
   close(options?: CallOptions): Promise<void> {
-    for (const run of this.#beforeClose.splice(0)) run()
+    for (const run of this.#beforeClose) if (this.#beforeClose.delete(run)) run()
     const closed = this.#promise<undefined>(reply =>
       this.#driver.fromUser({ kind: 'close', reply }),
     )

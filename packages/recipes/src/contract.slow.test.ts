@@ -517,5 +517,40 @@ test('an item that is put back keeps its place in the queue', () =>
     await expect(queue.take({ timeoutMs: 500 })).rejects.toMatchObject({ mayHaveHappened: true })
     world.sim.network.healAll()
     await wait(4_000)
+    // Curator orders the items by their whole names.
+    const [oldest] = (await zk.getChildren('/q')).children.toSorted()
+    expect(await zk.getText(`/q/${oldest}`)).toBe('first')
     expect([`${await queue.take()}`, `${await queue.take()}`]).toEqual(['first', 'second'])
+  }))
+
+test.each(['after', 'before'])(
+  'no item is lost if a program closes its client %s its aborted take has ended on a slow server',
+  when =>
+    run(async ({ zk, near, wait, world }) => {
+      const queue = new recipes.SimpleDistributedQueue(zk, '/q')
+      await queue.offer('item')
+      world.sim.network.setLink('far', 'zk', { minMs: 400, maxMs: 400 })
+      const taking = Promise.allSettled([queue.take({ timeoutMs: 1_700 })])
+      await (when === 'after' ? taking : wait(1_710))
+      await zk.close()
+      const [{ value }] = await taking
+      const left = await new recipes.SimpleDistributedQueue(near, '/q').poll()
+      expect([value, left?.data].filter(Boolean).map(String)).toEqual(['item'])
+    }),
+)
+
+test('the log names an item that a client cannot put back, because it is closed in an outage', () =>
+  run(async ({ zk, world }) => {
+    const queue = new recipes.SimpleDistributedQueue(zk, '/q')
+    await queue.offer('item')
+    const logged = vi.spyOn(zk.runtime.logger, 'error')
+    world.sim.schedule(world.sim.now + 2.7 * ROUND_TRIP_MS, () =>
+      world.sim.network.cut('far', 'zk'),
+    )
+    await expect(queue.take({ timeoutMs: 500 })).rejects.toMatchObject({ mayHaveHappened: true })
+    await zk.close()
+    await new Promise(resolve => world.sim.schedule(world.sim.now + 1, resolve))
+    expect(logged.mock.calls.map(([, text]) => text)).toEqual([
+      expect.stringContaining('/q/qn-0000000000 may be lost'),
+    ])
   }))

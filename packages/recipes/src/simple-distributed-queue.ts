@@ -17,6 +17,7 @@ import { listInOrder, mayRepeatNumbers } from './sequence-order.ts'
 import { checkRecipe, report } from './report.ts'
 
 const PREFIX = 'qn-'
+const NUMBER_LENGTH = 10
 /** After a timeout or an abort, `take` and `poll` wait this long for the reply to their deletion. */
 const LAST_REPLY_MS = 500
 
@@ -117,22 +118,23 @@ export class SimpleDistributedQueue {
   /**
    * Claims an item for this consumer, and returns true on success. An abort must not lose an item
    * whose deletion is on its way. So the call waits a moment longer for the reply. After that, it
-   * rejects, and puts the item back as soon as the deletion turns out to have succeeded.
+   * rejects, and the item is put back.
    */
   async #claim(path: string, data: Data, signal: AbortSignal): Promise<boolean> {
     const zk = this.#zk
     signal.throwIfAborted()
+    const deleting = this.#delete(path, signal)
     const late = new AbortController()
-    const unknown = (): Error =>
-      new ZooKeeperError(ErrorCode.requestTimeout, { isUnanswered: true })
+    const giveUp = (): void => {
+      // A closing client cannot put the item back, and its own time limit ends the deletion.
+      if (zk.isOver) return
+      this.#putBack(path, data, deleting)
+      late.abort(new ZooKeeperError(ErrorCode.requestTimeout, { isUnanswered: true }))
+    }
     let cancel = (): void => {}
-    const forget = onAbort(signal, () => {
-      cancel = zk.runtime.clock.after(LAST_REPLY_MS, () => late.abort(unknown()))
-    })
+    const forget = onAbort(signal, () => (cancel = zk.runtime.clock.after(LAST_REPLY_MS, giveUp)))
     try {
-      return await orAbort(late.signal, this.#delete(path, signal), isOurs => {
-        if (isOurs) this.#putBack(path, data)
-      })
+      return await orAbort(late.signal, deleting)
     } finally {
       forget()
       cancel()
@@ -150,20 +152,35 @@ export class SimpleDistributedQueue {
         const deleted = await orAbsent(this.#zk.delete(path).then(() => true))
         return deleted ?? mayBeOurs
       } catch (error) {
-        if (!isOutage(this.#zk, error)) throw error
+        if (!isOutage(this.#zk, error))
+          throw mayBeOurs ? Object.assign(error as Error, { mayHaveHappened: true }) : error
         mayBeOurs ||= error.mayHaveHappened
         if (!mayBeOurs) signal.throwIfAborted()
       }
     }
   }
 
-  /** The new znode has a name of its own, but keeps the item's number, and so its place. */
-  #putBack(path: string, data: Data): void {
+  /**
+   * Creates an item again, unless `deleting` shows that this consumer has not deleted it. If the
+   * program closes its client first, the request goes out right behind the deletion.
+   */
+  #putBack(path: string, data: Data, deleting: Promise<boolean>): void {
     const zk = this.#zk
-    const name = `${PREFIX}${uuid(zk)}-${path.slice(path.lastIndexOf(PREFIX))}`
-    createIfAbsent(zk, join(this.#path, name), data, CreateMode.persistent).catch(
-      (error: unknown) => report(zk, `putting the item ${path} back`, error),
-    )
+    // The new name begins with the item's number, which keeps its place for Curator's consumers too.
+    const at = path.lastIndexOf(PREFIX)
+    const name = `${path.slice(at, at + PREFIX.length + NUMBER_LENGTH)}-${uuid(zk)}`
+    let isDecided = false
+    const decide = (mayBeOurs: boolean): void => {
+      if (isDecided) return
+      isDecided = true
+      forget()
+      if (!mayBeOurs) return
+      createIfAbsent(zk, join(this.#path, name), data, CreateMode.persistent).catch(
+        (error: unknown) => report(zk, `the item ${path} may be lost: putting it back`, error),
+      )
+    }
+    const forget = zk.beforeClose(() => decide(true))
+    deleting.then(decide, (error: ZooKeeperError) => decide(error.mayHaveHappened))
   }
 
   async #items(signal: AbortSignal): Promise<readonly string[]> {
