@@ -270,8 +270,8 @@ export class ZooKeeper {
   }
 
   /**
-   * A text for people that explains why the session is in its current state. In the state `connecting`, it
-   * describes the last failed attempt, and is '' before that.
+   * A text for people that explains why the session is in its current state. In the state
+   * `connecting`, the text describes the last failed attempt, and is '' until an attempt has failed.
    */
   get stateReason(): string {
     return this.#core.stateReason
@@ -351,16 +351,8 @@ export class ZooKeeper {
   #ask<K extends Kind>(operation: OperationOf<K>, options?: CallOptions): Promise<Results[K]> {
     const problem = options && callProblem(operation.kind, options)
     if (problem !== undefined) return refused(problem, operation.kind, pathOf(operation))
-    if (options?.signal?.aborted === true) {
-      const context = {
-        operation: operation.kind,
-        path: pathOf(operation),
-        cause: options.signal.reason,
-      }
-      return Promise.reject(
-        new AbortError(ErrorCode.requestTimeout, { ...context, detail: 'it was aborted' }),
-      )
-    }
+    if (options?.signal?.aborted === true)
+      return notSent(options.signal, operation.kind, pathOf(operation))
     return this.#promise(reply => this.submit<K>(operation, reply), options)
   }
 
@@ -601,7 +593,9 @@ export class ZooKeeper {
     options?: CallOptions,
   ): Promise<void> {
     const problem = optionsProblem(options, CALL_OPTIONS)
-    return problem === undefined ? this.#promise(run, options) : refused(problem, operation)
+    if (problem !== undefined) return refused(problem, operation)
+    if (options?.signal?.aborted === true) return notSent(options.signal, operation)
+    return this.#promise(run, options)
   }
 
   #promise<T>(run: (reply: Reply<T>) => void, options?: CallOptions): Promise<T> {
@@ -653,6 +647,11 @@ const RECONFIGURATION: OptionNames<Reconfiguration> = {
 
 function refused(detail: string, operation: string, path?: string): Promise<never> {
   return Promise.reject(new ZooKeeperError(ErrorCode.badArguments, { operation, path, detail }))
+}
+
+function notSent(signal: AbortSignal, operation: string, path?: string): Promise<never> {
+  const context = { operation, path, detail: 'it was aborted', cause: signal.reason }
+  return Promise.reject(new AbortError(ErrorCode.requestTimeout, context))
 }
 
 function creating(options: CreateArgument | undefined): CreateCallOptions {

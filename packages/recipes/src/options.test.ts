@@ -98,6 +98,9 @@ test('a wrong value is named, with its type', () =>
     expect(() => new LeaderLatch(zk)).toThrow('LeaderLatch: the path is undefined')
     const mutex = new InterProcessMutex(zk, '/a')
     await expect(mutex.acquire({ timeoutMs: '5s' })).rejects.toThrow('timeoutMs is the text "5s"')
+    const signal = new AbortController()
+    await expect(zk.create('/c', null, { signal })).rejects.toThrow('expected an AbortSignal')
+    expect(await zk.exists('/c')).toBeUndefined()
     expect(await zk.create('/b/c', null, { parents: true, timeoutMs: '500' })).toBe('/b/c')
   }))
 
@@ -140,6 +143,18 @@ test('a call that times out says why its client has never connected', () =>
     await expect(new InterProcessMutex(zk, '/a').acquire({ timeoutMs: 100 })).rejects.toThrow(
       /has never been connected \(zk:2999: .*refused/i,
     )
+    await zk.close()
+  }))
+
+test('addAuth says whether the session may still get its credentials', () =>
+  inWorld(async ({ runtime }) => {
+    const zk = new ZooKeeper({ runtime, connectString: 'zk' })
+    const add = (user, options) => zk.addAuth('digest', Buffer.from(`${user}:secret`), options)
+    await expect(add('late', { timeoutMs: 0 })).rejects.toMatchObject({ mayHaveHappened: true })
+    const signal = AbortSignal.abort()
+    await expect(add('never', { signal })).rejects.toMatchObject({ mayHaveHappened: false })
+    const users = (await zk.whoAmI()).filter(({ authScheme }) => authScheme === 'digest')
+    expect(users.map(({ user }) => user)).toEqual(['late'])
     await zk.close()
   }))
 

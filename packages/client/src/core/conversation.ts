@@ -194,7 +194,8 @@ export class Conversation {
     asked.reply = undefined
     const about = {
       operation: entry === undefined ? 'ping' : `addAuth ${entry.info.scheme}`,
-      isUnanswered: asked.sentAt > 0,
+      // The client keeps credentials, and sends them on its next connection.
+      isUnanswered: asked.sentAt > 0 || entry !== undefined,
       ...(packet === undefined || typeof packet.operation === 'string'
         ? {}
         : { operation: packet.operation.kind, path: pathOf(packet.operation) }),

@@ -21,8 +21,10 @@ export function optionsProblem(options: unknown, known: object): string | undefi
   const unknown = given.find(([name]) => !Object.hasOwn(known, name))
   if (unknown !== undefined)
     return `there is no option "${unknown[0]}"; expected one of: ${names()}`
+  const { signal, timeoutMs = 0 } = options as CallOptions
+  if (signal !== undefined && typeof signal?.addEventListener !== 'function')
+    return `signal is ${describeValue(signal)}; expected an AbortSignal, such as controller.signal`
   // A text of digits, as from an environment variable, counts as its number.
-  const { timeoutMs = 0 } = options as CallOptions
   if (!Number.isNaN(Number(timeoutMs))) return undefined
   return `timeoutMs is ${describeValue(timeoutMs)}; expected a number of milliseconds`
 }
