@@ -127,7 +127,9 @@ describe.each(Object.entries(CALLS))('%s', (name, prepare) => {
       const call = await prepare(zk)
       const before = await contentOf(near, name)
       const result = call({ signal: AbortSignal.abort() })
-      await expect(result).rejects.toMatchObject({ name: 'AbortError', mayHaveHappened: false })
+      // A member that gives up on leaving a barrier still deletes its znode.
+      const mayHaveHappened = name.endsWith('leave')
+      await expect(result).rejects.toMatchObject({ name: 'AbortError', mayHaveHappened })
       await wait(10 * ROUND_TRIP_MS)
       if (!/untilLeader|leave/.test(name)) expect(await contentOf(near, name)).toEqual(before)
     }))
@@ -538,6 +540,21 @@ test.each(['after', 'before'])(
       expect([value, left?.data].filter(Boolean).map(String)).toEqual(['item'])
     }),
 )
+
+test('a write without a reply may have happened, also if the client closes during its retry', () =>
+  run(async ({ zk, near, wait, world }) => {
+    await near.create('/barrier', '')
+    const removing = Promise.allSettled([
+      new recipes.DistributedBarrier(zk, '/barrier').removeBarrier(),
+    ])
+    await wait(0.7 * ROUND_TRIP_MS)
+    world.sim.network.cut('far', 'zk')
+    await new Promise(resolve => zk.onState(resolve))
+    await wait(10)
+    await zk.close()
+    expect(await near.exists('/barrier')).toBeUndefined()
+    expect(await removing).toMatchObject([{ reason: { mayHaveHappened: true } }])
+  }))
 
 test('the log names an item that a client cannot put back, because it is closed in an outage', () =>
   run(async ({ zk, world }) => {

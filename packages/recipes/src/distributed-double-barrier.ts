@@ -94,7 +94,7 @@ export class DistributedDoubleBarrier {
     }).catch((error: unknown) => {
       // This member has finished, so its znode must not keep the others waiting.
       deleteInBackground(zk, { path: own })
-      throw error
+      throw Object.assign(error as Error, { mayHaveHappened: true })
     })
   }
 

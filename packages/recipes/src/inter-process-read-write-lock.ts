@@ -65,9 +65,13 @@ class ReadLock extends QueueLock {
       const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, { signal })
       // Check that the caller still holds the write lock. If the session expired while the reader's
       // znode was being created, another writer may now hold the lock.
-      if (!writer.isHeld) releaseInBackground(this.#zk, lease)
-      writer.assertHeld()
-      return lease
+      try {
+        writer.assertHeld()
+        return lease
+      } catch (error) {
+        releaseInBackground(this.#zk, lease)
+        throw error
+      }
     })
   }
 }

@@ -32,8 +32,10 @@ export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promi
     try {
       return await ask()
     } catch (error) {
-      // An earlier attempt may have taken effect, even if the aborted one was never sent.
-      if (wasSent && error instanceof AbortError) Object.assign(error, { mayHaveHappened: true })
+      // An earlier attempt may have taken effect, even if the last one was never sent.
+      const isCutShort =
+        error instanceof AbortError || (zk.isOver && error instanceof ZooKeeperError)
+      if (wasSent && isCutShort) Object.assign(error, { mayHaveHappened: true })
       if (!isOutage(zk, error)) throw error
       wasSent ||= error.mayHaveHappened
     }

@@ -57,7 +57,8 @@ export class PersistentNode {
 
   /**
    * Starts maintaining the znode. Resolves once the znode exists, and rejects if it cannot be
-   * created. Call it again for another attempt. A timeout or an abort ends only the wait.
+   * created. Call it again for another attempt. A timeout or an abort ends only the wait, but a
+   * signal that has already aborted prevents the start.
    */
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.path, writes: 'inSteps' } as const
