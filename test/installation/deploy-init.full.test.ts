@@ -1,110 +1,62 @@
-/** The functions in `deploy/init` that can be tested without a booted host. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { execa } from 'execa'
-import { expect, onTestFinished, test } from 'vitest'
-import { ROOT, temporaryDirectory } from '../support/paths.ts'
+/** The steps of a worker, which need no systemd, in namespaces and with a stand-in for Java. */
+import { expect, test } from 'vitest'
+import { installHadoop } from '../../packages/setup/test/scripted-daemon.ts'
+import { run } from '../support/child.ts'
+import { BATON } from '../support/paths.ts'
 
-/** Like `hdfs datanode`, this appends the daemon's flags to the common ones. */
-const HDFS = `. "$HADOOP_CONF_DIR/hadoop-env.sh"
-  export HADOOP_OPTS="$HADOOP_OPTS $HDFS_DATANODE_OPTS"
-  exec bash -c "$0"`
+const SITE =
+  '<configuration><property><name>fs.defaultFS</name><value>hdfs://h1</value></property></configuration>'
+/** This `hdfs` starts a process that looks like a DataNode, and that exits if the file `broken` says so. */
+const HDFS = `#!/bin/bash
+export HADOOP_HOME=\${0%/bin/hdfs}
+case $1 in
+  --daemon) ! grep -qsf "$HADOOP_HOME/broken" "$HADOOP_CONF_DIR/core-site.xml" && setsid -f "$0" "$3" &>/dev/null ;;
+  datanode) . "$HADOOP_CONF_DIR/hadoop-env.sh"; exec "$HADOOP_HOME/jdk/bin/java" -Dproc_$1 $HADOOP_OPTS org.apache.hadoop.hdfs.server.datanode.DataNode ;;
+esac`
+const JAVA = `#!/bin/bash\ncd "$HADOOP_HOME"; exec -a java bash idle "$@"`
 
-/** The shell that runs this stands for the running DataNode. */
-const AS_DATANODE = `set -eu; . ./daemons.sh; . ./restart.sh
-  LOG=$HADOOP_CONF_DIR/log owner=anybody home=
-  main_pid_of() { echo $$; }
-  run_as() { env -i "PATH=$PATH" "HADOOP_CONF_DIR=$HADOOP_CONF_DIR" "\${@:2}"; }
-  mapfile -d '' inherited < <(inherited_by datanode $owner)`
-const RESTART = `${AS_DATANODE}
-  as_before bash -c "$HDFS" 'echo $HADOOP_OPTS'`
+const SCRIPT = `mount -t tmpfs none /var/lib; mount -t tmpfs none /var/log; mount -t tmpfs none /run
+mount --bind hosts /etc/hosts; ip link set lo up
+for n in 1 2 3; do ip route add local 192.0.2.$n dev lo; done
+export PATH=$PWD/bin:$PATH HADOOP_CONF_DIR=$PWD/conf HADOOP_HOME=$PWD
+flags() { echo "datanode: $(pgrep -af [D]proc_ | grep -o -e '-Dof.*1') $(grep -o 'hdfs://[a-z0-9]*' conf/core-site.xml)"; }
+step() { baton-init/$1/step $2 2>&1 | grep -v '^-'; flags; }
+touch broken; HADOOP_OPTS=-Dof.shell=1 hdfs --daemon start datanode
+baton init --user root h1 h2 h3 >/dev/null
+until pgrep -f ^java >/dev/null; do sleep 0.1; done
+step h2 check
+cp -p conf/hadoop-env.sh saved; echo 'HADOOP_OPTS+=" -XX:+UseZGC"' >>conf/hadoop-env.sh
+step others prepare
+mv saved conf/hadoop-env.sh; echo mycluster >broken
+step others prepare
+: >broken
+step others prepare
+step others undo`
 
-test.each([
-  ['HDFS_DATANODE_OPTS+=" -javaagent:$JMX/a.jar"', { JMX: '/jmx' }, '-javaagent:/jmx/a.jar'],
-  ['HADOOP_OPTS+=" -javaagent:/a.jar=$$"', {}, '-javaagent:/a.jar=\\d+'],
-  [
-    'HADOOP_OPTS+=" --add-opens a/b=c"',
-    { HADOOP_OPTS: '--add-opens x/y=z' },
-    '--add-opens=x/y=z --add-opens a/b=c',
-  ],
-  ['HADOOP_OPTS+=" -Da=1"', { HDFS_DATANODE_OPTS: '-Db=2\n-Dc=3' }, '-Da=1 -Db=2 -Dc=3'],
-  ['HADOOP_OPTS=${HADOOP_OPTS:--Da=1}', { HADOOP_OPTS: '-Da=1 -Db=2' }, '-Da=1 -Db=2'],
-])('with %s and %j, a restarted daemon has each flag once', async (line, ofShell, flags) => {
-  const { path, remove } = temporaryDirectory('restart')
-  onTestFinished(remove)
-  writeFileSync(join(path, 'hadoop-env.sh'), `export ${line}\n`)
-  const { stdout } = await execa('bash', ['-c', HDFS, RESTART], {
-    cwd: join(ROOT, 'deploy/init'),
-    stdin: 'ignore',
-    extendEnv: false,
-    env: { PATH: process.env.PATH, HADOOP_CONF_DIR: path, HDFS, ...ofShell },
-  })
-  expect(stdout).toMatch(new RegExp(`^${flags}$`))
-})
-
-test.each([
-  ['next minute', true],
-  ['last minute', false],
-])('a daemon with a script of the %s is refused: %s', async (date, isRefused) => {
-  const { path, remove } = temporaryDirectory('edited')
-  onTestFinished(remove)
-  writeFileSync(join(path, 'hadoop-env.sh'), `. ${path}/site.sh\n`)
-  writeFileSync(join(path, 'site.sh'), 'export HADOOP_OPTS+=" -XX:+UseG1GC"\n')
-  const script = `. ./state.sh; ${AS_DATANODE}
-    touch -d '${date}' ${path}/site.sh
-    declare -p inherited owner home >${path}/record
-    check_unedited_scripts datanode ${path}/record; echo "\${OBSTACLES[*]}"`
-  const { stdout } = await execa('bash', ['-c', script], {
-    cwd: join(ROOT, 'deploy/init'),
-    stdin: 'ignore',
-    env: { HADOOP_CONF_DIR: path },
-  })
-  expect(stdout.includes('site.sh has changed')).toBe(isRefused)
-})
-
-test('a daemon has stopped only when its process is gone, and not just its command line', async () => {
-  const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null
-    read -r pid < <(bash -c 'trap "exec sleep 2" TERM; echo $$; while sleep 0.1; do :; done')
-    pids_of() { grep -qs trap /proc/$pid/cmdline && echo $pid; }
-    running_unit() { :; }
-    stop_daemon datanode
-    kill -0 $pid || echo gone`
-  const { stdout } = await execa('bash', ['-c', script], { cwd: join(ROOT, 'deploy/init') })
-  expect(stdout).toContain('gone')
-})
-
-test.each([
-  ['h3 h4 h5', true],
-  ['h1 h2 h3', false],
-])('with servers on %s, a znode that remains is reported: %s', async (servers, isReported) => {
-  const script = `set -e; . ./state.sh; . ./daemons.sh; . ./install.sh
-    zkcli() { false; }
-    HOST1=h1 HOST2=h2 SERVER_HOSTS='${servers}' remove_znode`
-  const { stdout } = await execa('bash', ['-c', script], { cwd: join(ROOT, 'deploy/init') })
-  expect(stdout.includes('could not be removed')).toBe(isReported)
-})
-
-const BUSY = { text: 'it is starting or busy, and does not hear these DataNodes now: dn1' }
-const UNREAD = { kind: 'unread', text: 'the DataNodes could not be compared: no list' }
-test.each([
-  ['fails', undefined, 1, 'could not be compared with nn1'],
-  ['reaches only one NameNode', { findings: [] }, 1, 'could not be compared with nn1'],
-  ['finds nn2 too busy to hear a DataNode', { differences: [BUSY] }, 1, 'could not be compared'],
-  ['warns', { rule: 'standby-differs', differences: [{}] }, 1, 'would not serve the same HDFS'],
-  ['cannot read a part', { differences: [UNREAD] }, 0, UNREAD.text],
-  ['finds no difference', { differences: [] }, 0, 'Comparing'],
-])('the step for the standby knows whether to go on if status %s', async (_, json, code, text) => {
-  // Without the controller of nn2, baton status never exits with 0.
-  const script = `set -eu; . ./state.sh; . ./daemons.sh; LOG=/dev/null
-    runs() { false; }
-    sleep() { SECONDS=$((SECONDS + 30)); }
-    baton() { echo "$STATUS"; false; }
-    await_equal_standby 2>&1`
-  const { exitCode, stdout } = await execa('bash', ['-c', script], {
-    cwd: join(ROOT, 'deploy/init'),
-    env: { STATUS: JSON.stringify(json, undefined, 2) ?? '' },
-    reject: false,
-  })
-  expect(stdout).toContain(text)
-  expect(exitCode).toBe(code)
-})
+test.runIf(process.getuid?.() === 0)(
+  "a worker's steps restart its DataNode with the same flags, or refuse, or go back",
+  async () => {
+    const { root, write } = installHadoop({
+      'core-site.xml': SITE,
+      'hadoop-env.sh': 'export HADOOP_OPTS="$HADOOP_OPTS -Dof.script=1"\n',
+    })
+    write('bin/hdfs', HDFS)
+    write('bin/baton', `#!/bin/sh\nexec ${BATON.join(' ')} "$@"\n`)
+    write('jdk/bin/java', JAVA)
+    write('idle', 'while sleep 0.1; do :; done')
+    write('hosts', '192.0.2.1 h1\n192.0.2.2 h2\n192.0.2.3 h3\n')
+    const isolated = ['unshare', '-nmpf', '--kill-child', '--mount-proc', 'bash', '-c']
+    const { text } = await run([...isolated, `cd ${root}\n${SCRIPT}`], { limitMs: 240_000 })
+    const [single, pair] = ['h1', 'mycluster'].map(
+      name => `datanode: -Dof.shell=1 -Dof.script=1 hdfs://${name}`,
+    )
+    const expected = [
+      ...['this host needs the folder others', single],
+      ...['-XX:UseZGC would be added', single],
+      ...['has exited with 1', single],
+      ...['Done', pair, 'Done', single],
+    ]
+    expect(text).toMatch(new RegExp(expected.join('[^]*')))
+  },
+  240_000,
+)

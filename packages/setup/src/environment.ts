@@ -3,9 +3,15 @@
  * may come from hadoop-env.sh, from a unit or from somebody's shell, so the running process counts.
  * Everything is carried, apart from the exceptions in this file.
  */
+import { findLogin } from './host/accounts.ts'
+import { ATTACH_FLAG, byName, isAgent, isCollector, lackedFlags, nameOf } from './host/flags.ts'
+import type { Jvm } from './host/flags.ts'
+import { isSessionVariable, tryScript } from './host/hadoop-script.ts'
+import { withTrialDirectory } from './host/trial-directory.ts'
 import type { Variables } from './machine.ts'
-import { ENV_FILE, evaluate, keysOf, linesFile, scriptOf, withScriptLines } from './site.ts'
-import type { FileContent, Site } from './site.ts'
+import { ENV_FILE, evaluate, flagsVariableOf, keysOf, linesFile, scriptOf } from './site.ts'
+import { textFile, withScriptLines } from './site.ts'
+import type { FileContent, Files, Site } from './site.ts'
 
 export interface Environment {
   readonly flags: readonly string[]
@@ -21,11 +27,7 @@ const DERIVED_FLAG =
   /^-(?:Dproc_|Dyarn\.|Dhadoop\.(?:log\.|home\.dir|id\.str)|Djava\.library\.path=[^:]*\/lib\/native$|cp$|classpath$)/
 
 const UNCARRIED_VARIABLES = [
-  // A login sets these.
-  /^(?:_|HOME|USER|LOGNAME|SHELL|SHLVL|PATH|(?:OLD)?PWD|MAIL|HOSTNAME|DISPLAY|EDITOR|PAGER|STY|KRB5CCNAME|PS\d)$/,
-  /^(?:SSH_|XDG_|SUDO_|DBUS_|LS_|LESS|HIST|MOTD_|TMUX|(?:COLOR)?TERM|BASH|SELINUX_|which_)|\W/,
-  // systemd sets these.
-  /^(?:INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|SYSTEMD_\w+|MEMORY_PRESSURE_\w+|[A-Z]+_DIRECTORY)$/,
+  /^(?:HOME|USER|LOGNAME|SHELL|PATH)$/,
   // These describe the installation of a host, or Hadoop's scripts turn them into flags.
   /^(?:CLASSPATH|JAVA_HOME|\w+_OPTS|HADOOP_HEAPSIZE\w*)$/,
   /^(?:HADOOP|HDFS|YARN|MAPRED)_(?:\w+_)?(?:HOME|PREFIX|DIR|PROCESSED|LOGGER|LOGFILE|IDENT_STRING|OS_TYPE|USER|SLAVES|WORKERS|NAMES)$/,
@@ -33,6 +35,10 @@ const UNCARRIED_VARIABLES = [
 
 /** Hadoop's scripts set these values by themselves. */
 const DEFAULT_VARIABLES: Variables = { MALLOC_ARENA_MAX: '4' }
+
+/** In the foreground, Hadoop would not write its usual log files without these variables. */
+export const UNIT_LOGGERS = { HADOOP_ROOT_LOGGER: 'INFO,RFA', HADOOP_SECURITY_LOGGER: 'INFO,RFAS' }
+export const UNIT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 const ROOT_LOGGER = '-Dhadoop.root.logger'
 
@@ -63,29 +69,69 @@ const LAST_LINES = `
 for baton_flag in \${${FLAGS_VARIABLE}-}; do
   [[ "$baton_flag $HDFS_NAMENODE_OPTS" =~ ^-Xmx([0-9]+[kmgtKMGT]?).*-Xmx([0-9]+[kmgtKMGT]?) ]] &&
     (($(numfmt --from=iec "\${BASH_REMATCH[1]^^}") < $(numfmt --from=iec "\${BASH_REMATCH[2]^^}"))) && continue
-  [[ $baton_flag != -Xm* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
+  [[ $baton_flag != -Xm* && $baton_flag != -XX:-* && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS " == *" $baton_flag "* ]] ||
     [[ $baton_flag =~ ^-(java)?agent && " \${HADOOP_OPTS-} $HDFS_NAMENODE_OPTS" == *" \${baton_flag%%=*}"* ]] ||
     export HDFS_NAMENODE_OPTS="$HDFS_NAMENODE_OPTS $baton_flag"
 done
 `
 
-/** Returns the part of a flag that a later flag must repeat to override it. */
-function nameOf(flag: string): string {
-  const [name = flag] = /^-X(?:m[xsn]|ss|loggc)|^-(?:D|XX:|javaagent|agent)[^=]*/.exec(flag) ?? []
-  return name.replace(/^-XX:[+-]/, '-XX:')
+export function isDerivedFlag(flag: string): boolean {
+  return DERIVED_FLAG.test(flag)
 }
 
-function byName(words: readonly string[]): ReadonlyMap<string, string> {
-  // An option such as --add-opens may have its value in the next word.
-  const flags = words
-    .join(' ')
-    .replace(/(?<!\S)(--[\w-]+)\s+(?=\w)/g, '$1=')
-    .match(/(?<!\S)[-@]\S+/g)
-  return new Map(flags?.map(flag => [nameOf(flag), flag]))
+/** Returns the files for a trial in `copy`, where hadoop-env.sh reads a copy of `PRIVATE_FILE`. */
+export function trialFiles(files: Files, variables: FileContent, copy: string): Files {
+  const script = files.get(ENV_FILE)
+  if (script === undefined) return files
+  const name = '.baton-namenode.env'
+  const text = Buffer.from(script.bytes)
+    .toString('latin1')
+    .replaceAll(PRIVATE_FILE, `${copy}/${name}`)
+  return new Map([
+    ...files,
+    [name, variables],
+    [ENV_FILE, { ...script, bytes: Buffer.from(text, 'latin1') }],
+  ])
 }
 
-/** Returns the flags that Hadoop's scripts give to a NameNode with this host's hadoop-env.sh. */
-function scriptedFlags(site: Site): ReadonlyMap<string, string> {
+/** Returns the NameNode that this host's scripts would start with these inherited variables. */
+type Start = (inherited: Variables) => Promise<Jvm>
+
+/**
+ * Calls `use` with a function that runs Hadoop's script over the site's files. If that is impossible,
+ * as without Hadoop or without root, the function guesses, and the steps verify the result.
+ */
+async function withScript<T>(site: Site, use: (start: Start) => Promise<T>): Promise<T> {
+  const { host } = site.machine
+  const { hdfs, hadoopHome, javaHome, confDirectory: directory } = site.installation
+  const guess = (inherited: Variables): Jvm => ({
+    flags: [...guessedFlags(site).values()],
+    env: evaluate(site.installation, scriptOf(site), inherited),
+  })
+  const account = await findLogin(host, site.installation.account)
+  if (!account || (await host.run(['true'], { as: account })).code !== 0)
+    return use(async inherited => guess(inherited))
+  const files = (copy: string) => trialFiles(site.files, textFile(''), copy)
+  return withTrialDirectory(host, { directory, files, account }, copy =>
+    use(async inherited => {
+      const login = { PATH: UNIT_PATH, USER: account.name, HOME: account.home, JAVA_HOME: javaHome }
+      const variables = {
+        ...login,
+        ...UNIT_LOGGERS,
+        HADOOP_HOME: hadoopHome,
+        ...inherited,
+        HADOOP_CONF_DIR: copy,
+      }
+      const tried = await tryScript(host, { hdfs, kind: 'namenode', account, variables })
+      return tried.ok
+        ? (JSON.parse(JSON.stringify(tried.value).replaceAll(copy, directory)) as Jvm)
+        : guess(inherited)
+    }),
+  )
+}
+
+/** Guesses a NameNode's flags from the plain assignments in this host's hadoop-env.sh. */
+function guessedFlags(site: Site): ReadonlyMap<string, string> {
   const { isHadoop2 } = site.installation
   const env = evaluate(site.installation, scriptOf(site))
   const size = (flag: string, value = ''): string => value && flag + value.replace(/\d$/, '$&m')
@@ -113,13 +159,18 @@ export function readEnvironment(site: Site, hostNames: readonly string[]): Envir
   const isOfProcess = running !== undefined && Object.keys(running.env).length > 0
   const isKnown = ([, value]: readonly [string, string | undefined]): boolean =>
     isOfProcess || !needsShell(value)
-  const flags = [...(isOfProcess ? byName(running.flags) : scriptedFlags(site))]
+  const flags = [...(isOfProcess ? byName(running.flags) : guessedFlags(site))]
     .filter(([, flag]) => !DERIVED_FLAG.test(flag))
     .filter(isKnown)
   const variables = Object.entries(
     isOfProcess ? running.env : evaluate(site.installation, scriptOf(site)),
   )
-    .filter(([name, value]) => value && !UNCARRIED_VARIABLES.some(pattern => pattern.test(name)))
+    .filter(
+      ([name, value]) =>
+        value &&
+        !isSessionVariable(name) &&
+        !UNCARRIED_VARIABLES.some(pattern => pattern.test(name)),
+    )
     .filter(isKnown)
   const ofFirstHost = [...flags, ...variables]
     .filter(([, value]) =>
@@ -143,8 +194,9 @@ export function logVariables({ installation: { running }, machine }: Site): read
   const valueOf = (name: string) => flags.get(name)?.slice(name.length + 1)
   const variables = {
     HADOOP_LOG_DIR: valueOf('-Dhadoop.log.dir'),
-    HADOOP_LOGFILE: valueOf('-Dhadoop.log.file')?.replace(`-${machine.hostName}.log`, '-%H.log'),
+    HADOOP_LOGFILE: valueOf('-Dhadoop.log.file')?.replace(`-${machine.host.name}.log`, '-%H.log'),
     HADOOP_ROOT_LOGGER: valueOf(ROOT_LOGGER),
+    HADOOP_SECURITY_LOGGER: valueOf('-Dhadoop.security.logger'),
     HADOOP_IDENT_STRING: valueOf('-Dhadoop.id.str'),
     HADOOP_PID_DIR: running?.env['HADOOP_PID_DIR'],
   }
@@ -162,39 +214,84 @@ interface Carried {
   readonly different: readonly string[]
 }
 
-/** Adds what this host's hadoop-env.sh lacks. The other daemons of the host are not affected. */
-export function carryEnvironment(site: Site, first: Environment, isStandby: boolean): Carried {
-  const own = scriptedFlags(site)
+/** Adds what this host's scripts lack. The other daemons of the host are not affected. */
+export function carryEnvironment(
+  site: Site,
+  first: Environment,
+  isStandby: boolean,
+): Promise<Carried> {
+  return withScript(site, start => carry(site, { first, isStandby, start }))
+}
+
+/** Returns the names of the flags that a NameNode would get, although the first one lacks them. */
+function surplusOf({ flags }: Jvm, first: Environment): readonly string[] {
+  const wanted = byName(first.flags)
+  const found = lackedFlags(flags, first.flags).filter(
+    flag => !isDerivedFlag(flag) && flag !== ATTACH_FLAG,
+  )
+  return found.map(nameOf).filter(name => !wanted.has(name) && name !== ROOT_LOGGER)
+}
+
+async function carry(
+  site: Site,
+  {
+    first,
+    isStandby,
+    start,
+  }: { readonly first: Environment; readonly isStandby: boolean; readonly start: Start },
+): Promise<Carried> {
   const wanted = byName(first.flags)
   const paths = [...keysOf(site)].filter(([key]) => key.endsWith('.dir')).join()
   const movesStorage = (name: string): boolean =>
     name === '-Dhadoop.tmp.dir' || paths.includes(`\${${name.slice(2)}}`)
   const staysBehind = (name: string): boolean =>
     isStandby && (first.ofFirstHost.includes(name) || movesStorage(name))
-  // The unit sets the root logger, unless hadoop-env.sh overrides that.
-  const missing = [...wanted].filter(
-    ([name, flag]) => own.get(name) !== flag && (name !== ROOT_LOGGER || own.has(name)),
-  )
-  // A second flag would not override an agent, but load it again.
-  const keepsOwn = (name: string): boolean =>
-    needsShell(own.get(name)) || (own.has(name) && /^-(?:java)?agent/.test(name))
-  const flags = new Map(missing.filter(([name]) => !staysBehind(name) && !keepsOwn(name)))
-
-  const before = evaluate(site.installation, scriptOf(site))
+  const before = (await start({})).env
   const lacking = Object.entries(first.variables).filter(
     ([name, value]) => (before[name] ?? DEFAULT_VARIABLES[name]) !== value,
   )
-  const after = evaluate(site.installation, scriptOf(site), Object.fromEntries(lacking))
+  const carried = lacking.filter(([name]) => !staysBehind(name))
+
+  // The first NameNode's shell may have replaced a default of the scripts. A space does that too.
+  const rootLogger = wanted.get(ROOT_LOGGER)?.slice(ROOT_LOGGER.length + 1)
+  const startWith = async (blanked: readonly string[]) => {
+    const variables = new Map([...carried, ...blanked.map(name => [name, ' '] as const)])
+    const jvm = await start({
+      ...Object.fromEntries(variables),
+      ...(rootLogger && { HADOOP_ROOT_LOGGER: rootLogger }),
+    })
+    return { variables, jvm, surplus: surplusOf(jvm, first) }
+  }
+  let best = await startWith([])
+  const ownVariable = flagsVariableOf(site)
+  for (const blanked of [[ownVariable], ['HADOOP_OPTS'], [ownVariable, 'HADOOP_OPTS']]) {
+    if (best.surplus.length === 0 || !first.isOfProcess) break
+    const next = await startWith(blanked)
+    if (next.surplus.length < best.surplus.length) best = next
+  }
+  const { variables, jvm, surplus } = best
+  const own = byName(jvm.flags)
+
+  // The unit sets the root logger, unless hadoop-env.sh overrides that.
+  const missing = [...byName(lackedFlags(first.flags, jvm.flags))].filter(
+    ([name]) => name !== ROOT_LOGGER || own.has(name),
+  )
+  // A second flag would not override an agent, but load it again.
+  const keepsOwn = (name: string): boolean =>
+    needsShell(own.get(name)) || (own.has(name) && isAgent(name))
+  const flags = new Map(missing.filter(([name]) => !staysBehind(name) && !keepsOwn(name)))
+  // Java does not start with two collectors.
+  for (const name of first.flags.some(isCollector) ? surplus : []) {
+    if (isCollector(own.get(name) ?? '')) flags.set(name, name.replace(':', ':-'))
+  }
   const applies = (name: string, value = ''): boolean =>
-    after[name]?.includes(value) || !after[name] || needsShell(after[name])
-  const variables = new Map(lacking.filter(([name]) => !staysBehind(name)))
+    jvm.env[name]?.includes(value) || !jvm.env[name] || needsShell(jvm.env[name])
   const added = [
     ...flags.keys(),
     ...[...variables].filter(([name, value]) => applies(name, value)).map(([name]) => name),
   ]
   if (flags.size > 0) variables.set(FLAGS_VARIABLE, [...flags.values()].join(' '))
   const heap = flags.get('-Xmx')
-  const surplus = [...own].filter(([name, flag]) => !wanted.has(name) && !DERIVED_FLAG.test(flag))
   return {
     site: variables.size === 0 ? site : withScriptLines(site, LAST_LINES, FIRST_LINES),
     variablesFile: variablesFile([...variables]),
@@ -205,9 +302,9 @@ export function carryEnvironment(site: Site, first: Environment, isStandby: bool
       ),
     ]),
     added,
-    different: [...missing, ...lacking, ...surplus]
-      .map(([name]) => name)
-      .filter(name => !added.includes(name) && name !== '-XX:StartAttachListener'),
+    different: [...[...missing, ...lacking].map(([name]) => name), ...surplus].filter(
+      name => !added.includes(name) && name !== nameOf(ATTACH_FLAG),
+    ),
   }
 }
 

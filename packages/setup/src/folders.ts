@@ -30,7 +30,7 @@ export async function makeFolders(
   { deployDirectory, stepsText }: Readonly<Record<'deployDirectory' | 'stepsText', string>>,
 ): Promise<Files> {
   const { hosts, nameNodes, servers, conf, old, site } = plan
-  const { runtime, readText, createId, createSshKey } = site.machine
+  const { readText, createId, createSshKey } = site.machine
   const shipped = (name: string) => readText(join(deployDirectory, name))
   const steps = textFile(stepsText)
   const files = new Map([['steps.txt', steps]])
@@ -43,9 +43,7 @@ export async function makeFolders(
     const add = (name: string, file: FileContent) => files.set(join(folder, name), file)
     for (const [name, file] of folder === OTHERS ? withoutSecrets(siteFiles, plan) : siteFiles)
       add(name, file)
-    for (const name of await runtime.disk.list(join(deployDirectory, 'init'))) {
-      add(name, textFile(await shipped(`init/${name}`), name === 'step' ? 0o755 : 0o644))
-    }
+    add('step', textFile(await shipped('init/step'), 0o755))
     add('steps.txt', steps)
     const role = ROLES[at] ?? (folder === OTHERS ? 'other' : 'quorum')
     if (nameNodes.includes(folder)) for (const [name, file] of inheritance) add(name, file)

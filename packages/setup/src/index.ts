@@ -1,4 +1,5 @@
 export { makeFolders } from './folders.ts'
+export { runStep } from './host-steps/run-step.ts'
 export { mergeInto } from './merge.ts'
 export { makePlan, type PlanOptions } from './plan.ts'
 export { makeReport, type Report } from './report.ts'

@@ -30,7 +30,7 @@ export interface Inheritance extends Environment {
 export async function packInheritance(site: Site, host: string): Promise<Files> {
   const { machine, installation, conf } = site
   const environment = readEnvironment(site, [
-    machine.hostName,
+    machine.host.name,
     ...(await identitiesOf(machine.runtime, host)),
   ])
   const isSecret = secretKeys(conf)

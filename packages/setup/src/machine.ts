@@ -1,7 +1,8 @@
 /** What the set-up needs from the host that it runs on. `node/` has the real implementation. */
 import type { Runtime } from '@baton/runtime'
+import type { Host, Variables } from './host/host.ts'
 
-export type Variables = Readonly<Record<string, string | undefined>>
+export type { Variables }
 
 export interface RunningNameNode {
   readonly uid: string
@@ -33,7 +34,7 @@ export interface SshKey {
 
 export interface Machine {
   readonly runtime: Runtime
-  readonly hostName: string
+  readonly host: Host
   exists(path: string): boolean
   /** Returns the permission bits of an existing file. */
   modeOf(path: string): number

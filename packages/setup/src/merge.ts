@@ -31,15 +31,19 @@ export interface Merged {
   readonly notes: readonly string[]
 }
 
-export async function mergeInto(own: Site, folder: string): Promise<Merged> {
+export async function mergeInto(found: Site, folder: string): Promise<Merged> {
   const plan: Record<string, string | undefined> = {}
-  applyAssignments(await own.machine.readText(join(folder, 'plan.sh')), plan, [])
+  applyAssignments(await found.machine.readText(join(folder, 'plan.sh')), plan, [])
   const { ROLE: role } = plan
   if (role === undefined)
     throw new SetupError(
       'input',
       `${folder} is not a host's folder from baton init: it has no plan.sh`,
     )
+  const javaHome = [plan['JAVA'], found.installation.javaHome].find(
+    path => path && found.machine.exists(path),
+  )
+  const own = { ...found, installation: { ...found.installation, javaHome } }
   requireSupported(own.conf)
   const model = await readSite({
     ...own,
@@ -73,7 +77,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (further) site = await withLastingNamespace(model, own, further.site)
   else if (!isBlank) site = await withOpenPolicy(own, site)
   if (isNameNode) site = withAttachFlag(site)
-  const carried = first && carryEnvironment(site, first, isStandby)
+  const carried = first && (await carryEnvironment(site, first, isStandby))
   // The first NameNode keeps its environment if it keeps its unit.
   const environment = !isStandby && own.installation.running?.hasUnit ? undefined : carried
   site = environment?.site ?? site

@@ -3,13 +3,13 @@ import { join, relative } from 'node:path'
 import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
 import { readFile } from '@baton/runtime'
 import { applyAssignments } from '@baton/server'
+import { ATTACH_FLAG } from './host/flags.ts'
 import type { Installation, Machine, Variables } from './machine.ts'
 import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 
 export const SITE_FILES = ['core-site.xml', 'hdfs-site.xml'] as const
 export const ENV_FILE = 'hadoop-env.sh'
 const ENV_BYTES_MAX = 1_048_576
-const ATTACH_FLAG = '-XX:+StartAttachListener'
 const ATTACH_LINES = `
 # Added by baton init: lets the controller prove a deadlock. The first flag is Hadoop's default.
 export HDFS_NAMENODE_OPTS="\${HDFS_NAMENODE_OPTS:--Dhadoop.security.logger=INFO,RFAS} ${ATTACH_FLAG}"
@@ -179,14 +179,16 @@ export function withAttachFlag(site: Site): Site {
   return scriptOf(site).includes(ATTACH_FLAG) ? site : withScriptLines(site, ATTACH_LINES)
 }
 
+/** Hadoop 2 reads only the older name, and Hadoop 3 lets it override the newer one. */
+export function flagsVariableOf(site: Site): string {
+  const isOlder = site.installation.isHadoop2 || scriptOf(site).includes('HADOOP_NAMENODE_OPTS=')
+  return isOlder ? 'HADOOP_NAMENODE_OPTS' : 'HDFS_NAMENODE_OPTS'
+}
+
 /** Appends lines that set HDFS_NAMENODE_OPTS to hadoop-env.sh, and puts `first` at its start. */
 export function withScriptLines(site: Site, lines: string, first = ''): Site {
   const { bytes, mode } = site.files.get(ENV_FILE) ?? textFile('')
-  // Hadoop 2 reads only the older name, and Hadoop 3 lets it override the newer one.
-  const isOlder = site.installation.isHadoop2 || scriptOf(site).includes('HADOOP_NAMENODE_OPTS=')
-  const added = Buffer.from(
-    isOlder ? lines.replaceAll('HDFS_NAMENODE_OPTS', 'HADOOP_NAMENODE_OPTS') : lines,
-  )
+  const added = Buffer.from(lines.replaceAll('HDFS_NAMENODE_OPTS', flagsVariableOf(site)))
   const files = new Map(site.files).set(ENV_FILE, {
     bytes: Buffer.concat([Buffer.from(first), bytes, added]),
     mode,

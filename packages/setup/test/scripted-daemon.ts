@@ -8,10 +8,11 @@ import { recognize } from '../src/host/daemons.ts'
 
 /** Like Hadoop 3's, this script reads two files, and writes a pid file in a replaceable function. */
 const HDFS = `#!/bin/bash
+HADOOP_USER_PARAMS=("$@")
 hadoop_java_exec() { exec "$JAVA_HOME/bin/java" "-Dproc_$1" $HADOOP_OPTS "$2"; }
 hadoop_daemon_handler() { echo $$ >"$4"; hadoop_java_exec "$2" "$3"; }
 for file in "$HADOOP_CONF_DIR"/{hadoop,hdfs}-env.sh; do [[ ! -e $file ]] || . "$file"; done
-HADOOP_OPTS+=" $HDFS_NAMENODE_OPTS -Dhadoop.log.file=\${HADOOP_LOGFILE:-hadoop.log}"
+HADOOP_OPTS+=" $HDFS_NAMENODE_OPTS -Dhadoop.security.logger=INFO,RFAS -Dhadoop.log.file=\${HADOOP_LOGFILE:-hadoop.log}"
 hadoop_daemon_handler default $1 org.apache.hadoop.hdfs.server.namenode.NameNode "$HADOOP_PID_DIR/hadoop-ada-$1.pid"
 `
 const JAVA = `#!/bin/bash\nprintf '%s\\0' java "$@"; printf '\\1'; env -0\n`

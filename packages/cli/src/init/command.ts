@@ -20,6 +20,8 @@ export function initCommand(): BatonCommand {
     .option('--zookeeper <host:port,...>', "use this ZooKeeper instead of starting Baton's servers")
     .option('--new', 'the site files name a NameNode, but it was never formatted')
     .option('--like <folder>', "only add the new keys of that host's folder to this host's files")
+    .option('--step <name>', 'with --like: run that step on this host, as the script "step" does')
+    .option('--allow-differences', 'with --step undo: make nn1 active even if it differs from nn2')
     .addOption(jsonOption())
     .examples(
       ['baton init host1 host2 host3', 'on host1, as root'],
@@ -33,7 +35,7 @@ The command reads this host's site files, and changes nothing outside the new di
 for each host, with its files and the script "step". Each host after the first two gets a JournalNode and
 a coordination server. If you name only three hosts, all of them do. See deploy/convert.md.`)
     .exitCodes(
-      '0; 1 the directory could not be written; 2 for wrong arguments, or an unsupported cluster.',
+      '0; 1 the directory could not be written, or the step has failed; 2 for wrong arguments, or an unsupported cluster.',
     )
     .runsLazily(async () => (await import('./init.ts')).runInit)
 }

@@ -1,7 +1,15 @@
 /** `baton init`: writes the files and the steps that make HDFS highly available. */
 import { resolve } from 'node:path'
 import { ConfigurationError } from '@baton/hadoop'
-import { makeFolders, makePlan, makeReport, mergeInto, readSite, SetupError } from '@baton/setup'
+import {
+  makeFolders,
+  makePlan,
+  makeReport,
+  mergeInto,
+  readSite,
+  runStep,
+  SetupError,
+} from '@baton/setup'
 import type { PlanOptions } from '@baton/setup'
 import { createNodeMachine, findInstallation, writeDirectory, type Owner } from '@baton/setup/node'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
@@ -9,7 +17,7 @@ import { CommandFailure, InputError, UsageError } from '../shared/command-line/e
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { parseGenericOptions } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { noteLines, reportLines } from './report-text.ts'
 
@@ -21,12 +29,14 @@ interface Options extends PlanOptions {
   readonly out: string
   readonly user?: string
   readonly like?: string
+  readonly step?: string
+  readonly allowDifferences?: true
   readonly json?: true
 }
 
 export async function runInit(given: Invocation<Options>): Promise<number> {
   try {
-    return await init(given)
+    return await (given.options.step === undefined ? init(given) : step(given))
   } catch (error) {
     if (error instanceof SetupError) throw new ERRORS[error.kind](error.message)
     // The usual report would add that no files were found, because init looks in more places.
@@ -34,18 +44,36 @@ export async function runInit(given: Invocation<Options>): Promise<number> {
   }
 }
 
+async function step({ io, runtime, args, options }: Invocation<Options>): Promise<number> {
+  const { like: directory, step: name = '', allowDifferences = false } = options
+  if (directory === undefined || args.length > 0)
+    throw new UsageError('--step takes one name, and needs --like FOLDER')
+  if (io.processUser !== 'root') throw new CommandFailure('run the steps as root')
+  const interrupt = new AbortController()
+  const cancel = io.onSignal(INTERRUPTS, () => {
+    io.stderr('step: Interrupted. It ends after the present command, and cleans up.\n')
+    interrupt.abort()
+  })
+  const print = (text: string, stream?: 'stderr') => (stream ? io.stderr(text) : io.stdout(text))
+  const { host } = createNodeMachine(runtime)
+  const around = { host, runtime, env: io.env, print, interrupted: interrupt.signal }
+  const request = { directory: resolve(directory), name, allowsDifferences: allowDifferences }
+  return (await runStep(around, request).finally(cancel)) ? EXIT.ok : EXIT.problem
+}
+
 async function init(typed: Invocation<Options>): Promise<number> {
   const { io, runtime, args, options } = typed
   // Messages advise adding these two options, so they also work at the end of the line.
   const { overrides } = parseGenericOptions((options.D ?? []).flatMap(pair => ['-D', pair]))
   const directory = resolve(options.out)
-  const installation = await findInstallation(runtime, {
+  const machine = createNodeMachine(runtime)
+  const installation = await findInstallation(machine, {
     conf: options.conf ?? typed.conf,
     user: options.user,
     env: io.env,
     defaultConfDirectory: io.defaultConfDirectory,
   })
-  const site = await readSite({ machine: createNodeMachine(runtime), installation })
+  const site = await readSite({ machine, installation })
   if (options.like !== undefined) {
     if (args.length > 0) throw new UsageError('--like takes the hosts from its folder: name none')
     const { files, notes } = await mergeInto(site, options.like)

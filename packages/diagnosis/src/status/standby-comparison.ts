@@ -97,9 +97,9 @@ export class StandbyComparison {
     const all = disagree(lists)
     const awaited = all.filter(({ kind }) => mayLack && kind === 'dataNodes')
     if (awaited.length > 0) {
-      // deploy/init/daemons.sh waits while it finds this text.
+      // The folders that `baton init` 0.6.0 has written wait while they find this text.
       const text = `it is starting or busy, and does not hear these DataNodes now: ${listDataNodes(awaited)}`
-      found.push({ kind: 'other', text })
+      found.push({ kind: 'other', text, isPending: true })
     }
     const first = all.filter(({ kind }) => !mayLack || kind !== 'dataNodes')
     if (first.length === 0) return found

@@ -7,6 +7,7 @@ test.each([
   ['-Xmx1g -Xmx8g -cp /a', '-Xmx8g -cp /b -XX:+StartAttachListener', []],
   ['--add-opens a/b=c', '--add-opens=a/b=c', []],
   ['-Xloggc:/log/gc-202601011200', '-Xloggc:/log/gc-202602021300', []],
+  ['-Dstart=2026-01-01_12:00', '-Dstart=2026-02-02_13:00', []],
   ['-Djava.library.path=/a', '-Djava.library.path=/a:/a', []],
   ['-XX:+UseG1GC', '-XX:+UseParallelGC -XX:+UseG1GC -XX:-UseParallelGC', []],
   ['-javaagent:/a.jar -javaagent:/a.jar', '-javaagent:/a.jar', []],

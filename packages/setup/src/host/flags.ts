@@ -7,6 +7,7 @@ export const ATTACH_FLAG = '-XX:+StartAttachListener'
 const FLAG_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
 /** These flags depend on how a script is called, and mean nothing to a daemon of HDFS. */
 const IGNORED = /^-(?:Dproc_|Dyarn\.|(?:cp|classpath|outfile|errfile|pidfile|nodetach|user)$)/
+const DATE = /(?<=^-D.*)(?:20\d\d-?[01]\d-?[0-3]\d[\d_:T-]*|\b[12]\d{9}\b)/g
 const AGENT = /^-(?:javaagent|agentlib|agentpath):/
 const COLLECTOR = /^-XX:\+Use(?:Serial|Parallel(?:Old)?|ParNew|ConcMarkSweep|G1|Z|Shenandoah)GC$/
 
@@ -46,18 +47,19 @@ export function allFlags({ flags, env }: Jvm): readonly string[] {
   return flagsIn([tool, launcher, ...flags, last]).filter(flag => !IGNORED.test(flag))
 }
 
-/** Removes what differs between two runs of one script: a date in a file name, or a repeated path. */
+/** Removes what differs between two runs of one script: a date, or a repeated path. */
 function stable(flag: string): string {
   if (flag.startsWith('-Djava.library.path=')) return [...new Set(flag.split(/[=:]/))].join()
-  return /\/|^-Xlog/.test(flag) ? flag.replace(/\d+/g, '0') : flag
+  return /\/|^-Xlog/.test(flag) ? flag.replace(/\d+/g, '0') : flag.replace(DATE, '0')
+}
+
+/** A collector that a later flag turns off is as good as one that was never named. */
+function isCollectorOff(flag: string): boolean {
+  return flag.startsWith('-XX:-') && isCollector(flag.replace('-XX:-', '-XX:+'))
 }
 
 function stableByName(flags: readonly string[]): ReadonlyMap<string, string> {
-  const last = [...byName(flags).values()]
-  // A collector that a later flag turns off is as good as one that was never named.
-  const effective = last.filter(
-    flag => !isCollector(flag.replace('-XX:-', '-XX:+')) || isCollector(flag),
-  )
+  const effective = [...byName(flags).values()].filter(flag => !isCollectorOff(flag))
   return new Map(effective.map(flag => [stable(nameOf(flag)), flag]))
 }
 
@@ -67,9 +69,10 @@ export function lackedFlags(
   present: readonly string[],
 ): readonly string[] {
   const found = stableByName(present)
-  const lacked = [...stableByName(wanted)]
-    .filter(([name, flag]) => stable(found.get(name) ?? '') !== stable(flag))
-    .map(([, flag]) => flag)
+  const lacked = [...byName(wanted).values()].filter(flag => {
+    const other = found.get(stable(nameOf(flag)))
+    return other === undefined ? !isCollectorOff(flag) : stable(other) !== stable(flag)
+  })
   // Java accepts some flags only after the one that unlocks them.
   const unlocking = lacked.some(flag => flag.startsWith('-XX:') && flag !== ATTACH_FLAG)
     ? wanted.filter(flag => flag.startsWith('-XX:+Unlock'))

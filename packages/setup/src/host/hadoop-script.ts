@@ -8,6 +8,7 @@ import type { Variables } from '../machine.ts'
 import { propertyOf, type Daemon } from './daemons.ts'
 import { allFlags, compareFlags, lackedFlags, type Jvm } from './flags.ts'
 import type { Account, Host } from './host.ts'
+import type { StartRecord } from './start-record.ts'
 
 const MARK = 'BATON_STAND_IN'
 
@@ -16,7 +17,7 @@ const MARK = 'BATON_STAND_IN'
  * stand-in takes the place of the `exec` that would start Java. Hadoop 3's handlers would refuse to
  * run beside the daemon, or would overwrite its pid file, so they are replaced for good.
  */
-const STAND_IN = `exec() {
+const STAND_IN = /* bash */ `exec() {
   [[ " $* " == *" -Dproc_"* ]] || { builtin exec "$@"; return; }
   type -P "$1" >/dev/null || { echo "$1 is not executable" >&2; exit 1; }
   export HADOOP_PID_DIR HADOOP_LOG_DIR
@@ -27,7 +28,7 @@ hadoop_daemon_handler() { hadoop_java_exec "$2" "$3"; }
 hadoop_secure_daemon_handler() { hadoop_java_exec "$2" "$3"; }
 readonly -f hadoop_daemon_handler hadoop_secure_daemon_handler`
 
-const WITH_STAND_IN = `file=$(mktemp -p /tmp) || exit; trap 'rm -f "$file"' EXIT
+const WITH_STAND_IN = /* bash */ `file=$(mktemp -p /tmp) || exit; trap 'rm -f "$file"' EXIT
 printf '%s\\n' "$0" >"$file"; BASH_ENV=$file "$@"`
 
 /** A login, systemd or the shell sets these variables for one session or one start. */
@@ -101,6 +102,41 @@ export async function launcherOf(
       return [script]
   }
   return [hdfs, '--daemon']
+}
+
+/** Prints the directories that are not writable, or their closest existing parents. */
+const UNWRITABLE = /* sh */ `for path; do
+  until [ -e "$path" ]; do path=$(dirname "$path"); done
+  [ -w "$path" ] || echo "$path"
+done`
+
+/** Returns sentences that say why the recorded script would not start its daemon. */
+export async function scriptProblems(
+  host: Host,
+  { kind, user, account, env, command, directories }: StartRecord & { readonly by: 'script' },
+  hdfs: string,
+): Promise<readonly string[]> {
+  const quiet = { ...env, HADOOP_OPTS: '', HADOOP_ROOT_LOGGER: 'INFO,console' }
+  const { code, stdout, stderr } = await host.run([hdfs, 'version'], { as: account, env: quiet })
+  if (code !== 0)
+    return [`"${hdfs} version" fails as ${user}: ${stderr.trim().split('\n').slice(-3).join(' ')}.`]
+  if (/^Hadoop 2\./.test(stdout) && command.includes('--daemon'))
+    return ['Hadoop 2 needs sbin/hadoop-daemon.sh, which was not found.']
+  const jvm = await tryScript(host, { hdfs, kind, account, variables: env })
+  if (!jvm.ok) return [`${jvm.reason}.`]
+  const paths = ['HADOOP_LOG_DIR', 'HADOOP_PID_DIR']
+    .flatMap(name => jvm.value.env[name] ?? [])
+    // The start creates the recorded directories below /run again.
+    .filter(
+      path =>
+        path.startsWith('/') && !(/^(?:\/var)?\/run\//.test(path) && directories.includes(path)),
+    )
+  const unwritable = await host.run(['sh', '-c', UNWRITABLE, 'sh', ...paths], { as: account })
+  return (
+    unwritable.stdout
+      .match(/.+/g)
+      ?.map(path => `${user} cannot write its log or pid file below ${path}.`) ?? []
+  )
 }
 
 async function findHdfs(host: Host, { process, hadoopHome }: Daemon): Promise<string | undefined> {

@@ -1,5 +1,6 @@
 /** Everything that the operations in this folder need from a host. `node/node-host.ts` is the real one. */
-import type { Variables } from '../machine.ts'
+
+export type Variables = Readonly<Record<string, string | undefined>>
 
 export interface Account {
   readonly uid: number
@@ -31,6 +32,8 @@ export interface HostFile {
   readonly owner?: Account
 }
 
+export type WrittenFile = Omit<HostFile, 'text'> & { readonly text: string | Uint8Array }
+
 export interface RunOptions {
   /** The default is the account of this program. */
   readonly as?: Account
@@ -39,7 +42,7 @@ export interface RunOptions {
   readonly cwd?: string
   /** The limit of open files for a command that runs `as` another account. */
   readonly openFilesMax?: number
-  /** The default is five minutes. */
+  /** The default is five minutes, and 0 means no limit. */
   readonly timeoutMs?: number
 }
 
@@ -62,7 +65,7 @@ export interface Host {
   /** Follows symbolic links. */
   stat(path: string): Promise<FileFacts | undefined>
   /** Replaces a file atomically and durably, and creates its directory. */
-  write(file: HostFile): Promise<void>
+  write(file: WrittenFile): Promise<void>
   /** Removes a file or an empty directory, if it exists. */
   remove(path: string): Promise<void>
   /** Runs a command in a session of its own, so that Ctrl-C does not reach it. */

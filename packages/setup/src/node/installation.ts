@@ -1,11 +1,10 @@
 /** Finds out where Hadoop is installed on this host, and which account runs it. */
 import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { unlessMissing, type Runtime } from '@baton/runtime'
-import { execa } from 'execa'
-import type { Installation, RunningNameNode, Variables } from '../machine.ts'
+import { findLogin } from '../host/accounts.ts'
+import type { Host } from '../host/host.ts'
+import type { Installation, Machine, RunningNameNode, Variables } from '../machine.ts'
 import { SetupError } from '../setup-error.ts'
-import { readText } from './node-machine.ts'
 
 /** What the command line and the environment say about the installation. */
 interface Hints {
@@ -15,11 +14,14 @@ interface Hints {
   readonly defaultConfDirectory: string
 }
 
-/** These words go into systemd units and `sed` commands, which have their own rules for quotes. */
+/** These words go into systemd units, which have their own rules for quotes. */
 const PLAIN_WORD = /^[\w/][\w./+@-]*$/
 
 /** The command line counts most, then the NameNode that runs here, and then the environment. */
-export async function findInstallation(runtime: Runtime, hints: Hints): Promise<Installation> {
+export async function findInstallation(
+  { runtime, host }: Machine,
+  hints: Hints,
+): Promise<Installation> {
   const named = hints.conf ?? (hints.env['HADOOP_CONF_DIR'] || undefined)
   if (named !== undefined && (await runtime.disk.stat(named))?.isDirectory !== true) {
     throw new SetupError(
@@ -31,7 +33,7 @@ export async function findInstallation(runtime: Runtime, hints: Hints): Promise<
     [HADOOP_CONF_DIR, HADOOP_HOME && join(HADOOP_HOME, 'etc/hadoop')].find(
       path => path && existsSync(path),
     ) ?? hints.defaultConfDirectory
-  const running = (await runningNameNodes(runtime)).find(
+  const running = (await runningNameNodes(host)).find(
     ({ env }) => named === undefined || isSameFile(confOf(env), named),
   )
   const env = { ...hints.env, ...running?.env }
@@ -48,8 +50,7 @@ export async function findInstallation(runtime: Runtime, hints: Hints): Promise<
       `"${odd}" cannot be written into a systemd unit: use a name with only letters, digits and . _ - /`,
     )
   }
-  const { stdout = '' } = await execa('getent', ['passwd', user], { cwd: '/', reject: false })
-  const [name, , , , , accountHome] = stdout.split(':')
+  const login = await findLogin(host, user)
   const javaHome = env['JAVA_HOME']
   const hasScript = (name: string): boolean =>
     existsSync(`${hadoopHome ?? env['HADOOP_HOME'] ?? '/usr/lib/hadoop'}/libexec/hadoop-${name}.sh`)
@@ -64,8 +65,8 @@ export async function findInstallation(runtime: Runtime, hints: Hints): Promise<
     javaHome,
     isHadoop2,
     running,
-    account: name || user,
-    accountHome,
+    account: login?.name ?? user,
+    accountHome: login?.home,
   }
 }
 
@@ -73,30 +74,16 @@ function isSameFile(one: string, other: string): boolean {
   return existsSync(one) && realpathSync(one) === realpathSync(other)
 }
 
-async function runningNameNodes({ disk }: Runtime): Promise<readonly RunningNameNode[]> {
-  const found: RunningNameNode[] = []
-  const names = (await disk.list('/proc').catch(unlessMissing)) ?? []
-  for (const pid of names.filter(name => /^\d+$/.test(name))) {
-    const args = (await readOfProcess(pid, 'cmdline')).split('\0')
-    if (!args.includes('-Dproc_namenode')) continue
-    const status = await readOfProcess(pid, 'status')
-    const [, uid] = /^Uid:\t(\d+)/m.exec(status) ?? []
-    const isInContainer = /^NSpid:\t\d+\t/m.test(status)
-    if (uid === undefined || isInContainer) continue
-    const variables = (await readOfProcess(pid, 'environ')).matchAll(/([^=\0]+)=([^\0]*)/g)
-    const env = Object.fromEntries([...variables].map(match => match.slice(1)))
-    const flags = args.slice(
+async function runningNameNodes(host: Host): Promise<readonly RunningNameNode[]> {
+  const all = (await host.processes()).filter(({ args }) => args.includes('-Dproc_namenode'))
+  return all.map(({ uid, env, args, cgroup }) => ({
+    uid: String(uid),
+    // Hadoop 2 exports its home only under the older name.
+    env: env['HADOOP_PREFIX'] ? { HADOOP_HOME: env['HADOOP_PREFIX'], ...env } : env,
+    flags: args.slice(
       1,
       args.findLastIndex(arg => arg.endsWith('.NameNode')),
-    )
-    const hasUnit = /namenode[^/]*\.service$/im.test(await readOfProcess(pid, 'cgroup'))
-    // Hadoop 2 exports its home only under the older name.
-    if (env['HADOOP_PREFIX']) env['HADOOP_HOME'] ??= env['HADOOP_PREFIX']
-    found.push({ uid, env, flags, hasUnit })
-  }
-  return found
-}
-
-function readOfProcess(pid: string, name: string): Promise<string> {
-  return readText(`/proc/${pid}/${name}`)
+    ),
+    hasUnit: /namenode[^/]*\.service$/i.test(cgroup),
+  }))
 }

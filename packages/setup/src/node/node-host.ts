@@ -17,7 +17,7 @@ import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { shellWord } from '@baton/runtime'
 import { execa } from 'execa'
-import type { Host, HostFile, HostProcess, Ran, RunOptions } from '../host/host.ts'
+import type { Host, HostProcess, Ran, RunOptions, WrittenFile } from '../host/host.ts'
 
 const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ESRCH', 'EACCES', 'EPERM', 'EINVAL']
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
@@ -91,7 +91,7 @@ function listProcesses(): readonly HostProcess[] {
   })
 }
 
-async function write({ path, text, mode, owner }: HostFile): Promise<void> {
+async function write({ path, text, mode, owner }: WrittenFile): Promise<void> {
   const directory = dirname(path)
   // Other accounts must reach their files, whatever the operator's umask is.
   const umask = process.umask(0o022)

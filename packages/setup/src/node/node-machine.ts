@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
 import type { Runtime } from '@baton/runtime'
 import type { Machine } from '../machine.ts'
+import { createNodeHost } from './node-host.ts'
 import { createSshKey } from './ssh-key.ts'
 
 const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ESRCH', 'EACCES', 'EPERM']
@@ -12,7 +12,7 @@ export function createNodeMachine(runtime: Runtime): Machine {
   const modeOf = (path: string): number => statSync(path).mode & 0o777
   return {
     runtime,
-    hostName: hostname(),
+    host: createNodeHost(),
     exists: existsSync,
     modeOf,
     readText,
@@ -21,7 +21,7 @@ export function createNodeMachine(runtime: Runtime): Machine {
   }
 }
 
-export function readText(path: string): Promise<string> {
+function readText(path: string): Promise<string> {
   return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (UNREADABLE.includes(error.code ?? '')) return ''
     throw error

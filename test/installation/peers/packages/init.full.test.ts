@@ -22,11 +22,11 @@ const COMMANDS_PER_HOST_MAX = 5
 const PATIENTLY = { timeout: 180_000, interval: 2000 }
 const NO_PERMISSIONS =
   '<property><name>dfs.permissions.enabled</name><value>false</value></property>'
-/** Makes a daemon exit slowly, and hangs up the step, which runs this through xargs. */
-const SLOW_KILL = `#!/bin/sh
-rm "$0"; kill -STOP "$@"; kill "$@"; (sleep 3; kill -CONT "$@") 9>&- &
-kill -HUP $(ps -o ppid= -p $PPID)
-`
+/** Interrupts a step while the NameNode, which this script holds back for 3 s, is still exiting. */
+const interrupting = (command: string) => `${command} >/tmp/said 2>&1 & step=$!
+  until grep -q 'Stopping the namenode' /tmp/said || ! kill -0 $step; do sleep 0.02; done
+  pkill -STOP -f [D]proc_namenode || true; kill $step; sleep 3; pkill -CONT -f [D]proc_namenode || true
+  wait $step || { cat /tmp/said; exit 1; }`
 
 const made = temporaryDirectory('deb')
 afterAll(() => made.remove())
@@ -156,8 +156,10 @@ test.runIf(canBoot)(
     expect(await describeHosts([first], hadoop)).toEqual([before[0]])
 
     // A signal ends the step while the NameNode is still exiting.
-    await first.write('/usr/local/bin/kill', SLOW_KILL, 0o755)
-    await expectRefusal(convert, 'Starting the namenode')
+    await expectRefusal(
+      { ...convert, command: interrupting(convert.command) },
+      'Starting the namenode',
+    )
     await client.write('interrupted')
 
     await type(convert)

@@ -139,12 +139,13 @@ function hasTerminal(): boolean {
 }
 
 /**
- * Handles a write error on standard output. EPIPE is ignored, because it only means that the
- * reading program has exited (`| head`). Any other error, such as a full disk, ends the process
- * with code 1, so that truncated output does not look like a success.
+ * Handles a write error on standard output. It is ignored if it only means that the reading program
+ * has exited (`| head`) or that the terminal is closed, because a command may still have to clean
+ * up. Any other error, such as a full disk, ends the process with code 1, so that truncated output
+ * does not look like a success.
  */
 function onOutputError({ code, message }: NodeJS.ErrnoException): void {
-  if (code === 'EPIPE') return
+  if (code === 'EPIPE' || (code === 'EIO' && process.stdout.isTTY)) return
   process.stderr.write(`standard output cannot be written: ${message}\n`)
   process.exit(1)
 }

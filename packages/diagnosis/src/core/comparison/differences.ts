@@ -15,6 +15,8 @@ export interface Difference {
    */
   readonly kind: 'protection' | 'dataNodes' | 'adminState' | 'rack' | 'other' | 'unread'
   readonly text: string
+  /** Set while the standby is starting or busy, so that the comparison has no result yet. */
+  readonly isPending?: true
 }
 
 export interface ComparedNameNode extends RunningSettings {

@@ -1,0 +1,198 @@
+/** Asks and tells the cluster's daemons, with the commands that an operator would use. */
+import type { NameserviceStatus } from '@baton/diagnosis/status'
+import { parseAddress } from '@baton/runtime'
+import { processesOf } from '../host/daemons.ts'
+import type { Variables } from '../machine.ts'
+import { failure, LOG, MERGED, type Result, type Step } from './step.ts'
+
+/** `baton status` allows a standby 15 s to hear the DataNodes. */
+const COMPARABLE_AFTER_MS = 20_000
+
+export function baton(step: Step, words: readonly string[], more?: Variables): Promise<Result> {
+  return step.asSuperuser(['baton', ...words], more)
+}
+
+/** Returns undefined if the command has printed no JSON. The log then has the reason. */
+async function json<T>(running: Promise<Result>): Promise<Partial<T> | undefined> {
+  const { stdout } = await running
+  return stdout.startsWith('{') ? (JSON.parse(stdout) as T) : undefined
+}
+
+export function hdfsOf({ given, plan }: Step): string {
+  return given.hdfs ?? plan.hdfs
+}
+
+/** Runs a tool of the NameNode, whose output must not go to the log file of the daemon. */
+export async function nameNodeTool(
+  step: Step,
+  words: readonly string[],
+  more?: Variables,
+): Promise<Result> {
+  const variables = {
+    ...step.plan.nameNodeVariables,
+    HADOOP_LOGFILE: undefined,
+    HADOOP_ROOT_LOGGER: undefined,
+  }
+  const BATON_TOOLS = await step.host.read(`${MERGED}/tools.env`)
+  const script = 'eval "$BATON_TOOLS"; unset BATON_TOOLS; exec "$0" "$@"'
+  const command = [hdfsOf(step), 'namenode', ...words]
+  const ran = await step.asAccount(['bash', '-c', script, ...command], {
+    ...variables,
+    ...more,
+    BATON_TOOLS,
+  })
+  return { ...ran, command }
+}
+
+/** A checkpoint may take an hour, but Hadoop 3.4's client gives up after two minutes by default. */
+export function dfsadmin(
+  step: Step,
+  address: string,
+  ...words: readonly string[]
+): Promise<Result> {
+  const patience = ['-Dipc.client.rpc-timeout.ms=0', '-Dipc.client.ping=true']
+  return step.asSuperuser([
+    hdfsOf(step),
+    'dfsadmin',
+    ...patience,
+    '-fs',
+    `hdfs://${address}`,
+    ...words,
+  ])
+}
+
+export async function zkcli(step: Step, ...words: readonly string[]): Promise<Result> {
+  const { principal, keytab, quorum } = step.plan
+  const path = `${step.given.scratch}/jaas.conf`
+  const text = `Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="${keytab}" principal="${principal}"; };\n`
+  if (principal) await step.host.write({ path, text, mode: 0o600 })
+  const CLIENT_JVMFLAGS = principal && `-Djava.security.auth.login.config=${path}`
+  return step.run(['baton', 'zkcli', '-server', quorum, ...words], {
+    env: { ...step.given.env, CLIENT_JVMFLAGS },
+  })
+}
+
+export async function hasZnode(step: Step, path: string): Promise<boolean> {
+  return (await zkcli(step, 'stat', path)).code === 0
+}
+
+/** This znode exists while nn2 is installed. Closed ports do not tell a stopped nn2 from a removed one. */
+export function standbyMark({ plan }: Step): string {
+  return `${plan.znode}/BatonInitStandby`
+}
+
+export async function createZnode(step: Step): Promise<void> {
+  await step.say('Creating the znode for the election')
+  await step.require(
+    baton(step, ['zkfc', '-formatZK', '-nonInteractive']),
+    'If the znode exists and no other cluster uses it, remove it with baton zkcli deleteall.',
+  )
+}
+
+/** The znode would stop a later conversion. HDFS is down now, so a failure must not end the step. */
+export async function removeZnode(step: Step): Promise<void> {
+  const { znode, quorum, serverHosts, host1, host2 } = step.plan
+  if ((await zkcli(step, 'deleteall', znode)).code === 0) return
+  // These servers have lost their majority, and the steps set their data aside.
+  if (serverHosts.includes(host1) && serverHosts.includes(host2)) return
+  await step.say(
+    `The znode could not be removed. Run: baton zkcli -server ${quorum} deleteall ${znode}`,
+  )
+}
+
+/** Returns the epoch of the last writer at each JournalNode that has the journal. */
+export async function writerEpochs(step: Step, more?: Variables): Promise<readonly number[]> {
+  type Listed = { readonly journalNodes: readonly { readonly writerEpoch?: number | null }[] }
+  const listed = await json<Listed>(baton(step, ['journal', 'ls', '--json'], more))
+  return listed?.journalNodes?.flatMap(({ writerEpoch }) => writerEpoch ?? []) ?? []
+}
+
+export async function journalExists(step: Step, more?: Variables): Promise<boolean> {
+  const { hasJournal, nameservice } = step.plan
+  if (!hasJournal) return (await writerEpochs(step, more)).length > 0
+  const [directory] = await step.directories('journal')
+  return step.exists(`${directory}/${nameservice}/current/VERSION`)
+}
+
+/** A NameNode without HA calls itself active too, but has no controller. */
+export async function isNn1Active(step: Step): Promise<boolean> {
+  if (!(await step.listens(step.plan.controllerHost1, step.plan.controllerPort))) return false
+  return (await baton(step, ['haadmin', '-getServiceState', 'nn1'])).stdout.trim() === 'active'
+}
+
+async function readStatus(step: Step): Promise<NameserviceStatus | undefined> {
+  type Listed = { readonly nameservices: readonly NameserviceStatus[] }
+  return (await json<Listed>(baton(step, ['status', '--json'])))?.nameservices?.[0]
+}
+
+export async function isNn1Single(step: Step): Promise<boolean> {
+  return (await readStatus(step))?.findings.some(({ rule }) => rule === 'without-ha') ?? false
+}
+
+/** Fails unless nn2 would serve the same HDFS. Without its controller, `status` never exits with 0. */
+export async function awaitEqualStandby(step: Step): Promise<void> {
+  const { host } = step
+  await step.say('Comparing nn2 with nn1')
+  const [running] = await processesOf(host, 'namenode')
+  if (running)
+    await host.sleep(Math.max(0, running.process.startedAtMs + COMPARABLE_AFTER_MS - host.now()))
+  const { findings = [], differences } = await step.until(
+    60,
+    `nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See baton status, and ${LOG}. To do without the comparison, run: systemctl start baton-zkfc`,
+    async () => {
+      const status = await readStatus(step)
+      const found = status?.nameNodes.find(({ id }) => id === 'nn2')?.differences
+      return found && !found.some(({ isPending }) => isPending) && { ...status, differences: found }
+    },
+  )
+  for (const { kind, text } of differences)
+    if (kind === 'unread') await step.say(`Check this by hand: ${text}`)
+  const serious = findings.filter(({ rule }) => rule === 'standby-differs')
+  if (serious.length === 0) return
+  for (const { why, remedy } of serious) step.given.print(`${why}\n  ${remedy}\n`, 'stderr')
+  throw failure(
+    'nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs "step prepare". To accept the difference, run: systemctl start baton-zkfc',
+  )
+}
+
+export async function awaitBlocks(
+  step: Step,
+  address: string,
+  remedy = 'Check that the DataNodes run.',
+): Promise<void> {
+  await step.say(`Waiting until the DataNodes have reported their blocks to ${address}`)
+  const { host, port } = parseAddress(address)
+  await step.until(1800, `${address} is still in safe mode. ${remedy}`, async () => {
+    if (!(await step.runs('namenode'))) throw failure('The NameNode has exited. See its log.')
+    if (!(await step.listens(host, port))) return false
+    const wait = [hdfsOf(step), 'dfsadmin', '-fs', `hdfs://${address}`, '-safemode', 'wait']
+    const { code } = await step.asSuperuser(['timeout', '60', ...wait])
+    if (code === 124) await step.say(`Still waiting. ${remedy}`)
+    return code === 0
+  })
+}
+
+export async function checkServing(step: Step, address: string): Promise<void> {
+  const { code, stdout, text } = await dfsadmin(step, address, '-safemode', 'get')
+  if (code !== 0) step.refuse(`The NameNode at ${address} does not answer: ${text}`)
+  else if (!/\bOFF\b/.test(stdout)) {
+    step.refuse(
+      'The NameNode is in safe mode, which a restart would end. Wait until it has ended, or end it yourself.',
+    )
+  }
+}
+
+/** Leaves the NameNode in safe mode, so that nothing changes after the checkpoint. */
+export async function checkpoint(step: Step, address: string): Promise<void> {
+  await step.say('Writing a checkpoint')
+  await checkServing(step, address)
+  step.endChecks()
+  step.inSafeMode = address
+  await step.require(dfsadmin(step, address, '-safemode', 'enter'))
+  await step.require(dfsadmin(step, address, '-saveNamespace'))
+}
+
+export async function leaveSafeMode(step: Step): Promise<void> {
+  if (step.inSafeMode === undefined || !(await step.runs('namenode'))) return
+  await step.require(dfsadmin(step, step.inSafeMode, '-safemode', 'leave'))
+}

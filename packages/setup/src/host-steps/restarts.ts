@@ -1,0 +1,201 @@
+/** Stops Hadoop's daemons and starts them as before, after verifying that this will work. */
+import {
+  findDaemons,
+  lockedBy,
+  processesOf,
+  type Daemon,
+  type DaemonKind,
+} from '../host/daemons.ts'
+import { scriptFor, scriptProblems, type Script } from '../host/hadoop-script.ts'
+import { realPath } from '../host/replaced-files.ts'
+import {
+  recordStart,
+  startAsRecorded,
+  startProblems,
+  type StartRecord,
+} from '../host/start-record.ts'
+import { stopDaemon } from '../host/stop.ts'
+import { systemctl, UNIT_DIRECTORY, unitOf } from '../host/systemd.ts'
+import { failure, STATE, type Step } from './step.ts'
+
+/** This is stored as JSON, and later releases must read it. */
+interface Remembered {
+  readonly start: StartRecord
+  /** Hadoop's command, unless a unit starts the daemon. */
+  readonly hdfs: string | undefined
+  readonly isEnabled: boolean
+  /** The storage directories that the daemon has used. */
+  readonly locked: readonly string[]
+}
+
+const recordPath = (kind: DaemonKind): string => `${STATE}/${kind}.json`
+
+export async function find({ host }: Step, kind: DaemonKind): Promise<Daemon | undefined> {
+  if ((await processesOf(host, kind)).length === 0) return undefined
+  return (await findDaemons(host)).find(one => one.kind === kind)
+}
+
+/** Lists the directories that a kind of daemon has locked. With jsvc, a child process holds them. */
+export async function lockedDirectories(
+  { host }: Step,
+  kind: DaemonKind,
+): Promise<readonly string[]> {
+  const pids = (await processesOf(host, kind)).map(({ process }) => process.pid)
+  const family = (await host.processes()).filter(
+    one => pids.includes(one.pid) || pids.includes(one.parentPid),
+  )
+  return [...new Set((await Promise.all(family.map(one => lockedBy(host, one)))).flat())].sort()
+}
+
+export async function holds(
+  step: Step,
+  kind: DaemonKind,
+  directories: readonly string[],
+): Promise<boolean> {
+  return (await lockedDirectories(step, kind)).join('\n') === directories.join('\n')
+}
+
+export function scriptOf(
+  { host, given: { hdfs } }: Step,
+  daemon: Daemon,
+): Promise<Script | undefined> {
+  return scriptFor(host, daemon, hdfs ? { hdfs } : {})
+}
+
+async function describe(
+  step: Step,
+  daemon: Daemon,
+  script: Script | undefined,
+): Promise<Remembered> {
+  const { starter } = daemon
+  return {
+    start: await recordStart(step.host, daemon, script),
+    hdfs: script?.hdfs,
+    isEnabled: starter.by === 'unit' && starter.unit.isEnabled,
+    locked: await lockedDirectories(step, daemon.kind),
+  }
+}
+
+export async function remember(step: Step, kind: DaemonKind): Promise<void> {
+  const daemon = await find(step, kind)
+  if (daemon === undefined) return
+  const script = daemon.starter.by === 'unit' ? undefined : await scriptOf(step, daemon)
+  const text = `${JSON.stringify(await describe(step, daemon, script), undefined, 2)}\n`
+  await step.host.write({ path: recordPath(kind), text, mode: 0o600 })
+}
+
+export async function recall({ host }: Step, kind: DaemonKind): Promise<Remembered | undefined> {
+  const text = await host.read(recordPath(kind))
+  return text === undefined ? undefined : (JSON.parse(text) as Remembered)
+}
+
+/** Refuses unless a daemon that runs now could be started again, and would get the same flags. */
+export async function checkRestart(step: Step, kind: DaemonKind): Promise<void> {
+  const { host, plan } = step
+  const daemon = await find(step, kind)
+  if (daemon === undefined) return
+  if (daemon.conf && (await realPath(host, daemon.conf)) !== (await realPath(host, plan.conf))) {
+    step.refuse(
+      `The ${kind} reads ${daemon.conf}, not ${plan.conf}. Correct CONF in ${plan.directory}/plan.sh.`,
+    )
+  }
+  const script = await scriptOf(step, daemon)
+  await checkRecord(step, await describe(step, daemon, script))
+  // Until they are restored, the new files may rightly give a daemon other flags.
+  if (!script?.jvm || script.differences.length === 0 || (await step.hasReplacedFiles())) return
+  step.refuse(
+    `Hadoop's scripts would not start the ${kind} as it runs now: ${script.differences.join(', ')}. If ${plan.conf}/hadoop-env.sh or a file that it reads has changed, restart the ${kind} yourself. After a restart of the NameNode, run baton init again.`,
+  )
+}
+
+/** Refuses unless `startAsBefore` would work. */
+export async function checkStart(step: Step, kind: DaemonKind): Promise<void> {
+  const record = await recall(step, kind)
+  if (record) await checkRecord(step, record, `, or the variables in ${recordPath(kind)}`)
+}
+
+async function checkRecord(step: Step, { start, hdfs }: Remembered, more = ''): Promise<void> {
+  const problems = [
+    ...(await startProblems(step.host, start)),
+    ...(start.by === 'script' && hdfs ? await scriptProblems(step.host, start, hdfs) : []),
+  ]
+  const remedy =
+    start.by === 'unit'
+      ? 'Correct that unit'
+      : `Correct the installation, or HDFS in ${step.plan.directory}/plan.sh${more}`
+  if (problems.length > 0)
+    step.refuse(
+      `After a stop, the ${start.kind} could not be started again. ${problems.join(' ')} ${remedy}.`,
+    )
+}
+
+export async function stop(step: Step, kind: DaemonKind): Promise<void> {
+  const daemon = await find(step, kind)
+  if (daemon === undefined) return
+  await step.say(`Stopping the ${kind}`)
+  step.stopping = daemon
+  await finishStop(step)
+}
+
+/** A clean-up calls this too, because it must not take a daemon that is exiting for one that runs. */
+export async function finishStop(step: Step): Promise<void> {
+  if (step.stopping) await stopDaemon(step.host, step.stopping)
+  step.stopping = undefined
+}
+
+export async function startAsBefore(step: Step, kind: DaemonKind): Promise<void> {
+  const record = await recall(step, kind)
+  if (record === undefined) return
+  const { start, isEnabled, locked } = record
+  // Nothing here heeds an interrupt, which must not come between a daemon's stop and its start.
+  if (isEnabled && start.by === 'unit') await systemctl(step.host, 'enable', start.unit)
+  if (!(await step.runs(kind))) {
+    step.given.print(`- Starting the ${kind}\n`)
+    await startAsRecorded(step.host, start)
+  }
+  if (kind !== 'datanode' || locked.length === 0) return
+  // A DataNode opens its directories when it has reached a NameNode.
+  await step.until(
+    300,
+    `The DataNode has not opened ${locked.join(' ')} again. See its log.`,
+    async () => {
+      if (!(await step.runs(kind))) throw failure('The DataNode has exited. See its log.')
+      return holds(step, kind, locked)
+    },
+  )
+}
+
+/** A DataNode reads the list of NameNodes when it starts. */
+export async function restartDataNode(step: Step): Promise<void> {
+  if (!(await recall(step, 'datanode'))) await remember(step, 'datanode')
+  await stop(step, 'datanode')
+  await startAsBefore(step, 'datanode')
+  await step.host.remove(recordPath('datanode'))
+}
+
+/** The standby writes the checkpoints, and Hadoop refuses to start a SecondaryNameNode beside it. */
+export async function retireSecondary(step: Step): Promise<void> {
+  const kind = 'secondarynamenode'
+  const daemon = await find(step, kind)
+  if (daemon === undefined) return
+  // A repeated step must not record the unit as disabled.
+  if (!(await recall(step, kind))) await remember(step, kind)
+  if (daemon.starter.by === 'unit') await disableUnit(step, daemon.starter.unit.name)
+  await stop(step, kind)
+}
+
+/** `systemctl disable` would also remove a linked unit itself, and disable the units in its Also=. */
+export async function disableUnit(step: Step, unit: string): Promise<void> {
+  const { host } = step
+  if ((await unitOf(host, unit)).isInitScript) return step.systemctl('disable', unit)
+  for (const name of await host.list(UNIT_DIRECTORY)) {
+    if (/\.(?:wants|requires)$/.test(name)) await host.remove(`${UNIT_DIRECTORY}/${name}/${unit}`)
+  }
+  await step.systemctl('daemon-reload')
+}
+
+/** `enable --now` does not start an init script, whose unit may count as active without a process. */
+export async function startWithUnit(step: Step, kind: DaemonKind, unit: string): Promise<void> {
+  await step.systemctl('enable', unit)
+  await step.systemctl((await step.runs(kind)) ? 'start' : 'restart', unit)
+}

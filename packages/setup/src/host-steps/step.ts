@@ -1,0 +1,215 @@
+/** One run of a step: its messages, its log, and its record of what it has done to this host. */
+import { NetworkError, type Runtime } from '@baton/runtime'
+import type { Login } from '../host/accounts.ts'
+import { must, waitFor } from '../host/commands.ts'
+import { processesOf, type Daemon, type DaemonKind } from '../host/daemons.ts'
+import type { Host, Ran } from '../host/host.ts'
+import { realPath, ReplacedFiles } from '../host/replaced-files.ts'
+import type { Variables } from '../machine.ts'
+import { SetupError } from '../setup-error.ts'
+import type { StepPlan } from './step-plan.ts'
+
+export const STATE = '/var/lib/baton-init'
+export const MERGED = `${STATE}/merged`
+export const LOG = '/var/log/baton-init.log'
+const POLL_MS = 800
+
+export interface Surroundings {
+  readonly host: Host
+  readonly runtime: Pick<Runtime, 'disk' | 'network'>
+  /** The environment of the operator's shell. */
+  readonly env: Variables
+  readonly print: (text: string, stream?: 'stderr') => void
+  /** Aborts at Ctrl-C. A step then finishes its present command, and cleans up. */
+  readonly interrupted: AbortSignal
+}
+
+interface Given extends Surroundings {
+  readonly plan: StepPlan
+  readonly login: Login
+  /** The path of Hadoop's command, if this host has it. */
+  readonly hdfs: string | undefined
+  /** A directory for this run. The account owns its subdirectory `tickets`. */
+  readonly scratch: string
+  readonly log: (text: string) => Promise<void>
+}
+
+export function failure(message: string): SetupError {
+  return new SetupError('failure', message)
+}
+
+export function refusal(obstacles: readonly string[]): SetupError {
+  return failure(['Correct the following first:', ...obstacles].join('\n* '))
+}
+
+export class Step {
+  readonly given: Given
+  readonly host: Host
+  readonly plan: StepPlan
+  readonly files: ReplacedFiles
+  /** Cleans up if the step fails now. */
+  onFailure: ((step: Step) => Promise<void>) | undefined
+  isCleaningUp = false
+  /** The daemon that this run has told to stop, until its process is gone. */
+  stopping: Daemon | undefined
+  /** The address of the NameNode that this run has put into safe mode. */
+  inSafeMode: string | undefined
+  readonly #obstacles: string[] = []
+
+  constructor(given: Given) {
+    this.given = given
+    this.host = given.host
+    this.plan = given.plan
+    this.files = new ReplacedFiles(given.host, STATE)
+  }
+
+  /** Announces the next action, unless the operator has interrupted the step. */
+  async say(text: string): Promise<void> {
+    this.#requireNoInterrupt()
+    this.given.print(`- ${text}\n`)
+    await this.given.log(`- ${text}`)
+  }
+
+  #requireNoInterrupt(): void {
+    if (this.given.interrupted.aborted && !this.isCleaningUp) throw failure('It was interrupted.')
+  }
+
+  /** Notes a reason not to begin. `endChecks` fails with all of them. */
+  refuse(text: string): void {
+    this.#obstacles.push(text)
+  }
+
+  endChecks(): void {
+    if (this.#obstacles.length > 0) throw refusal(this.#obstacles.splice(0))
+  }
+
+  /** Like `waitFor`, but it polls less often, because most tests start a program. */
+  until<T>(
+    seconds: number,
+    message: string,
+    test: () => Promise<T | undefined | false>,
+  ): Promise<T> {
+    return waitFor<T>(this.host, seconds * 1000, message, async () => {
+      this.#requireNoInterrupt()
+      return (await test()) || this.host.sleep(POLL_MS).then(() => undefined)
+    })
+  }
+
+  /** Runs a command without a time limit, and with its output in the log. */
+  async run(command: readonly string[], options: Parameters<Host['run']>[1] = {}): Promise<Result> {
+    this.#requireNoInterrupt()
+    await this.given.log(`$ ${command.join(' ')}`)
+    const ran = await this.host.run(command, { timeoutMs: 0, ...options })
+    await this.given.log(`${ran.stdout}${ran.stderr}exit code ${ran.code}`)
+    return { ...ran, command, text: `${ran.stderr}${ran.stdout}`.trim() }
+  }
+
+  /** Returns the output of a command. If it has failed, shows the end of its output, and throws. */
+  async require(running: Promise<Result>, remedy = ''): Promise<string> {
+    const { code, stdout, text, command } = await running
+    if (code === 0) return stdout
+    const lines = text.split('\n').filter(line => !/^\tat\s/.test(line))
+    for (const line of lines.slice(-20)) this.given.print(`${line.slice(0, 400)}\n`, 'stderr')
+    throw failure(
+      `This command failed: ${command.join(' ')}. Its whole output is in ${LOG}. ${remedy}`.trim(),
+    )
+  }
+
+  async systemctl(...words: readonly string[]): Promise<void> {
+    await this.require(this.run(['systemctl', ...words]))
+  }
+
+  /** Returns no more of an environment than a unit of the account has. */
+  async accountVariables(): Promise<Variables> {
+    const { login, env, plan } = this.given
+    return {
+      PATH: env['PATH'],
+      LANG: env['LANG'] || 'C.UTF-8',
+      HOME: login.home,
+      USER: login.name,
+      LOGNAME: login.name,
+      HADOOP_CONF_DIR: plan.conf,
+      ...((await this.exists(plan.javaHome)) && { JAVA_HOME: plan.javaHome }),
+    }
+  }
+
+  async asAccount(command: readonly string[], more: Variables = {}): Promise<Result> {
+    return this.run(command, {
+      as: this.given.login,
+      env: { ...(await this.accountVariables()), ...more },
+    })
+  }
+
+  /** With Kerberos, the command gets a ticket of the NameNode, which is the superuser. */
+  async asSuperuser(command: readonly string[], more: Variables = {}): Promise<Result> {
+    const { principal, keytab } = this.plan
+    const cache = { KRB5CCNAME: `FILE:${this.given.scratch}/tickets/cache` }
+    const login = principal
+      ? await this.asAccount(['kinit', '-k', '-t', keytab, principal], cache)
+      : undefined
+    return login?.code ? login : this.asAccount(command, { ...cache, ...more })
+  }
+
+  async exists(path: string): Promise<boolean> {
+    return (await this.host.stat(path)) !== undefined
+  }
+
+  async runs(kind: DaemonKind): Promise<boolean> {
+    return (await processesOf(this.host, kind)).length > 0
+  }
+
+  async listens(host: string, port: number): Promise<boolean> {
+    return (await this.probe(host, port)) === 'open'
+  }
+
+  /** Returns `open`, or the code of the error. */
+  async probe(host: string, port: number): Promise<string> {
+    try {
+      const connection = await this.given.runtime.network.connect(
+        { host, port },
+        { timeoutMs: 5000 },
+      )
+      connection.destroy()
+      return 'open'
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      return error.code
+    }
+  }
+
+  /** Returns the storage directories that the new files give to this host. */
+  async directories(kind: 'name' | 'data' | 'journal'): Promise<readonly string[]> {
+    const paths = (await this.host.read(`${MERGED}/${kind}-directories`))?.match(/.+/g) ?? []
+    return [...new Set(await Promise.all(paths.map(path => realPath(this.host, path))))].sort()
+  }
+
+  /** True from the first replaced file until the files are restored. */
+  hasReplacedFiles(): Promise<boolean> {
+    return this.exists(`${STATE}/replaced`)
+  }
+
+  isDone(mark: string): Promise<boolean> {
+    return this.exists(`${STATE}/done/${mark}`)
+  }
+
+  mark(mark: string): Promise<void> {
+    return this.host.write({ path: `${STATE}/done/${mark}`, text: '', mode: 0o600 })
+  }
+
+  async once(mark: string, work: (step: Step) => Promise<void>): Promise<void> {
+    if (await this.isDone(mark)) return
+    await work(this)
+    await this.mark(mark)
+  }
+
+  /** Returns the local time, for the name of a directory. */
+  async timeStamp(): Promise<string> {
+    return (await must(this.host, ['date', '+%Y%m%d-%H%M%S'])).trim()
+  }
+}
+
+export interface Result extends Ran {
+  readonly command: readonly string[]
+  /** Both outputs. */
+  readonly text: string
+}

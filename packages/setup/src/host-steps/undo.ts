@@ -1,0 +1,173 @@
+/** Returns to a single NameNode, with the present content of HDFS: nn2's host, nn1's, and the others. */
+import { must } from '../host/commands.ts'
+import { realPath } from '../host/replaced-files.ts'
+import { CLIENT_PORT } from '../layout.ts'
+import { SITE_FILES } from '../site.ts'
+import { checkOtherDaemons } from './checks.ts'
+import { awaitBlocks, baton, checkpoint, dfsadmin, hasZnode, isNn1Active } from './cluster.ts'
+import { isNn1Single, journalExists, leaveSafeMode, removeZnode, standbyMark } from './cluster.ts'
+import { writerEpochs, zkcli } from './cluster.ts'
+import { SERVER_DATA, uninstall } from './install.ts'
+import { disableNameNode, setNameDirectoriesAside } from './name-node.ts'
+import { checkRestart, checkStart, restartDataNode, startAsBefore } from './restarts.ts'
+import { checkUneditedSiteFiles } from './site-files.ts'
+import { failure, MERGED, STATE, type Step } from './step.ts'
+
+export async function undo(step: Step, allowsDifferences: boolean): Promise<void> {
+  const { role, oldAddress } = step.plan
+  if (!(await step.exists(`${STATE}/plan`))) return step.say('No step has changed this host')
+  await checkUneditedSiteFiles(step)
+  await checkDataNodeKeepsFiles(step)
+  if (!(await step.isDone('retired'))) await checkOrder(step)
+  if (role === 'nn1') await checkStart(step, 'namenode')
+  await checkRestart(step, 'datanode')
+  await checkStart(step, 'secondarynamenode')
+  step.endChecks()
+  if (role === 'nn1') await step.once('retired', retireNn1)
+  if (role === 'nn2') await step.once('retired', () => retireNn2(step, allowsDifferences))
+  await uninstall(step)
+  if (role === 'nn1') await startAsBefore(step, 'namenode')
+  if (role === 'nn2' && (await step.isDone('bootstrapped'))) await setNameDirectoriesAside(step)
+  if (await step.isDone('owns-daemons')) await setDaemonDataAside(step)
+  await restartDataNode(step)
+  await startAsBefore(step, 'secondarynamenode')
+  if (role === 'nn1') await awaitBlocks(step, oldAddress)
+  const archive = `${STATE}.undone-${await step.timeStamp()}`
+  await must(step.host, ['mv', '-T', STATE, archive])
+  step.given.print(`- The files and data that are no longer used are in ${archive}\n`)
+}
+
+async function retireNn2(step: Step, allowsDifferences: boolean): Promise<void> {
+  const { host1, rpcPort, directory } = step.plan
+  const isBootstrapped = await step.isDone('bootstrapped')
+  if (
+    (isBootstrapped || (await step.runs('namenode'))) &&
+    !(await isNn1Active(step)) &&
+    !(await isNn1Single(step))
+  ) {
+    await step.say('Making nn1 active')
+    const options = [
+      '--reason',
+      'back to a single NameNode',
+      ...(allowsDifferences ? ['--allow-differences'] : []),
+    ]
+    await step.require(
+      baton(step, ['switchover', 'nn1', ...options]),
+      `If nn1 differs from nn2, and you accept that, run: ${directory}/step undo --allow-differences`,
+    )
+  }
+  // A JournalNode that has missed an edit takes part again only from the next segment on.
+  if (await isNn1Active(step))
+    await step.require(dfsadmin(step, `${host1}:${rpcPort}`, '-rollEdits'))
+  await step.systemctl('disable', '--now', 'baton-zkfc')
+  await disableNameNode(step)
+  if (isBootstrapped && (await hasZnode(step, standbyMark(step))))
+    await step.require(zkcli(step, 'delete', standbyMark(step)))
+}
+
+async function retireNn1(step: Step): Promise<void> {
+  // As a standby, nn1 stored no edits. Only a checkpoint makes its own directories complete.
+  if (await isNn1Active(step)) {
+    await step.say('HDFS is unavailable from now until the end of this step')
+    step.onFailure = leaveSafeMode
+    await checkpoint(step, `${step.plan.host1}:${step.plan.rpcPort}`)
+    await step.mark('complete')
+  } else if (!(await step.isDone('complete')) && (await mayHaveBeenActive(step))) {
+    throw failure(
+      'nn1 is not active, so it may lack the latest changes. baton status says what to do.',
+    )
+  }
+  await step.systemctl('disable', '--now', 'baton-zkfc')
+  if ((await step.isDone('edits-shared')) || (await step.hasReplacedFiles()))
+    await disableNameNode(step)
+  step.onFailure = undefined
+  if (await step.isDone('znode')) await removeZnode(step)
+}
+
+/** Copying the edits takes the first epoch, and each activation a later one, at a majority. */
+async function mayHaveBeenActive(step: Step): Promise<boolean> {
+  const isShared =
+    (await step.isDone('edits-shared')) ||
+    ((await step.hasReplacedFiles()) && (await journalExists(step)))
+  return (
+    isShared &&
+    (await writerEpochs(step)).filter(epoch => epoch <= 1).length <=
+      step.plan.journalHosts.length / 2
+  )
+}
+
+/** A later conversion must not find the edits and the election of this one. */
+async function setDaemonDataAside(step: Step): Promise<void> {
+  const { plan, files } = step
+  if (plan.hasJournal) {
+    for (const directory of await step.directories('journal'))
+      await files.setAside(`${directory}/${plan.nameservice}`)
+  }
+  if (plan.hasServer) await files.setAside(`${SERVER_DATA}/version-2`)
+  if (await step.isDone('controller')) await files.setAside('/var/lib/baton-zkfc')
+}
+
+async function checkDataNodeKeepsFiles(step: Step): Promise<void> {
+  const wasBlank = (await step.exists(`${MERGED}/was-blank`)) && (await step.hasReplacedFiles())
+  if (!wasBlank || !(await step.runs('datanode'))) return
+  const before = step.files.originalOf(await realPath(step.host, step.plan.conf))
+  for (const name of SITE_FILES)
+    if ((await step.host.read(`${before}/${name}`))?.includes('<name>')) return
+  step.refuse(
+    `This host had no site files, but its DataNode needs some. Put those for a single NameNode into ${before}.`,
+  )
+}
+
+async function checkOrder(step: Step): Promise<void> {
+  const { role, host1, host2, hasJournal, hasServer, rpcPort, quorum } = step.plan
+  if (role === 'nn2') {
+    const mayBeNeeded = async () =>
+      (await step.isDone('bootstrapped')) ||
+      (await step.runs('namenode')) ||
+      !(await hasStopped(step, host1))
+    if ((hasJournal || hasServer) && (await mayBeNeeded()))
+      await checkOtherDaemons(step, 'Start it, because this step stops one of the others.')
+    return
+  }
+  const why = 'still runs its daemons, or does not answer. Run "step undo" there first.'
+  const mark = standbyMark(step)
+  if (!(await hasStopped(step, host2)) || !(await refuses(step, host2, rpcPort)))
+    step.refuse(`${host2} ${why}`)
+  else if ((await step.isDone('edits-shared')) && (await hasZnode(step, mark))) {
+    step.refuse(
+      `nn2 is only stopped, and could return. Run "step undo" on ${host2} first. If that host has no NameNode any more, run: baton zkcli -server ${quorum} delete ${mark}`,
+    )
+  }
+  if (role !== 'nn1' && (!(await hasStopped(step, host1)) || (await nn1NeedsThisJournal(step))))
+    step.refuse(`${host1} ${why}`)
+}
+
+async function refuses(step: Step, host: string, port: number): Promise<boolean> {
+  return (await step.probe(host, port)) === 'ECONNREFUSED'
+}
+
+/** A silent host proves nothing: its daemons could return, and serve an outdated namespace. */
+async function hasStopped(step: Step, host: string): Promise<boolean> {
+  const { controllerPort, journalPort, journalHosts, serverHosts } = step.plan
+  const ports = [
+    controllerPort,
+    ...(journalHosts.includes(host) ? [journalPort] : []),
+    ...(serverHosts.includes(host) ? [CLIENT_PORT] : []),
+  ]
+  return (await Promise.all(ports.map(port => refuses(step, host, port)))).every(Boolean)
+}
+
+/** A stopped controller alone does not show that its NameNode is a single one again. */
+async function nn1NeedsThisJournal(step: Step): Promise<boolean> {
+  const { hasJournal, journalHosts, host1, rpcPort, oldAddress } = step.plan
+  if (
+    !hasJournal ||
+    journalHosts.includes(host1) ||
+    !(await step.hasReplacedFiles()) ||
+    !(await journalExists(step))
+  )
+    return false
+  return /^(?:localhost|127\..*):/.test(oldAddress)
+    ? !(await refuses(step, host1, rpcPort))
+    : !(await isNn1Single(step))
+}
