@@ -43,7 +43,7 @@ test('the advice of status leads to automatic failover, with one change of roles
   const done = []
   const actionFor = ({ about, remedy }) => {
     const id = about.slice(-3)
-    if (/^on \S+: .*start (baton-)?zkfc/.test(remedy)) {
+    if (about.startsWith('controller of') && /\bstart (baton-)?zkfc/.test(remedy)) {
       return [`start the controller of ${id}`, () => cluster.startController('baton', id)]
     }
     if (/^check that its files .* stop namenode, then .* start namenode/.test(remedy)) {

@@ -140,7 +140,8 @@ describe('the standby would refuse, and the lock is free', () => {
       '-clusterId',
       'c1',
     ])
-    await pair.restart('nn2', elsewhere())
+    // With the cluster's journal, which has edits by now, this NameNode would exit at its start.
+    await pair.restart('nn2', [...elsewhere(), ...shared])
     await expectRefusal('nn2 has another namespace')
   })
 
