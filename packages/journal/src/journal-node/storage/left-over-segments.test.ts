@@ -301,6 +301,18 @@ test('a rollback discards an in-progress segment and the finalized copy beside i
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 
+test.each([
+  ['a later segment', { ...inProgress(4, 12), ...finalized(7, 9) }],
+  ["the syncer's download", { ...inProgress(4, 12), ...finalized(4, 6) }],
+  ['the suffix of release 0.6', { ...OVERLAPPED, ...finalized(7, 9) }],
+])('a rollback to txid 7 ignores edits that %s shows to be abandoned', async (_, files) => {
+  const world = new StorageWorld()
+  put(world, { ...finalized(1, 3), ...files })
+  const { storage } = await world.open()
+  const outcome = await world.perform(storage, { kind: 'discard', startTxid: 7 })
+  expect(outcome.stored?.segments.map(({ firstTxid }) => firstTxid) ?? outcome).toEqual([1, 4])
+})
+
 test('verification reports two files at one txid, but no abandoned edits', async () => {
   const world = new StorageWorld()
   const left = [inProgress(4, 12), inProgress(10, 13), inProgress(12, 15)]

@@ -149,7 +149,8 @@ async function removeOld(directory: JournalDirectory, path: string): Promise<boo
 /**
  * Renames all segments that start at or after `startTxid` to `*.trash`, for the rollback of an
  * upgrade (HDFS-8432). The newest segment is renamed first, so that a crash leaves no gap in the
- * log. `startTxid` must not be in the middle of a segment.
+ * log. `startTxid` must not be in the middle of a segment. The abandoned edits of an in-progress
+ * segment do not count if a later segment or a finalized copy follows it.
  */
 export async function discardSegments(
   directory: JournalDirectory,
@@ -158,9 +159,12 @@ export async function discardSegments(
 ): Promise<void> {
   const { paxos } = directory
   const files = (await segments.listAll()).filter(isSegment).sort(byFirstTxid)
+  const follows = (other: SegmentFile, file: SegmentFile): boolean =>
+    other !== file && other.firstTxid >= file.firstTxid && other.firstTxid <= startTxid
   for (const file of files) {
     if (file.firstTxid >= startTxid) continue
     if (file.kind === 'finalized' && file.lastTxid < startTxid) continue
+    if (file.kind === 'inProgress' && files.some(other => follows(other, file))) continue
     const found = await segments.describeFile(file)
     const lastTxid = found?.lastTxid ?? INVALID_TXID
     if (lastTxid < startTxid) continue
