@@ -81,6 +81,7 @@ export function parseEditsName(name: string): EditsFile | undefined {
   const lastTxid = isInProgress ? undefined : Number(found[2])
   const suffix = found[4]
   if (!Number.isSafeInteger(firstTxid) || !Number.isSafeInteger(lastTxid ?? 0)) return undefined
+  if (lastTxid !== undefined && lastTxid < firstTxid) return undefined
   if (suffix === undefined) {
     if (lastTxid === undefined) return { kind: 'inProgress', firstTxid }
     return { kind: 'finalized', firstTxid, lastTxid }

@@ -38,7 +38,10 @@ function show({ segments, rivals = [] }) {
 async function callNewEpoch(world, { storage, stored }) {
   const core = new JournalWorld({ ...stored, info: NAMESPACE.storageInfo })
   const ticket = core.send(new Writer(2).newEpoch())
-  while (core.pending) core.settle(await world.perform(storage, core.pending))
+  for (let count = 0; core.pending; count += 1) {
+    expect(count).toBeLessThan(20)
+    core.settle(await world.perform(storage, core.pending))
+  }
   expect(core.answers.get(ticket)).not.toBeInstanceOf(Error)
   return show(core.journal.state)
 }
@@ -76,6 +79,23 @@ test('a segment whose name lacks the zeros is not used, and verify reports it', 
   expect(await callNewEpoch(world, await world.open())).toBe('1|')
   const { problems } = await world.run(({ disk }) => verifyJournal(disk, DIRECTORY))
   expect(problems).toEqual([expect.stringContaining('edits_4-6 is not used: it must be named')])
+})
+
+test('a copy whose name ends before it begins does not hold up a new writer', async () => {
+  const { world } = directoryWith('1-3')
+  const opened = await world.open()
+  const name = segmentName({ firstTxid: 9, lastTxid: 4 })
+  world.disk.put(`${CURRENT}/${name}`, contentOf({ firstTxid: 4, lastTxid: 9 }))
+  expect(await callNewEpoch(world, opened)).toBe('1|')
+  expect(show((await world.open()).stored)).toBe('1|')
+})
+
+test('a large directory keeps its rivals, although nobody has changed it since the start', async () => {
+  const { world } = directoryWith(`${singles(1_001)} 1002-1003+ 1002-1009`)
+  const stat = world.disk.stat.bind(world.disk)
+  world.disk.stat = (path, shown) =>
+    path === CURRENT ? { ...stat(path, shown), changedMs: 0 } : stat(path, shown)
+  expect((await callNewEpoch(world, await world.open())).split('|')[1]).toBe('1002')
 })
 
 test('the files that a purge is still removing are not used again', async () => {

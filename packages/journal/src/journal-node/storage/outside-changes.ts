@@ -88,7 +88,7 @@ export class OutsideChanges {
   /** Brings the list of files up to date while the writer waits. */
   async list({ isNewestChecked, writingTxid, purgedTxid }: ListOptions): Promise<Listing> {
     const { segments, directory } = this.#parts
-    const isKnown = this.#isLarge && !(await this.#hasChanged())
+    const isKnown = this.#isLarge && !segments.hasRivals && !(await this.#hasChanged())
     const { deleted, unknown } = isKnown
       ? NO_DIFFERENCES
       : await this.compare(segments.known.map(toSegment), task => task())

@@ -55,6 +55,7 @@ export class SegmentFiles {
   /** The wall time of the last change of a file that is accounted for. The default is `#resetMs`. */
   readonly #changedMs = new WeakMap<SegmentFile, number>()
   #resetMs = 0
+  #hasRivals = false
 
   constructor(directory: JournalDirectory, clock: Clock) {
     this.#clock = clock
@@ -86,10 +87,16 @@ export class SegmentFiles {
     const { chosen, others } = onePerTxid(files)
     const added = chosen.filter(file => !this.has(file.firstTxid))
     const rivals = others.concat(chosen.filter(file => this.has(file.firstTxid))).sort(byFirstTxid)
+    this.#hasRivals = rivals.length > 0
     // Nobody has read these files yet, so they count as changed.
     for (const file of added) this.#changedMs.set(file, -Infinity)
     if (added.length > 0) this.#files = this.#files.concat(added).sort(byFirstTxid)
     return { added: added.map(toSegment), rivals: rivals.map(toSegment) }
+  }
+
+  /** True if `adopt` has last returned rivals, which `known` does not list. */
+  get hasRivals(): boolean {
+    return this.#hasRivals
   }
 
   removed(firstTxid: number): void {
