@@ -117,6 +117,7 @@ describe('a NameNode that refuses to step down because automatic failover is off
     ['is spared if it is active and healthy', 'active', healthy, [false, true]],
     ['may be fenced if it is unhealthy', 'active', unhealthy, [false, undefined]],
     ['needs no fencing if it is a standby', 'standby', unhealthy, [true, undefined]],
+    ['needs no fencing if it is an observer', 'observer', healthy, [true, undefined]],
   ])('%s', async (_what, state, health, expected) => {
     const { inputs } = await ask(
       answering(async () => ({ state }), health),

@@ -67,8 +67,12 @@ export interface FenceIoOptions extends RehearserOptions {
 }
 
 const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
+const NOT_ACTIVE: ReadonlySet<string | undefined> = new Set(['standby', 'observer'])
 const OLD_STATE_LIMITS = { connectTimeoutMs: 400, rpcTimeoutMs: 2000 }
 const IS_MANUAL = { ok: false, text: 'automatic failover is off in it', isManual: true } as const
+
+const confirmed = (state: string | undefined) =>
+  ({ ok: true, text: `it confirmed ${state}` }) as const
 
 type Senders = {
   readonly [R in Request]: (node: NodeRef, signal: AbortSignal) => Promise<Answers[R]>
@@ -227,7 +231,7 @@ export class FenceIo {
     try {
       const { transitionToStandby } = HAServiceProtocol
       await ipc.call(this.#addressOf(node), transitionToStandby, { source: 'zkfc' }, limits)
-      return { ok: true, text: 'it confirmed standby' }
+      return confirmed('standby')
     } catch (error) {
       if (isRefusedAsManual(error)) {
         // The answer must come before the limit, at which the NameNode would count as silent.
@@ -239,9 +243,7 @@ export class FenceIo {
       // tells it only between transitions.
       if (error instanceof RemoteException && error.className.endsWith('.AccessControlException')) {
         const said = await fetchState(ipc, this.#addressOf(node), limits)
-        if (said.ok && (said.state === 'observer' || said.state === 'standby')) {
-          return { ok: true, text: `it confirmed ${said.state}` }
-        }
+        if (said.ok && NOT_ACTIVE.has(said.state)) return confirmed(said.state)
       }
       const code = error instanceof IpcError ? error.code : ''
       const isUnreachable = UNREACHABLE.has(code)
@@ -264,7 +266,7 @@ export class FenceIo {
         (error: unknown) => (isUnhealthy(error) ? describeError(error) : unlessOfPeer(error)),
       ),
     ])
-    if (said.ok && said.state === 'standby') return { ok: true, text: 'it confirmed standby' }
+    if (said.ok && NOT_ACTIVE.has(said.state)) return confirmed(said.state)
     if (fault === undefined) return IS_MANUAL
     return { ok: false, text: `${IS_MANUAL.text}, and it is not healthy: ${fault}` }
   }
