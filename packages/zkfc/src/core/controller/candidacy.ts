@@ -27,8 +27,8 @@ import type { RefusalWatch } from '../survey/refusal-watch.ts'
  * |   in a row                          | breadcrumb (HADOOP-9905)                             |
  *
  * While an operator has paused automatic failover, the controller does not leave the election for
- * any of these reasons but a refusal. When the pause ends, it acts on the health and state that the NameNode has
- * then.
+ * any of these reasons but a refusal. When the pause ends, it acts on the health and state that the
+ * NameNode has then.
  *
  * The state that the NameNode reports is not compared with the expected state while a call to the
  * NameNode is pending, or before its first transition. If an observer is moved back to standby, the
