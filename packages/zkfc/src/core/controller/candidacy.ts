@@ -97,14 +97,16 @@ export class Candidacy {
 
   /** Called when `RefusalWatch` has learned something. `facts` are those of its survey, if any. */
   onRefusalsKnown({ members = [], breadcrumb }: Facts = {}): void {
-    const { session, election, refusals } = this.#parts
+    const { context, session, election, refusals } = this.#parts
     if (session.isWanted) {
       if (refusals.refusal !== undefined && !this.isLeaving) this.quit({ reason: 'refusal' })
       return
     }
     // A NameNode that an operator has made active, as under manual failover, is in no breadcrumb.
+    // During a cede period, the breadcrumb cannot be read, but a controller has moved the role.
+    const isCeding = context.now < this.state.delayUntilMs
     const named = [this.#settings.local.namenodeId, ...(breadcrumb?.ok ? breadcrumb.value : [])]
-    if (members.some(({ id, isActive }) => isActive && !named.includes(id)))
+    if (!isCeding && members.some(({ id, isActive }) => isActive && !named.includes(id)))
       election.onUnnamedActive()
     this.joinIfEligible()
   }
