@@ -210,7 +210,7 @@ export class ZooKeeper {
       renewSession: options.renewSession ?? false,
       mayBeReadOnly: options.readOnly ?? false,
       logsIn: options.sasl !== undefined,
-      auth: options.auth ?? [],
+      auth: (options.auth ?? []).map(({ scheme, auth }) => toAuthInfo(scheme, auth)),
       connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs ?? share),
       pingIntervalMs: positive('pingIntervalMs', options.pingIntervalMs ?? PING_MS_MAX),
       closeTimeoutMs: options.closeTimeoutMs ?? Math.min(5_000, sessionTimeoutMs / 3),
@@ -248,6 +248,10 @@ export class ZooKeeper {
    * events. Returns a function that removes the listener.
    */
   onState(listener: (state: SessionState) => void): Cancel {
+    if (typeof listener !== 'function')
+      throw new RangeError(
+        `onState: the listener is ${describeValue(listener)}; expected a function`,
+      )
     const own = (state: SessionState): void => listener(state)
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
@@ -465,6 +469,10 @@ export class ZooKeeper {
    * Adds a watch that stays until `unwatch` or `removeWatches`. Requires ZooKeeper 3.6 or later.
    */
   addWatch(path: string, mode: WatchMode, watch: Watch, options?: CallOptions): Promise<void> {
+    if (typeof watch !== 'function') {
+      const detail = "expected a path, a mode such as 'persistent', and a function"
+      return refused(detail, 'addWatch', path)
+    }
     return this.#ask<'addWatch'>({ kind: 'addWatch', path, mode, watch }, options)
   }
 
@@ -548,8 +556,10 @@ export class ZooKeeper {
   /**
    * Adds credentials to the session. If the server rejects them, the state becomes `authFailed`.
    */
-  addAuth(scheme: string, auth: Uint8Array, options?: CallOptions): Promise<void> {
-    const info = { scheme, auth }
+  addAuth(scheme: string, auth: Uint8Array | string, options?: CallOptions): Promise<void> {
+    const problem = authProblem(scheme, auth)
+    if (problem !== undefined) return refused(problem, 'addAuth')
+    const info = toAuthInfo(scheme, auth)
     return this.#call(
       'addAuth',
       reply => this.#driver.fromUser({ kind: 'addAuth', auth: info, reply }),
@@ -665,6 +675,19 @@ function reading(options: Watch | ReadOptions | undefined): ReadOptions {
 
 function writing(options: number | WriteOptions | undefined): WriteOptions {
   return typeof options === 'number' ? { version: options } : (options ?? NO_OPTIONS)
+}
+
+/** The client sends credentials on every connection, so it must never store invalid ones. */
+function authProblem(scheme: unknown, auth: unknown): string | undefined {
+  const isData = typeof auth === 'string' || auth === null || ArrayBuffer.isView(auth)
+  if (typeof scheme === 'string' && isData) return undefined
+  return "the credentials are not valid; expected a scheme such as 'digest', and text or bytes"
+}
+
+function toAuthInfo(scheme: string, auth: Uint8Array | string): AuthInfo {
+  const problem = authProblem(scheme, auth)
+  if (problem !== undefined) throw new RangeError(`auth: ${problem}`)
+  return { scheme, auth: typeof auth === 'string' ? Buffer.from(auth) : auth }
 }
 
 function checkDefaultAcl(acl: readonly ACL[] | undefined): readonly ACL[] | undefined {

@@ -73,7 +73,7 @@ describe('requests', () => {
       [{ kind: 'create', path: '/a/', data: null }, 'ends with /'],
       [{ kind: 'create', path: '/a', data: null, ttlMs: 5 }, 'ttlMs is required for the TTL'],
       [{ kind: 'create', path: '/a', data: null, mode: 5, ttlMs: 0 }, 'ttlMs 0 is outside 1 to'],
-      [{ kind: 'create', path: '/a', data: 'text' as never }, "give bytes, as Buffer.from('text')"],
+      [{ kind: 'create', path: '/a', data: 5 as never }, 'give bytes, null, or text'],
       [{ kind: 'setData', path: '/a', data: undefined as never }, 'the data is of type undefined'],
       [
         {

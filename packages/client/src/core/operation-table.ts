@@ -91,7 +91,7 @@ function createProblem(op: AnyCreate): string | undefined {
 /** Checks the type of the data at run time, for callers in plain JavaScript. */
 function dataProblem(data: unknown): string | undefined {
   if (data === null || ArrayBuffer.isView(data)) return undefined
-  return `the data is of type ${typeof data}; give bytes, as Buffer.from('text') does, or null`
+  return `the data is of type ${typeof data}; give bytes, null, or text such as JSON.stringify returns`
 }
 
 function writeCreate(writer: Writer, op: AnyCreate, chroot: Chroot): void {
