@@ -10,7 +10,7 @@ import type { Lease } from './lease.ts'
 import type { InterProcessLock } from './lock.ts'
 import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
-import { checkRecipe } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 
 export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
@@ -22,6 +22,11 @@ export class InterProcessMultiLock {
    */
   constructor(zk: ZooKeeper, locks: readonly (string | InterProcessLock)[]) {
     checkRecipe('InterProcessMultiLock', zk, '/')
+    const twice = locks.find((lock, at) => typeof lock === 'string' && locks.indexOf(lock) < at)
+    if (typeof twice === 'string')
+      throw new RangeError(
+        `InterProcessMultiLock: ${twice} is named twice, and would wait for itself`,
+      )
     this.#zk = zk
     this.#locks = locks.map(lock => {
       return typeof lock === 'string' ? new InterProcessMutex(zk, lock) : lock
@@ -48,6 +53,7 @@ export class InterProcessMultiLock {
   }
 
   async run<T>(work: (lease: MultiLease) => Promise<T> | T, options?: CallOptions): Promise<T> {
+    checkListener(work, 'the first argument of run')
     return runAndRelease(await this.acquire(options), work)
   }
 }

@@ -18,7 +18,7 @@ import type { OwnZnode } from './own-znode.ts'
 import { notFree, orAbort, withCallOptions, withLockOptions } from './call-options.ts'
 import { listInOrder } from './sequence-order.ts'
 import { deleteInBackground, isOfThisSession, releaseInBackground } from './wait-queue.ts'
-import { checkRecipe } from './report.ts'
+import { checkListener, checkRecipe } from './report.ts'
 
 const LEASE = 'lease-'
 /** An attempt without waiting lets the first waiter go ahead for this long. That waiter may be dead. */
@@ -60,6 +60,7 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
 
   /** Acquires a lease, runs `work`, and releases the lease. A nested call needs a second lease. */
   async run<T>(work: (lease: Lease) => Promise<T> | T, options?: CallOptions): Promise<T> {
+    checkListener(work, 'the first argument of run')
     return runAndRelease(await this.acquire(options), work)
   }
 

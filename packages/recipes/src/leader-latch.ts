@@ -12,7 +12,7 @@ import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { ifThere } from './keep-trying.ts'
 import { listInOrder } from './sequence-order.ts'
-import { hasLeaderFailed, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
+import { hasLeaderFailed, idToData, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
 import { pause } from './pause.ts'
@@ -50,9 +50,9 @@ export class LeaderLatch {
     const name = `LeaderLatch ${path}`
     checkOptions(name, options, { id: true, isLeader: true, notLeader: true })
     this.#zk = zk
-    this.#queue = fifoQueue(path, 'latch-', Buffer.from(options.id ?? ''))
+    this.#queue = fifoQueue(path, 'latch-', idToData(options.id))
     this.#task = new Task(zk, name)
-    if (options.isLeader !== undefined) checkListener(options.isLeader)
+    if (options.isLeader !== undefined) checkListener(options.isLeader, `${name}: isLeader`)
     this.#lead = options.isLeader
     this.#elected = this.#task.errors.listeners()
     this.#notLeader = this.#task.errors.listeners(options.notLeader)

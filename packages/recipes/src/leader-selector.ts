@@ -9,7 +9,7 @@ import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { fetchParticipants } from './leader-latch.ts'
 import type { Participant } from './leader-latch.ts'
-import { hasLeaderFailed, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
+import { hasLeaderFailed, idToData, PAUSE_AFTER_FAILURE_MS } from './leadership.ts'
 import type { Lease } from './lease.ts'
 import { pause } from './pause.ts'
 import { checkListener, checkRecipe } from './report.ts'
@@ -49,8 +49,8 @@ export class LeaderSelector {
     this.#zk = zk
     const name = `LeaderSelector ${path}`
     checkOptions(name, options, { id: true, autoRequeue: true })
-    checkListener(takeLeadership)
-    this.#queue = fifoQueue(path, 'lock-', Buffer.from(id))
+    checkListener(takeLeadership, `${name}: the third argument`)
+    this.#queue = fifoQueue(path, 'lock-', idToData(id))
     this.#task = new Task(zk, name)
     this.#takeLeadership = takeLeadership
     this.#autoRequeue = autoRequeue

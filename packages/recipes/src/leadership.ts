@@ -1,4 +1,4 @@
-/** What `LeaderLatch` and `LeaderSelector` do if the leader's function fails. */
+/** The code that `LeaderLatch` and `LeaderSelector` share. */
 import type { Lease } from './lease.ts'
 import { wasClosed } from './report.ts'
 import type { Task } from './task.ts'
@@ -8,6 +8,11 @@ import type { Task } from './task.ts'
  * prevents a busy loop, and lets another program lead.
  */
 export const PAUSE_AFTER_FAILURE_MS = 1_000
+
+/** Returns the data of a participant's znode. A number, such as a process ID, counts as its text. */
+export function idToData(id: string | undefined): Buffer {
+  return Buffer.from(typeof id === 'number' ? String(id) : (id ?? ''))
+}
 
 /**
  * Runs the leader's function, and resolves with true if it has failed. The failure is reported, and

@@ -36,6 +36,7 @@ export class LiveConfiguration<T> {
   constructor(zk: ZooKeeper, path: string, options: LiveConfigurationOptions<T>) {
     checkRecipe('LiveConfiguration', zk, path)
     const name = `LiveConfiguration ${path}`
+    if (options === undefined) throw new RangeError(`${name}: expected the options { initial }`)
     checkOptions(name, options, { initial: true, parse: true, onChange: true, onBad: true })
     this.#zk = zk
     this.#path = path
@@ -75,8 +76,11 @@ export class LiveConfiguration<T> {
    * If `parse` throws, this method rejects with that error and writes nothing.
    */
   async set(value: T, options: CallOptions = {}): Promise<void> {
-    const data = Buffer.from(`${JSON.stringify(value, undefined, 2)}\n`)
-    this.#parse(JSON.parse(String(data)))
+    const json = JSON.stringify(value, undefined, 2)
+    if (json === undefined)
+      throw new RangeError(`set ${this.#path}: JSON cannot hold a value of type ${typeof value}`)
+    const data = Buffer.from(`${json}\n`)
+    this.#decode(data)
     const [zk, path] = [this.#zk, this.#path]
     const subject = { operation: 'set', path, view: this.#cache }
     await writeAndSee(zk, subject, options, signal => overwrite(zk, { path, data, signal }))
@@ -92,6 +96,16 @@ export class LiveConfiguration<T> {
     this.#listeners.clear()
   }
 
+  #decode(data: Data): T {
+    // Some editors begin a file with a byte order mark.
+    const value = this.#parse(JSON.parse(String(data ?? '').replace(/^\uFEFF/, '')))
+    const what = `the option parse of LiveConfiguration ${this.#path}`
+    if (value instanceof Promise) value.catch((error: unknown) => this.#errors.report(what, error))
+    if (value === undefined || value instanceof Promise)
+      report(this.#zk, what, 'it must return the valid value, and must not be async')
+    return value
+  }
+
   /**
    * Updates the configuration from the znode's data. If the znode does not exist (`data` is
    * undefined), the configuration reverts to the `initial` value.
@@ -99,7 +113,7 @@ export class LiveConfiguration<T> {
   #read(data: Data | undefined): void {
     try {
       const isAbsent = data === undefined
-      this.#value = isAbsent ? this.#initial : this.#parse(JSON.parse(String(data ?? '')))
+      this.#value = isAbsent ? this.#initial : this.#decode(data)
     } catch (error) {
       report(this.#zk, `keeping the last valid configuration: reading ${this.#path}`, error)
       return this.#onBad.tell(error)

@@ -4,6 +4,7 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { runAndRelease } from './lease.ts'
 import type { Lease } from './lease.ts'
 import { withLockOptions } from './call-options.ts'
+import { checkListener } from './report.ts'
 import { leaseInScope, runInScope } from './scope.ts'
 import { acquireInQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
@@ -69,6 +70,7 @@ export class QueueLock implements InterProcessLock {
    * share its lock, so they do not exclude each other if they run in parallel.
    */
   async run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    checkListener(work, 'the first argument of run')
     return runAndRelease(await this.acquire(options), lease => runInScope(this, lease, work))
   }
 

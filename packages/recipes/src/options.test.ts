@@ -158,6 +158,56 @@ test('addAuth says whether the session may still get its credentials', () =>
     await zk.close()
   }))
 
+test('credentials may be text, and invalid ones are not kept', () =>
+  inWorld(async ({ runtime }) => {
+    const options = { runtime, connectString: 'zk' }
+    expect(() => new ZooKeeper({ ...options, auth: [{ scheme: 'digest' }] })).toThrow('credentials')
+    const zk = new ZooKeeper({ ...options, auth: [{ scheme: 'digest', auth: 'a:secret' }] })
+    await expect(zk.addAuth('b:secret')).rejects.toMatchObject({ codeName: 'badArguments' })
+    await zk.addAuth('digest', 'c:secret')
+    const users = (await zk.whoAmI()).filter(({ authScheme }) => authScheme === 'digest')
+    expect(users.map(({ user }) => user).toSorted()).toEqual(['a', 'c'])
+    await zk.close()
+  }))
+
+test('a call that can never work says what is wrong', () =>
+  inWorld(async zk => {
+    const discovery = new recipes.ServiceDiscovery(zk, '/d')
+    const closed = new LeaderLatch(zk, '/l', { id: 5 }).start()
+    await closed.close()
+    const mistakes = [
+      [() => zk.onState('expired', () => {}), 'the listener is the text "expired"'],
+      [() => zk.addWatch('/a', () => {}), "a mode such as 'persistent', and a function"],
+      [() => discovery.register({ port: 1 }), 'the name of a service is undefined'],
+      [() => discovery.find({ name: 'web' }), 'the name of a service is an object'],
+      [() => new recipes.InterProcessMultiLock(zk, ['/a', '/a']), '/a is named twice'],
+      [() => new InterProcessMutex(zk, '/a').run(), 'the first argument of run is of type undef'],
+      [() => new LeaderSelector(zk, '/a', {}), 'LeaderSelector /a: the third argument is of'],
+      [() => new LiveConfiguration(zk, '/a'), 'expected the options { initial }'],
+      [() => new LiveConfiguration(zk, '/a', { initial: 1 }).set(), 'JSON cannot hold'],
+      [() => closed.start(), 'LeaderLatch /l was closed'],
+    ]
+    for (const [call, text] of mistakes) await expect(async () => call()).rejects.toThrow(text)
+  }))
+
+test('a wrong argument of unregister and a wrong parse function are logged', () =>
+  inWorld(async (zk, _, logged) => {
+    await new recipes.ServiceDiscovery(zk, '/d').unregister('an ID')
+    expect(logged()).toEqual([expect.stringContaining('expected { name, id }')])
+    for (const parse of [() => {}, () => Promise.reject(new Error('invalid'))]) {
+      await new LiveConfiguration(zk, '/c', { initial: 1, parse }).set(2)
+      expect(logged()).toContainEqual(expect.stringContaining('must return the valid value'))
+    }
+  }))
+
+test('a configuration may begin with a byte order mark', () =>
+  inWorld(async zk => {
+    await zk.create('/c', '\uFEFF2')
+    const live = new LiveConfiguration(zk, '/c', { initial: 1 })
+    await live.start()
+    expect(live.value).toBe(2)
+  }))
+
 test('a recursive deletion that times out halfway says that it may have happened', () =>
   inWorld(async zk => {
     await zk.create('/a/b/c', null, { parents: true })

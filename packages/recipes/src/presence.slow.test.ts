@@ -126,7 +126,7 @@ test('GroupMember and LeaderLatch report invalid data, IDs and paths instead of 
   const world = new World()
   world.run('a', async zk => {
     const member = new GroupMember(zk, '/group', 'a', { data: 7 })
-    await expect(member.start()).rejects.toThrow("Buffer.from('text')")
+    await expect(member.start()).rejects.toThrow('give bytes, null, or text')
     expect(() => new GroupMember(zk, '/group', 'host/1')).toThrow('must not contain a slash')
     const latch = new LeaderLatch(zk, 'no/path').start()
     await expect(latch.untilLeader()).rejects.toThrow('does not begin with /')

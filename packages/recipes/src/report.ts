@@ -77,9 +77,9 @@ export function checkRecipe(recipe: string, zk: ZooKeeper, path: string): void {
  * Throws `RangeError` if `run` is not a function. This catches a caller that passes an options
  * object where a listener is expected.
  */
-export function checkListener(run: unknown): void {
+export function checkListener(run: unknown, name = 'a listener'): void {
   if (typeof run === 'function') return
-  throw new RangeError(`a listener is of type ${typeof run}; expected a function`)
+  throw new RangeError(`${name} is of type ${typeof run}; expected a function`)
 }
 
 /**

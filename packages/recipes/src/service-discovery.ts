@@ -5,6 +5,7 @@
  * An instance is listed while its program runs, and is registered again after any outage. A listed
  * instance may not respond, because a dead instance stays listed until its session expires.
  */
+import { describeValue } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { childrenOf } from './keep-trying.ts'
@@ -40,7 +41,7 @@ export class ServiceDiscovery<T = unknown> {
     const zk = this.#zk
     const { name, id = uuid(zk) } = instance
     const { data, mode } = encodeInstance({ ...instance, id }, zk.runtime.clock.wallTime())
-    const path = join(join(this.#path, name), id)
+    const path = join(this.#pathOf(name), id)
     const subject = { operation: 'register', path, view: { catchUp: () => this.#catchUp(path) } }
     const known = this.#own.get(path)
     if (known !== undefined && !known.node.isClosed) {
@@ -64,8 +65,17 @@ export class ServiceDiscovery<T = unknown> {
   }
 
   async unregister({ name, id }: { readonly name: string; readonly id: string }): Promise<void> {
+    if (name === undefined || id === undefined) {
+      const problem = 'expected { name, id }, with the ID that register has returned'
+      report(this.#zk, `unregistering from ${this.#path}`, new RangeError(problem))
+    }
     const known = this.#own.get(join(join(this.#path, name), id))
     if (known !== undefined) await this.#remove(known.node)
+  }
+
+  #pathOf(name: string): string {
+    if (name !== undefined && typeof name !== 'object') return join(this.#path, name)
+    throw new RangeError(`the name of a service is ${describeValue(name)}; expected a text`)
   }
 
   async #remove(node: PersistentNode): Promise<void> {
@@ -101,7 +111,7 @@ export class ServiceDiscovery<T = unknown> {
     onChange?: Listener<[readonly FoundInstance<T>[]]>,
     options?: CallOptions,
   ): Promise<ServiceCache<T>> {
-    const path = join(this.#path, name)
+    const path = this.#pathOf(name)
     const tree = new TreeCache(this.#zk, path, { depthMax: 1 })
     const onClose = (): void => void this.#views.delete(tree)
     const cache = new ServiceCache<T>(

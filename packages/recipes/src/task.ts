@@ -47,7 +47,8 @@ export class Task {
 
   /** Runs `work` in the background. Call this method only once. */
   start(work: Work): void {
-    if (this.hasStarted) throw new Error(`${this.name} was already started`)
+    const state = this.isClosed ? 'closed; create a new one' : 'already started'
+    if (this.hasStarted) throw new Error(`${this.name} was ${state}`)
     this.#work = work
     this.#running = this.#run(work, false)
   }
