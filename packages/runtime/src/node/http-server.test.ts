@@ -60,10 +60,10 @@ test('a file arrives intact although the buffers for its pieces are used again',
 
 test('without a request timeout, a handler may take longer than the idle timeout', async () => {
   const answer = async () => {
-    await sleep(300)
+    await sleep(900)
     return { status: 200, headers: {}, body: new TextEncoder().encode('done') }
   }
-  const start = nodeHttp(silentLogger, undefined, { idleTimeoutMs: 50, requestTimeoutMs: 0 })
+  const start = nodeHttp(silentLogger, undefined, { idleTimeoutMs: 400, requestTimeoutMs: 0 })
   const server = await start({ host: '127.0.0.1', port: 0 }, answer)
   const response = await fetch(`http://127.0.0.1:${server.address.port}/`)
   expect(await response.text()).toBe('done')
