@@ -91,12 +91,19 @@ export async function keepHabits(
   { part, unit, profile }: { readonly part: Part; readonly unit: string; readonly profile: string },
   { hadoopHome, conf, user, process }: Daemon,
 ): Promise<Habits> {
-  const byHand = (scripts: string): string =>
-    `${scripts} cannot act on ${unit}. From now on, start and stop it with systemctl.`
-  if (part === 'server') return { files: [], warning: byHand('zkServer.sh') }
+  if (part === 'server') {
+    return {
+      files: [],
+      warning: `From now on, start and stop ${unit} with systemctl, not with zkServer.sh.`,
+    }
+  }
   const libexec = process.env['HADOOP_LIBEXEC_DIR'] ?? `${hadoopHome}/libexec`
   if (!(await host.stat(`${libexec}/hadoop-functions.sh`))) {
-    return { files: [], warning: byHand('The scripts of this Hadoop') }
+    return {
+      files: [],
+      warning:
+        'The scripts of this Hadoop cannot act on units. From now on, start and stop these daemons with systemctl.',
+    }
   }
   const files = [
     { path: `${conf}/shellprofile.d/baton-units.sh`, text: profile, mode: 0o644 },

@@ -49,7 +49,7 @@ export function planAdoption(survey: Survey, request: Request): Plan {
     refusals: distinct.filter(reason => !isAccepted(reason)),
     warnings: [
       ...distinct.filter(isAccepted).map(({ text }) => text),
-      ...all.filter(entry => typeof entry === 'string'),
+      ...new Set(all.filter(entry => typeof entry === 'string')),
     ],
     lockServers: survey.lock !== undefined && 'znodes' in survey.lock ? survey.servers : [],
   }

@@ -11,7 +11,7 @@ import { SetupError } from '../setup-error.ts'
 import { batonUnitFiles, DROP_IN, holdBack, keepHabits } from './added-files.ts'
 import type { Cluster, Failed, Identity, Lock, Trial, View } from './cluster.ts'
 import { identityOf, withWildcards } from './identity.ts'
-import { PARTS, type Part, type Risk } from './parts.ts'
+import type { Part, Risk } from './parts.ts'
 import { readRecords, type Adoption, type Adoptions } from './records.ts'
 
 export interface Request {
@@ -84,12 +84,16 @@ export async function surveyHost(around: Surroundings, request: Request): Promis
     )
   }
   const [all, records] = await Promise.all([findDaemons(host), readRecords(host)])
-  const parts = {} as Record<Part, PartFacts>
-  for (const part of PARTS) {
+  const ask = async (part: Part, nameNode?: PartFacts): Promise<PartFacts> => {
     const facts = { part, daemons: all.filter(({ kind }) => kind === part), record: records[part] }
-    const isWanted = request.parts.includes(part)
-    parts[part] = isWanted ? await surveyPart(around, request, facts, parts.namenode) : facts
+    return request.parts.includes(part) ? surveyPart(around, request, facts, nameNode) : facts
   }
+  const [journalnode, server, namenode] = await Promise.all([
+    ask('journalnode'),
+    ask('server'),
+    ask('namenode'),
+  ])
+  const parts = { journalnode, server, namenode, zkfc: await ask('zkfc', namenode) }
   const views = Object.values(parts).flatMap(({ view }) => (view && 'groups' in view ? view : []))
   // This host's ZooKeeper may belong to another ensemble than the one that HDFS uses.
   const ofHdfs = views.filter(({ groups }) => groups.some(({ nameNodes }) => nameNodes.length > 0))

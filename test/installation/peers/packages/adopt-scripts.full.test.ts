@@ -30,9 +30,9 @@ async function thereAndBack(pair: JavaPair, between: () => Promise<void>): Promi
 }
 
 test.runIf(canRun && !isHadoop2)(
-  'after the adoption of a tarball, stop-dfs.sh and start-dfs.sh act on the units, and a reboot starts them',
+  'after the adoption of a tarball with Kerberos, stop-dfs.sh and start-dfs.sh act on the units, and a reboot starts them',
   async () => {
-    const pair = await JavaPair.start(deb, 'scripts')
+    const pair = await JavaPair.start(deb, 'scripts', true)
     const [first, , third] = pair.hosts
     await thereAndBack(pair, async () => {
       const adopted = await pair.daemons()
@@ -55,15 +55,6 @@ test.runIf(canRun && !isHadoop2)(
       expect(await pair.daemons()).toEqual(adopted)
     })
     await pair.as(first, 'hdfs --daemon stop journalnode; ! pgrep -f "[D]proc_journalnode"')
-  },
-  LIMIT_MS,
-)
-
-test.runIf(canRun && !isHadoop2)(
-  'with Kerberos, the adoption and the way back need no ticket of the operator',
-  async () => {
-    const pair = await JavaPair.start(deb, 'scripts', true)
-    await thereAndBack(pair, () => expectRestart(pair, pair.hosts[0]))
   },
   LIMIT_MS,
 )

@@ -94,25 +94,23 @@ export class JavaPair {
 
   /** Runs a command in a login of the daemons' account. */
   as(host: SystemdHost, script: string): Promise<string> {
-    const ticket = this.#hasKerberos
-      ? `kinit -k -t ${KEYTAB} dn/${NAMES[this.hosts.indexOf(host)]}\n`
-      : ''
+    const principal =
+      host === this.hosts[0] ? `nn/${FIRST}` : `dn/${NAMES[this.hosts.indexOf(host)]}`
+    const ticket = this.#hasKerberos ? `kinit -k -t ${KEYTAB} ${principal}\n` : ''
     return host.mustRun(`cd /; su - ${this.user} -c "$(cat)"`, `set -e\n${ticket}${script}`)
   }
 
   /** Waits until the output of `baton status` matches, and returns it. */
   untilStatus(pattern: RegExp): Promise<string> {
-    const ticket = this.#hasKerberos ? `kinit -k -t ${KEYTAB} nn/${FIRST}; ` : ''
     return vi.waitFor(async () => {
-      const status = await this.as(this.hosts[0], `${ticket}baton status || true`)
+      const status = await this.as(this.hosts[0], 'baton status || true')
       expect(status).toMatch(pattern)
       return status
     }, PATIENTLY)
   }
 
   switchover(): Promise<string> {
-    const ticket = this.#hasKerberos ? `kinit -k -t ${KEYTAB} nn/${FIRST}; ` : ''
-    return this.as(this.hosts[0], `${ticket}baton switchover`)
+    return this.as(this.hosts[0], 'baton switchover')
   }
 
   /** Returns lines such as "zkfc java hadoop-hdfs-zkfc.service", for all hosts. */
@@ -193,7 +191,7 @@ export class JavaPair {
     const krb5 = `[libdefaults]\ndefault_realm = ${REALM}\n[realms]\n${REALM} = {\nkdc = ${FIRST}\n}\n`
     for (const host of this.hosts) await host.write('/etc/krb5.conf', krb5)
     await this.hosts[0].mustRun(
-      ': >/etc/krb5kdc/kdc.conf; kdb5_util create -s -P of-a-test; systemctl restart krb5-kdc',
+      ': >/etc/krb5kdc/kdc.conf; kdb5_util create -s -P of-a-test; systemctl enable krb5-kdc; systemctl restart krb5-kdc',
     )
     for (const host of NAMES.slice(0, 3)) {
       for (const name of ['HTTP', 'dn', 'jn', ...(host === THIRD ? [] : ['nn'])]) {
@@ -264,6 +262,8 @@ export class JavaPair {
 /** Types one command per host and one switchover. `active` is the index of the active NameNode's host. */
 export async function eachHost(pair: JavaPair, active: 0 | 1, options = ''): Promise<void> {
   const adopt = async (host: SystemdHost): Promise<void> => {
+    // The command must not need the ticket that an operator may have left.
+    if (host !== pair.hosts[2]) await host.mustRun('rm -f /tmp/krb5cc_*')
     const printed = await host.mustRun(`baton adopt all --yes ${options} 2>&1`)
     process.stderr.write(`${printed}\n`)
   }
