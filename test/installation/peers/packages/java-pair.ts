@@ -276,6 +276,7 @@ export async function eachHost(pair: JavaPair, active: 0 | 1, options = ''): Pro
 /** Waits until a failover is possible, and returns the index of the active NameNode's host. */
 export async function activeOf(pair: JavaPair): Promise<0 | 1> {
   const status = await pair.untilStatus(/^mycluster: nn\d is active\. nn\d can take over/)
+  process.stderr.write(`${status}\n`)
   return status.startsWith('mycluster: nn1') ? 0 : 1
 }
 
