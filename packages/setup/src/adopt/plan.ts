@@ -107,7 +107,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
   const old = `process ${process.pid} of ${user}, with ${conf}`
   const text =
     part === 'namenode'
-      ? `Restart the standby NameNode (${old}) in ${adoption.unit}, which restarts it after a kill.`
+      ? `Restart the standby NameNode (${old}) in ${adoption.unit}, which restarts it after a kill. Meanwhile, it cannot take over.`
       : `Stop the ${noun} (${old}), and start Baton's in ${adoption.unit}.`
   const entries: (Entry | false | undefined)[] = [
     { adoption, stops: daemon, text },

@@ -12,7 +12,7 @@ test.runIf(canBoot)(
   'a pair in native units goes to Baton while a client writes, survives a reboot, and goes back',
   async () => {
     const pair = await JavaPair.start(await buildDeb(made.path), 'units')
-    const [first, , third] = pair.hosts
+    const [first, second, third] = pair.hosts
     const [daemons, files] = await Promise.all([pair.daemons(), pair.files()])
 
     const refused = await first.run('baton adopt all --yes')
@@ -20,7 +20,17 @@ test.runIf(canBoot)(
       1,
       expect.stringContaining('is the active NameNode'),
     ])
-    const longestMs = await pair.whileWriting('/there', () => eachHost(pair, 0))
+    const longestMs = await pair.whileWriting('/there', async () => {
+      // After a kill between the stop and the start, Baton's daemon runs, and the lock still holds.
+      await third.mustRun(`baton adopt all --yes >/tmp/adopt.out 2>&1 &
+        while systemctl -q is-active hadoop-hdfs-journalnode && kill -0 $!; do sleep 0.02; done; kill -9 $!`)
+      expect((await second.run('baton adopt server --dry-run')).stdout).toContain(
+        'host3 is running baton adopt now',
+      )
+      await vi.waitFor(() => third.mustRun('systemctl is-active baton-journalnode'), PATIENTLY)
+      await third.mustRun('baton adopt all --yes')
+      await eachHost(pair, 0)
+    })
     expect(
       (await pair.daemons()).filter(line => !/namenode|baton-\w+\.service/.test(line)),
     ).toEqual([])
