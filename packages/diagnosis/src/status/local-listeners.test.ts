@@ -1,5 +1,8 @@
-import { expect, test } from 'vitest'
-import { parseListeners } from './local-listeners.ts'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { NodeDisk } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { parseListeners, readListeners } from './local-listeners.ts'
 
 const line = (local, state = '0A') => `   0: ${local} 00000000:0000 ${state} 00000000:00000000\n`
 
@@ -21,4 +24,12 @@ test('the listeners of IPv4 and IPv6 are decoded, and connections are left out',
 
 test('a list of listeners that was cut off proves nothing', () => {
   expect(parseListeners(line('00000000:0016').repeat(5_000))).toBeUndefined()
+})
+
+test("a socket that listens on this host is found in the kernel's table", async () => {
+  const server = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const { port } = server.address()
+  expect(await readListeners(new NodeDisk({}))).toContainEqual({ ip: '127.0.0.1', port })
 })

@@ -18,8 +18,9 @@ export async function readListeners(disk: Disk): Promise<readonly Listener[] | u
 
 async function readTable(disk: Disk, name: string): Promise<string | undefined> {
   try {
+    // Without a buffer, a long read stops at the size of the file, which is 0 for those in /proc.
     const bytes = await withFile(disk, `/proc/net/${name}`, 'read', file =>
-      file.read(0, TABLE_BYTES_MAX),
+      file.read(0, TABLE_BYTES_MAX, new Uint8Array(TABLE_BYTES_MAX)),
     )
     return new TextDecoder().decode(bytes)
   } catch (error) {
