@@ -120,6 +120,25 @@ test.each([
     /nn2 can take over.*$/,
   ],
   [
+    'only the controller listens on loopback, which no automatic failover needs',
+    {
+      hosts: hostsWith('127.0.1.1'),
+      listeners: [
+        { ip: '*', port: 8020 },
+        { ip: '127.0.1.1', port: 8019 },
+      ],
+    },
+    /nn2 can take over.*\nloopback: map h2 .*one at a time$/,
+  ],
+  [
+    'all hosts but one of an unknown name are this machine',
+    {
+      hosts: hostsWith('127.0.0.1').with(0, { names: ['h1'], ips: [], isLocal: false }),
+      listeners: [{ ip: '127.0.0.1', port: 8020 }],
+    },
+    /^(?![^]*loopback)/,
+  ],
+  [
     'the id of the other NameNode keeps the daemons from starting',
     { ownId: 'nn1', ...standby({ ...STOPPED, ...controller(2, REFUSED) }) },
     /nn2 is down\nid-of-other-host: set dfs.ha.namenode.id to nn2.*$/,

@@ -84,8 +84,11 @@ export function findCopiedId(places: Places) {
 
 /** Finds the names that resolve to loopback here, although a NameNode runs on another host. */
 export function findLoopbackNames(places: Places) {
-  if (places.nameNodes.every(({ host }) => isHere(places, host))) return []
-  return (places.hosts ?? []).flatMap(({ names, ips = [] }) => {
+  const { nameNodes, hosts = [] } = places
+  // A name that does not resolve may be a misspelling in a cluster on one machine.
+  const elsewhere = hosts.flatMap(one => (!one.isLocal && one.ips?.length ? one.names : []))
+  if (!nameNodes.some(({ host }) => elsewhere.includes(host))) return []
+  return hosts.flatMap(({ names, ips = [] }) => {
     const [name = '', ip] = [names[0], preferredIp(ips)]
     if (ip === undefined || !isLoopbackOrAny(ip)) return []
     const remedy = isLoopbackOrAny(name)
@@ -98,7 +101,7 @@ export function findLoopbackNames(places: Places) {
 interface Hidden {
   readonly what: string
   readonly address: string
-  /** Set for a NameNode and for its controller. */
+  /** Set only for a NameNode. An automatic failover needs no connection to a controller. */
   readonly node?: NameNodeFacts
 }
 
@@ -118,7 +121,7 @@ export function listHiddenDaemons(facts: NameserviceFacts): readonly Hidden[] {
       .flatMap(node => [
         { what: node.id, address: node.address, node },
         ...(node.controller
-          ? [{ what: `the ${controllerName(node.id)}`, address: node.controller.address, node }]
+          ? [{ what: `the ${controllerName(node.id)}`, address: node.controller.address }]
           : []),
       ])
       .filter(isHidden),
