@@ -19,6 +19,8 @@ export async function readHadoopKeyFault(
     const why = `${SSH_KEYS.keyFiles.key} names no key, and Hadoop's sshfence has neither a default key nor an agent`
     return { kind: 'unusable', path: '', why }
   }
+  // A variable such as ${user.home} may name another file for the controller than for this user.
+  if (conf.getRaw(SSH_KEYS.keyFiles.key)?.includes('${')) return undefined
   const read = async (path: string) => {
     try {
       const bytes = await readFile(disk, path, KEY_BYTES_MAX)

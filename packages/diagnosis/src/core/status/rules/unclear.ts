@@ -102,7 +102,7 @@ export const NOTICE_RULES: readonly Rule[] = [
       view.active.flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
         if (hadoop && valueOf(failures)?.length === 0 && methods.some(needsHost)) {
           const why =
-            "Hadoop's controller has its own ssh client, which no rehearsal can try. Only its key files were checked"
+            "Hadoop's controller has its own ssh client, which no rehearsal can try. At most the format of its keys was checked"
           const remedy = `on the host of ${id}, check that fuser is installed, and that authorized_keys has the key. Only a real failover proves more`
           return [{ ...aboutFencing(id), why, remedy }]
         }
