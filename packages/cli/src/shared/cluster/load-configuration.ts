@@ -97,7 +97,7 @@ export async function missingConfigurationHint(io: CliIo, options: Named): Promi
   const given = options.overrides.some(([key]) => SUFFICIENT_KEYS.has(key))
   if (directory !== undefined || files !== undefined || given) return ''
   const { account, directory: used, isTrusted = true } = (await findRunningConfiguration(io)) ?? {}
-  const other = `A process of the user ${account} seems to be a NameNode with the files in ${used}. Give that directory if you trust this user`
+  const other = `A process of the user ${account} seems to be a NameNode with the files in ${used}. Give that directory only if it is that of your NameNode, because the files name programs that Baton runs`
   return NOTHING_READ + (isTrusted ? '' : `${visibleText(other)}\n`)
 }
 

@@ -1,4 +1,4 @@
-import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -43,4 +43,11 @@ test("the files of another user's process are not trusted", async () => {
   const isRoot = process.getuid() === 0
   if (isRoot) chownSync(join(proc, '1'), 4_711, 4_711)
   expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: !isRoot })
+})
+
+test('the files are not trusted if the process runs a set-user-ID program', async () => {
+  const proc = writeProcesses('set-uid', [{ exe: '' }])
+  expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: true })
+  chmodSync(join(proc, '1/exe'), 0o4600)
+  expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: false })
 })

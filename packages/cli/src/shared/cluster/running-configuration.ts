@@ -11,6 +11,7 @@ import { hasSettings } from './installed-configuration.ts'
  * start a process that looks like a NameNode, so only that of these accounts or of the caller counts.
  */
 const TRUSTED_ACCOUNTS = ['root', 'hdfs', 'hadoop']
+const SET_UID = 0o4000
 
 export interface RunningConfiguration {
   readonly directory: string
@@ -51,10 +52,20 @@ async function examine(
     const { exec } = await io.runtime()
     const options = { env: { PATH: '/usr/bin:/bin' }, timeoutMs: 2_000 }
     const account = (await exec.run(['id', '-nu', `${uid}`], options)).stdout.trim()
-    const isTrusted = uid === process.getuid?.() || TRUSTED_ACCOUNTS.includes(account)
+    const isKnown = uid === process.getuid?.() || TRUSTED_ACCOUNTS.includes(account)
+    const isTrusted = isKnown && !(await mayBeSetUid(`${proc}/${pid}`, uid))
     return [{ directory, account, isTrusted }]
   }
   return []
+}
+
+/**
+ * A program such as `su` runs as root, with the arguments of whoever has started it. Only root can
+ * see which program a process of root runs.
+ */
+async function mayBeSetUid(directory: string, uid: number): Promise<boolean> {
+  const program = await stat(`${directory}/exe`).catch(notReadable)
+  return program === undefined ? uid === 0 : (program.mode & SET_UID) !== 0
 }
 
 /** The paths and addresses of a process in a container mean something else here. */
