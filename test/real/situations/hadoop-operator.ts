@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { run, until, type Child, type Teardown } from '../../support/child.ts'
 import { otherThan, type HadoopCluster, type NameNodeId } from '../../support/hadoop-cluster.ts'
@@ -71,8 +71,8 @@ export async function stopHdfs(cluster: HadoopCluster, dataNodes: DataNodes): Pr
 /** Carries out the numbered steps of "Lost journals" in the runbook. */
 export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNodes): Promise<void> {
   const current = (id: NameNodeId): string => join(cluster.directory, 'data', id, 'current')
-  const clusterId = (folder: string) =>
-    /^clusterID=.*/m.exec(readFileSync(join(folder, 'VERSION'), 'utf8'))?.[0]
+  const blockPoolId = (id: NameNodeId): string =>
+    /^blockpoolID=(.*)/m.exec(readFileSync(join(current(id), 'VERSION'), 'utf8'))?.[1] ?? ''
   const files = (id: NameNodeId, pattern: RegExp): string[] =>
     readdirSync(current(id)).filter(name => pattern.test(name))
   const changedAtMs = (id: NameNodeId): number =>
@@ -98,14 +98,21 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
         recursive: true,
       }),
     'the most recently changed `edits_*` file': () => {
-      const wanted = clusterId(join(dataNodes.directories[0] ?? '', 'current'))
-      usable = IDS.filter(id => clusterId(current(id)) === wanted)
+      const stored = readdirSync(join(dataNodes.directories[0] ?? '', 'current'), {
+        recursive: true,
+      })
+      const blocks = stored.map(String).filter(path => path.includes('/blk_'))
+      usable = IDS.filter(id => blocks.some(path => path.startsWith(`${blockPoolId(id)}/`)))
       usable.sort((a, b) => changedAtMs(b) - changedAtMs(a))
     },
     'cp -n OTHER/current/edits_* OTHER/current/fsimage_* CHOSEN/current/': () => {
       for (const id of usable.slice(1))
         for (const name of files(id, /^(?:edits|fsimage)_/))
           cpSync(join(current(id), name), join(current(chosen()), name), { force: false })
+      for (const name of files(chosen(), /^edits_inprogress_\d+$/)) {
+        const finalized = new RegExp(`^${name.replace('inprogress_', '')}-`)
+        if (files(chosen(), finalized).length > 0) rmSync(join(current(chosen()), name))
+      }
     },
     '-initializeSharedEdits': step => follow(cluster, step, chosen()),
     'Start the chosen NameNode and its controller': async () => {
