@@ -116,12 +116,12 @@ function foreignNameNode(view: View, { node, owner }: ForeignNameNode): Found {
     : scriptTo(view, 'stop', 'namenode')
   const replace = podOf(view, host)
     ? `back up the volume of ${id}, and give its pod an empty one`
-    : `on ${host}: ${namespace?.file ? '' : `${stop}, `}move the contents of dfs.namenode.name.dir to a safe place, run hdfs namenode -bootstrapStandby -nonInteractive, then ${startCommandFor(view, node)}`
+    : `on ${host}: ${namespace?.file ? '' : `${stop}, `}move the contents of dfs.namenode.name.dir and dfs.namenode.edits.dir to a safe place, run hdfs namenode -bootstrapStandby -nonInteractive, then ${startCommandFor(view, node)}`
   const once = view.active.includes(owner) ? '' : `once ${owner.id} is active, `
   return {
     about: id,
     why: `it has another namespace than ${owner.id}, as after a format of both. It has ${ids[0]}, and ${owner.id} has ${ids[1]}`,
-    remedy: `check the address of ${id} in the files of this host. If it is right, then ${once}see with hdfs dfs -ls / whether ${owner.id} has your files. If so, ${replace}, and restart the DataNodes. If your files are those of ${id}, follow ${LOST_JOURNALS}`,
+    remedy: `check the RPC and web addresses of ${id} in the files of this host. If they are right, then ${once}see with hdfs dfs -ls / whether ${owner.id} has your files. If so, ${replace}. Then restart the DataNodes, one at a time. If your files are those of ${id}, follow ${LOST_JOURNALS}`,
     never: NEVER_FORMAT,
     gist: `${id} has another namespace`,
   }

@@ -6,7 +6,7 @@ import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
 import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
 import { isJournalUnsure, type View } from '../view.ts'
-import { adviseNewJournal, adviseRecovery, adviseStarts } from './members.ts'
+import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import type { Found, Rule } from './rule.ts'
 
 const ABOUT = 'JournalNodes'
@@ -149,7 +149,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
 
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)
-    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, copy the directory of the journal from a working JournalNode, then ${commandToRestart(view, 'journalnode', host)}`
+    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then ${commandToRestart(view, 'journalnode', host)}`
     : 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
 }
 

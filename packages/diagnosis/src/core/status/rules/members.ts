@@ -7,11 +7,15 @@ import { lacksMajority, refusesNewWriter } from '../journal-faults.ts'
 import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 
+/** Hadoop's JournalNode cannot fill an empty journal. A copy that lags could outvote an acknowledged edit. */
+export const COPY_JOURNAL =
+  'run hdfs dfsadmin -rollEdits, and copy the directory of the journal, with its owner, from a JournalNode that baton status shows with the newest txid'
+
 /** Says how a JournalNode gets a new journal in place of one that cannot be used. */
 export function adviseNewJournal(view: View, host: string): string {
   const move = 'move the directory of the journal out of dfs.journalnode.edits.dir'
   return runsJava(view, 'journalnode', host)
-    ? `stop the JournalNode, ${move}, and copy that directory from a working JournalNode`
+    ? `stop the JournalNode, ${move}, ${COPY_JOURNAL}`
     : `${move}, and Baton's JournalNode copies everything from the others`
 }
 

@@ -59,17 +59,20 @@ function adviseOnNewerBlocks(node: NameNodeFacts): Advice {
   }
 }
 
-/** A health check fails while the disks have less room than `dfs.namenode.resource.du.reserved`. */
+/**
+ * A health check fails while the disks have less room than `dfs.namenode.resource.du.reserved`. The
+ * message about the disk hides whether the NameNode still waits for blocks after its start.
+ */
 function adviseOnFullDisk(node: NameNodeFacts): Advice {
   if (valueOf(node.health) === '') {
     const remedy = `a disk of ${node.id} was full, and has room again. Hadoop does not always end that safe mode by itself: ${leave(node)}`
-    return { remedy }
+    return { remedy, never: NEVER_WITH_OLD_IMAGE }
   }
   return {
     remedy:
       `on ${node.host}: free some space on the disks of dfs.namenode.name.dir and dfs.namenode.edits.dir, until each has more than` +
       ` dfs.namenode.resource.du.reserved. Hadoop does not always end that safe mode by itself, so then run ${leave(node)}`,
-    never: 'delete fsimage or edits files for that: the NameNode needs them to start',
+    never: `delete fsimage or edits files for that: the NameNode needs them to start. Never ${NEVER_WITH_OLD_IMAGE}`,
   }
 }
 
