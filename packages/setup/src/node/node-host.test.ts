@@ -1,4 +1,6 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNodeHost } from './node-host.ts'
@@ -31,4 +33,16 @@ test('a file is written with its mode, and a directory is removed only if it is 
 test('the list of processes has this one', async () => {
   const own = (await host.processes()).find(({ pid }) => pid === process.pid)
   expect(own).toMatchObject({ parentPid: process.ppid, uid: process.getuid(), cwd: process.cwd() })
+})
+
+test('a setuid program is listed with its real name, whatever its caller has named it', async () => {
+  const folder = mkdtempSync(`${tmpdir()}/host-`)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const program = `${folder}/shell`
+  copyFileSync('/bin/sh', program)
+  chmodSync(program, 0o4700)
+  const child = spawn(program, ['-c', 'echo; read -r _'], { argv0: 'java' })
+  onTestFinished(() => void child.stdin.end())
+  await once(child.stdout, 'data')
+  expect((await host.processes()).find(({ pid }) => pid === child.pid).args[0]).toBe(program)
 })

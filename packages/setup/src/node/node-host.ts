@@ -1,6 +1,6 @@
 /** The host that this program runs on. */
 import { randomUUID } from 'node:crypto'
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import {
   mkdir,
   open,
@@ -13,7 +13,7 @@ import {
   unlink,
 } from 'node:fs/promises'
 import { hostname, uptime } from 'node:os'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { shellWord } from '@baton/runtime'
 import { execa } from 'execa'
@@ -24,6 +24,7 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const RUN_WITHIN_MS = 300_000
 /** The unit of the times in /proc, which is the same on all processors that Baton supports. */
 const TICK_MS = 10
+const SETUID_OR_SETGID = 0o6000
 
 export function createNodeHost(): Host {
   return {
@@ -70,6 +71,8 @@ function listProcesses(): readonly HostProcess[] {
     const namespace = read('ns/pid', readlinkSync)
     const isInContainer = namespace === '' ? /^NSpid:\t\d+\t/m.test(status) : namespace !== ownRoot
     if (cmdline === '' || status === '' || isInContainer) return []
+    const [name = '', ...args] = cmdline.replace(/\0$/, '').split('\0')
+    const program = read('exe', path => realName(path, name))
     const variables = read('environ').matchAll(/([^=\0]+)=([^\0]*)/g)
     const groups = read('cgroup')
     const [, cgroup = ''] =
@@ -82,13 +85,20 @@ function listProcesses(): readonly HostProcess[] {
       parentPid: id('PPid'),
       uid: id('Uid'),
       gid: id('Gid'),
-      args: cmdline.replace(/\0$/, '').split('\0'),
+      args: [program || name, ...args],
       env: Object.fromEntries([...variables].map(match => match.slice(1))),
       cwd: read('cwd', readlinkSync),
       cgroup,
       startedAtMs: bootedAtMs + Number(startTicks) * TICK_MS,
     }
   })
+}
+
+/** Any user can start a setuid program with the name `java` and any variables, and root then owns it. */
+function realName(link: string, name: string): string {
+  const program = readlinkSync(link)
+  const isRenamed = basename(program) !== basename(name)
+  return isRenamed && statSync(link).mode & SETUID_OR_SETGID ? program : name
 }
 
 async function write({ path, text, mode, owner }: WrittenFile): Promise<void> {
