@@ -17,6 +17,13 @@ test.each([
   ['in the unit of an init script', true, 'systemd', UNIT, 'MainPID=0\nRestart=no'],
   ['in a unit without Restart=', true, 'systemd', UNIT, 'MainPID=70\nRestart=no'],
   ['in a unit with Restart=', false, 'systemd', UNIT, 'MainPID=70\nRestart=on-failure'],
+  [
+    'in a unit that restarts it after a signal',
+    false,
+    'systemd',
+    UNIT,
+    'MainPID=70\nRestart=on-abnormal',
+  ],
   ['if systemd does not answer', false, 'systemd', UNIT, ''],
   ['below supervisord', false, 'supervisord', SESSION, ''],
   ['below a script, which may be a loop', false, 'bash\0loop.sh', SESSION, ''],

@@ -2,7 +2,7 @@
 import type { Exec } from '@baton/runtime'
 
 const ANSWER_WITHIN_MS = 5_000
-const RESTARTING = /^Restart=(?:always|on-failure)$/m
+const RESTARTING = /^Restart=(?:always|on-failure|on-abnormal|on-abort)$/m
 /** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */
 const INTERACTIVE_SHELL = /^-?(?:\S*\/)?(?:ba|z|k)?sh\0(?:(?:-[il]+|--login)\0)*$/
 
