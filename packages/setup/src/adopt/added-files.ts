@@ -2,7 +2,7 @@
 import type { Daemon } from '../host/daemons.ts'
 import type { Host, HostFile } from '../host/host.ts'
 import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY } from '../host/systemd.ts'
-import { unitWord } from '../host/systemd.ts'
+import { unitWord, workingDirectoryLine } from '../host/systemd.ts'
 import type { Identity } from './cluster.ts'
 import type { Part } from './parts.ts'
 import { RECORD_DIRECTORY } from './records.ts'
@@ -48,7 +48,7 @@ export function batonUnitFiles({
     ...account,
     part !== 'server' && site,
     `EnvironmentFile=${variables}`,
-    `WorkingDirectory=-${cwd.replaceAll('%', '%%').replace(/^.*[\n\\].*$|^$/s, '/')}`,
+    workingDirectoryLine(cwd),
     paths !== '' && `ReadWritePaths=${paths}`,
     part === 'server' && 'StateDirectory=',
     ...(part === 'server' || options.length > 0

@@ -1,5 +1,5 @@
 /** Turns the flags and variables of a Java daemon into the settings of Baton's daemon. */
-import { propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
+import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
 import { isSessionVariable } from '../host/hadoop-script.ts'
 import type { Host } from '../host/host.ts'
 import type { Variables } from '../machine.ts'
@@ -81,12 +81,7 @@ async function optionsOf(host: Host, daemon: Daemon): Promise<readonly string[]>
     const value = propertyOf(daemon, key)
     return value === undefined ? [] : ['-D', `${key}=${value}`]
   })
-  // The options after the main class are Hadoop's generic ones, unless it is a NameNode's -upgrade.
-  const generic = daemon.options.filter(
-    (word, at, all) =>
-      [word, all[at - 1]].some(one => one === '-D' || one === '-conf') || word.startsWith('-D'),
-  )
-  return [...properties, ...generic]
+  return [...properties, ...genericOptionsOf(daemon)]
 }
 
 /** Lets a server listen on every interface with each port on which ZooKeeper does. */

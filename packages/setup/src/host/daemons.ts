@@ -103,6 +103,20 @@ export function propertyOf({ flags }: Pick<Daemon, 'flags'>, name: string): stri
   return flags.findLast(flag => flag.startsWith(`-D${name}=`))?.slice(name.length + 3)
 }
 
+/** Returns Hadoop's generic options. An option such as `-upgrade` was meant for one start only. */
+export function genericOptionsOf({ options }: Daemon): readonly string[] {
+  return options.filter(
+    (word, at) => /^-(?:D|conf$)/.test(word) || /^-(?:D|conf)$/.test(options[at - 1] ?? ''),
+  )
+}
+
+/** Returns the command line that starts a daemon again. */
+export function commandLineOf(daemon: Daemon): readonly string[] {
+  const { kind, software, process, flags } = daemon
+  if (kind === 'server' || software === 'baton') return process.args
+  return [...process.args.slice(0, flags.length + 2), ...genericOptionsOf(daemon)]
+}
+
 async function nameOf(host: Host, database: 'passwd' | 'group', id: number): Promise<string> {
   const { stdout } = await host.run(['getent', database, String(id)])
   return stdout.split(':')[0] || String(id)

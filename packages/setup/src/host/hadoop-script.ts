@@ -141,7 +141,7 @@ export async function scriptProblems(
 
 async function findHdfs(host: Host, { process, hadoopHome }: Daemon): Promise<string | undefined> {
   for (const home of [process.env['HADOOP_HDFS_HOME'], hadoopHome]) {
-    if (home && (await host.stat(`${home}/bin/hdfs`))) return `${home}/bin/hdfs`
+    if (home?.startsWith('/') && (await host.stat(`${home}/bin/hdfs`))) return `${home}/bin/hdfs`
   }
   return undefined
 }

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import { installHadoop } from '../../test/scripted-daemon.ts'
 import { createNodeHost } from '../node/node-host.ts'
+import { scriptFor } from './hadoop-script.ts'
 import { nameNodeUnit, temporaryFileLines } from './name-node-unit.ts'
+import { recordStart } from './start-record.ts'
 
 const host = createNodeHost()
 
@@ -49,4 +51,26 @@ test('a reboot creates a pid directory below /run again', async () => {
   expect(await temporaryFileLines(host, env, 'ada')).toBe(
     'x /tmp/.java_pid*\nd /run/no-hadoop 0755 ada -\n',
   )
+})
+
+test.each(['/run/systemd/system/a.service.d', '/run/hadoop/../../etc/a.d', '/run/tmpfiles.d/a'])(
+  "a reboot does not give %s to the daemon's account",
+  async HADOOP_PID_DIR => {
+    expect(await temporaryFileLines(host, { HADOOP_PID_DIR }, 'ada')).toBe('x /tmp/.java_pid*\n')
+  },
+)
+
+test("the unit and the way back keep Hadoop's generic options", async () => {
+  const daemon = { ...(await installHadoop({}).start()), options: ['-D', 'a=b', '-upgrade'] }
+  expect((await plan(daemon)).service.text).toContain('/bin/hdfs namenode -D a=b\n')
+  const { command } = await recordStart(host, daemon, await scriptFor(host, daemon))
+  expect(command.slice(-4)).toEqual(['start', 'namenode', '-D', 'a=b'])
+})
+
+test('a native unit does not double an agent that hadoop-env.sh adds to JAVA_TOOL_OPTIONS', async () => {
+  const script = 'export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -javaagent:/a.jar"'
+  const daemon = await installHadoop({ 'hadoop-env.sh': script }).start()
+  const unit = { name: 'own.service', mainPid: daemon.process.pid, restart: 'no' }
+  const { env } = await plan({ ...daemon, starter: { by: 'unit', unit } })
+  expect(env).toBe('JAVA_TOOL_OPTIONS="-XX:+StartAttachListener"\n')
 })

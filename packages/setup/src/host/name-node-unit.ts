@@ -1,11 +1,12 @@
 /** Plans the files that put a NameNode into a unit which restarts it. Nothing here changes the host. */
 import type { Variables } from '../machine.ts'
-import type { Daemon } from './daemons.ts'
+import { commandLineOf, genericOptionsOf, type Daemon } from './daemons.ts'
 import { allFlags, ATTACH_FLAG, type Jvm } from './flags.ts'
 import { isSessionVariable, scriptFor } from './hadoop-script.ts'
 import type { Host, HostFile } from './host.ts'
 import { openFilesMaxOf } from './start-record.ts'
 import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY, unitWord } from './systemd.ts'
+import { workingDirectoryLine } from './systemd.ts'
 
 export const NAME_NODE_UNIT = 'hadoop-hdfs-namenode.service'
 /** A NameNode that was fenced or killed returns as a standby. */
@@ -63,8 +64,10 @@ export async function temporaryFileLines(
   const lines = new Set(['x /tmp/.java_pid*'])
   for (const name of ['HADOOP_PID_DIR', 'HADOOP_LOG_DIR']) {
     const path = env[name]?.replace(/^\/var\/run\//, '/run/')
-    if (!path?.startsWith('/run/')) continue
+    if (!path?.startsWith('/run/') || path.includes('/..')) continue
     const found = await host.stat(path)
+    // The account chooses this path, and root obeys the files in directories such as /run/systemd.
+    if (!found && !/^\/run\/[^/]*(?:hadoop|hdfs)/i.test(path)) continue
     const rights = found
       ? `${(found.mode & 0o7777).toString(8).padStart(4, '0')} ${found.uid} ${found.gid}`
       : `0755 ${user} -`
@@ -86,9 +89,7 @@ async function inheritedLines(host: Host, { process, group }: Daemon): Promise<r
   const [, umask] = /^Umask:\t(\d+)/m.exec(status) ?? []
   return [
     `Group=${group}`,
-    ...(process.cwd.startsWith('/')
-      ? [`WorkingDirectory=-${process.cwd.replaceAll('%', '%%')}`]
-      : []),
+    workingDirectoryLine(process.cwd),
     ...(openFiles > OPEN_FILES_MIN ? [`LimitNOFILE=${openFiles}`] : []),
     ...(umask ? [`UMask=${umask}`] : []),
   ]
@@ -119,17 +120,19 @@ export async function nameNodeUnit(
     const restart = ['always', 'on-failure'].includes(starter.unit.restart) ? [] : RESTART_LINES
     const lines = ['# Written by Baton.', '[Service]', `EnvironmentFile=${path}`, ...restart, '']
     const dropIn = { path: dropInPath(own, name), text: lines.join('\n'), mode: 0o644 }
-    return { unit: own, files: [...filesWith(attachVariable(running)), dropIn], differences }
+    // The scripts will add their own flags to the variable again.
+    const attach = attachVariable({ ...running, env: script?.variables ?? running.env })
+    return { unit: own, files: [...filesWith(attach), dropIn], differences }
   }
   const variables =
     script?.variables ??
     Object.fromEntries(Object.entries(process.env).filter(([one]) => !isSessionVariable(one)))
   const java = (await host.readLink(`/proc/${process.pid}/exe`)) ?? 'java'
-  const [program = '', ...args] = process.args
+  const [program = '', ...args] = commandLineOf(daemon)
   const service = serviceFile(unit, {
     user,
     command: script
-      ? [script.hdfs, 'namenode']
+      ? [script.hdfs, 'namenode', ...genericOptionsOf(daemon)]
       : [program.startsWith('/') ? program : java, ...args],
     lines: [`EnvironmentFile=${path}`, ...(await inheritedLines(host, daemon))],
   })

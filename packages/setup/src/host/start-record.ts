@@ -2,7 +2,8 @@
 import { dirname, resolve } from 'node:path'
 import type { Variables } from '../machine.ts'
 import { must, waitFor } from './commands.ts'
-import { processesOf, propertyOf, type Daemon, type DaemonKind } from './daemons.ts'
+import { commandLineOf, genericOptionsOf, processesOf, propertyOf } from './daemons.ts'
+import type { Daemon, DaemonKind } from './daemons.ts'
 import type { Account, Host } from './host.ts'
 import { systemctl, unitOf } from './systemd.ts'
 
@@ -48,7 +49,7 @@ export async function recordStart(
 ): Promise<StartRecord> {
   const { kind, user, starter, process } = daemon
   if (starter.by === 'unit') return { kind, user, by: 'unit', unit: starter.unit.name }
-  const { pid, uid, gid, args, env, cwd } = process
+  const { pid, uid, gid, env, cwd } = process
   const pidFile = await findPidFile(host, daemon)
   const stdout = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
   const isFile = stdout.startsWith('/') && !stdout.startsWith('/dev/') && (await host.stat(stdout))
@@ -65,11 +66,18 @@ export async function recordStart(
     ...(openFilesMax > 0 && { openFilesMax }),
   }
   return script === undefined
-    ? { ...common, by: 'command', command: args, env, output, ...(pidFile && { pidFile }) }
+    ? {
+        ...common,
+        by: 'command',
+        command: commandLineOf(daemon),
+        env,
+        output,
+        ...(pidFile && { pidFile }),
+      }
     : {
         ...common,
         by: 'script',
-        command: [...script.launcher, 'start', kind],
+        command: [...script.launcher, 'start', kind, ...genericOptionsOf(daemon)],
         env: script.variables,
       }
 }

@@ -76,7 +76,12 @@ export function dropInPath(unit: string, name: string): string {
 export function unitWord(text: string): string {
   const escaped = text.replaceAll('%', '%%')
   if (/^[\w%./:=@,+-]+$/.test(text)) return escaped
-  return `"${escaped.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
+  return `"${escaped.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
+}
+
+/** This setting has no quotes, so a path that could end or continue its line is replaced by `/`. */
+export function workingDirectoryLine(path: string): string {
+  return `WorkingDirectory=-${/^\/[^\n\r\\]*$/.test(path) ? path.replaceAll('%', '%%') : '/'}`
 }
 
 /** Quotes a word for `ExecStart=`, where systemd also expands variables. */
