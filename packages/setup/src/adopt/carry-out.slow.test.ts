@@ -149,3 +149,53 @@ test('secrets of a daemon reach only files that root alone can read', async () =
   ])
   expect([steps.map(({ text }) => text), warnings].join()).not.toContain('hush')
 })
+
+test.each(['start', 'stop', 'restart'])(
+  "the way back starts Java although systemd does a %s of Baton's failing daemon after the plan",
+  async verb => {
+    const cluster = new FakeCluster()
+    const before = stateOf(cluster)
+    await cluster.adopt()
+    const act = (word: string) => cluster.host.systemctl(word, 'baton-journalnode.service')
+    if (verb === 'start') act('stop')
+    await cluster.adopt(UNDO, () => act(verb))
+    expect(stateOf(cluster)).toEqual(before)
+  },
+)
+
+test('the way back does not stop a NameNode that has started and become active since the plan', async () => {
+  const cluster = new FakeCluster()
+  await cluster.adopt({ parts: ['namenode'] })
+  cluster.host.systemctl('stop', 'hadoop-hdfs-namenode.service')
+  const undone = cluster.adopt({ ...UNDO, parts: ['namenode'] }, () => {
+    cluster.host.systemctl('start', 'hadoop-hdfs-namenode.service')
+    cluster.changes.nn1 = { state: 'active' }
+  })
+  await expect(undone).rejects.toThrow('was not stopped')
+  expect(cluster.daemons()).toContain(ADOPTED[2])
+})
+
+test('neither the unit nor the way back repeats an option such as -upgrade', async () => {
+  const cluster = new FakeCluster()
+  const { host } = cluster
+  const [{ args }] = host.running.splice(2, 1)
+  host.spawn([...args, '-D', 'a=b', '-rollingUpgrade', 'rollback'])
+  for (const isUndo of [false, true]) {
+    await cluster.adopt({ parts: ['namenode'], isUndo })
+    expect(host.running.at(-1).args).toEqual([...args, '-D', 'a=b'])
+  }
+})
+
+test.each(['\n', '\r'])("a daemon's %j begins no line of a unit", async end => {
+  const cluster = new FakeCluster()
+  const text = `/a${end}User=root`
+  cluster.host.running = cluster.host.running.map(one => ({
+    ...one,
+    cwd: text,
+    args: one.args.toSpliced(1, 0, `-Dhadoop.tmp.dir=${text}`),
+  }))
+  const files = (await cluster.plan()).steps.flatMap(({ adoption }) => adoption.files)
+  const units = files.filter(({ path }) => path.includes('/systemd/'))
+  expect(units.filter(one => /^User=root/m.test(one.text))).toEqual([])
+  expect(units).toHaveLength(5)
+})

@@ -11,7 +11,7 @@ import { stopDaemon } from '../host/stop.ts'
 import { systemctl, unitOf } from '../host/systemd.ts'
 import { SetupError } from '../setup-error.ts'
 import type { Cluster, View } from './cluster.ts'
-import { NOUNS, type Refusal, type Risk } from './parts.ts'
+import { NOUNS, type Part, type Refusal, type Risk } from './parts.ts'
 import { heldBy, type Plan, type Step } from './plan.ts'
 import { hasTxids, isNeeded, reasonsToKeep, whyNotCounting } from './quorum.ts'
 import {
@@ -68,16 +68,18 @@ class Interruption extends SetupError {
 
 export async function carryOut(run: Run, plan: Plan): Promise<void> {
   for (const step of plan.steps) {
-    const stops = step.stops && (await awaitConsent(run, plan, step))
     if (run.isInterrupted()) throw new Interruption()
-    await (plan.isUndo ? undo : adopt)(run, step.adoption, stops)
+    await (plan.isUndo ? undo : adopt)(run, plan, step)
   }
 }
 
-/** The plan may be minutes old, so the cluster, the lock and the process are checked again. */
-async function awaitConsent(run: Run, plan: Plan, { adoption, stops }: Step): Promise<Daemon> {
+async function findDaemon(host: Host, part: Part): Promise<Daemon | undefined> {
+  return (await findDaemons(host)).find(({ kind }) => kind === part)
+}
+
+/** The plan may be minutes old, so the cluster and the lock are checked again before each stop. */
+async function awaitConsent(run: Run, plan: Plan, { part, identity }: Adoption): Promise<void> {
   const { host, cluster } = run
-  const { part, identity } = adoption
   const untilMs = host.now() + SETTLE_MS
   const asker = await askerOf(host, identity)
   for (;;) {
@@ -91,8 +93,8 @@ async function awaitConsent(run: Run, plan: Plan, { adoption, stops }: Step): Pr
       ...reasonsToKeep(part, await cluster.view(asker), plan.isUndo),
     ]
     const reason = reasons.find(({ risk }) => risk === undefined || !run.accepted.includes(risk))
-    if (reason === undefined) break
     if (run.isInterrupted()) throw new Interruption()
+    if (reason === undefined) return
     if (host.now() >= untilMs) {
       throw new SetupError(
         'failure',
@@ -101,18 +103,18 @@ async function awaitConsent(run: Run, plan: Plan, { adoption, stops }: Step): Pr
     }
     await host.sleep(POLL_MS)
   }
-  const running = await processesOf(host, part)
-  if (stops !== undefined && running.some(({ process }) => process.pid === stops.process.pid))
-    return stops
-  throw new SetupError(
-    'failure',
-    `The ${NOUNS[part]} has exited since the plan was made. ${CONTINUE}`,
-  )
 }
 
-async function adopt(run: Run, adoption: Adoption, old: Daemon | undefined): Promise<void> {
+async function adopt(run: Run, plan: Plan, { adoption, stops: old }: Step): Promise<void> {
   const { host, say } = run
   const { part, unit } = adoption
+  if (old !== undefined) {
+    await awaitConsent(run, plan, adoption)
+    if (!(await processesOf(host, part)).some(({ process }) => process.pid === old.process.pid)) {
+      const text = `The ${NOUNS[part]} has exited since the plan was made.`
+      throw new SetupError('failure', `${text} ${CONTINUE}`)
+    }
+  }
   await writeRecord(host, adoption)
   let why: string | undefined
   try {
@@ -157,7 +159,7 @@ async function fallBack(run: Run, adoption: Adoption, failure: string): Promise<
 
 async function restore(run: Run, adoption: Adoption): Promise<string | undefined> {
   const { host } = run
-  const daemon = (await findDaemons(host)).find(({ kind }) => kind === adoption.part)
+  const daemon = await findDaemon(host, adoption.part)
   if (daemon === undefined || isAdopted(daemon, adoption)) {
     if (keepsUnit(adoption)) await removeFiles(host, adoption)
     await exchange(run, { adoption, old: daemon, delaySeconds: 10 }, () => startOld(run, adoption))
@@ -166,14 +168,16 @@ async function restore(run: Run, adoption: Adoption): Promise<string | undefined
   return awaitCounting(run, adoption)
 }
 
-async function undo(run: Run, adoption: Adoption, daemon: Daemon | undefined): Promise<void> {
+/** systemd restarts a failing daemon again and again, so the process in the plan proves nothing. */
+async function undo(run: Run, plan: Plan, { adoption }: Step): Promise<void> {
   const { host, say } = run
   const { part, unit } = adoption
-  const isStopped = (await processesOf(host, part)).length === 0
-  if (keepsUnit(adoption) || (daemon === undefined && !isStopped)) {
+  const daemon = await findDaemon(host, part)
+  if (keepsUnit(adoption) || (daemon !== undefined && !isAdopted(daemon, adoption))) {
     await forget(host, adoption)
     return say(`The files for the ${NOUNS[part]} are removed.`)
   }
+  if (daemon !== undefined) await awaitConsent(run, plan, adoption)
   await writeRecord(host, { ...adoption, isFinished: false, pid: 0 })
   let why: string | undefined
   try {
@@ -181,7 +185,7 @@ async function undo(run: Run, adoption: Adoption, daemon: Daemon | undefined): P
     why = await awaitCounting(run, adoption)
   } catch (error) {
     if (error instanceof Interruption) throw error
-    const running = (await findDaemons(host)).find(({ kind }) => kind === part)
+    const running = await findDaemon(host, part)
     if (running !== undefined && !isAdopted(running, { ...adoption, pid: 0 })) {
       throw new SetupError(
         'failure',
