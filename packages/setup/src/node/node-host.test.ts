@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNodeHost } from './node-host.ts'
 
@@ -41,7 +41,7 @@ test('a setuid program is listed with its real name, whatever its caller has nam
   const program = `${folder}/shell`
   copyFileSync('/bin/sh', program)
   chmodSync(program, 0o4700)
-  const child = spawn(program, ['-c', 'echo; read -r _'], { argv0: 'java' })
+  const child = execa(program, ['-c', 'echo; read -r _'], { argv0: 'java', reject: false })
   onTestFinished(() => void child.stdin.end())
   await once(child.stdout, 'data')
   expect((await host.processes()).find(({ pid }) => pid === child.pid).args[0]).toBe(program)
