@@ -64,11 +64,20 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'warning',
     find: running => repeatStatusFindings(running, name),
   })),
-  ...IDENTITY_RULE_NAMES.map((name): Rule<Compared> => ({
-    name,
-    severity: 'error',
-    find: running => repeatStatusFindings(running, name),
-  })),
+  // What is only a warning in the status, such as a controller on loopback, is one here too.
+  ...IDENTITY_RULE_NAMES.flatMap(name =>
+    (['error', 'warning'] as const).map((severity): Rule<Compared> => ({
+      name,
+      severity,
+      find: ({ statuses }) =>
+        statuses
+          .flatMap(({ findings }) => findings)
+          .filter(
+            one => one.rule === name && (one.severity === 'warning') === (severity === 'warning'),
+          )
+          .map(repeat),
+    })),
+  ),
   {
     name: 'not-let-in',
     severity: 'warning',

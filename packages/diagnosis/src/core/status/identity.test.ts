@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { applyRules } from '../check/findings.ts'
+import { RUNNING_RULES } from '../check/running-rules.ts'
 import { listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import { buildStatus } from './status.ts'
@@ -258,4 +260,10 @@ test.each([
   ['a JournalNode is empty', withThirdJournalNode(tell(null)), /copy the directory of the journal/],
 ])("the advice fits Hadoop's daemons if %s", (_, changes, screen) => {
   expect(screenOf(changes)).toMatch(screen)
+})
+
+test.each(['warning', 'error'])('baton check repeats a %s about loopback as such', severity => {
+  const findings = [{ rule: 'loopback', severity, about: 'h2', why: 'why', remedy: 'remedy' }]
+  const rules = RUNNING_RULES.filter(({ name }) => name === 'loopback')
+  expect(applyRules(rules, { statuses: [{ findings }] })).toMatchObject([{ severity }])
 })
