@@ -5,7 +5,7 @@
  */
 import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
 import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
-import { because, earliestOf, isResignation } from './outage-recorder.ts'
+import { ANSWER_AGE_MS, because, earliestOf, isResignation } from './outage-recorder.ts'
 
 /** Finds the first event of a kind. With `by`, only the controller of that NameNode counts. */
 export function find<K extends EventKind>(
@@ -43,7 +43,10 @@ export function describeCause(
   if (first?.why !== undefined) {
     // A controller whose NameNode has stood still makes the request itself.
     if (request === undefined || events.some(isResignation)) return first.why
-    if ((first.start?.at ?? first.at) < request.at) return `${first.why}; then ${request.why}`
+    // A step-down silences a NameNode too, and that silence is dated from the answer before it.
+    const marginMs = first.start?.precision === 'most' ? ANSWER_AGE_MS : 0
+    if ((first.start?.at ?? first.at) + marginMs < request.at)
+      return `${first.why}; then ${request.why}`
   }
   return (
     request?.why ?? (from === undefined ? 'no NameNode was active' : lockFree(events, from, to))

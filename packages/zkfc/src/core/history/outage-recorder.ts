@@ -30,7 +30,7 @@ export function isResignation(
 export const because = (cause: string | undefined): string => (cause ? `: ${cause}` : '')
 
 /** A silence is dated from the last answer, which can be this much older than the failure. */
-const ANSWER_AGE_MS = 2_000
+export const ANSWER_AGE_MS = 2_000
 /** The controller connects again at once, so one failure ends several connections within this time. */
 const SAME_FAILURE_MS = 10_000
 

@@ -682,6 +682,18 @@ test.each([
     60_000,
   ],
   [
+    'a step-down that silences the NameNode until it is fenced',
+    [
+      [50_000, 'nn2', 'gracefulFailoverRequested', { caller: 'ann' }],
+      [50_001, 'nn1', 'cedeRequested', { periodMs: 10_000, caller: 'hdfs' }],
+      [50_002, 'nn1', 'standbyStarted'],
+      [60_000, 'nn1', 'healthConnectionEnded', { how: 'end', silentMs: 10_600 }],
+      [60_005, 'nn1', 'healthChanged', { ...NOT_RESPONDING, cause: REFUSED }],
+    ],
+    'ann asked for a failover to nn2',
+    20_600,
+  ],
+  [
     'a freeze after a silence that has ended',
     [BUSY_SINCE_10_S, [30_000, 'nn1', 'silenceEnded', { silentMs: 20_000 }], FROZEN],
     'the controller of nn1 froze it: nobody answers',
