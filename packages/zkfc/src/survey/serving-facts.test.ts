@@ -101,3 +101,15 @@ test('a survey reuses good news, but never the DataNodes of its own standby, or 
   own.bean.FsLockQueueLength = other.bean.FsLockQueueLength = 0
   expect(await heard()).toEqual([0, 0])
 })
+
+test('a survey never reuses the count of queued block reports, which protects blocks', async () => {
+  const empty = { NumLiveDataNodes: 0, DeadNodes: '{}', PendingDataNodeMessageCount: 0 }
+  const [own, other] = await Promise.all([nameNode('nn1', 0, empty), nameNode('nn2', 0, empty)])
+  const recent = new RecentBeans(clock, reuseInSurveys({ ...own.web, isActive: () => true }, 0))
+  own.web.access.recent = other.web.access.recent = recent
+  own.fetchStatus = async () => ({ state: 'active' })
+  const survey = () => confirmServingFacts(recent, () => fetchServingFacts(own, [other], STALE_MS))
+  await survey()
+  other.bean.PendingDataNodeMessageCount = 7
+  expect((await survey()).others[0].pendingReportCount).toBe(7)
+})

@@ -20,7 +20,8 @@ export interface FactSource {
 
 /**
  * Says how long a survey reuses good news. A takeover rests on the standby's own DataNodes, and a
- * step-down on the active NameNode's own safe mode, so those are always read anew.
+ * step-down on the active NameNode's own safe mode and on the standby's queued block reports. So
+ * those are always read anew.
  */
 export function reuseInSurveys(
   own: { readonly url: string; readonly isActive: () => boolean },
@@ -29,7 +30,7 @@ export function reuseInSurveys(
   // A survey waits for an interval after the last one, so it takes a little longer than that.
   const [ownMs, otherMs] = [Math.min(29_000, handoverAfterMs / 2 || Infinity), 59_000]
   return (attribute, value, url) => {
-    if (attribute === 'FsLockQueueLength') return 0
+    if (attribute === 'FsLockQueueLength' || attribute === 'PendingDataNodeMessageCount') return 0
     if (url !== own.url) return otherMs
     // Unless this number is 0, it only selects how the DataNodes are read.
     if (attribute === 'NumLiveDataNodes' && value !== 0) return otherMs
