@@ -120,6 +120,18 @@ test.each([
     { threads: threadsIn('plug-in.stacks'), resources: uses(0.2, 2) },
     'only 20 %',
   ],
+  [
+    'groupLookups',
+    'needs little processor time on a busy host, because it waits for LDAP',
+    { threads: threadsIn('groups.jstack'), resources: uses(0.05, 1.5) },
+    'LdapGroupsMapping',
+  ],
+  [
+    'plugIn',
+    'needs little processor time on a busy host, because it waits in a plug-in',
+    { threads: threadsIn('plug-in.stacks'), resources: uses(0.05, 1.5) },
+    'SlowAuthorizer',
+  ],
   ['processor', 'has a CPU limit', { resources: uses(0.03, 10) }, 'only 3 % of a processor'],
   [
     'processor',

@@ -73,6 +73,8 @@ const CAUSES = {
     find: signs => {
       // A thread that waits for a processor in the middle of a system call seems to sleep.
       const isWaiting = isAsleep(signs) && (measureRate(signs, 'queuedMs') ?? 0) < CROWD_MIN
+      // Handlers that wait for another service leave the processor unused anyway.
+      if (isWaiting && (signs.origin?.isPlugIn || signs.origin?.activity === 'groups')) return false
       const isExplained = isWaiting || signs.sync || findFlood(signs)
       return (!isExplained || (measureRate(signs, 'cpuMs') ?? 1) < STARVED_SHARE) && signs.starving
     },

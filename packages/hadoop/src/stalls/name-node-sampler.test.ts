@@ -223,3 +223,16 @@ test('an idle NameNode gets few requests, and their processor time is no work', 
   await countPerMinute()
   expect([await countPerMinute(), (await sampler.sample(host, {})).cpuMs]).toEqual([6, 0])
 })
+
+test('a NameNode that completes calls is never said to serve no client', async () => {
+  const { node, sampler, run } = await start({ isWorkMeasured: true })
+  for (let txid = 10; txid < 50; txid++) {
+    node.bean = {
+      ...IDLE,
+      JournalTransactionInfo: `LastAppliedOrWrittenTxId: ${txid}`,
+      NameJournalStatus: `Written txid ${txid}`,
+    }
+    await run(2, TOO_BUSY)
+  }
+  expect(sampler.report.stall.symptom).toBe('kept clients waiting')
+})

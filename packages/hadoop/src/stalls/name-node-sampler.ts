@@ -432,7 +432,7 @@ export class NameNodeSampler {
     if (!stall || !this.#probe.wait || this.isStallUndecided) return false
     // Without the JVM's counters, only a request can show that a dump is safe.
     const isDumpAwaited = this.#options.mayDump && !this.#found.threads && this.#ticks === undefined
-    return !isDumpAwaited && !BUSY_CAUSES.has(stall.cause)
+    return !isDumpAwaited && !BUSY_CAUSES.has(stall.cause) && !isAdvancing(this.#found)
   }
 
   get #isLate(): boolean {

@@ -34,3 +34,14 @@ test('NNTop shows a rise only if a user calls far more often than in its longest
   expect((await fetchTop(await serve())).rises).toContainEqual(rise)
   expect((await fetchTop(await serve(/7755/g, String(25 * 5403)))).rises).toEqual([])
 })
+
+test('waits of 14 ms are no stall if the site measures them in microseconds', async () => {
+  const conf = Configuration.fromEntries([['rpc.metrics.timeunit', 'MICROSECONDS']])
+  const expected = { waitMs: expect.closeTo(14, -1), lateUsers: [] }
+  expect(await fetchFairQueue(await serve(), 8020, conf)).toEqual(expected)
+})
+
+test("NNTop's Kerberos principals match the short names in FairCallQueue", async () => {
+  const web = await serve(/(?<=user\\":\\")etl/g, 'etl/host@EXAMPLE.COM')
+  expect((await fetchFairQueue(web, 8020, NO_KEYS)).callers).toEqual(['etl', 'app'])
+})

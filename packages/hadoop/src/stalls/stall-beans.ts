@@ -23,6 +23,12 @@ const TOP_USERS = nameNodeAttribute('FSNamesystemState', 'TopUserOpCounts')
 const CALLS_MIN = 5
 /** A load has risen if its recent rate is this many times its rate in NNTop's longest window. */
 const RISE_FACTOR = 2
+/** The units that `rpc.metrics.timeunit` can give the waits in FairCallQueue. */
+const UNITS_MS: Readonly<Record<string, number>> = {
+  NANOSECONDS: 1e-6,
+  MICROSECONDS: 1e-3,
+  SECONDS: 1e3,
+}
 
 /** Without `syncsEveryEdit`, an edit such as a new access time may stay unsynced in good health. */
 export async function fetchNamespaceReading(
@@ -89,8 +95,9 @@ export async function fetchTop(
     const hasRisen = count / short.windowLenMs > (RISE_FACTOR * all) / long.windowLenMs
     return hasRisen && count >= CALLS_MIN ? { operation, user } : []
   })
+  // NNTop has Kerberos principals where FairCallQueue has short names.
   const callers = (opIn(short, '*')?.topUsers ?? []).flatMap(({ user, count }) =>
-    count >= CALLS_MIN ? user : [],
+    count >= CALLS_MIN ? user.replace(/[/@].*/, '') : [],
   )
   return { callCount: opIn(long, '*')?.totalCount ?? 0, callers, rises }
 }
@@ -111,8 +118,9 @@ export async function fetchFairQueue(
   // Despite its name, the attribute adds each period's average to the decayed sum of the earlier
   // ones (Hadoop `DecayRpcScheduler`). It outlasts a wait, so calls must still be queued.
   const decay = Number(conf.get(`ipc.${port}.decay-scheduler.decay-factor`)) || 0.5
+  const unitMs = UNITS_MS[conf.get('rpc.metrics.timeunit') ?? ''] ?? 1
   const waitsMs = sums.map((sum, level) =>
-    sizes.slice(level).some(Boolean) ? sum * (1 - decay) : 0,
+    sizes.slice(level).some(Boolean) ? sum * unitMs * (1 - decay) : 0,
   )
   const waitMs = maxOf([0, ...waitsMs])
   if (waitMs < STALL_MS / 2) return { waitMs, lateUsers: [] }
