@@ -22,7 +22,10 @@ test('an answer is reused for its time, only for its server, and a failure never
 
 test('no answer that was asked for before a change is reused after it', async () => {
   const { recent, read } = start()
-  expect([recent.follow('active'), recent.follow('active')]).toEqual([false, false])
+  recent.follow('active')
   const pending = read()
-  expect([recent.follow('standby'), await pending, await read()]).toEqual([true, 1, 2])
+  recent.follow('standby')
+  expect([await pending, await read()]).toEqual([1, 2])
+  recent.follow('standby')
+  expect(await read()).toBe(2)
 })

@@ -1,5 +1,5 @@
 import type { SessionCredentials } from '@baton/client'
-import { IpcClient, NameNodeSampler, RecentBeans, type serviceAuthorization } from '@baton/hadoop'
+import { IpcClient, NameNodeSampler, type serviceAuthorization } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService, WebAccess } from '@baton/hadoop'
 import type { Address, NetworkError, Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -26,7 +26,6 @@ import { PauseStore } from '../storage/pause-store.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { RemoteNodes } from '../name-node/remote-nodes.ts'
 import { findBlockingDisks } from '../zookeeper/disk-faults.ts'
-import { reuseInSurveys } from '../survey/serving-facts.ts'
 import { survey as fetchFacts } from '../survey/surveyor.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import { QUERY_MS } from '../core/survey/facts.ts'
@@ -187,13 +186,11 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     onRead: (url, failure) => protections.onRead(url, failure),
   }
   const nameNodePort = { access: webAccess, url: targets.local.web }
-  const own = { url: targets.local.web, isActive: () => owner.core.nameNode.reported === 'active' }
   const sources = {
     ...targets,
     runtime,
     ipc,
     access: webAccess,
-    recent: new RecentBeans(clock, reuseInSurveys(own, config.handoverAfterMs)),
     journal,
     parentPath,
     checkpointPeriodMs: config.checkpointPeriodMs,

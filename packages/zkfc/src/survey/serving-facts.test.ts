@@ -1,10 +1,9 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { RecentBeans } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
-import { confirmServingFacts, fetchServingFacts, reuseInSurveys } from './serving-facts.ts'
+import { fetchServingFacts } from './serving-facts.ts'
 import type { FactSource } from './serving-facts.ts'
 
 const COUNT = 300
@@ -33,13 +32,7 @@ async function nameNode(id: string, countedStale: number, more: object = {}): Pr
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  return {
-    id,
-    bean,
-    server,
-    web: { access: { clock, network }, url },
-    fetchStatus: async () => undefined,
-  }
+  return { id, web: { access: { clock, network }, url }, fetchStatus: async () => undefined }
 }
 
 test('if all DataNodes of a large cluster are down, a standby that has not counted them yet looks no better than the active NameNode', async () => {
@@ -80,36 +73,4 @@ test.each([
   const beans = { NumLiveDataNodes: 3, LiveNodes: JSON.stringify(nodes), DeadNodes: '{}' }
   const { own } = await fetchServingFacts(await nameNode('nn1', 3, beans), [], STALE_MS)
   expect(own.dataNodes?.lostNames).toEqual(['dn1', 'dn2', ...names])
-})
-
-test('a survey reuses good news, but never the DataNodes of its own standby, or an obstacle', async () => {
-  const listed = lastContact => JSON.stringify({ 'dn:9866': { lastContact } })
-  const well = { NumLiveDataNodes: 1, LiveNodes: listed(1), JournalTransactionInfo: '' }
-  const [own, other] = await Promise.all([nameNode('nn2', 0, well), nameNode('nn1', 0, well)])
-  const recent = new RecentBeans(clock, reuseInSurveys({ ...own.web, isActive: () => false }, 0))
-  let requestCount = 0
-  for (const { server, web } of [own, other]) {
-    server.on('request', () => (requestCount += 1))
-    web.access.recent = recent
-  }
-  const heard = async () => {
-    const facts = await confirmServingFacts(recent, () => fetchServingFacts(own, [other], STALE_MS))
-    return [facts.own, ...facts.others].map(({ dataNodes }) => dataNodes.heardCount)
-  }
-  expect([await heard(), await heard(), requestCount]).toEqual([[1, 1], [1, 1], 9])
-  own.bean.LiveNodes = other.bean.LiveNodes = listed(120)
-  own.bean.FsLockQueueLength = other.bean.FsLockQueueLength = 0
-  expect(await heard()).toEqual([0, 0])
-})
-
-test('a survey never reuses the count of queued block reports, which protects blocks', async () => {
-  const empty = { NumLiveDataNodes: 0, DeadNodes: '{}', PendingDataNodeMessageCount: 0 }
-  const [own, other] = await Promise.all([nameNode('nn1', 0, empty), nameNode('nn2', 0, empty)])
-  const recent = new RecentBeans(clock, reuseInSurveys({ ...own.web, isActive: () => true }, 0))
-  own.web.access.recent = other.web.access.recent = recent
-  own.fetchStatus = async () => ({ state: 'active' })
-  const survey = () => confirmServingFacts(recent, () => fetchServingFacts(own, [other], STALE_MS))
-  await survey()
-  other.bean.PendingDataNodeMessageCount = 7
-  expect((await survey()).others[0].pendingReportCount).toBe(7)
 })

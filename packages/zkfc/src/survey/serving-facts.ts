@@ -7,8 +7,8 @@ import {
   isLockHeld,
   SAFE_MODE,
 } from '@baton/hadoop'
-import type { RecentBeans, ReuseRule, WebEndpoint } from '@baton/hadoop'
-import { findObstacle, NO_FACTS, type ServingFacts } from '../core/readiness/readiness.ts'
+import type { WebEndpoint } from '@baton/hadoop'
+import { NO_FACTS, type ServingFacts } from '../core/readiness/readiness.ts'
 import { mayProtectBlocks } from '../core/readiness/safe-mode-guard.ts'
 import type { Survey } from '../core/readiness/succession.ts'
 
@@ -16,42 +16,6 @@ export interface FactSource {
   readonly id: string
   readonly web: WebEndpoint
   readonly fetchStatus: () => Promise<ServingFacts['status']>
-}
-
-/**
- * Says how long a survey reuses good news. A takeover rests on the standby's own DataNodes, and a
- * step-down on the active NameNode's own safe mode and on the standby's queued block reports. So
- * those are always read anew.
- */
-export function reuseInSurveys(
-  own: { readonly url: string; readonly isActive: () => boolean },
-  handoverAfterMs: number,
-): ReuseRule {
-  // A survey waits for an interval after the last one, so it takes a little longer than that.
-  const [ownMs, otherMs] = [Math.min(29_000, handoverAfterMs / 2 || Infinity), 59_000]
-  return (attribute, value, url) => {
-    if (attribute === 'FsLockQueueLength' || attribute === 'PendingDataNodeMessageCount') return 0
-    if (url !== own.url) return otherMs
-    // Unless this number is 0, it only selects how the DataNodes are read.
-    if (attribute === 'NumLiveDataNodes' && value !== 0) return otherMs
-    const isVital = own.isActive() ? attribute === 'Safemode' : /Live|Stale/.test(attribute)
-    return isVital ? 0 : ownMs
-  }
-}
-
-/** Only good news is reused: an obstacle, or a change of any state, has everything read again. */
-export async function confirmServingFacts(
-  recent: RecentBeans,
-  fetch: () => Promise<Pick<Survey, 'own' | 'others'>>,
-): Promise<Pick<Survey, 'own' | 'others'>> {
-  const { reuseCount } = recent
-  const survey = await fetch()
-  const all = [survey.own, ...survey.others]
-  const hasChanged = recent.follow(all.map(({ status }) => status))
-  if (!hasChanged && all.every(one => findObstacle(one, all) === undefined)) return survey
-  recent.forget()
-  // Forgetting again spares the next survey its second round.
-  return recent.reuseCount === reuseCount ? survey : fetch().finally(() => recent.forget())
 }
 
 export async function fetchServingFacts(

@@ -25,7 +25,7 @@ import {
   SAFE_MODE,
   unlessOfPeer,
 } from '@baton/hadoop'
-import type { IpcClient, RecentBeans, WebAccess } from '@baton/hadoop'
+import type { IpcClient, WebAccess } from '@baton/hadoop'
 import { fail, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
@@ -39,7 +39,7 @@ import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
-import { confirmServingFacts, fetchServingFacts } from './serving-facts.ts'
+import { fetchServingFacts } from './serving-facts.ts'
 
 interface Limits {
   readonly limitMs: number
@@ -63,7 +63,6 @@ export interface Sources extends Targets {
   readonly runtime: Pick<Runtime, 'clock' | 'network'>
   readonly ipc: IpcClient
   readonly access: WebAccess
-  readonly recent: RecentBeans
   readonly journal: SurveyedQuorum | undefined
   readonly parentPath: string
   readonly checkpointPeriodMs: number
@@ -198,13 +197,11 @@ async function fetchEditLog(s: Sources): Promise<Facts['editLog']> {
 function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
   const sourceOf = (target: HaServiceTarget) => ({
     id: target.ref.namenodeId,
-    web: { access: { ...s.access, recent: s.recent }, url: target.web },
+    web: webOf(s, target),
     fetchStatus: () => fetchStatus(s, target, QUERY_MS),
   })
   const staleIntervalMs = readStaleIntervalMs(s.local.conf)
-  return confirmServingFacts(s.recent, () =>
-    fetchServingFacts(sourceOf(s.local), s.others.map(sourceOf), staleIntervalMs),
-  )
+  return fetchServingFacts(sourceOf(s.local), s.others.map(sourceOf), staleIntervalMs)
 }
 
 /**

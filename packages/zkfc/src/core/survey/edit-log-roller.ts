@@ -14,7 +14,7 @@ const EVERY_MS = 5_000
  * A NameNode logs every request to `/jmx`. So unless a JournalNode was restarted, it is asked only
  * this often whether it skips one for another reason.
  */
-const NAMENODE_EVERY_MS = 60_000
+const NAMENODE_EVERY_MS = 30_000
 
 /** Looks for returning JournalNodes, and starts the rolls that `decideRoll` allows. */
 export class EditLogRoller {

@@ -18,9 +18,7 @@ import type { Surveys } from './surveys.ts'
 const EVERY_MS = 10_000
 /** Enough for all requests to all web ports, one after the other. */
 const NAMENODES_MS = 20_000
-const CHECKPOINT_EVERY_MS = 60_000
-/** A standby that lacks no finalized segment, and is in no attempt to load edits, is asked this often. */
-const TAILER_EVERY_MS = 40_000
+const CHECKPOINT_EVERY_MS = 30_000
 
 interface Parts {
   readonly context: StepContext
@@ -44,7 +42,6 @@ export class ReadinessWatch {
   #nameNodes: Facts['nameNodes']
   #isColdStart = true
   #checkpointDueMs = Infinity
-  #tailerDueMs = -Infinity
   #handover: { readonly id: number; readonly to: string } | undefined
 
   constructor(settings: FailoverSettings, parts: Parts) {
@@ -64,11 +61,8 @@ export class ReadinessWatch {
     const needsCheckpoint = role === 'active' && context.now >= this.#checkpointDueMs
     if (needsCheckpoint) this.#checkpointDueMs = context.now + CHECKPOINT_EVERY_MS
     const hasWebPort = this.#nameNodes?.own.safeMode !== undefined
-    const isTailerDue = context.now >= this.#tailerDueMs || successors.mayBeStuck
-    const needsTailer = role !== 'active' && hasWebPort && isTailerDue
-    if (needsTailer) this.#tailerDueMs = context.now + TAILER_EVERY_MS
     const wanted = {
-      ...(needsTailer && { tailer: QUERY_MS }),
+      ...(role !== 'active' && hasWebPort && { tailer: QUERY_MS }),
       // The only standby takes over whether it has an obstacle or not.
       ...(others.length > 1 && successors.wanted),
       ...(needsCheckpoint && { checkpoint: QUERY_MS }),

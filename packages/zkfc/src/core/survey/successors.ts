@@ -75,12 +75,6 @@ export class Successors {
     this.#context.emit({ kind: 'warn', text })
   }
 
-  /** True if our standby lacks a finalized segment, or is in an attempt to load edits. */
-  get mayBeStuck(): boolean {
-    const { lacksSinceMs = Infinity, overdueMs = Infinity } = this.#tailing ?? {}
-    return Math.min(lacksSinceMs, overdueMs) < Infinity
-  }
-
   get #stuckTxid(): number | undefined {
     return this.#tailing?.isStuck ? this.#tailing.sample.txid : undefined
   }
