@@ -166,7 +166,8 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
   const signs = { ...fresh, ...where, collecting, starving: findStarving(fresh, where.origin) }
   const isServing = isAdvancing(signs) || (fairQueue?.isStall && !isCallLate)
   const usual = isServing ? CAUSES.callQueue.symptom : 'served no client'
-  // The one dump that a stall gets may be outdated when the stall has lasted long.
+  // Only one thread dump is taken per stall. The threads may have moved on since, so the text
+  // gives the age of an old dump.
   const isOld = fresh.threads && nowMs - dumpedAtMs > OLD_DUMP_MS
   const age = isOld ? ` (in a thread dump ${ageText(nowMs - dumpedAtMs)} earlier)` : ''
   const more = [

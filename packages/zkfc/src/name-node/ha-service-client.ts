@@ -79,7 +79,8 @@ export class HaServiceClient {
     const { local, remote } = connection
     if (local.host === remote.host || isLoopbackOrAny(local.host)) return true
     const ips = await network.resolve(remote.host).catch(() => [] as readonly string[])
-    // For a secondary address, Linux connects from the primary address of that subnet.
+    // If the NameNode has a secondary address of this host, Linux connects to it from the primary
+    // address. The two ends then differ, so every address of this host must count.
     return ips.some(ip => ip === local.host || network.isOwnAddress(ip))
   }
 

@@ -96,7 +96,7 @@ interface Parts {
     Election,
     'isActive' | 'isAboutToResume' | 'onlyWatchesLock' | 'activationStage' | 'ensureSession'
   >
-  readonly lease: Pick<LeaseKeeper, 'isOwed' | 'isFrozen'>
+  readonly lease: Pick<LeaseKeeper, 'guardsRunningNameNode' | 'isFrozen'>
   readonly leaseZnode: Pick<OfferedLease, 'onOutdated'>
   readonly surveys: Surveys
   readonly nameNode: LocalNameNode
@@ -152,7 +152,7 @@ export class Shutdown {
     const isOver = (phase: Phase, mustWait: boolean): boolean =>
       s.phase === phase && (!mustWait || context.now >= s.untilMs)
     if (isOver('requested', this.#isActivationSent)) this.#begin()
-    if (isOver('withdrawing', lease.isOwed)) this.#leaveRole()
+    if (isOver('withdrawing', lease.guardsRunningNameNode)) this.#leaveRole()
     const isLeaving = candidacy.isLeaving || process.isProving || election.isActive
     if (isOver('leaving', isLeaving || nameNode.isBusy)) {
       this.#enter('outlasting', this.#takeoverMs)
@@ -160,16 +160,18 @@ export class Shutdown {
     // After a hand-over no controller may follow, so this one kills a NameNode that was replaced.
     // It needs a session for that, because only ZooKeeper shows whether the NameNode stepped down.
     if (s.phase === 'outlasting' && lease.isFrozen) election.ensureSession()
-    if (isOver('outlasting', lease.isOwed || (lease.isFrozen && s.mode === 'handOver'))) {
+    if (
+      isOver('outlasting', lease.guardsRunningNameNode || (lease.isFrozen && s.mode === 'handOver'))
+    ) {
       this.#withdraw('withdrawingLast')
     }
-    if (isOver('withdrawingLast', lease.isOwed)) this.#end()
+    if (isOver('withdrawingLast', lease.guardsRunningNameNode)) this.#end()
   }
 
   #withdraw(phase: 'withdrawing' | 'withdrawingLast'): void {
     this.#enter(phase, WITHDRAW_MS_MAX)
     const { lease, leaseZnode, election } = this.#parts
-    if (!lease.isOwed) return
+    if (!lease.guardsRunningNameNode) return
     leaseZnode.onOutdated()
     election.ensureSession()
   }
@@ -249,7 +251,8 @@ export class Shutdown {
   #end(): void {
     const { context, lease } = this.#parts
     this.#enter('ended')
-    if (lease.isOwed) context.emit({ kind: 'warn', text: LEASE_LEFT[this.state.mode ?? 'keep'] })
+    if (lease.guardsRunningNameNode)
+      context.emit({ kind: 'warn', text: LEASE_LEFT[this.state.mode ?? 'keep'] })
     context.emit({ kind: 'ended', exitCode: 0 })
   }
 

@@ -187,25 +187,46 @@ export class ZkFailoverController implements Core<Input, Effect> {
     }
   }
 
+  /**
+   * Handles one input, in the four parts that the package's README draws. The rules of the third
+   * part run after every input, because any input can change what they depend on.
+   */
   step(input: Input, now: number): readonly Effect[] {
+    // 1. The input may have waited while the controller did not run. `wakeAt` shows such a gap only
+    // before the input moves a deadline. The health monitor and the lease allow for the gap next,
+    // so that it is not taken for the NameNode's silence, and no old answer counts as current.
     const effects = this.#context.begin(now, input, this.wakeAt)
     this.session.onHeard(input.heardMs)
     this.health.allowForStall()
     this.lease.beforeInput()
-    // The target of a graceful failover was chosen by an operator, so it yields to nobody.
+    // The elector needs this fact when the input releases the lock, but may not call the components
+    // above it. The target of a graceful failover was chosen by an operator, so it yields to nobody.
     this.#context.isOutranked = this.readiness.isOutranked && !this.graceful.isMoving
+
+    // 2. Several kinds of input begin or end a pause, so the pauses are compared before and after.
     const { holding } = this.pauses
     const wasPaused = this.isPaused
     this.#dispatch(input)
+
+    // 3. The input may have ended the session, on which a requested failover then gets no reply.
     this.graceful.checkSession()
+    // The end of a pause can start an activation or leave the election. The later rules read the
+    // role, so they must see that change.
     this.#followPauses(this.pauses.changesSince(holding), wasPaused)
+    // This can leave the election too, so it also comes before the lease.
     this.#standstill.advance(this.#hangFacts.canFailOver)
     this.lease.advance(this.#roleFacts)
+    // The lease may just have frozen the NameNode, whose silence is then no failure.
     this.health.setFrozen(this.lease.isFrozen)
     if (this.lease.isFrozen) this.#whileFrozen()
+    // A stop waits for the lease and for calls to the NameNode, so it follows both.
     this.shutdown.advance()
+    // The calls above only plan their surveys. This one sends those that are due.
     this.#surveys.advance()
+    // The guard may write the breadcrumb, so it runs when the role and the lease are final.
     this.breadcrumb.guard(this.#needsBreadcrumb)
+
+    // 4. The assertion comes last, so that it judges the state from which the effects are sent.
     this.lease.assertInvariant(this.#roleFacts)
     return effects
   }

@@ -343,7 +343,10 @@ export class ZkSession {
     return this.#context.now + Math.min(500, Math.max(50, timeoutMs / 20))
   }
 
-  /** Takes the time at which the client sent the newest request that ZooKeeper has answered. */
+  /**
+   * Stores `heardMs`, the time at which the client sent the newest request that ZooKeeper has
+   * answered. The session cannot expire earlier than one timeout after that time.
+   */
   onHeard(heardMs: number | undefined): void {
     if (heardMs !== undefined) this.state.heardMs = heardMs
   }

@@ -615,7 +615,7 @@ test.each([
   ],
 ])('%s', check)
 
-test('a host that returns together with the name servers is spared, at whichever moment', () => {
+test('no method runs if the old host and the name servers return at any time from 2 s to 2.4 s', () => {
   for (let atMs = 2000; atMs < 2400; atMs += 20) {
     expect(run({ ...LOST_NAME, at: { [atMs]: { host: FROZEN, answers: {} } } }).actions).toBe(
       '2 failed',

@@ -131,7 +131,7 @@ export class LeaseKeeper {
 
   assertInvariant(role: RoleFacts): void {
     const { context, observed } = this.#parts
-    if (!this.isOwed || observed.isInactive) return
+    if (!this.guardsRunningNameNode || observed.isInactive) return
     const { confirmedMs, answerDueMs } = this.state
     const graceMs = observed.isActive ? -Infinity : (answerDueMs ?? -Infinity)
     const latestMs = Math.max(confirmedMs + this.#leaseMs, graceMs)
@@ -162,7 +162,7 @@ export class LeaseKeeper {
 
   get #freezeAtMs(): number {
     const { observed } = this.#parts
-    if (!this.isOwed || observed.isInactive) return Infinity
+    if (!this.guardsRunningNameNode || observed.isInactive) return Infinity
     if (observed.isActive) return this.#runsOutMs
     return Math.max(this.#runsOutMs, this.state.answerDueMs ?? -Infinity)
   }
@@ -175,8 +175,8 @@ export class LeaseKeeper {
     return Math.min(dueMs, this.state.roundMs, heldUntilMs)
   }
 
-  /** True if the NameNode runs, and a successor may rely on this controller to freeze it. */
-  get isOwed(): boolean {
+  /** True if a successor may rely on our lease, and the NameNode still runs unfrozen. */
+  get guardsRunningNameNode(): boolean {
     return this.#isGuarding && this.freezer.phase === 'running'
   }
 
@@ -480,7 +480,7 @@ export class LeaseKeeper {
     this.epochs.probe(context.now - 2 * this.#leaseMs)
     this.freezer.inspect()
     if (s.isFileOutdated && s.record !== undefined) this.#record(s.record)
-    if (!this.isOwed) return
+    if (!this.guardsRunningNameNode) return
     // One more round just before the freeze shows whether the NameNode has stepped down by then.
     const lastChanceMs = this.#freezeAtMs - this.#leaseMs / 32
     if (lastChanceMs > context.now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
