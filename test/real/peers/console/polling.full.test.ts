@@ -44,7 +44,7 @@ async function listRequests() {
 }
 
 /** Both controllers read these every 10 s, because "can take over" and the handover rest on them. */
-const OF_READINESS = /Safemode|DataNodes|JournalTransactionInfo|EditLogTailer|LastCheckpointTime/
+const OF_READINESS = /Safemode|Nodes$|Transaction|NameNodeActivity|LoadedEdits|FilesTotal/
 
 test('apart from the survey of readiness, the controllers send each NameNode at most 30 requests a minute', async () => {
   ofControllers = await listRequests()
