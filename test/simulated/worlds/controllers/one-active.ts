@@ -21,12 +21,12 @@ export const LIMITS = [
     untilMs: () => Infinity,
   },
   {
-    situation: 'The old controller has crashed or stalls, and its host is cut off',
+    situation: 'The old controller has crashed or gets no time to run, and its host is cut off',
     applies: old => old.wasCutOff && !old.wasStopped,
     untilMs: old => old.controllerBackMs + BACK_MS,
   },
   {
-    situation: 'has crashed or stalls, and its host is cut off or every fencing method fails',
+    situation: 'gets no time to run, and its host is cut off or every fencing method fails',
     applies: old => old.haveMethodsFailed && !old.wasStopped,
     untilMs: old => old.controllerBackMs + BACK_MS,
   },
