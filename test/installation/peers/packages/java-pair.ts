@@ -9,7 +9,7 @@ import { JAVA_HOME, SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
 import type { SystemdHost } from '../../systemd/host.ts'
 import { addPrincipal, bootWithPackage, NAMES, writeSite } from './single-namenode.ts'
 
-export const PATIENTLY = { timeout: 240_000, interval: 1000 }
+export const PATIENTLY = { timeout: 240_000, interval: 2000 }
 export const CONF = '/etc/hadoop/conf'
 const REALM = 'EXAMPLE.COM'
 const KEYTAB = '/etc/hadoop/hdfs.keytab'
