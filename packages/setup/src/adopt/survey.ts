@@ -1,7 +1,7 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
 import { findDaemons, lockedBy, openFilesOf, type Daemon } from '../host/daemons.ts'
-import { scriptFor } from '../host/hadoop-script.ts'
+import { scriptFor, scriptProblems } from '../host/hadoop-script.ts'
 import type { Host, HostFile } from '../host/host.ts'
 import { NAME_NODE_UNIT, nameNodeUnit } from '../host/name-node-unit.ts'
 import { recordStart, startProblems } from '../host/start-record.ts'
@@ -123,7 +123,7 @@ async function surveyPart(
     if (record === undefined || (daemon !== undefined && !isAdopted(daemon, record))) return facts
     return {
       ...facts,
-      startProblems: await startProblems(host, record.start),
+      startProblems: await wayBackProblems(host, record),
       ...(part === 'zkfc' && { trial: await cluster.trial(record.identity) }),
       ...(daemon && (await stops(record.identity, daemon))),
     }
@@ -142,6 +142,14 @@ async function surveyPart(
     ...(trial && { trial }),
     ...(await stops(identity, daemon)),
   }
+}
+
+/** Hadoop's scripts and Java may have changed since the adoption, so the script is tried again. */
+async function wayBackProblems(host: Host, { start }: Adoption): Promise<readonly string[]> {
+  const problems = await startProblems(host, start)
+  if (problems.length > 0 || start.by !== 'script') return problems
+  const [hdfs = '', option] = start.command
+  return option === '--daemon' ? scriptProblems(host, start, hdfs) : []
 }
 
 /** A JournalNode's account may not be allowed to ask about the cluster, but a NameNode's always is. */
