@@ -140,10 +140,6 @@ export class FakeHost implements Host {
     const said = (stdout = '', code = 0): Ran => ({ code, stdout, stderr: '' })
     if (program === 'getent') return said('hadoop:x:1000')
     if (first === 'show') return said(this.#show(command.at(-1)))
-    if (first === 'list-unit-files') {
-      const lists = await Promise.all(UNIT_DIRECTORIES.map(directory => this.list(directory)))
-      return said(lists.flat().join('\n'))
-    }
     if (script.includes('command -v')) return said('', this.files.has(rest[0]) ? 0 : 1)
     this.beforeChange(command.join(' '))
     if (program === 'systemctl') this.systemctl(first, script)

@@ -4,6 +4,11 @@ import { must } from './commands.ts'
 import type { Host } from './host.ts'
 
 export const UNIT_DIRECTORY = '/etc/systemd/system'
+/** The units of init scripts are in `generator.late`. */
+const UNIT_PATH = [
+  ...['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map(root => `${root}/systemd/system`),
+  ...['generator.early', 'generator', 'generator.late'].map(name => `/run/systemd/${name}`),
+]
 
 export interface Unit {
   readonly name: string
@@ -62,10 +67,13 @@ export async function unitOf(host: Host, name: string): Promise<Unit> {
   }
 }
 
-/** Lists the names of the installed services, without templates. */
+/**
+ * Lists the names of the installed services, without templates. `systemctl list-unit-files` would
+ * keep systemd busy for a second or more.
+ */
 export async function listServices(host: Host): Promise<readonly string[]> {
-  const listed = await systemctl(host, 'list-unit-files', '--no-legend', '--type=service')
-  return listed.match(/^\S*[^@\s]\.service/gm) ?? []
+  const names = (await Promise.all(UNIT_PATH.map(directory => host.list(directory)))).flat()
+  return [...new Set(names.filter(name => /[^@]\.service$/.test(name)))].sort()
 }
 
 export function dropInPath(unit: string, name: string): string {
