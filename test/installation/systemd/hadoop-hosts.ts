@@ -14,6 +14,9 @@ const PACKAGES = [
   ...['krb5-kdc', 'krb5-admin-server'],
 ]
 
+/** Returns the root folder for these hosts. */
+export const hadoopDebian = (): Promise<string> => debianWith(PACKAGES)
+
 /** Host N has the names that the sample files in deploy/ give to the parts with the number N. */
 const HOSTS_FILE = NUMBERS.map(number => {
   const names = ['nn', 'zk', 'jn'].map(part => `${part}${number}.example.com`)
@@ -85,7 +88,7 @@ export async function bootHadoopHosts(
   teardown: Teardown,
   count = 3,
 ): Promise<SystemdHost[]> {
-  const root = await debianWith(PACKAGES)
+  const root = await hadoopDebian()
   const networkSwitch = await createSwitch()
   teardown.add(() => networkSwitch.close())
   const boot = async (number: number): Promise<SystemdHost> => {

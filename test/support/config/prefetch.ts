@@ -2,13 +2,17 @@
  * Fills one of the caches that the tests would otherwise fill on first use. That work leaves
  * processors idle, so `.ci/run` does it beside its earlier steps.
  */
+import { hadoopDebian } from '../../installation/systemd/hadoop-hosts.ts'
 import { singleHostDebian } from '../../installation/systemd/host.ts'
 import { debOfCommit, OLDER_COMMIT } from '../../installation/systemd/packages.ts'
 import { fetchPeers } from '../java.ts'
 
 const CACHES = {
   java: fetchPeers,
-  debian: () => singleHostDebian().then(() => debOfCommit(OLDER_COMMIT)),
+  debian: () =>
+    singleHostDebian()
+      .then(hadoopDebian)
+      .then(() => debOfCommit(OLDER_COMMIT)),
 }
 
 await CACHES[process.argv[2]]()
