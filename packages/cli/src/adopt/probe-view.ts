@@ -7,10 +7,16 @@ import {
   type NameserviceStatus,
 } from '@baton/diagnosis/status'
 import { IpcClient, isKerberosOn, nameNodeAttribute, NamenodeProtocol } from '@baton/hadoop'
-import { openKerberosService, openWebAccess, promoteKeys, readBean } from '@baton/hadoop'
+import {
+  canonicalHostName,
+  openKerberosService,
+  openWebAccess,
+  promoteKeys,
+  readBean,
+} from '@baton/hadoop'
 import type { Configuration, LogIn, WebAccess } from '@baton/hadoop'
 import { formatAddress, messageOf, type Address } from '@baton/runtime'
-import { readZooCfg, type ServerConfig } from '@baton/server'
+import { isWildcard, readZooCfg, type ServerConfig } from '@baton/server'
 import type { Group, Member, NameNodeView, View } from '@baton/setup'
 import { locate } from '../check/this-host.ts'
 import { findOwnNameNodes } from '../check/try-daemons.ts'
@@ -98,13 +104,14 @@ async function withLogin<T>(
   const [own] = await findOwnNameNodes(io, runtime, conf)
   const daemon = own === undefined ? 'journalnode' : 'namenode'
   const view = own === undefined ? conf : promoteKeys(conf, own.nameserviceId, own.namenodeId)
+  const host = hostOf(view.getTrimmed(`dfs.${daemon}.rpc-address`) ?? '0.0.0.0')
   const service = await openKerberosService({
     conf: view,
     runtime,
     peers: [],
     isPatient: false,
     keys: { keytab: `dfs.${daemon}.keytab.file`, principal: `dfs.${daemon}.kerberos.principal` },
-    host: hostOf(view.getTrimmed(`dfs.${daemon}.rpc-address`) ?? '0.0.0.0'),
+    host: isWildcard(host) ? await canonicalHostName(io.process.host, runtime.network) : host,
   })
   try {
     return await task({
