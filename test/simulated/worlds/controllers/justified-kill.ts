@@ -40,6 +40,9 @@ export class JustifiedKillChecker {
     switch (seen.kind) {
       case 'nameNodeStarted':
         return void this.#processes.set(seen.pid, { mayBeActive: false })
+      case 'transitionSent':
+        if (seen.call === 'transitionToActive') this.#processOf(seen.to).hasMissedActivation = true
+        return
       case 'transitionReceived':
         return this.#onTransition(seen)
       case 'nameNodeState':
@@ -87,6 +90,7 @@ export class JustifiedKillChecker {
    */
   #onTransition({ call, by, node }) {
     const process = this.#processOf(node)
+    process.hasMissedActivation = false
     if (call !== 'transitionToActive') {
       if (by !== node) process.askedToStepDownBy = by
     } else if (!process.mayBeActive) {
@@ -163,9 +167,9 @@ export class JustifiedKillChecker {
       !process.isKnownStandby || (hasNewEpoch && frozenMs < steppedDownMs + LEASE_MS / 4)
     if (!hasNewEpoch && !this.#namesOnlyOthers(id)) return false
     if (mayBeActive) return true
-    return (
-      process.wasFrozenInDoubt && isUnrecorded && this.#cluster.excuse(RISKS.unrecordedStepDown)
-    )
+    // A full queue has rejected its activation and every later step-down, so Hadoop's would fence it.
+    const isInDoubt = process.hasMissedActivation || (process.wasFrozenInDoubt && isUnrecorded)
+    return isInDoubt && this.#cluster.excuse(RISKS.unrecordedStepDown)
   }
 
   /** A write may have waited since the last confirmation, which was a lease time before the freeze. */

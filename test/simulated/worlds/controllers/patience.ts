@@ -11,13 +11,17 @@ const EXIT_MS = 200
 export class PatienceChecker {
   #violation
   #cluster
+  /** When each NameNode was last asked to become active. */
+  #activatedMs = new Map()
 
   constructor(violation, cluster) {
     this.#violation = violation
     this.#cluster = cluster
   }
 
-  on({ kind, node, askedMs }) {
+  on({ kind, node, askedMs, call, to }) {
+    if (kind === 'transitionSent' && call === 'transitionToActive')
+      this.#activatedMs.set(to, this.#cluster.sim.now)
     if (kind !== 'healthCallAbandoned') return
     const { sim, nameNodes, controllers, stalledMs, busy, options } = this.#cluster
     const { process } = nameNodes.get(node)
@@ -27,6 +31,8 @@ export class PatienceChecker {
     const standsStill = process?.paused && stalledMs.get(node) < askedMs + HEALTH_TIMEOUT_MS / 2
     // After a rejection, the silence began with an earlier call.
     const wasRejected = busy.get(node)?.untilMs > askedMs - limitMs
+    // Hadoop's controller also gives up the lock when an activation times out.
+    if (this.#activatedMs.get(node) >= askedMs) return
     if (!standsStill || wasRejected || this.#cluster.isStopping(controller)) return
     if (waitedMs >= limitMs - EXIT_MS) return this.#cluster.count('gave up no sooner than Hadoop')
     sim.schedule(sim.now + EXIT_MS, () => {
