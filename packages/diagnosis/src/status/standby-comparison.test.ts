@@ -50,6 +50,8 @@ test.each([
       await nameNode('active', { 'forgotten:9866': { lastContact: 1 } }, uptimeSeconds),
       await nameNode('standby', {}, uptimeSeconds, safeMode),
     ])
-    expect(standby.differences).toEqual([{ kind, text: expect.stringContaining('forgotten') }])
+    const isPending = kind === 'other' || undefined
+    const text = expect.stringContaining('forgotten')
+    expect(standby.differences).toEqual([{ kind, text, isPending }])
   },
 )
