@@ -13,6 +13,8 @@ export class FakeCluster implements Cluster {
   readonly changes: Record<string, object> = {}
   tried: Partial<Trial> = {}
   locked: Lock | { failure: string } = { znodes: [] }
+  /** The servers in `ha.zookeeper.quorum`, if they are not the ensemble of this host. */
+  quorum: View['servers'] | undefined
   isInterrupted = false
   #txid = 0
 
@@ -57,7 +59,7 @@ export class FakeCluster implements Cluster {
       part === 'server'
         ? { nameNodes: [], members: servers }
         : { nameNodes, members: members('jn', 'journalnode') }
-    return { groups: [group], servers }
+    return { groups: [group], servers: part === 'server' ? servers : (this.quorum ?? servers) }
   }
 
   trial = async () => ({

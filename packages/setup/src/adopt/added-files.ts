@@ -106,7 +106,12 @@ export async function keepHabits(
     }
   }
   const files = [
-    { path: `${conf}/shellprofile.d/baton-units.sh`, text: profile, mode: 0o644 },
+    {
+      path: `${conf}/shellprofile.d/baton-units.sh`,
+      text: profile,
+      mode: 0o644,
+      refusesLink: true,
+    },
     { path: `${RECORD_DIRECTORY}/${part}.unit`, text: `${unit}\n`, mode: 0o644 },
   ]
   if (process.uid === 0) return { files }

@@ -76,11 +76,10 @@ async function findNextStep(
   }
   const view = await cluster.view(await identityOf(host, asker.kind, asker))
   if ('failure' in view) return `The state of the cluster is unknown: ${view.failure}`
-  return nextStep(
-    view,
-    asker,
-    daemons.some(({ isAdopted }) => !isAdopted),
-  )
+  // A ZooKeeper that the view lacks belongs to another application.
+  const isNamed = view.servers.some(({ isHere }) => isHere)
+  const hasWorkHere = daemons.some(one => !one.isAdopted && (one.part !== 'server' || isNamed))
+  return nextStep(view, asker, hasWorkHere)
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */

@@ -184,3 +184,51 @@ test("the next step takes the active NameNode's host last", async () => {
   finish(2)
   expect(await next()).toMatch(/^Nothing is left to adopt/)
 })
+
+const plannedParts = async (cluster: FakeCluster, request = {}) =>
+  (await cluster.plan(request)).steps.map(({ adoption }) => adoption.part)
+
+test.each([
+  ['another host', { address: 'host2:1', isHere: false }],
+  ['another port', { address: 'host1:2', isHere: true }],
+])("all leaves this host's ZooKeeper alone if HDFS names %s", async (_, named) => {
+  const cluster = new FakeCluster()
+  cluster.quorum = [{ ...named, isBaton: true, isVoter: true }]
+  expect(await plannedParts(cluster)).toEqual(['journalnode', 'namenode', 'zkfc'])
+  await cluster.adopt()
+  expect(await cluster.plan()).toMatchObject({
+    steps: [],
+    warnings: [expect.stringContaining('ha.zookeeper.quorum does not name it')],
+  })
+  expect(await plannedParts(cluster, { parts: ['server'] })).toEqual(['server'])
+})
+
+test("the next step passes over another application's ZooKeeper", async () => {
+  const cluster = new FakeCluster()
+  cluster.quorum = [{ address: 'host2:1', isHere: false, isBaton: true, isVoter: true }]
+  await cluster.adopt()
+  Object.assign(cluster.changes, { jn1: { isBaton: true }, nn1: { controller: { isBaton: true } } })
+  expect((await makeOverview(cluster.host, cluster, true)).next).toMatch(/^On host3/)
+})
+
+test("on a host with only ZooKeeper, all needs the controllers' znode", async () => {
+  const cluster = new FakeCluster()
+  cluster.host.running = cluster.host.running.filter(({ args }) => args.includes('/etc/zk/zoo.cfg'))
+  cluster.locked = { znodes: ['brokers'] }
+  expect(await plannedParts(cluster)).toEqual([])
+  cluster.locked = { znodes: ['brokers', 'hadoop-ha'] }
+  expect(await plannedParts(cluster)).toEqual(['server'])
+})
+
+test('an adoption refuses a shellprofile.d that is a link', async () => {
+  const cluster = new FakeCluster()
+  restart(cluster, {
+    env: { HADOOP_CONF_DIR: '/etc/hadoop', HADOOP_LIBEXEC_DIR: '/libexec' },
+    uid: 0,
+  })
+  const { host } = cluster
+  host.put('/libexec/hadoop-functions.sh', '')
+  expect(await reasons(cluster)).toEqual([])
+  host.links.set('/etc/hadoop/shellprofile.d', '/etc/profile.d')
+  expect(await reasons(cluster)).toEqual([expect.stringContaining('is a symbolic link')])
+})

@@ -69,6 +69,11 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
     const pids = daemons.map(({ process }) => process.pid).join(', ')
     return [{ text: `Several ${noun}s run on this host: processes ${pids}.`, remedy: BY_HAND }]
   }
+  if (daemon !== undefined && facts.whyForeign !== undefined) {
+    return [
+      `The ZooKeeper in process ${daemon.process.pid} is left alone, because ${facts.whyForeign}. If HDFS uses that ZooKeeper, run baton adopt server.`,
+    ]
+  }
   if (record !== undefined && isUndo) return planUndo(facts, record)
   if (daemon !== undefined && !isAdopted(daemon, record)) return planReplacement(facts, daemon)
   if (record !== undefined && !record.isFinished) {
@@ -175,6 +180,10 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
     ...problems.map(problem => ({
       text: `Baton's ${noun} cannot use this configuration: ${problem}`,
       remedy: `Correct that. To test it, run baton check as ${adoption.identity.user}.`,
+    })),
+    ...proposal.links.map(path => ({
+      text: `${path} is a symbolic link, through which root writes no file.`,
+      remedy: 'Replace the link with a directory.',
     })),
     ...obstacles.map(path => ({ text: `${path} exists already.`, remedy: 'Move that file away.' })),
   ]

@@ -10,6 +10,7 @@ import { hasSystemd, unitOf, type Unit } from '../host/systemd.ts'
 import { SetupError } from '../setup-error.ts'
 import { batonUnitFiles, DROP_IN, holdBack, keepHabits } from './added-files.ts'
 import type { Cluster, Failed, Identity, Lock, Trial, View } from './cluster.ts'
+import { whyForeign } from './foreign-server.ts'
 import { identityOf, withWildcards } from './identity.ts'
 import type { Part, Risk } from './parts.ts'
 import { readRecords, type Adoption, type Adoptions } from './records.ts'
@@ -38,6 +39,8 @@ export interface Proposal {
   readonly differences: readonly string[]
   /** The files that the adoption would overwrite. */
   readonly obstacles: readonly string[]
+  /** The directories for new files that are symbolic links, and must not be. */
+  readonly links: readonly string[]
   /** The directories in which the Java daemon has its data open. */
   readonly openDirectories: readonly string[]
   readonly isUpgrading: boolean
@@ -48,6 +51,8 @@ export interface PartFacts {
   readonly part: Part
   readonly daemons: readonly Daemon[]
   readonly record: Adoption | undefined
+  /** Why `all` leaves this coordination server alone. */
+  readonly whyForeign?: string
   readonly proposal?: Proposal
   /** Why the old daemon could not be started again. */
   readonly startProblems?: readonly string[]
@@ -107,7 +112,7 @@ export async function surveyHost(around: Surroundings, request: Request): Promis
 
 async function surveyPart(
   around: Surroundings,
-  { isUndo }: Request,
+  { isUndo, isAll }: Request,
   facts: PartFacts,
   nameNode: PartFacts | undefined,
 ): Promise<PartFacts> {
@@ -129,7 +134,12 @@ async function surveyPart(
     }
   }
   if (daemon === undefined || isAdopted(daemon, record)) return facts
-  if (daemon.starter.by === 'manager' || daemon.conf === '') return facts
+  if (daemon.conf === '') return facts
+  if (isAll && part === 'server' && record === undefined) {
+    const why = await whyForeign(around, daemon, await findDaemons(host))
+    if (why !== undefined) return { ...facts, whyForeign: why }
+  }
+  if (daemon.starter.by === 'manager') return facts
   const plain = await identityOf(host, part, daemon)
   const trial = part === 'namenode' ? undefined : await cluster.trial(plain)
   const tried = trial !== undefined && 'problems' in trial ? trial : undefined
@@ -213,6 +223,7 @@ async function propose({ host, profile }: Surroundings, subject: Subject): Promi
     isUnitInstalled: unit.isLoaded || part === 'namenode',
     differences: own.differences,
     obstacles: await obstaclesAmong(host, files, records),
+    links: await linksAmong(host, files),
     openDirectories: [...locked, ...logs.map(path => dirname(path))].map(path => dirname(path)),
     isUpgrading: previous.some(Boolean),
     warning: habits.warning,
@@ -257,6 +268,12 @@ async function obstaclesAmong(
   return files
     .filter(({ path, text }, at) => (found[at] ?? text) !== text && !own.includes(path))
     .map(({ path }) => path)
+}
+
+async function linksAmong(host: Host, files: readonly HostFile[]): Promise<readonly string[]> {
+  const directories = files.filter(file => file.refusesLink).map(({ path }) => dirname(path))
+  const targets = await Promise.all(directories.map(path => host.readLink(path)))
+  return directories.filter((_, at) => targets[at] !== undefined)
 }
 
 async function newDirectories(

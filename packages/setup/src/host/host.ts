@@ -30,6 +30,8 @@ export interface HostFile {
   readonly mode: number
   /** The default is root. */
   readonly owner?: Account
+  /** True if the file's directory must be no symbolic link, because another account could replace it. */
+  readonly refusesLink?: boolean
 }
 
 export type WrittenFile = Omit<HostFile, 'text'> & { readonly text: string | Uint8Array }

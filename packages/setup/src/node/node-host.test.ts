@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
@@ -45,4 +45,14 @@ test('a setuid program is listed with its real name, whatever its caller has nam
   onTestFinished(() => void child.stdin.end())
   await once(child.stdout, 'data')
   expect((await host.processes()).find(({ pid }) => pid === child.pid).args[0]).toBe(program)
+})
+
+test('a file that refuses a link is written into a directory, but not through a link to it', async () => {
+  const folder = mkdtempSync(`${tmpdir()}/host-`)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const write = (path: string) => host.write({ path, text: '', mode: 0o644, refusesLink: true })
+  await write(`${folder}/real/first`)
+  symlinkSync('real', `${folder}/link`)
+  await expect(write(`${folder}/link/second`)).rejects.toThrow(/ENOTDIR|ELOOP/)
+  expect(readdirSync(`${folder}/real`)).toEqual(['first'])
 })

@@ -1,6 +1,6 @@
 /** The host that this program runs on. */
 import { randomUUID } from 'node:crypto'
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
+import { constants, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import {
   mkdir,
   open,
@@ -101,11 +101,26 @@ function realName(link: string, name: string): string {
   return isRenamed && statSync(link).mode & SETUID_OR_SETGID ? program : name
 }
 
-async function write({ path, text, mode, owner }: WrittenFile): Promise<void> {
-  const directory = dirname(path)
+async function write(file: WrittenFile): Promise<void> {
+  const directory = dirname(file.path)
   // Other accounts must reach their files, whatever the operator's umask is.
   const umask = process.umask(0o022)
   await mkdir(directory, { recursive: true }).finally(() => process.umask(umask))
+  const { O_DIRECTORY, O_NOFOLLOW } = constants
+  const folder = await open(directory, O_DIRECTORY | (file.refusesLink ? O_NOFOLLOW : 0))
+  try {
+    // This path leads to the opened directory, even if a link takes its place now.
+    await writeInto(file.refusesLink ? `/proc/self/fd/${folder.fd}` : directory, file)
+    await folder.sync()
+  } finally {
+    await folder.close()
+  }
+}
+
+async function writeInto(
+  directory: string,
+  { path, text, mode, owner }: WrittenFile,
+): Promise<void> {
   const temporary = `${directory}/.${randomUUID()}.tmp`
   const file = await open(temporary, 'wx', 0o600)
   try {
@@ -113,13 +128,11 @@ async function write({ path, text, mode, owner }: WrittenFile): Promise<void> {
     if (owner !== undefined) await file.chown(owner.uid, owner.gid)
     await file.chmod(mode)
     await file.sync()
-    await rename(temporary, path)
+    await rename(temporary, `${directory}/${basename(path)}`)
   } finally {
     await file.close()
     await unlink(temporary).catch(unlessUnreadable)
   }
-  const folder = await open(directory)
-  await folder.sync().finally(() => folder.close())
 }
 
 async function remove(path: string): Promise<void> {
