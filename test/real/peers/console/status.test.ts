@@ -85,9 +85,9 @@ test("a key that Hadoop's sshfence cannot read is an error in status, check and 
   const key = join(cluster.directory, 'fence-key')
   await mustRun(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key])
   const keys = ['methods=sshfence', `ssh.private-key-files=${key}`]
-  const args = keys.flatMap(one => ['-D', `dfs.ha.fencing.${one}`])
-  for (const [command, ...words] of [['status'], ['check'], ['fence', 'test']]) {
-    const { exitCode, text } = await cluster.baton(command, [...words, ...args])
+  const [option, ...args] = keys.flatMap(one => ['-D', `dfs.ha.fencing.${one}`])
+  for (const command of [['status'], ['check'], ['fence', 'test', 'nn2']]) {
+    const { exitCode, text } = await cluster.baton(option, [...args, ...command])
     expect(text).toMatch(/(?:ERROR|FAILED).*Hadoop's sshfence cannot use .*fence-key/)
     expect(text).not.toMatch(/no restart is needed|baton-zkfc/)
     expect(exitCode).toBeGreaterThan(0)
