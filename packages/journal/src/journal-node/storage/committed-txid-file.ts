@@ -50,9 +50,10 @@ export class CommittedTxidFile {
    * until the next call of `save`.
    */
   async flush(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing
+    // The write that has just ended may have planned another one, which would find nothing to write.
     this.#cancel?.()
     this.#cancel = undefined
-    while (this.#writing !== undefined) await this.#writing
     if (this.#wanted === undefined) return
     this.#writing = this.#write()
     await this.#writing
