@@ -83,7 +83,9 @@ const has = (edits, { txid, step }) => edits.some(one => one.txid === txid && on
 
 /** Where Hadoop goes on, Baton may refuse only two histories, and must keep the edits in place. */
 async function checkRefusal(baton, kept, story) {
-  expect(baton.refusal, story).toMatch(/More than one segment file|would write over/)
+  expect(baton.refusal, `${story}${baton.refusal}`).toMatch(
+    /More than one segment file|would write over/,
+  )
   const found = await Promise.all([0, 1, 2].map(at => verifyJournal(runtime.disk, baton.root(at))))
   expect(found.flatMap(({ problems }) => problems).join(), story).toContain('both hold txid')
   const stored = baton.stored()
