@@ -98,3 +98,9 @@ test.each(['newEpoch', 'prepare', 'accept'])("%s closes the old writer's open se
   world.call(writer()[method](5, 8))
   expect(world.kinds).toContain('abandonSegment')
 })
+
+test('the recovery of a segment that was already finalized leaves no decision behind', () => {
+  const world = journalWith({ segments: [FINALIZED], accepted: decided(8, 3) })
+  expect(world.call(writer().finalize(5, 8))).toEqual({})
+  expect(world.kinds).toEqual(['deleteAccepted'])
+})

@@ -140,7 +140,8 @@ function finalize(j: JournalContext, startTxid: number, endTxid: number): Plan {
   }
   const { lastTxid, isInProgress } = segment
   if (lastTxid === endTxid) {
-    if (!isInProgress) return []
+    // A decision that stayed would make the journal look damaged once an operator moves that file away.
+    if (!isInProgress) return [forgetAccepted(startTxid)]
     return [
       { kind: 'finalizeSegment', startTxid, endTxid },
       // The finalized segment makes the stored recovery decision unnecessary.
