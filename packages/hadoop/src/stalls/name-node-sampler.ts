@@ -44,7 +44,7 @@ export interface SamplerOptions {
 }
 
 export interface Observing {
-  /** Of a NameNode that is not active, only the JVM is read. */
+  /** If the NameNode is not active, the sampler reads only the figures of its JVM. */
   readonly isActive: boolean
   readonly host?: NameNodeHost | undefined
   /** Takes all readings now, even of a NameNode that seems well. */

@@ -43,7 +43,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)
-        // Of several files, none is known to be the recovered one.
+        // If several files begin at this txid, the JournalNode cannot tell which is the right one.
         const isSame = segment?.lastTxid === endTxid && !hasRivals(j.state, txid)
         if (!isSame) checkShortening(j, segment, stateToAccept)
         j.state.proposed = stateToAccept
