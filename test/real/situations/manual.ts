@@ -22,8 +22,8 @@ const INSTRUCTIONS: Readonly<Record<string, Run>> = {
   '`hdfs namenode -bootstrapStandby`': () => {},
   // The imitated DataNodes always report to all NameNodes that the files list.
   '`hdfs dfsadmin -refreshNamenodes HOST:9867`': () => {},
-  '`hdfs --daemon start namenode`': (_, third) => third.startAndWait('namenode'),
-  '`hdfs --daemon stop namenode`': (_, third) => third.running('namenode').stop(),
+  'Then start the NameNode': (_, third) => third.startAndWait('namenode'),
+  'Then stop the NameNode': (_, third) => third.running('namenode').stop(),
   '`systemctl enable --now baton-zkfc`': (_, third) => third.startAndWait('baton-zkfc'),
   '`systemctl disable --now baton-zkfc`': (_, third) => third.running('baton-zkfc').stop(),
   'Restart the old standby NameNode': restartOldStandby,
