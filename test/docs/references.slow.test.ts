@@ -9,10 +9,21 @@ import { codeBlock, expectParts, markdownTable } from './generated.ts'
 /** The commands with Java's syntax list their own subcommands when they get this word. */
 const JAVA_HELP = { 'baton haadmin': '-help', 'baton zkcli': 'help' }
 
+/** The head of the page describes these options once for all commands. */
+const COMMON_OPTIONS =
+  /^ {2}(--json +print the result as JSON|-ns <nameserviceId> +the nameservice, if there are several)\n/gm
+const HADOOP_GENERIC_OPTIONS = /\nGeneric options supported are:.*/s
+
 async function printed(line) {
   const { stdout, stderr } = await run(line.split(' ').slice(1))
   expect(stderr, line).toBe('')
-  return codeBlock(stdout.replace(DEPLOY_DIRECTORY, '/usr/share/doc/baton-ha/manual'))
+  return codeBlock(
+    stdout
+      .replace(DEPLOY_DIRECTORY, '/usr/share/doc/baton-ha/manual')
+      .replace(HADOOP_GENERIC_OPTIONS, '')
+      .replaceAll(COMMON_OPTIONS, '')
+      .replace('Options:\n\n', ''),
+  )
 }
 
 async function sectionsOf({ fullName, commands }, depth) {
@@ -25,10 +36,7 @@ async function sectionsOf({ fullName, commands }, depth) {
 
 test('deploy/commands.md shows the help of every command', async () => {
   const program = await declareProgram()
-  const index = markdownTable(program.commands, {
-    command: one => `[${one.name()}](#baton-${one.name()})`,
-    purpose: one => (one.summary() || one.description()).replaceAll('\n', ' '),
-  })
+  const index = program.commands.map(one => `[${one.name()}](#baton-${one.name()})`).join(', ')
   const commands = [index, ...(await sectionsOf(program, 1))].join('\n\n')
   await expectParts('deploy/commands.md', 'generated', { commands })
 })

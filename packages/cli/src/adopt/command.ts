@@ -11,7 +11,7 @@ export function adoptCommand(): BatonCommand {
     .option('--undo', 'start the daemons as before the adoption, and remove what it has added')
     .option(
       '--wait <seconds>',
-      'how long each part may take to count again',
+      'how long to wait for each part to rejoin the cluster',
       countParser('--wait'),
       600,
     )
@@ -28,15 +28,14 @@ export function adoptCommand(): BatonCommand {
       ['sudo baton adopt all --undo', 'goes back to Java'],
     )
     .notes(`
-The command takes each daemon's account, files, flags and environment from its process. The NameNode stays
-Hadoop's: it restarts once, as a standby, in a systemd unit that restarts it. After a failure or an
-interruption, the old or the new daemon runs, and the same command continues. See deploy/migrate.md.
+The NameNode stays Hadoop's, and restarts once, as a standby. After a failure or an interruption, either
+the old or the new daemon runs. Repeat the command to continue. See deploy/migrate.md.
 
 The risks for --accept:
 - no-restart: nothing restarts the NameNode after Baton's controller has killed it.
 - no-fencing: after --undo, Hadoop's controller cannot fence, so it cannot fail over.
-- no-lock: the lock in ZooKeeper is not available, so you must see to it that one host adopts at a time.
-- unverified: other members run, but do not tell the daemon's account whether they count.`)
+- no-lock: the lock in ZooKeeper is not available, so nothing keeps two hosts from adopting at once.
+- unverified: the daemon's account cannot find out whether the daemons of other hosts are healthy.`)
     .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
     .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
 }

@@ -25,8 +25,8 @@ lists what it could not get. It sends the archive nowhere, and only you can read
 
 It collects no keytab, key store, password file or script. It removes comments, passwords, tokens, digests,
 the private parts of URLs and the arguments of fencing commands, also where their values recur in logs.
-Names of hosts, users and HDFS files stay. So can a secret that has no telling name and is in none of the
-collected files, such as one that a script prints. Read the archive before you publish it.`)
+Names of hosts, users and HDFS files stay. A secret can stay too if Baton cannot recognize it, for example
+in the output of a script. Read the archive before you publish it.`)
     .exitCodes(`
 0 the archive is written, even if parts are missing; 1 it cannot be written, or the file exists; 2 for wrong
 arguments.`)

@@ -30,7 +30,7 @@ export function checkCommand(): BatonCommand {
     )
     .notes(`
 To copy the files here: mkdir conf; for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
-Beside copies, this host's files count only from --conf DIR, HADOOP_CONF_DIR or /etc/hadoop/conf.
+If you name copies, this host's files are read only from --conf DIR, HADOOP_CONF_DIR or /etc/hadoop/conf.
 
 The command changes nothing. Run it as the daemons' user (sudo -u hdfs baton check), so that it also checks
 who may read their keys. Its advice on how long clients would wait does not change the exit code.

@@ -17,9 +17,8 @@ export function demoCommand(): BatonCommand {
       ['baton demo --json > result.json', 'the result as JSON; the steps on standard error'],
     )
     .notes(`
-The NameNodes are stand-ins that write a real edit log, but store no blocks. To cut a host off, the demo
-holds back the traffic at its daemons' sockets. The controllers have their default timeouts, except that
-they kill a suspended NameNode sooner.
+The NameNodes are stand-ins that write a real edit log, but store no blocks. The controllers have their
+default timeouts, except that they kill a suspended NameNode sooner.
 
 With --playground or --keep, baton status and the other commands find this cluster, unless the machine has
 the configuration of another one. Advice with systemctl does not apply to it.`)

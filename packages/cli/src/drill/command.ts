@@ -29,8 +29,8 @@ export function drillCommand(): BatonCommand {
       )
       .notes(`
 The drill uses the cluster that baton demo --playground has left running on this machine, or starts one and
-removes it afterwards. It causes the failure while a client writes. Then it reports how long no write was
-possible and why, unnecessary failovers, and acknowledged writes that were lost.
+removes it afterwards. The report shows how long a client could not write and why, unnecessary failovers,
+and lost writes.
 
 With -ns, run the drill on the host of the active NameNode, as the NameNode's user. Every drill except
 switchover usually kills that NameNode, and does not start it again. power-off is not available there.

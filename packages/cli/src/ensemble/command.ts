@@ -18,8 +18,13 @@ export function ensembleCommand(): BatonCommand {
       ["baton ensemble replace 1 'server.4=zk4:2888:3888;2181'"],
       ['baton ensemble add --help', 'options and more examples'],
     ).notes(`
-Before a change, the command checks that the new server has all data and that a majority is left. The
-servers may also be ZooKeeper's own. See "Change the list of coordination servers" in deploy/maintenance.md.
+A change needs reconfigEnabled=true on the servers, which may also be ZooKeeper's own. The login in
+--auth-file must be the super user's, or have write access to /zookeeper/config.
+See "Change the list of coordination servers" in deploy/maintenance.md.
+
+A change is refused if no majority would be up afterwards. While servers are down, a change is also refused
+if the ensemble would no longer survive a failure. Any other change that leaves no server to spare, such as
+from three servers to two, causes a warning.
 
 On Baton's servers, a client port without a host (;2182) keeps the old addresses, and ;[::]:2182 means
 every interface. If the server cannot listen on a new address, it keeps the old one.`).exitCodes(`
@@ -48,7 +53,7 @@ function addCommand(): BatonCommand {
     .summary('add a server')
     .description(`Adds a server to a running ensemble. Start the new server first, with a zoo.cfg that lists the current
 servers and itself. The command waits until the new server has all data, and then adds it.
-Its own line may call it an observer.
+The new server may list itself as an observer.
 
 If the server is already a member, the line changes its addresses or its role, without a restart. An
 observer cannot get a vote while the new majority would depend on it: remove it, and add it again.`)
@@ -93,12 +98,7 @@ function subcommand(name: string): BatonCommand {
 function changeSubcommand(name: string): BatonCommand {
   return subcommand(name)
     .notes(`
-The change is refused if no majority would be up afterwards. It is also refused if the ensemble survives
-a failure now, but would not afterwards because servers are down. Any other change that leaves no server
-to spare, such as from three servers to two, causes a warning.
-
-The servers need reconfigEnabled=true. The command needs write access to /zookeeper/config, as the super
-user or through the ACL of that znode. Give the login with --auth-file.`)
+baton ensemble --help says what a change needs, and when it is refused.`)
     .exitCodes(
       '0 the membership was changed; 1 it was not, and the reason is printed; 2 for wrong arguments.',
     )

@@ -22,7 +22,7 @@ export function explainCommand(): BatonCommand {
       ['baton explain --why-not', 'why there is no failover now, and what to do'],
     )
     .notes(`
-It reads the same events as baton history.`)
+See "History" in deploy/operation.md.`)
     .exitCodes(`
 0; 1 if no events can be read, or if there is no such change; 2 for wrong arguments or
 configuration.`)

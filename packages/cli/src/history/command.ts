@@ -21,8 +21,7 @@ export function historyCommand(): BatonCommand {
       ['baton history --json', 'as JSON'],
     )
     .notes(`
-Below each change, the list shows when a controller froze, continued or killed a NameNode, or fenced it by
-the lease. See "History" in deploy/operation.md.`)
+See "History" in deploy/operation.md.`)
     .exitCodes('0; 1 if no events can be read; 2 for wrong arguments or configuration.')
     .runsLazily(async () => (await import('./history.ts')).runHistory)
 }

@@ -31,9 +31,8 @@ export function initCommand(): BatonCommand {
       ['baton init -D dfs.journalnode.edits.dir=/ssd/journal host1 host2 host3'],
     )
     .notes(`
-The command reads this host's site files, and changes nothing outside the new directory. That has a folder
-for each host, with its files and the script "step". Each host after the first two gets a JournalNode and
-a coordination server. If you name only three hosts, all of them do. See deploy/convert.md.`)
+The command changes nothing outside the new directory. There, each host gets a folder with its files and
+the script "step". See deploy/convert.md.`)
     .exitCodes(
       '0; 1 the directory could not be written, or the step has failed; 2 for wrong arguments, or an unsupported cluster.',
     )

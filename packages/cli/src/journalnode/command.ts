@@ -14,9 +14,8 @@ export function journalnodeCommand(): BatonCommand {
       ],
     )
     .notes(`
-It reads dfs.journalnode.{edits.dir,rpc-address,rpc-bind-host,http-address,http-bind-host}.
 Web port: /getJournal for NameNodes, /jmx and /prom for dashboards, / for people.
-SIGTERM and SIGINT stop it. Restart only one JournalNode at a time, or the active NameNode exits: see
+SIGTERM and SIGINT stop the JournalNode. Restart only one at a time, or the active NameNode exits: see
 "Rolling restart" in deploy/maintenance.md.`)
     .exitCodes('0 after a stop; 1 if it could not start, or for wrong arguments.')
     .runsWithJavaSyntax(async () => {

@@ -26,9 +26,8 @@ export function referenceNamenodeCommand(): BatonCommand {
       ['baton reference-namenode --conf ./conf --id nn1'],
     )
     .notes(`
-It writes its edits to the JournalNodes in dfs.namenode.shared.edits.dir
-(qjournal://host:port;host:port;host:port/journal). --format creates the journal there, and refuses if a
-JournalNode has data. With --force, it first deletes all edits.`)
+The stand-in writes its edits to the JournalNodes in dfs.namenode.shared.edits.dir. Without --force,
+--format refuses if a JournalNode has data.`)
     .exitCodes(`
 0 after SIGTERM, SIGINT or a format; 1 if it failed, could not start or refused to format;
 2 for wrong arguments.`)

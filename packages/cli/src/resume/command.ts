@@ -18,8 +18,8 @@ export function resumeCommand(): BatonCommand {
     .notes(`
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 
-A controller that stops pauses its NameNode if a failover would end the protection of safe mode. Start
-that controller again to end such a pause. Without --force, this command refuses and changes nothing.`)
+If you stop a controller while safe mode protects blocks, the controller pauses failovers. To end that
+pause, start the controller again. baton resume ends that pause only with --force.`)
     .exitCodes(
       '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
     )
