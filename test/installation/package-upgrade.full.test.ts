@@ -72,6 +72,7 @@ test.runIf(canBoot).each(FORMATS)(
       .toMatchObject({ exitCode: 0 })
     expect(await untilLease(host)).toBe('nn1')
     // The previous release must also accept what only this one stores.
+    await host.mustRun('grep outage /var/lib/baton-zkfc/*.events')
     await host.mustRun('grep fencingStep /var/lib/baton-zkfc-nn2/*.events')
     expect(await zkcli('get /hadoop-ha/mycluster')).toContain('nn2.example.com')
 
