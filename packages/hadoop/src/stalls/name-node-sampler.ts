@@ -273,7 +273,7 @@ export class NameNodeSampler {
       isActive && this.#read('namespace', namespaceMs, () => this.#readNamespace()),
       isActive &&
         mayAsk &&
-        this.#read('fair queue', this.#fairQueueEveryMs, () => this.#readFairQueue()),
+        this.#read('fair queue', this.#fairQueueEveryMs, () => this.#readFairQueue(host)),
     ]
   }
 
@@ -335,9 +335,10 @@ export class NameNodeSampler {
     if (use) this.#add({ resources: [...resources.slice(-3), { ...use, atMs: this.#clock.now() }] })
   }
 
-  async #readFairQueue(): Promise<void> {
-    const reading = await beans.fetchFairQueue(this.#web, this.#port, this.#options.target.conf)
-    const isLate = (reading?.waitMs ?? 0) > PROMPT_MS
+  async #readFairQueue(host: NameNodeHost | undefined): Promise<void> {
+    const { conf } = this.#options.target
+    const reading = await beans.fetchFairQueue(this.#web, this.#port, conf, host)
+    const isLate = (reading?.waitMs ?? 0) > beans.SLOW_LEVEL_MS
     if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.waiting : EVERY_MS.idle
     this.#add({
       fairQueue: reading && withFairQueue(this.#found.fairQueue, reading, this.#clock.now()),

@@ -48,6 +48,8 @@ export interface NameNodeHost {
   readProcess(withHandlers: boolean): Promise<ProcessSample | undefined>
   readCounters(): Promise<JvmCounters | undefined>
   readResources(): Promise<ResourceUse | undefined>
+  /** Returns how many bytes have arrived on the connections to `port`, and wait to be read. */
+  readUnreadBytes(port: number): Promise<number | undefined>
   /** Returns a thread dump in the format of `jstack`, which names deadlocks. */
   attach(): Promise<string | undefined>
 }

@@ -10,6 +10,8 @@ const NO_KEYS = Configuration.fromEntries([])
 /** Serves the beans of a NameNode whose user etl waited about 15 s, while app waited under 2 s. */
 async function serve(from = '', to = '') {
   const server = createServer(({ url }, response) => {
+    if (url.includes('RpcActivityForPort8020'))
+      return response.end('{"beans":[{"ReceivedBytes":150000,"RpcQueueTimeNumOps":1000}]}')
     const name = url.includes('ipc.8020') ? 'fair-queue.json' : 'top.json'
     response.end(String(captured(name)).replace(from, to))
   })
@@ -28,6 +30,16 @@ test('the beans of FairCallQueue show who waits, but only while calls are queued
   const drained = await serve('[ 2, 1, 0, 191 ]', '[ 0, 0, 0, 0 ]')
   expect(await fetchFairQueue(drained, 8020, NO_KEYS)).toMatchObject({ waitMs: 0, lateUsers: [] })
   expect(await fetchFairQueue(drained, 9000, NO_KEYS)).toBeUndefined()
+})
+
+test.each([
+  ['count behind a slow lowest level', 45, 135, 20_000],
+  ['add nothing if the sockets are empty', 45, 0, 5000],
+  ['do not count while that level is empty', 0, 135, 0],
+])('the unread calls in the sockets %s', async (_, queuedCount, unreadCount, waitMs) => {
+  const web = await serve('[ 2, 1, 0, 191 ]', `[ 0, 0, 0, ${queuedCount} ]`)
+  const host = { readUnreadBytes: async () => 150 * unreadCount }
+  expect(await fetchFairQueue(web, 8020, NO_KEYS, host)).toMatchObject({ waitMs })
 })
 
 test.each([

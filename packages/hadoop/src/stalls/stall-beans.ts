@@ -6,11 +6,13 @@ import { CPU_NANOS, fetchConfirmedTxid, fetchNumber, fetchText, fetchTxid } from
 import { WAITING_COUNT } from '../web/held-lock.ts'
 import { STALL_MS } from './evidence.ts'
 import type { FairQueueReading, NamespaceReading, ResourceUse, Rise } from './evidence.ts'
+import type { NameNodeHost } from './sample.ts'
 
 /** A request keeps a thread of the web server even after its timeout, so the timeout is long. */
 const READ_MS = 60_000
 const COLLECTORS = { name: 'java.lang:type=GarbageCollector,*', attribute: 'CollectionTime' }
 const POOLS = { name: 'java.lang:type=MemoryPool,*' }
+const rpcBean = (port: number): string => `Hadoop:service=NameNode,name=RpcActivityForPort${port}`
 const TOP_USERS = nameNodeAttribute('FSNamesystemState', 'TopUserOpCounts')
 /** A user with fewer calls in NNTop's shortest window may be a daemon, such as the standby. */
 const CALLS_MIN = 5
@@ -18,6 +20,8 @@ const CALLS_MIN = 5
 const RISE_FACTOR = 2
 /** The default period for which `DecayRpcScheduler` counts the completed calls. */
 const DECAY_PERIOD_MS = 5_000
+/** FairCallQueue is watched closely once one of its levels takes this long. */
+export const SLOW_LEVEL_MS = 1_000
 
 /** Without `syncsEveryEdit`, an edit such as a new access time may stay unsynced in good health. */
 export async function fetchNamespaceReading(
@@ -108,6 +112,7 @@ export async function fetchFairQueue(
   web: WebEndpoint,
   port: number,
   conf: Configuration,
+  host?: NameNodeHost,
 ): Promise<FairQueueReading | undefined> {
   const { beans = [] } = await readBean(web, { name: `Hadoop:service=ipc.${port},*` }, READ_MS)
   const read = (attribute: string) => beans.find(bean => attribute in bean)?.[attribute]
@@ -118,6 +123,11 @@ export async function fetchFairQueue(
   // A level that had few calls can still move as fast as any level with a lower priority.
   const waitMsAt = (level: number): number =>
     ((sizes[level] ?? 0) * periodMs) / maxOf([1, ...counts.slice(level)])
+  // If the lowest level is full, the reader blocks (`FairCallQueue.put`), and that level's queue
+  // continues in the sockets. The sockets take turns, so our own call does not wait behind those calls.
+  const lowest = sizes.length - 1
+  if (host && waitMsAt(lowest) > SLOW_LEVEL_MS)
+    sizes[lowest] = (sizes[lowest] ?? 0) + (await countUnreadCalls(web, port, host))
   // The summary is a sentence instead of JSON while the scheduler has no decisions.
   const summary = String(read('SchedulingDecisionSummary'))
   const levels = Object.entries(summary.startsWith('{') ? (JSON.parse(summary) as object) : {})
@@ -125,6 +135,15 @@ export async function fetchFairQueue(
   const lateUsers = levels.flatMap(([user, level]) => (waitMsAt(level) >= STALL_MS ? user : []))
   const callers = waitMs < STALL_MS / 2 ? undefined : (await fetchTop(web))?.callers
   return { waitMs, periodMs, lateUsers, callers }
+}
+
+/** Estimates how many calls wait in the sockets, from the average size of all calls so far. */
+async function countUnreadCalls(web: WebEndpoint, port: number, host: NameNodeHost) {
+  const unreadBytes = await host.readUnreadBytes(port)
+  if (!unreadBytes) return 0
+  const { beans: [rpc] = [] } = await readBean(web, { name: rpcBean(port) }, READ_MS)
+  const callBytes = Number(rpc?.['ReceivedBytes']) / Number(rpc?.['RpcQueueTimeNumOps'])
+  return callBytes > 0 ? unreadBytes / callBytes : 0
 }
 
 export async function fetchResourceUse(web: WebEndpoint): Promise<ResourceUse | undefined> {
@@ -138,6 +157,6 @@ export async function fetchQueueLength(
   port: number,
   withinMs: number,
 ): Promise<number> {
-  const name = `Hadoop:service=NameNode,name=RpcActivityForPort${port}`
-  return (await fetchNumber(web, { name, attribute: 'CallQueueLength' }, withinMs)) ?? 0
+  const length = { name: rpcBean(port), attribute: 'CallQueueLength' }
+  return (await fetchNumber(web, length, withinMs)) ?? 0
 }

@@ -84,5 +84,11 @@ test('/proc shows the connections of a frozen process among many others', async 
     .unref()
     .on('error', () => {})
   await expect.poll(sockets).toEqual({ ...idle, busyCount: 1, hasAbandonedCalls: true })
+
+  // Only the calls of clients that are still connected count as waiting.
+  const waiting = connect(port, '127.0.0.1')
+  waiting.write('two calls')
+  await expect.poll(() => processes.sampler.readUnreadBytes(port)).toBe('two calls'.length)
+  waiting.destroy()
   fromNameNode.destroy()
 })

@@ -24,6 +24,9 @@ import {
   hasAbandonedCalls,
   LISTEN,
   parseTcpTable,
+  readSockets,
+  readTable,
+  TCP_TABLES,
   unreadOrLeadingTo,
 } from './tcp-table.ts'
 import type { TcpSocket } from './tcp-table.ts'
@@ -112,7 +115,6 @@ const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 /** The flag `PF_EXITING`, which marks a thread that has begun to exit. */
 const EXITING = 0x4
 const SIGKILL = 9
-const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 
 /** The LISTEN sockets of each requested port. */
 type Listeners = ReadonlyMap<number, readonly TcpSocket[]>
@@ -293,7 +295,7 @@ export class ProcessScan implements LocalProcesses {
     const toJournalNodes: TcpSocket[] = []
     let isAnyAbandoned = false
     await ifReadable(async () => {
-      for await (const sockets of this.#sockets(unreadOrLeadingTo(ports))) {
+      for await (const sockets of readSockets(this.#proc, unreadOrLeadingTo(ports))) {
         isAnyAbandoned ||= hasAbandonedCalls(sockets, own)
         for (const socket of sockets)
           if (ports.includes(socket.remotePort)) toJournalNodes.push(socket)
@@ -302,12 +304,6 @@ export class ProcessScan implements LocalProcesses {
     // The tables also list the connections of other processes, such as this controller's own.
     const { held } = await this.#heldBy(pid, toJournalNodes)
     return { ...countJournalConnections(held), hasAbandonedCalls: isAnyAbandoned }
-  }
-
-  async *#sockets(wanted: RegExp): AsyncIterable<readonly TcpSocket[]> {
-    for (const table of TCP_TABLES) {
-      for await (const piece of this.#table(table)) yield parseTcpTable(piece, wanted)
-    }
   }
 
   async bootId(): Promise<string | undefined> {
@@ -320,7 +316,7 @@ export class ProcessScan implements LocalProcesses {
     return ifReadable(async () => {
       const found = new Map<number, TcpSocket[]>(ports.map(port => [port, []]))
       for (const table of TCP_TABLES) {
-        for await (const piece of this.#table(table)) {
+        for await (const piece of readTable(this.#proc, table)) {
           const sockets = parseTcpTable(piece)
           const listening = sockets.filter(({ state }) => state === LISTEN)
           // Compare only the port. The NameNode may be bound to any address of this host.
@@ -331,15 +327,6 @@ export class ProcessScan implements LocalProcesses {
       }
       return found
     })
-  }
-
-  async *#table(path: string): AsyncIterable<string> {
-    try {
-      yield* this.#proc.pieces(path)
-    } catch (error) {
-      // A kernel without IPv6 has no tcp6 table.
-      if (!path.endsWith('6') || !isMissing(error)) throw error
-    }
   }
 
   /**

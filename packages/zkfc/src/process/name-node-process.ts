@@ -216,6 +216,7 @@ export class NameNodeProcess {
         localProcesses.sampler?.sample(identity, withHandlers, runtime.clock.now()),
       readCounters: async () => readJvmCounters?.(identity),
       readResources: async () => localProcesses.sampler?.readResources(identity),
+      readUnreadBytes: async port => localProcesses.sampler?.readUnreadBytes(port),
       attach: () => this.#attach(identity),
     }
     this.#watched = { key, host }

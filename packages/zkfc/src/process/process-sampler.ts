@@ -2,6 +2,7 @@ import type { ProcessSample, ResourceUse } from '@baton/hadoop'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import { ifReadable, ifThere, numberAfter, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
+import { ESTABLISHED, readSockets, unreadOrLeadingTo } from './tcp-table.ts'
 import { ThreadWaits, type Wait } from './thread-waits.ts'
 
 /** A thread dump in the format of `jstack`, or why a JVM that was asked gave none. */
@@ -93,6 +94,18 @@ export class ProcessSampler {
       const use = { cpuMs: cpuTicks * TICK_MS, faultCount, swapBytes, blocked, isPaused }
       // A kernel without these statistics shows zeros.
       return queuedMs > 0 ? { ...use, queuedMs } : use
+    })
+  }
+
+  /** Adds up the unread bytes of the open connections to `port`. */
+  readUnreadBytes(port: number): Promise<number | undefined> {
+    return ifReadable(async () => {
+      let sum = 0
+      for await (const sockets of readSockets(this.#proc, unreadOrLeadingTo([]))) {
+        for (const { localPort, state, unreadBytes } of sockets)
+          if (localPort === port && state === ESTABLISHED) sum += unreadBytes
+      }
+      return sum
     })
   }
 

@@ -1,8 +1,10 @@
 /** Reads the kernel's tables of TCP sockets, `/proc/net/tcp` and `/proc/net/tcp6`. */
 import type { CallPorts } from '@baton/hadoop'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
+import { isMissing, type ProcReader } from './proc-files.ts'
 
-const ESTABLISHED = '01'
+export const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
+export const ESTABLISHED = '01'
 const SYN_SENT = '02'
 const CLOSE_WAIT = '08'
 export const LISTEN = '0A'
@@ -29,6 +31,24 @@ const ANY_SOCKET = /^ *\d+: .*/gm
 export function unreadOrLeadingTo(remotePorts: readonly number[]): RegExp {
   const ports = remotePorts.map(port => `|${port.toString(16).padStart(4, '0')} `).join('')
   return new RegExp(`^ *\\d+: \\S+ \\w+:(?:\\w+ \\w+ \\w+:0*[1-9A-F]${ports}).*`, 'gim')
+}
+
+export async function* readSockets(
+  proc: ProcReader,
+  wanted: RegExp,
+): AsyncIterable<readonly TcpSocket[]> {
+  for (const table of TCP_TABLES) {
+    for await (const piece of readTable(proc, table)) yield parseTcpTable(piece, wanted)
+  }
+}
+
+export async function* readTable(proc: ProcReader, path: string): AsyncIterable<string> {
+  try {
+    yield* proc.pieces(path)
+  } catch (error) {
+    // A kernel without IPv6 has no tcp6 table.
+    if (!path.endsWith('6') || !isMissing(error)) throw error
+  }
 }
 
 export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpSocket[] {

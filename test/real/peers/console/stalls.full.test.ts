@@ -136,8 +136,6 @@ describe('with FairCallQueue', () => {
   const core = {
     'ipc.callqueue.impl': 'org.apache.hadoop.ipc.FairCallQueue',
     'ipc.scheduler.impl': 'org.apache.hadoop.ipc.DecayRpcScheduler',
-    // All 900 calls must fit into one level, because no bean shows calls that wait in a socket.
-    'ipc.server.handler.queue.size': '400',
   }
   useCluster({ hasPorts: true, core })
 
