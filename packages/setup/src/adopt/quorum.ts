@@ -3,7 +3,6 @@ import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
 const SEE_STATUS = 'Repair what baton status reports, and run this command again.'
-const ROLL = 'A JournalNode that was only restarted needs a new segment: hdfs dfsadmin -rollEdits.'
 const NO_EDIT = 'has not received an edit yet'
 
 /** Returns the reasons against stopping this host's daemon now. */
@@ -70,7 +69,7 @@ function protectMajority(part: Part, { members }: Group): readonly Refusal[] {
   }
   const faults = `${text}: ${out.map(({ address, fault }) => `${address} ${fault}`).join('; ')}.`
   if (!isMajority(others.length - out.filter(({ isRefusing }) => !isRefusing).length)) {
-    return [{ text: faults, remedy: part === 'server' ? SEE_STATUS : `${SEE_STATUS} ${ROLL}` }]
+    return [{ text: faults, remedy: SEE_STATUS }]
   }
   const remedy = "Check with baton status on a NameNode's host that all of them are healthy."
   return [{ text: faults, remedy, risk: 'unverified' }]
