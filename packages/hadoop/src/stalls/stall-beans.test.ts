@@ -46,6 +46,7 @@ test.each([
   ['has just begun', [600, 600, 600], [100, 500, 2500], 1],
   ['is steady', [600, 3000, 15_000], [100, 500, 2500], 0],
   ['is steady since a failover two minutes ago', [600, 1200, 1200], [100, 200, 200], 0],
+  ['is steady since then, and has no other user beside it', [600, 1200, 1200], [0, 0, 0], 0],
 ])('NNTop shows whether a load has risen that %s', async (_, own, others, riseCount) => {
   const windows = [1, 5, 25].map((minutes, at) => ({
     windowLenMs: minutes * 60_000,

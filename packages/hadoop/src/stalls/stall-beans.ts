@@ -91,8 +91,12 @@ export async function fetchTop(
     const othersIn = (window: TopWindow): number => totalIn(window) - (ownIn(window, '*') ?? 0)
     const hasRisen = windows.slice(1).every(longer => {
       const all = ownIn(longer, operation) ?? count
-      // The windows are empty after a failover. Other users' calls show how far they have filled since.
-      const filled = othersIn(longer) / othersIn(short) || Infinity
+      // The windows are empty after a failover. Other users' calls show how far they have filled
+      // since. Without other users, the other operations show that.
+      const filled =
+        othersIn(longer) / othersIn(short) ||
+        (totalIn(longer) - all) / (totalIn(short) - count) ||
+        Infinity
       return count * Math.min(filled, longer.windowLenMs / short.windowLenMs) > RISE_FACTOR * all
     })
     return hasRisen && long !== short && count >= CALLS_MIN ? { operation, user } : []
