@@ -16,7 +16,10 @@
 
 - name: Decide whether the inventory describes the Java part
   ansible.builtin.set_fact:
-    baton_uses_inventory: "{{ baton_record.rc == 0 or baton_record.rc == 2 and (baton_old_settings.stat.exists or 'baton' in baton_software) }}"
+    baton_uses_inventory: "{{ baton_record.rc == 0 or baton_record.rc == 2 and (baton_old_settings.stat.exists or ('baton-' ~ baton_kind ~ '.service') in baton_units) }}"
+  vars:
+    # `--undo` cannot replace a Baton daemon that runs outside its unit.
+    baton_units: "{{ (baton_overview.stdout | from_json).daemons | map(attribute='unit') | list }}"
 
 - name: Record the Java part
   when: baton_uses_inventory | bool
