@@ -8,7 +8,7 @@ export function statusCommand(): BatonCommand {
     )
     .addOption(nameserviceOption('only this nameservice'))
     .option('--watch', 'repeat until Ctrl-C')
-    .option('--thread-dump', 'without Baton's controller: take a thread dump to explain a stall')
+    .option('--thread-dump', "without Baton's controller: take a thread dump to explain a stall")
     .addOption(jsonOption('print JSON; with --watch, one line each time'))
     .examples(
       ['baton status', 'all nameservices of the configuration'],
