@@ -1,7 +1,7 @@
 /*
  * What is known about a NameNode that may stall, and how each reading changes it. Any part may be
  * missing. Times are those of the observer's monotonic clock. Hadoop caches its metrics for a period
- * that the site chooses, so no evidence comes from them.
+ * that the site chooses, so no time is measured with them.
  */
 import type { Threads } from './threads.ts'
 

@@ -100,6 +100,7 @@ export class NameNodeSampler {
   #ticks: number | undefined
   #isEditLogAsync: boolean | undefined
   #fairQueueEveryMs = EVERY_MS.absent
+  #traffic: beans.Traffic | undefined
   #dumpsMs: readonly number[] = []
   #lastError = ''
 
@@ -337,12 +338,21 @@ export class NameNodeSampler {
 
   async #readFairQueue(host: NameNodeHost | undefined): Promise<void> {
     const { conf } = this.#options.target
-    const reading = await beans.fetchFairQueue(this.#web, this.#port, conf, host)
+    const countUnread = host && (() => this.#countUnreadCalls(host))
+    const reading = await beans.fetchFairQueue(this.#web, this.#port, conf, countUnread)
     const isLate = (reading?.waitMs ?? 0) > beans.SLOW_LEVEL_MS
+    if (!isLate) this.#traffic = undefined
     if (reading) this.#fairQueueEveryMs = isLate ? EVERY_MS.waiting : EVERY_MS.idle
     this.#add({
       fairQueue: reading && withFairQueue(this.#found.fairQueue, reading, this.#clock.now()),
     })
+  }
+
+  async #countUnreadCalls(host: NameNodeHost): Promise<number> {
+    const unreadBytes = await host.readUnreadBytes(this.#port)
+    if (!unreadBytes) return 0
+    this.#traffic = await beans.fetchTraffic(this.#web, this.#port, this.#traffic)
+    return unreadBytes / (this.#traffic?.callBytes ?? Infinity)
   }
 
   async #readHeap(): Promise<void> {

@@ -3,15 +3,13 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import { captured } from '../../test/stalls/captured.ts'
 import { Configuration } from '../conf/index.ts'
-import { fetchFairQueue, fetchTop } from './stall-beans.ts'
+import { fetchFairQueue, fetchTop, fetchTraffic } from './stall-beans.ts'
 
 const NO_KEYS = Configuration.fromEntries([])
 
 /** Serves the beans of a NameNode whose user etl waited about 15 s, while app waited under 2 s. */
 async function serve(from = '', to = '') {
   const server = createServer(({ url }, response) => {
-    if (url.includes('RpcActivityForPort8020'))
-      return response.end('{"beans":[{"ReceivedBytes":150000,"RpcQueueTimeNumOps":1000}]}')
     const name = url.includes('ipc.8020') ? 'fair-queue.json' : 'top.json'
     response.end(String(captured(name)).replace(from, to))
   })
@@ -38,8 +36,15 @@ test.each([
   ['do not count while that level is empty', 0, 135, 0],
 ])('the unread calls in the sockets %s', async (_, queuedCount, unreadCount, waitMs) => {
   const web = await serve('[ 2, 1, 0, 191 ]', `[ 0, 0, 0, ${queuedCount} ]`)
-  const host = { readUnreadBytes: async () => 150 * unreadCount }
-  expect(await fetchFairQueue(web, 8020, NO_KEYS, host)).toMatchObject({ waitMs })
+  expect((await fetchFairQueue(web, 8020, NO_KEYS, async () => unreadCount)).waitMs).toBe(waitMs)
+})
+
+test('only recent calls decide the size of a call, which is kept while the bean is cached', async () => {
+  const web = await serve(/.*/s, '{"beans":[{"ReceivedBytes":170000,"RpcQueueTimeNumOps":1010}]}')
+  expect((await fetchTraffic(web, 8020, undefined)).callBytes).toBeUndefined()
+  const traffic = await fetchTraffic(web, 8020, { bytes: 150_000, callCount: 1000 })
+  expect(traffic.callBytes).toBe(2000)
+  expect(await fetchTraffic(web, 8020, traffic)).toEqual(traffic)
 })
 
 test.each([

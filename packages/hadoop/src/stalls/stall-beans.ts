@@ -6,7 +6,6 @@ import { CPU_NANOS, fetchConfirmedTxid, fetchNumber, fetchText, fetchTxid } from
 import { WAITING_COUNT } from '../web/held-lock.ts'
 import { STALL_MS } from './evidence.ts'
 import type { FairQueueReading, NamespaceReading, ResourceUse, Rise } from './evidence.ts'
-import type { NameNodeHost } from './sample.ts'
 
 /** A request keeps a thread of the web server even after its timeout, so the timeout is long. */
 const READ_MS = 60_000
@@ -116,7 +115,7 @@ export async function fetchFairQueue(
   web: WebEndpoint,
   port: number,
   conf: Configuration,
-  host?: NameNodeHost,
+  countUnreadCalls?: () => Promise<number>,
 ): Promise<FairQueueReading | undefined> {
   const { beans = [] } = await readBean(web, { name: `Hadoop:service=ipc.${port},*` }, READ_MS)
   const read = (attribute: string) => beans.find(bean => attribute in bean)?.[attribute]
@@ -127,11 +126,11 @@ export async function fetchFairQueue(
   // A level that had few calls can still move as fast as any level with a lower priority.
   const waitMsAt = (level: number): number =>
     ((sizes[level] ?? 0) * periodMs) / maxOf([1, ...counts.slice(level)])
-  // If the lowest level is full, the reader blocks (`FairCallQueue.put`), and that level's queue
-  // continues in the sockets. The sockets take turns, so our own call does not wait behind those calls.
+  // A slow lowest level may be full. The reader then blocks (`FairCallQueue.put`), and that level's
+  // queue continues in the sockets. They take turns, so our own call does not wait behind those calls.
   const lowest = sizes.length - 1
-  if (host && waitMsAt(lowest) > SLOW_LEVEL_MS)
-    sizes[lowest] = (sizes[lowest] ?? 0) + (await countUnreadCalls(web, port, host))
+  if (countUnreadCalls && waitMsAt(lowest) > SLOW_LEVEL_MS)
+    sizes[lowest] = (sizes[lowest] ?? 0) + (await countUnreadCalls())
   // The summary is a sentence instead of JSON while the scheduler has no decisions.
   const summary = String(read('SchedulingDecisionSummary'))
   const levels = Object.entries(summary.startsWith('{') ? (JSON.parse(summary) as object) : {})
@@ -141,13 +140,24 @@ export async function fetchFairQueue(
   return { waitMs, periodMs, lateUsers, callers }
 }
 
-/** Estimates how many calls wait in the sockets, from the average size of all calls so far. */
-async function countUnreadCalls(web: WebEndpoint, port: number, host: NameNodeHost) {
-  const unreadBytes = await host.readUnreadBytes(port)
-  if (!unreadBytes) return 0
+/** What a port has received since its start, and the average size of the most recent calls. */
+export interface Traffic {
+  readonly bytes: number
+  readonly callCount: number
+  readonly callBytes?: number
+}
+
+/** Hadoop caches both totals together, so their growth gives the size whatever the period is. */
+export async function fetchTraffic(
+  web: WebEndpoint,
+  port: number,
+  last: Traffic | undefined,
+): Promise<Traffic | undefined> {
   const { beans: [rpc] = [] } = await readBean(web, { name: rpcBean(port) }, READ_MS)
-  const callBytes = Number(rpc?.['ReceivedBytes']) / Number(rpc?.['RpcQueueTimeNumOps'])
-  return callBytes > 0 ? unreadBytes / callBytes : 0
+  const [bytes, callCount] = [Number(rpc?.['ReceivedBytes']), Number(rpc?.['RpcQueueTimeNumOps'])]
+  if (rpc === undefined || callCount === last?.callCount) return last
+  const callBytes = last ? (bytes - last.bytes) / (callCount - last.callCount) : 0
+  return { bytes, callCount, ...(callBytes > 0 && { callBytes }) }
 }
 
 export async function fetchResourceUse(web: WebEndpoint): Promise<ResourceUse | undefined> {
