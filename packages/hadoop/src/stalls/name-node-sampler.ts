@@ -70,6 +70,8 @@ const EVERY_MS = {
 const HIGH_SHARE = 0.8
 /** By default, the call queue has this many places for each handler. */
 const FULL_QUEUE_MIN = 100
+/** The size of a call with one path. It is assumed until Hadoop's cached metrics show the real size. */
+const USUAL_CALL_BYTES = 150
 /** With these causes the NameNode works, whether or not it answers our requests. */
 const BUSY_CAUSES: ReadonlySet<string> = new Set(['fullHeap', 'garbageCollection', 'callQueue'])
 const HOUR_MS = 3_600_000
@@ -352,7 +354,7 @@ export class NameNodeSampler {
     const unreadBytes = await host.readUnreadBytes(this.#port)
     if (!unreadBytes) return 0
     this.#traffic = await beans.fetchTraffic(this.#web, this.#port, this.#traffic)
-    return unreadBytes / (this.#traffic?.callBytes ?? Infinity)
+    return unreadBytes / (this.#traffic?.callBytes ?? USUAL_CALL_BYTES)
   }
 
   async #readHeap(): Promise<void> {
