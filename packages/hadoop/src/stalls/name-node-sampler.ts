@@ -217,7 +217,8 @@ export class NameNodeSampler {
       await within(this.#clock, STALL_SAMPLE_MS, this.#read('dump', 0, dump))
     }
     this.#explanation = explain(this.#explanation, this.evidence, this.#clock.now())
-    if (!this.#explanation.stall && !this.#isLate)
+    // A wait in FairCallQueue may yet prove to be a stall, which would get no second dump.
+    if (!this.#explanation.stall && !this.#isLate && !this.#found.fairQueue)
       this.#add({ threads: undefined, rises: undefined })
   }
 
