@@ -58,6 +58,7 @@ const FOLDERS = {
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',
+  setup: 'host adopt init node',
   console: 'web',
   demo: 'ensemble',
   cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check',

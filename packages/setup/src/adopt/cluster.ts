@@ -1,6 +1,5 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
-import type { Account } from '../host/host.ts'
-import type { Variables } from '../machine.ts'
+import type { Account, Variables } from '../host/host.ts'
 import type { Part } from './parts.ts'
 
 /** How to run `baton` with the account, files and settings of a daemon. */

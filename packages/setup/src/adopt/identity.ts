@@ -1,8 +1,7 @@
 /** Turns the flags and variables of a Java daemon into the settings of Baton's daemon. */
 import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
 import { isSessionVariable } from '../host/hadoop-script.ts'
-import type { Host } from '../host/host.ts'
-import type { Variables } from '../machine.ts'
+import type { Host, Variables } from '../host/host.ts'
 import type { Identity, Trial } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 

@@ -1,7 +1,7 @@
 /** The record of an adopted part. It is written before the first change, and removed after the last. */
 import type { Host, HostFile } from '../host/host.ts'
 import type { StartRecord } from '../host/start-record.ts'
-import { SetupError } from '../setup-error.ts'
+import { SetupError } from '../host/setup-error.ts'
 import type { Identity } from './cluster.ts'
 import { PARTS, type Part } from './parts.ts'
 

@@ -1,5 +1,5 @@
 /** Runs commands on a host, and waits for its states. */
-import { SetupError } from '../setup-error.ts'
+import { SetupError } from './setup-error.ts'
 import type { Host, RunOptions } from './host.ts'
 
 const POLL_MS = 200

@@ -1,5 +1,5 @@
 /** Compares the flags of two JVMs. A value may be secret, so the texts have only the flags' names. */
-import type { Variables } from '../machine.ts'
+import type { Variables } from './host.ts'
 
 export const ATTACH_FLAG = '-XX:+StartAttachListener'
 

@@ -4,10 +4,9 @@
  * variables. The run is harmless beside a running daemon.
  */
 import { fail, succeed, type Result } from '@baton/runtime'
-import type { Variables } from '../machine.ts'
 import { propertyOf, type Daemon } from './daemons.ts'
 import { allFlags, compareFlags, lackedFlags, type Jvm } from './flags.ts'
-import type { Account, Host } from './host.ts'
+import type { Account, Host, Variables } from './host.ts'
 import { missingInRun, type StartRecord } from './start-record.ts'
 
 const MARK = 'BATON_STAND_IN'

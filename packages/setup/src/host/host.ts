@@ -36,6 +36,14 @@ export interface HostFile {
 
 export type WrittenFile = Omit<HostFile, 'text'> & { readonly text: string | Uint8Array }
 
+export interface FileContent {
+  readonly bytes: Uint8Array
+  readonly mode: number
+}
+
+/** Files by their relative paths. */
+export type Files = ReadonlyMap<string, FileContent>
+
 export interface RunOptions {
   /** The default is the account of this program. */
   readonly as?: Account

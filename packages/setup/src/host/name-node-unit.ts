@@ -1,9 +1,8 @@
 /** Plans the files that put a NameNode into a unit which restarts it. Nothing here changes the host. */
-import type { Variables } from '../machine.ts'
 import { commandLineOf, genericOptionsOf, type Daemon } from './daemons.ts'
 import { allFlags, ATTACH_FLAG, type Jvm } from './flags.ts'
 import { isSessionVariable, scriptFor } from './hadoop-script.ts'
-import type { Host, HostFile } from './host.ts'
+import type { Host, HostFile, Variables } from './host.ts'
 import { openFilesMaxOf } from './start-record.ts'
 import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY, unitWord } from './systemd.ts'
 import { workingDirectoryLine } from './systemd.ts'

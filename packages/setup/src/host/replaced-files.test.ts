@@ -3,7 +3,6 @@ import { lchownSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNodeHost } from '../node/node-host.ts'
-import { textFile } from '../site.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { withTrialDirectory } from './trial-directory.ts'
 
@@ -39,7 +38,7 @@ test('a trial directory has the old and the new files, and changes none behind a
   const [conf, linked] = [directory(), directory()]
   for (const name of ['kept', 'changed']) writeFileSync(`${linked}/${name}`, 'old')
   symlinkSync(linked, `${conf}/more`)
-  const files = () => new Map([['more/changed', textFile('new')]])
+  const files = () => new Map([['more/changed', { bytes: Buffer.from('new'), mode: 0o644 }]])
   const account = { uid: process.getuid(), gid: process.getgid() }
   const read = async path =>
     ['kept', 'changed'].map(name => readFileSync(`${path}/more/${name}`, 'utf8'))

@@ -1,6 +1,6 @@
 /** Replaces an operator's files so that they can be restored, and deletes nothing. */
 import { dirname } from 'node:path'
-import { SetupError } from '../setup-error.ts'
+import { SetupError } from './setup-error.ts'
 import { must } from './commands.ts'
 import type { Host, WrittenFile } from './host.ts'
 

@@ -1,10 +1,9 @@
 /** Records how a daemon was started, verifies that this would work again, and does it. */
 import { dirname, resolve } from 'node:path'
-import type { Variables } from '../machine.ts'
 import { must, waitFor } from './commands.ts'
 import { commandLineOf, genericOptionsOf, processesOf, propertyOf } from './daemons.ts'
 import type { Daemon, DaemonKind } from './daemons.ts'
-import type { Account, Host } from './host.ts'
+import type { Account, Host, Variables } from './host.ts'
 import { systemctl, unitOf } from './systemd.ts'
 
 const START_WITHIN_MS = 60_000

@@ -1,7 +1,6 @@
 /** Asks and tells systemd about units, and writes the syntax of its files. */
-import type { Variables } from '../machine.ts'
 import { must } from './commands.ts'
-import type { Host } from './host.ts'
+import type { Host, Variables } from './host.ts'
 
 export const UNIT_DIRECTORY = '/etc/systemd/system'
 /** The units of init scripts are in `generator.late`. */

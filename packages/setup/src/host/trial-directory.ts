@@ -1,7 +1,6 @@
 import { join } from 'node:path'
-import type { Files } from '../site.ts'
 import { must } from './commands.ts'
-import type { Account, Host } from './host.ts'
+import type { Account, Files, Host } from './host.ts'
 
 interface Trial {
   /** The directory as it is now. It may be missing. */

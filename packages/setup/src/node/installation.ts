@@ -3,8 +3,8 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findLogin } from '../host/accounts.ts'
 import type { Host } from '../host/host.ts'
-import type { Installation, Machine, RunningNameNode, Variables } from '../machine.ts'
-import { SetupError } from '../setup-error.ts'
+import type { Installation, Machine, RunningNameNode, Variables } from '../init/plan/machine.ts'
+import { SetupError } from '../host/setup-error.ts'
 
 /** What the command line and the environment say about the installation. */
 interface Hints {

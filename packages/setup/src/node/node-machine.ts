@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Runtime } from '@baton/runtime'
-import type { Machine } from '../machine.ts'
+import type { Machine } from '../init/plan/machine.ts'
 import { createNodeHost } from './node-host.ts'
 import { createSshKey } from './ssh-key.ts'
 

@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto'
-import type { SshKey } from '../machine.ts'
+import type { SshKey } from '../init/plan/machine.ts'
 
 const TYPE = 'ecdsa-sha2-nistp256'
 /** The length of an uncompressed point of P-256, with which its SPKI encoding ends. */

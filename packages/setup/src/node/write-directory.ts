@@ -1,7 +1,7 @@
 import { chmod, lchown, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { SetupError } from '../setup-error.ts'
-import type { Files } from '../site.ts'
+import { SetupError } from '../host/setup-error.ts'
+import type { Files } from '../init/plan/site.ts'
 
 export interface Owner {
   readonly uid: number

@@ -3,11 +3,11 @@
  * may come from hadoop-env.sh, from a unit or from somebody's shell, so the running process counts.
  * Everything is carried, apart from the exceptions in this file.
  */
-import { findLogin } from './host/accounts.ts'
-import { ATTACH_FLAG, byName, isAgent, isCollector, lackedFlags, nameOf } from './host/flags.ts'
-import type { Jvm } from './host/flags.ts'
-import { isSessionVariable, tryScript } from './host/hadoop-script.ts'
-import { withTrialDirectory } from './host/trial-directory.ts'
+import { findLogin } from '../../host/accounts.ts'
+import { ATTACH_FLAG, byName, isAgent, isCollector, lackedFlags, nameOf } from '../../host/flags.ts'
+import type { Jvm } from '../../host/flags.ts'
+import { isSessionVariable, tryScript } from '../../host/hadoop-script.ts'
+import { withTrialDirectory } from '../../host/trial-directory.ts'
 import type { Variables } from './machine.ts'
 import { ENV_FILE, evaluate, flagsVariableOf, keysOf, linesFile, scriptOf } from './site.ts'
 import { textFile, withScriptLines } from './site.ts'

@@ -1,21 +1,27 @@
 /** Gives the NameNode a unit, verifies that the unit would start it as it runs now, and starts it. */
-import { isDerivedFlag, PRIVATE_FILE, trialFiles, UNIT_LOGGERS, UNIT_PATH } from '../environment.ts'
-import { must } from '../host/commands.ts'
-import type { Daemon } from '../host/daemons.ts'
-import { allFlags, compareFlags, type Jvm } from '../host/flags.ts'
-import { tryScript } from '../host/hadoop-script.ts'
+import {
+  isDerivedFlag,
+  PRIVATE_FILE,
+  trialFiles,
+  UNIT_LOGGERS,
+  UNIT_PATH,
+} from '../plan/environment.ts'
+import { must } from '../../host/commands.ts'
+import type { Daemon } from '../../host/daemons.ts'
+import { allFlags, compareFlags, type Jvm } from '../../host/flags.ts'
+import { tryScript } from '../../host/hadoop-script.ts'
 import {
   NAME_NODE_UNIT,
   RESTART_LINES,
   serviceFile,
   temporaryFileLines,
-} from '../host/name-node-unit.ts'
-import { startProblems } from '../host/start-record.ts'
-import { unitsFor } from '../host/starter.ts'
-import { dropInPath, systemctl, UNIT_DIRECTORY, unitOf, unitWord } from '../host/systemd.ts'
-import { withTrialDirectory } from '../host/trial-directory.ts'
-import type { Variables } from '../machine.ts'
-import { textFile } from '../site.ts'
+} from '../../host/name-node-unit.ts'
+import { startProblems } from '../../host/start-record.ts'
+import { unitsFor } from '../../host/starter.ts'
+import { dropInPath, systemctl, UNIT_DIRECTORY, unitOf, unitWord } from '../../host/systemd.ts'
+import { withTrialDirectory } from '../../host/trial-directory.ts'
+import type { Variables } from '../plan/machine.ts'
+import { textFile } from '../plan/site.ts'
 import { hdfsOf, nameNodeTool } from './cluster.ts'
 import { mergedFiles } from './site-files.ts'
 import { disableUnit, find, scriptOf, startWithUnit, stop } from './restarts.ts'

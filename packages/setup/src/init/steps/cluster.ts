@@ -1,8 +1,8 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { parseAddress } from '@baton/runtime'
-import { processesOf } from '../host/daemons.ts'
-import type { Variables } from '../machine.ts'
+import { processesOf } from '../../host/daemons.ts'
+import type { Variables } from '../plan/machine.ts'
 import { failure, LOG, MERGED, type Result, type Step } from './step.ts'
 
 /** `baton status` allows a standby 15 s to hear the DataNodes. */

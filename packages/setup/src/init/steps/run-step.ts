@@ -4,10 +4,10 @@
  * it stops at the first error, cleans up, and may then be repeated.
  */
 import { DiskError, javaDate, NetworkError, withFile } from '@baton/runtime'
-import { findLogin } from '../host/accounts.ts'
-import { must } from '../host/commands.ts'
-import { realPath } from '../host/replaced-files.ts'
-import { SetupError } from '../setup-error.ts'
+import { findLogin } from '../../host/accounts.ts'
+import { must } from '../../host/commands.ts'
+import { realPath } from '../../host/replaced-files.ts'
+import { SetupError } from '../../host/setup-error.ts'
 import { check, convert, datanode, prepare, standby, start } from './forward.ts'
 import { readStepPlan, type StepPlan } from './step-plan.ts'
 import { failure, LOG, refusal, STATE, Step, type Surroundings } from './step.ts'

@@ -1,9 +1,9 @@
 /** Finds the obstacles before a step changes anything. A check refuses and goes on, for one list. */
 import { commaList, parseAddress } from '@baton/runtime'
-import { findLogin } from '../host/accounts.ts'
-import { must } from '../host/commands.ts'
-import { linkProblem } from '../host/replaced-files.ts'
-import { CLIENT_PORT } from '../layout.ts'
+import { findLogin } from '../../host/accounts.ts'
+import { must } from '../../host/commands.ts'
+import { linkProblem } from '../../host/replaced-files.ts'
+import { CLIENT_PORT } from '../plan/layout.ts'
 import { checkServing, hasZnode, journalExists } from './cluster.ts'
 import { SERVER_DATA } from './install.ts'
 import { checkNameNodeStart, withNewFiles } from './name-node.ts'

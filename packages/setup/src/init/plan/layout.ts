@@ -1,6 +1,6 @@
 /** Decides which host runs which daemon. */
 import { isLoopbackOrAny } from '@baton/hadoop'
-import { SetupError } from './setup-error.ts'
+import { SetupError } from '../../host/setup-error.ts'
 
 export const CLIENT_PORT = 2181
 

@@ -4,7 +4,7 @@ import { secretKeys } from '@baton/hadoop'
 import { DiskError, readFile, unlessMissing } from '@baton/runtime'
 import { readEnvironment, type Environment } from './environment.ts'
 import type { Machine } from './machine.ts'
-import { SetupError } from './setup-error.ts'
+import { SetupError } from '../../host/setup-error.ts'
 import { keysOf, ownValue, textFile, type FileContent, type Files, type Site } from './site.ts'
 import { identitiesOf } from './survey.ts'
 

@@ -1,8 +1,8 @@
 /** Adds the new settings to this host's own site files, which may differ from those of the first host. */
 import { readFile } from '@baton/runtime'
-import { must } from '../host/commands.ts'
-import { realPath } from '../host/replaced-files.ts'
-import type { FileContent, Files } from '../site.ts'
+import { must } from '../../host/commands.ts'
+import { realPath } from '../../host/replaced-files.ts'
+import type { FileContent, Files } from '../plan/site.ts'
 import { hdfsOf } from './cluster.ts'
 import { MERGED, type Step } from './step.ts'
 

@@ -1,8 +1,8 @@
 /** Returns to a single NameNode, with the present content of HDFS: nn2's host, nn1's, and the others. */
-import { must } from '../host/commands.ts'
-import { realPath } from '../host/replaced-files.ts'
-import { CLIENT_PORT } from '../layout.ts'
-import { SITE_FILES } from '../site.ts'
+import { must } from '../../host/commands.ts'
+import { realPath } from '../../host/replaced-files.ts'
+import { CLIENT_PORT } from '../plan/layout.ts'
+import { SITE_FILES } from '../plan/site.ts'
 import { checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, baton, checkpoint, dfsadmin, hasZnode, isNn1Active } from './cluster.ts'
 import { isNn1Single, journalExists, leaveSafeMode, removeZnode, standbyMark } from './cluster.ts'

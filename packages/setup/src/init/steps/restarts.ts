@@ -5,17 +5,17 @@ import {
   processesOf,
   type Daemon,
   type DaemonKind,
-} from '../host/daemons.ts'
-import { scriptFor, scriptProblems, type Script } from '../host/hadoop-script.ts'
-import { realPath } from '../host/replaced-files.ts'
+} from '../../host/daemons.ts'
+import { scriptFor, scriptProblems, type Script } from '../../host/hadoop-script.ts'
+import { realPath } from '../../host/replaced-files.ts'
 import {
   recordStart,
   startAsRecorded,
   startProblems,
   type StartRecord,
-} from '../host/start-record.ts'
-import { stopDaemon } from '../host/stop.ts'
-import { systemctl, UNIT_DIRECTORY, unitOf } from '../host/systemd.ts'
+} from '../../host/start-record.ts'
+import { stopDaemon } from '../../host/stop.ts'
+import { systemctl, UNIT_DIRECTORY, unitOf } from '../../host/systemd.ts'
 import { failure, STATE, type Step } from './step.ts'
 
 /** This is stored as JSON, and later releases must read it. */

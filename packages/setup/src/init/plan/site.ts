@@ -3,7 +3,8 @@ import { join, relative } from 'node:path'
 import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
 import { readFile } from '@baton/runtime'
 import { applyAssignments } from '@baton/server'
-import { ATTACH_FLAG } from './host/flags.ts'
+import { ATTACH_FLAG } from '../../host/flags.ts'
+import type { FileContent, Files } from '../../host/host.ts'
 import type { Installation, Machine, Variables } from './machine.ts'
 import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 
@@ -15,13 +16,7 @@ const ATTACH_LINES = `
 export HDFS_NAMENODE_OPTS="\${HDFS_NAMENODE_OPTS:--Dhadoop.security.logger=INFO,RFAS} ${ATTACH_FLAG}"
 `
 
-export interface FileContent {
-  readonly bytes: Uint8Array
-  readonly mode: number
-}
-
-/** Files by their relative paths. */
-export type Files = ReadonlyMap<string, FileContent>
+export type { FileContent, Files }
 export type Keys = ReadonlyMap<string, string>
 
 export interface Site {

@@ -1,6 +1,6 @@
 /** The steps towards two NameNodes. No step formats a NameNode or deletes any data. */
-import { launcherOf } from '../host/hadoop-script.ts'
-import { unitsFor } from '../host/starter.ts'
+import { launcherOf } from '../../host/hadoop-script.ts'
+import { unitsFor } from '../../host/starter.ts'
 import { checkEmptyNameDirectories, checkHost, checkOtherDaemons } from './checks.ts'
 import {
   awaitBlocks,

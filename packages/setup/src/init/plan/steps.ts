@@ -1,4 +1,4 @@
-/** The commands that the operator types, in their order. `host-steps/` does the work. */
+/** The commands that the operator types, in their order. `../steps/` does the work. */
 import { shellWord } from '@baton/runtime'
 import { isKerberosOn } from '@baton/hadoop'
 import { nameNodeLogin } from './kerberos.ts'
