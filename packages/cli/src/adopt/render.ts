@@ -50,5 +50,6 @@ export function planJson(
     unit,
     files: files.map(({ path }) => path),
   }))
-  return { host, steps, refusals: plan.refusals, warnings: plan.warnings, result, failure }
+  const refusals = plan.refusals.map(refusal => ({ ...refusal, kind: refusal.kind ?? 'other' }))
+  return { host, steps, refusals, warnings: plan.warnings, result, failure }
 }

@@ -103,7 +103,11 @@ export function lostProtections(part: Part, { flags }: Daemon): readonly Refusal
     const [, name] = PROTECTIONS.exec(flag) ?? []
     if (name === undefined) return []
     const text = `The ${NOUNS[part]} runs with -D${name}, a protection that Baton cannot honor.`
-    return { text, remedy: 'If you can do without that flag, restart the daemon without it first.' }
+    return {
+      text,
+      remedy: 'If you can do without that flag, restart the daemon without it first.',
+      kind: 'unsupported',
+    }
   })
 }
 

@@ -17,6 +17,8 @@ interface ListedDaemon {
   /** `hand`, the name of a unit, or that of a manager. */
   readonly startedBy: string
   readonly unit: string | null
+  /** The directory of the site files, or the path of zoo.cfg. It is empty if it is unknown. */
+  readonly conf: string
   /** True for Baton's daemon in a unit, and for a NameNode with the attach flag that its unit restarts. */
   readonly isAdopted: boolean
 }
@@ -52,6 +54,7 @@ function listed(part: Part, daemon: Daemon): ListedDaemon {
     user,
     startedBy: starter.by === 'manager' ? starter.name : (unit ?? 'hand'),
     unit,
+    conf: daemon.conf,
     isAdopted:
       part === 'namenode'
         ? restartsByItself(daemon) && allFlags({ flags, env: process.env }).includes(ATTACH_FLAG)

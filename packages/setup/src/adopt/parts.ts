@@ -14,7 +14,19 @@ export const NOUNS: Readonly<Record<Part, string>> = {
 export const RISKS = ['no-restart', 'no-fencing', 'no-lock', 'unverified'] as const
 export type Risk = (typeof RISKS)[number]
 
+/** Programs such as the playbooks decide by these words, so they must keep their meaning. */
+export type RefusalKind =
+  /** The stop would cost a quorum its majority, or might. */
+  | 'majority'
+  /** This host has the active NameNode. */
+  | 'active'
+  /** The daemon's files do not show the cluster. */
+  | 'unseen'
+  /** `adopt` cannot handle this daemon, but its stop would harm no other daemon. */
+  | 'unsupported'
+
 export interface Refusal {
+  readonly kind?: RefusalKind
   readonly text: string
   readonly remedy: string
   /** With `--accept` and this word, the refusal is only a warning. */

@@ -67,7 +67,13 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
   }
   if (another !== undefined) {
     const pids = daemons.map(({ process }) => process.pid).join(', ')
-    return [{ text: `Several ${noun}s run on this host: processes ${pids}.`, remedy: BY_HAND }]
+    return [
+      {
+        text: `Several ${noun}s run on this host: processes ${pids}.`,
+        remedy: BY_HAND,
+        kind: 'unsupported',
+      },
+    ]
   }
   if (daemon !== undefined && facts.whyForeign !== undefined) {
     return [
@@ -85,7 +91,13 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
     return [`The ${noun} is adopted, but stopped: systemctl start ${record.unit}`]
   return isAll
     ? []
-    : [{ text: `No ${noun} runs on this host.`, remedy: 'Start it as usual first.' }]
+    : [
+        {
+          text: `No ${noun} runs on this host.`,
+          remedy: 'Start it as usual first.',
+          kind: 'unsupported',
+        },
+      ]
 }
 
 function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
@@ -97,6 +109,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
       {
         text: `The ${noun} belongs to ${starter.name}, which may start it again.`,
         remedy: BY_HAND,
+        ...(!starter.isShared && { kind: 'unsupported' }),
       },
     ]
   }
@@ -105,6 +118,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
       {
         text: `Process ${process.pid} does not show which files the ${noun} reads.`,
         remedy: BY_HAND,
+        kind: 'unsupported',
       },
     ]
   }
@@ -176,6 +190,7 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
     differences.length > 0 && {
       text: `In its new unit, the NameNode would differ: ${differences.join('; ')}.`,
       remedy: 'If hadoop-env.sh has changed since its start, restart the NameNode as usual first.',
+      kind: 'unsupported',
     },
     foreign.length > 0 && {
       text: `The ${noun} has its data in ${foreign.join(', ')}, but its files name ${directories.join(', ')}.`,

@@ -14,12 +14,18 @@ export function reasonsToKeep(
   const noun = NOUNS[part]
   if ('failure' in view) {
     const text = `The state of the cluster is unknown: ${view.failure}`
-    return [{ text, remedy: 'Correct that, and run this command again.' }]
+    return [{ text, remedy: 'Correct that, and run this command again.', kind: 'unseen' }]
   }
   const groups = ownGroups(part, view)
   if (groups.length === 0) {
     const text = `The files of the ${noun} name no ${noun} with an address of this host.`
-    return [{ text, remedy: 'Run baton check as its account, and correct the addresses.' }]
+    return [
+      {
+        text,
+        remedy: 'Run baton check as its account, and correct the addresses.',
+        kind: 'unseen',
+      },
+    ]
   }
   // Going back may be the remedy for an outage, so only the stop itself must be harmless.
   const needsService = !isUndo || part === 'journalnode' || part === 'namenode'
@@ -65,14 +71,14 @@ function protectMajority(part: Part, { members }: Group): readonly Refusal[] {
   if (isMajority(others.length - out.length)) return []
   const text = `Without this ${NOUNS[part]}, the others would be no majority of ${voters.length}`
   if (!isMajority(others.length)) {
-    return [{ text: `${text}.`, remedy: 'Add members until there are three.' }]
+    return [{ text: `${text}.`, remedy: 'Add members until there are three.', kind: 'majority' }]
   }
   const faults = `${text}: ${out.map(({ address, fault }) => `${address} ${fault}`).join('; ')}.`
   if (!isMajority(others.length - out.filter(({ isRefusing }) => !isRefusing).length)) {
-    return [{ text: faults, remedy: SEE_STATUS }]
+    return [{ text: faults, remedy: SEE_STATUS, kind: 'majority' }]
   }
   const remedy = "Check with baton status on a NameNode's host that all of them are healthy."
-  return [{ text: faults, remedy, risk: 'unverified' }]
+  return [{ text: faults, remedy, risk: 'unverified', kind: 'majority' }]
 }
 
 function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
@@ -84,6 +90,7 @@ function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
         {
           text,
           remedy: "Do the other hosts first. Then run baton switchover as the NameNode's account.",
+          kind: 'active',
         },
       ]
     }
@@ -91,7 +98,13 @@ function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
     if (state === undefined) return [{ text: `${id} ${fault}.`, remedy: SEE_STATUS }]
     if (state !== 'observer') return []
     const remedy = `Run hdfs haadmin -transitionToStandby ${id}, and make it an observer again afterwards.`
-    return [{ text: `${id} is an observer, and would restart as a standby.`, remedy }]
+    return [
+      {
+        text: `${id} is an observer, and would restart as a standby.`,
+        remedy,
+        kind: 'unsupported',
+      },
+    ]
   })
 }
 

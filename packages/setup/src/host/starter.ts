@@ -15,7 +15,8 @@ export type Starter =
   /** `inside` names a service, such as rc-local.service, that has started it among other things. */
   | { readonly by: 'hand'; readonly inside?: string }
   | { readonly by: 'unit'; readonly unit: Unit }
-  | { readonly by: 'manager'; readonly name: string }
+  /** `isShared` means that the end of this daemon would end other daemons too. */
+  | { readonly by: 'manager'; readonly name: string; readonly isShared?: true }
 
 /** The name must end with that of the daemon, unlike namenode-exporter.service. */
 const UNIT_NAMES: Readonly<Record<DaemonKind, RegExp>> = {
@@ -74,7 +75,7 @@ export async function findStarter(
   if (service === undefined || LOGINS.test(service)) return { by: 'hand' }
   // When its main process ends, systemd stops the other daemons of the service too.
   if (units[0]?.mainPid === process.pid) {
-    return { by: 'manager', name: `${service}, together with other daemons` }
+    return { by: 'manager', name: `${service}, together with other daemons`, isShared: true }
   }
   return { by: 'hand', inside: service }
 }
