@@ -94,6 +94,8 @@ export interface History {
   readonly repairedAt: number
   /** When a NameNode first took a write after the repair. */
   readonly servedAt?: number
+  /** The safe modes that the operator had to end after a full disk, in the words of each NameNode. */
+  readonly endedSafeModes?: readonly string[]
   /** What had not recovered when the run gave up. */
   readonly unsettled?: string
 }

@@ -18,3 +18,16 @@ export async function operate(cluster: Cluster, host: number, line: string): Pro
   appendFileSync(join(cluster.logs, 'operator.log'), `${head}\n${ended.text}\n`)
   return ended
 }
+
+/** Makes the NameNodes leave safe mode. Returns the name and the reason of each one that has left it. */
+export async function leaveSafeMode(cluster: Cluster): Promise<string[]> {
+  const attempts = cluster.partsOf('nn').map(async ({ name, host }) => {
+    const { Safemode: reason } = await cluster.bean(host, 'NameNodeInfo')
+    if (!reason) return []
+    await cluster.probe.setSafeMode(name, 'leave')
+    return [`${name} (${reason})`]
+  })
+  // A NameNode that is still starting does not answer. `Cluster.problem` reports that NameNode.
+  const results = await Promise.allSettled(attempts)
+  return results.flatMap(result => (result.status === 'fulfilled' ? result.value : []))
+}

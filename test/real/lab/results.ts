@@ -68,6 +68,7 @@ export function formatResult({ controllers, history, load, cpuMs, wallMs }: Resu
     ...(history.measurement ? [`writer's pause ${seconds(history.measurement.pauseMs)}`] : []),
     `failed calls ${sum(history.applications.map(({ failed }) => failed.length))}`,
     `lost ${lostCount(history)} of ${verified} changes`,
+    ...(history.endedSafeModes ?? []).map(text => `the operator ended the safe mode of ${text}`),
     ...(history.unsettled === undefined ? [] : [`gave up because ${history.unsettled}`]),
     `took ${seconds(wallMs)} and ${seconds(cpuMs)} of CPU at load ${load.toFixed(0)}`,
   ].join(', ')

@@ -8,6 +8,7 @@ import { STATUS_AHEAD_SECONDS, testsPromise } from './check.ts'
 import { all } from './clients.ts'
 import type { Audit, History, Measurement, Strike } from './history.ts'
 import type { Undo } from './hold.ts'
+import { leaveSafeMode } from './operator.ts'
 import { failureOf, isFlawless } from './schedule.ts'
 import type { Schedule, Step } from './schedule.ts'
 import { Watch } from './watch.ts'
@@ -19,6 +20,8 @@ const GIVE_UP_MS = 200_000
 const QUIET_MS = 15_000
 /** A cluster does not serve if the writer has waited this long. */
 const SERVED_MS = 3_000
+/** After a full disk, the operator waits this long for a NameNode to leave safe mode by itself. */
+const SAFE_MODE_MS_MAX = 30_000
 /** How long `baton status` may need to be content with new controllers, and after a recovery. */
 const CONTENT_WITHIN_MS = { before: 120_000, after: 15_000 }
 
@@ -216,13 +219,21 @@ export class Trial {
     }
   }
 
-  /** Starts the NameNodes that have ended, and waits until the cluster and its clients work. */
-  async #recover(): Promise<Pick<History, 'servedAt' | 'unsettled'>> {
+  /**
+   * Starts the NameNodes that have ended, ends a safe mode that a full disk has left behind, and waits
+   * until the cluster and its clients work.
+   */
+  async #recover(): Promise<Pick<History, 'servedAt' | 'unsettled' | 'endedSafeModes'>> {
     const { cluster, clients } = this.#rig
     const repairedAt = Date.now()
+    const wasDiskFull = this.#schedule.steps.some(({ action }) => action === 'fill')
+    const endedSafeModes: string[] = []
     let servedAt: number | undefined
     for (;;) {
       for (const part of cluster.partsOf('nn')) part.start()
+      if (wasDiskFull && Date.now() > repairedAt + SAFE_MODE_MS_MAX) {
+        endedSafeModes.push(...(await leaveSafeMode(cluster)))
+      }
       const [active] = await cluster.probe.active()
       const path = `${this.#root}/probe-${this.#now}`
       const serves =
@@ -237,7 +248,7 @@ export class Trial {
         (name && `the ${name} application does not work`) ??
         (await cluster.problem())
       const isLate = Date.now() > repairedAt + GIVE_UP_MS
-      if (unsettled === undefined || isLate) return { servedAt, unsettled }
+      if (unsettled === undefined || isLate) return { servedAt, unsettled, endedSafeModes }
       await sleep(1000)
     }
   }
