@@ -55,18 +55,10 @@ test("the controller's systemd unit uses signals that keep its NameNode active o
   expect(setting('After')).toContain('hadoop-hdfs-namenode.service')
 })
 
-test('systemd stops restarting a controller after a permanent error, but keeps restarting it while ZooKeeper is down', async () => {
+test('systemd stops restarting a controller after a permanent error, and has no limit for its other restarts', async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   expect(unit).toMatch(/^RestartPreventExitStatus=3 4 5$/m)
-  const seconds = (name: string): number =>
-    Number(new RegExp(`^${name}=(\\d+)s?$`, 'm').exec(unit)?.[1])
-  const { interval, burst } = {
-    interval: seconds('StartLimitIntervalSec'),
-    burst: seconds('StartLimitBurst'),
-  }
-  // Exit code 6 comes after a session timeout of at least 4 s. Exit code 1 comes at once.
-  expect(interval / (4 + seconds('RestartSec'))).toBeLessThan(burst)
-  expect(interval / (1 + seconds('RestartSec'))).toBeGreaterThan(burst)
+  expect(unit).toMatch(/^StartLimitIntervalSec=0$/m)
 })
 
 const UNITS = ['zkfc', 'server', 'journalnode', 'console', 'client-agent'].map(

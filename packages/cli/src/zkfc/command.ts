@@ -19,8 +19,8 @@ takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes ove
 0 after a stop or a format; 1 for a wrong configuration, a port in use, a second instance or
 another error; 2 -formatZK was not confirmed; 3 -formatZK was never run; 4 fencing is missing or wrong
 for its own NameNode; 5 automatic failover is not enabled; 6 ZooKeeper is unreachable. The systemd unit
-restarts the controller, except after 3, 4 and 5, which need a correction. If every start ends at once
-with 1, the unit gives up after some minutes.`)
+restarts the controller, except after 3, 4 and 5, which need a correction. While the NameNode is
+frozen, 1 replaces these three codes, so that the unit never gives up.`)
     .runsWithJavaSyntax(
       async () => async (io, generic) => {
         await io.saveMemory()
