@@ -70,7 +70,7 @@ describe('subcommands of baton server', () => {
 
 test('baton --help lists every command under a task, and the daily ones first', async () => {
   const { stdout } = await baton('--help')
-  expect(stdout.match(/^[A-Z][\w ]+:$/gm).slice(0, 2)).toEqual(['Options:', 'Daily work:'])
+  expect(stdout.match(/^[A-Z][\w ]+:$/gm)[0]).toBe('Daily work:')
   expect(stdout).toMatch(/Daily work:\n {2}status .*\n {2}switchover /)
   expect(stdout).not.toContain('Commands:')
 })

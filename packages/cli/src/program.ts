@@ -36,11 +36,16 @@ export async function loadProgram(
     .version(versionText(BUILD), '-v, --version', 'version, commit and date of this program')
     .option(
       '--conf <dir>',
-      'directory with core-site.xml and hdfs-site.xml (default: HADOOP_CONF_DIR, /etc/hadoop/conf, that of HADOOP_HOME or of hdfs, that of the unit baton-zkfc, or that of the running NameNode)',
+      'directory with core-site.xml and hdfs-site.xml, if Baton does not find it',
     )
     .option('-D <key=value>', 'set a configuration key; takes precedence over the files')
     .helpOption('-h, --help', 'show this text; after a command, show the help of that command')
-    .examples(['baton --conf /etc/hadoop/conf status'], ['baton switchover', 'a manual failover'])
+    .examples(
+      ['baton demo', 'shows failovers, without Hadoop'],
+      ['baton --conf /etc/hadoop/conf status', 'checks a cluster, and changes nothing'],
+      ['sudo baton adopt', 'lists the daemons that Baton can replace here'],
+      ['baton switchover', 'a manual failover'],
+    )
     .notes(
       `
 Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --loglevel <level> is accepted.

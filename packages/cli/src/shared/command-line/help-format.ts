@@ -1,5 +1,5 @@
 /** Formats the help of a command from its declaration. */
-import type { Argument, Command, HelpConfiguration, Option } from 'commander'
+import { Help, type Argument, type Command, type HelpConfiguration, type Option } from 'commander'
 
 /** A command line, and what it does if that is not obvious. */
 export type Example = readonly [line: string, explanation?: string]
@@ -21,6 +21,17 @@ export const HELP_FORMAT: HelpConfiguration = {
   subcommandTerm: command => command.name(),
   subcommandDescription: command => command.summary() || command.description(),
   optionTerm,
+  formatHelp,
+}
+
+/** Commander puts the options before the commands, but the reader of `baton --help` seeks a command. */
+function formatHelp(command: Command, helper: Help): string {
+  const text = Help.prototype.formatHelp.call(helper, command, helper)
+  if (command.parent !== null) return text
+  const paragraphs = text.trimEnd().split('\n\n')
+  const options = paragraphs.filter(paragraph => paragraph.startsWith('Options:'))
+  const others = paragraphs.filter(paragraph => !options.includes(paragraph))
+  return `${[...others, ...options].join('\n\n')}\n`
 }
 
 /** Returns an option with its value, such as `--at <time>`. `-ns` keeps Hadoop's single dash. */
