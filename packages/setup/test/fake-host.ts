@@ -1,6 +1,9 @@
-/** A host in memory, with as much of systemd as the operations use. Time passes only in `sleep`. */
+/**
+ * A host in memory, with as much of systemd as the operations use. Time passes only in `sleep`. All
+ * state is plain data in public fields, so that a test can copy a host.
+ */
 import { dirname } from 'node:path'
-import type { Host, HostProcess, Ran, RunOptions } from '../src/host/host.ts'
+import type { Account, Host, HostProcess, Ran, RunOptions } from '../src/host/host.ts'
 
 export const MAIN_CLASSES = {
   journalnode: 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',
@@ -15,7 +18,9 @@ export const javaCommand = (part: string, flags: readonly string[] = []): string
   ...(part === 'server' ? ['/etc/zk/zoo.cfg'] : []),
 ]
 const WANTS = '/etc/systemd/system/multi-user.target.wants'
-const UNIT_DIRECTORIES = ['/etc/systemd/system', '/lib/systemd/system']
+const GENERATED = '/run/systemd/generator.late'
+const UNIT_DIRECTORIES = ['/etc/systemd/system', '/lib/systemd/system', GENERATED]
+const SESSION = '/user.slice/session-1.scope'
 
 export class FakeHost implements Host {
   readonly name = 'host1'
@@ -23,15 +28,21 @@ export class FakeHost implements Host {
   readonly directories = new Set(['/', '/run/systemd/system', '/etc', '/var/lib', WANTS])
   readonly links = new Map<string, string>()
   readonly modifiedAtMs = new Map<string, number>()
+  /** The owners and modes of the written files. Everything else belongs to the account 1000. */
+  readonly rights = new Map<string, Account & { mode: number }>()
   running: HostProcess[] = []
+  /** The text of each started unit. It changes only with `daemon-reload`. */
+  readonly loaded = new Map<string, string>()
+  readonly restarts = new Map<string, number>()
+  rescueCommand: readonly string[] | undefined
+  nextPid = 100
+  nowMs = 0
+  /** A killed program runs no `finally`. */
+  isKilled = false
   /** A program whose command line matches this exits at once. */
   crashes: RegExp | undefined
   /** This is called before each change, and may throw. */
   beforeChange: (what: string) => void = () => {}
-  #rescue: readonly string[] | undefined
-  #restarts = new Map<string, number>()
-  #nextPid = 100
-  #nowMs = 0
 
   constructor() {
     for (const part of ['zkfc', 'journalnode', 'server'])
@@ -47,24 +58,23 @@ export class FakeHost implements Host {
 
   addUnit(name: string, command: readonly string[], lines = ''): void {
     this.put(`/lib/systemd/system/${name}`, `ExecStart=${command.join(' ')}\n${lines}`)
+    if (this.loaded.has(name)) this.loaded.set(name, this.textOnDisk(name))
+  }
+
+  /** Adds the unit that systemd generates. With `su`, the daemon leaves it for a session. */
+  addInitScript(name: string, command: readonly string[], how: 'runuser' | 'su'): void {
+    const lines = [
+      `SourcePath=/etc/init.d/${name.replace('.service', '')}`,
+      'Type=forking\nGuessMainPID=no\nRemainAfterExit=yes',
+      `ExecStart=${command.join(' ')}\nSwitchesUserWith=${how}`,
+    ]
+    this.put(`${GENERATED}/${name}`, lines.join('\n'))
   }
 
   spawn(args: readonly string[], more: Partial<HostProcess> = {}): HostProcess {
     const process = {
-      ...{
-        pid: this.#nextPid++,
-        parentPid: 1,
-        uid: 1000,
-        gid: 1000,
-        args,
-        cwd: '/',
-        startedAtMs: 0,
-      },
-      ...{
-        env: { HADOOP_CONF_DIR: '/etc/hadoop' },
-        cgroup: '/user.slice/session-1.scope',
-        ...more,
-      },
+      ...{ pid: this.nextPid++, parentPid: 1, uid: 1000, gid: 1000, args, cwd: '/' },
+      ...{ startedAtMs: 0, env: { HADOOP_CONF_DIR: '/etc/hadoop' }, cgroup: SESSION, ...more },
     }
     if (!this.crashes?.test(args.join(' '))) this.running.push(process)
     return process
@@ -73,26 +83,38 @@ export class FakeHost implements Host {
   /** Ends all processes, and starts the enabled units. */
   reboot(): void {
     this.running = []
-    this.#rescue = undefined
+    this.loaded.clear()
+    this.rescueCommand = undefined
     for (const path of this.files.keys())
       if (dirname(path) === WANTS) this.systemctl('start', path.slice(WANTS.length + 1))
   }
 
   /** Does what the script of `ifKilled` does after the death of the program. */
   rescue(): void {
-    if (this.#rescue === undefined) return
-    const [pid, , pattern, unit] = this.#rescue.slice(3)
-    this.#rescue = undefined
+    if (this.rescueCommand === undefined) return
+    const [pid, , pattern, unit] = this.rescueCommand.slice(3)
+    this.rescueCommand = undefined
     const isThere = one => one.pid === Number(pid) || new RegExp(pattern).test(one.args.join(' '))
     if (this.running.some(isThere)) return
     this.systemctl('enable', unit)
     this.systemctl('start', unit)
   }
 
-  processes = async () => [...this.running]
-  readLink = async (path: string) => this.links.get(path)
-  now = () => this.#nowMs
-  sleep = async (ms: number) => void (this.#nowMs += ms)
+  async processes() {
+    return [...this.running]
+  }
+
+  async readLink(path: string) {
+    return this.links.get(path)
+  }
+
+  now() {
+    return this.nowMs
+  }
+
+  async sleep(ms: number) {
+    this.nowMs += ms
+  }
 
   async read(path: string) {
     const [, pid] = /^\/proc\/(\d+)\/status$/.exec(path) ?? []
@@ -102,21 +124,23 @@ export class FakeHost implements Host {
   }
 
   async list(directory: string) {
-    const paths = [...this.files.keys(), ...this.links.keys()].filter(
-      path => dirname(path) === directory,
-    )
-    return paths.map(path => path.slice(directory.length + 1))
+    const start = `${directory}/`
+    return [...this.files.keys(), ...this.links.keys()]
+      .filter(path => path.startsWith(start) && !path.includes('/', start.length))
+      .map(path => path.slice(start.length))
   }
 
   async stat(path: string) {
-    const exists = this.files.has(path) || this.directories.has(path)
+    if (!this.files.has(path) && !this.directories.has(path)) return undefined
+    const type = this.files.has(path) ? ('file' as const) : ('directory' as const)
     const modifiedAtMs = this.modifiedAtMs.get(path) ?? 0
-    return exists ? { uid: 1000, gid: 1000, mode: 0o755, modifiedAtMs } : undefined
+    return { uid: 1000, gid: 1000, mode: 0o755, ...this.rights.get(path), type, modifiedAtMs }
   }
 
-  async write({ path, text }) {
+  async write({ path, text, mode, owner = { uid: 0, gid: 0 } }) {
     this.beforeChange(`write ${path}`)
     this.put(path, text)
+    this.rights.set(path, { uid: owner.uid, gid: owner.gid, mode })
   }
 
   async remove(path: string) {
@@ -125,76 +149,145 @@ export class FakeHost implements Host {
     const inside = [...this.files.keys(), ...this.directories].some(one =>
       one.startsWith(`${path}/`),
     )
-    if (!inside) this.directories.delete(path)
+    if (inside) return
+    this.directories.delete(path)
+    this.rights.delete(path)
   }
 
   ifKilled(command: readonly string[]) {
-    this.#rescue = command
+    this.rescueCommand = command
     return () => {
-      if (!this.isKilled) this.#rescue = undefined
+      if (!this.isKilled) this.rescueCommand = undefined
     }
   }
-  /** A killed program runs no `finally`. */
-  isKilled = false
 
   async run(command: readonly string[], options: RunOptions = {}): Promise<Ran> {
     const [program, first, script = '', ...rest] = command
     const said = (stdout = '', code = 0): Ran => ({ code, stdout, stderr: '' })
     if (program === 'getent') return said('hadoop:x:1000')
-    if (first === 'show') return said(this.#show(command.at(-1)))
+    if (first === 'show') return said(this.show(command.at(-1)))
     if (script.includes('command -v')) return said('', this.files.has(rest[0]) ? 0 : 1)
+    if (script.includes('visudo')) return said()
     this.beforeChange(command.join(' '))
-    if (program === 'systemctl') this.systemctl(first, script)
-    else if (script.startsWith('kill -s')) this.#end(one => one.pid === Number(rest[1]))
+    if (first === 'add-wants') this.systemctl('enable', rest[0])
+    else if (program === 'systemctl') this.systemctl(first, script)
+    else if (script.startsWith('kill -s')) this.end(one => one.pid === Number(rest[1]))
     else if (script.includes('nohup')) this.spawn(rest.slice(3), { env: options.env })
     else throw new Error(`the fake host has no command ${command.join(' ')}`)
     return said()
   }
 
-  systemctl(verb: string, unit: string): void {
-    const cgroup = `/system.slice/${unit}`
+  systemctl(verb: string, unit = ''): void {
     if (verb === 'enable') this.put(`${WANTS}/${unit}`, '')
-    if (verb === 'stop' || verb === 'restart') this.#end(one => one.cgroup === cgroup)
-    if ((verb !== 'start' && verb !== 'restart') || this.#mainOf(unit)) return
-    const unless = this.#value(unit, 'AssertPathIsSymbolicLink')?.slice(1)
-    const command = this.#value(unit, 'ExecStart')?.replace('/usr/bin/env ', 'node ')
-    if (command === undefined || this.files.has(unless)) return
-    const lines = this.files.get(this.#value(unit, 'EnvironmentFile')) ?? ''
-    const pairs = [...lines.matchAll(/^(\w+)="(.*)"$/gm)].map(match => match.slice(1))
-    const env = { HADOOP_CONF_DIR: '/etc/hadoop', ...Object.fromEntries(pairs) }
-    this.spawn(command.split(' '), { cgroup, env })
-    if (!this.#mainOf(unit)) this.#restarts.set(unit, (this.#restarts.get(unit) ?? 0) + 1)
+    if (verb === 'daemon-reload')
+      for (const name of this.loaded.keys()) this.loaded.set(name, this.textOnDisk(name))
+    const stopped = verb === 'stop' || verb === 'restart' ? this.stop(unit) : []
+    if (verb === 'start' || verb === 'restart')
+      for (const name of [unit, ...stopped]) this.start(name, new Set())
   }
 
-  #end(isMeant: (process: HostProcess) => boolean): void {
+  isActive(unit: string): boolean {
+    const remains = /^RemainAfterExit=yes(?![^]*^RemainAfterExit=no)/m
+    return this.daemonOf(unit) !== undefined || remains.test(this.loaded.get(unit) ?? '')
+  }
+
+  /** Stops a unit and those that depend on it, and returns the ones that were active. */
+  protected stop(unit: string): readonly string[] {
+    const others = [...this.namersOf(unit, 'PartOf'), ...this.namersOf(unit, 'Requires')]
+    const stopped = others.filter(name => this.isActive(name)).flatMap(name => this.stop(name))
+    const wasActive = this.isActive(unit)
+    const daemon = this.daemonOf(unit)
+    this.end(one => one === daemon || one.cgroup === `/system.slice/${unit}`)
+    this.loaded.delete(unit)
+    return wasActive ? [unit, ...stopped] : stopped
+  }
+
+  protected start(unit: string, seen: Set<string>): void {
+    if (seen.has(unit) || this.fileOf(unit) === undefined) return
+    seen.add(unit)
+    for (const name of [...this.words(unit, 'Wants'), ...this.words(unit, 'Requires')])
+      this.start(name, seen)
+    const unless = this.value(unit, 'AssertPathIsSymbolicLink')?.slice(1)
+    const command = this.value(unit, 'ExecStart')?.replace('/usr/bin/env ', 'node ')
+    if (this.isActive(unit) || command === undefined || this.files.has(unless)) return
+    this.loaded.set(unit, this.textOnDisk(unit))
+    if (command === '-/bin/true') return
+    const lines = this.files.get(this.value(unit, 'EnvironmentFile')) ?? ''
+    const pairs = [...lines.matchAll(/^(\w+)="(.*)"$/gm)].map(match => match.slice(1))
+    const env = { HADOOP_CONF_DIR: '/etc/hadoop', ...Object.fromEntries(pairs) }
+    const args = command
+      .split(' ')
+      .map(word => word.replace(/^\$\{(\w+)\}$/, (_, name) => env[name]))
+    const leaves = this.value(unit, 'SwitchesUserWith') === 'su'
+    this.spawn(args, {
+      cgroup: leaves ? `/user.slice/${unit}.scope` : `/system.slice/${unit}`,
+      env,
+    })
+    if (!this.daemonOf(unit)) this.restarts.set(unit, (this.restarts.get(unit) ?? 0) + 1)
+  }
+
+  protected end(isMeant: (process: HostProcess) => boolean): void {
     this.running = this.running.filter(one => !isMeant(one))
   }
 
-  #mainOf(unit: string): HostProcess | undefined {
-    return this.running.find(({ cgroup }) => cgroup === `/system.slice/${unit}`)
+  protected daemonOf(unit: string): HostProcess | undefined {
+    const groups = [`/system.slice/${unit}`, `/user.slice/${unit}.scope`]
+    return this.running.find(({ cgroup }) => groups.includes(cgroup))
   }
 
-  #fileOf(unit: string): string | undefined {
+  protected fileOf(unit: string): string | undefined {
     return UNIT_DIRECTORIES.map(one => `${one}/${unit}`).find(path => this.files.has(path))
   }
 
-  #value(unit: string, key: string): string | undefined {
-    const dropIns = [...this.files].filter(([path]) => dirname(path).endsWith(`/${unit}.d`))
-    const text = [this.files.get(this.#fileOf(unit)), ...dropIns.map(([, one]) => one)].join('\n')
-    return [...text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].at(-1)?.[1]
+  protected textOnDisk(unit: string): string {
+    const directory = `/etc/systemd/system/${unit}.d`
+    const dropIns = this.directories.has(directory)
+      ? [...this.files.keys()].filter(path => path.startsWith(`${directory}/`)).sort()
+      : []
+    return [this.fileOf(unit), ...dropIns].map(path => this.files.get(path)).join('\n')
   }
 
-  #show(unit: string): string {
-    const [file, main] = [this.#fileOf(unit), this.#mainOf(unit)]
+  protected values(unit: string, key: string): readonly string[] {
+    const text = (this.isActive(unit) && this.loaded.get(unit)) || this.textOnDisk(unit)
+    return text
+      .split('\n')
+      .filter(line => line.startsWith(`${key}=`))
+      .map(line => line.slice(key.length + 1))
+  }
+
+  protected value(unit: string, key: string): string | undefined {
+    return this.values(unit, key).at(-1)
+  }
+
+  protected words(unit: string, key: string): readonly string[] {
+    return this.values(unit, key).flatMap(line => line.split(' '))
+  }
+
+  /** Lists the started units that name `unit` in a setting such as `Requires=`. */
+  protected namersOf(unit: string, key: string): readonly string[] {
+    return [...this.loaded]
+      .filter(([name, text]) => text.includes(unit) && this.words(name, key).includes(unit))
+      .map(([name]) => name)
+  }
+
+  protected show(unit: string): string {
+    const [file, isEnabled] = [this.fileOf(unit), this.files.has(`${WANTS}/${unit}`)]
+    const isKnown = this.value(unit, 'GuessMainPID') !== 'no'
+    const stop = this.value(unit, 'ExecStop')
     return Object.entries({
       LoadState: file ? 'loaded' : 'not-found',
       FragmentPath: file ?? '',
-      ActiveState: main ? 'active' : 'inactive',
-      UnitFileState: this.files.has(`${WANTS}/${unit}`) ? 'enabled' : 'disabled',
-      MainPID: main?.pid ?? 0,
-      NRestarts: this.#restarts.get(unit) ?? 0,
-      Restart: this.#value(unit, 'Restart') ?? 'no',
-      RequiredBy: this.#value(unit, 'RequiredBy') ?? '',
+      SourcePath: this.value(unit, 'SourcePath') ?? '',
+      ActiveState: this.isActive(unit) ? 'active' : 'inactive',
+      UnitFileState: isEnabled ? 'enabled' : 'disabled',
+      WantedBy: isEnabled ? 'multi-user.target' : '',
+      MainPID: (isKnown && this.daemonOf(unit)?.pid) || 0,
+      NRestarts: this.restarts.get(unit) ?? 0,
+      Type: this.value(unit, 'Type') ?? 'simple',
+      Restart: this.value(unit, 'Restart') ?? 'no',
+      ExecStop: stop ? `{ path=${stop.split(' ')[0]} ; argv[]=${stop} ; }` : '',
+      RequiredBy: [...this.words(unit, 'RequiredBy'), ...this.namersOf(unit, 'Requires')].join(' '),
+      ConsistsOf: this.namersOf(unit, 'PartOf').join(' '),
     })
       .map(pair => pair.join('='))
       .join('\n')
