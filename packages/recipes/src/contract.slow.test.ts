@@ -106,16 +106,19 @@ describe.each(Object.entries(CALLS))('%s', (name, prepare) => {
         const abort = new AbortController()
         world.sim.schedule(begunMs + 2_000, () => abort.abort())
         const options = halfTrips % 3 === 0 ? { signal: abort.signal } : { timeoutMs: 2_000 }
+        // Only a call that has sent the deletion of an item waits for the end of the outage.
+        const isTake = /take|poll/.test(name)
+        if (isTake) world.sim.schedule(begunMs + 3_000, () => network.healAll())
         const [{ status, reason }] = await Promise.allSettled([call(options)])
-        expect(world.sim.now - begunMs).toBeLessThan(2_600)
+        if (!isTake || status === 'rejected') expect(world.sim.now - begunMs).toBeLessThan(2_100)
         await wait(ROUND_TRIP_MS)
         network.healAll()
         isComplete = status === 'fulfilled'
         if (isComplete) return
         expect(reason.codeName).toBe('requestTimeout')
         await wait(4_000)
-        // A latch stays in the election, and an item that nobody has got is back in the queue.
-        const mayDiffer = reason.mayHaveHappened && !/take|poll/.test(name)
+        // A latch stays in the election, and an item that nobody has got is still in the queue.
+        const mayDiffer = reason.mayHaveHappened && !isTake
         if (!mayDiffer && !name.endsWith('untilLeader'))
           expect(await contentOf(near, name)).toEqual(before)
       })
@@ -509,19 +512,12 @@ test('a take whose time ends while it deletes an item still returns that item', 
     expect(`${await queue.take({ timeoutMs: 2.2 * ROUND_TRIP_MS })}`).toBe('item')
   }))
 
-test('an item that is put back keeps its place in the queue', () =>
-  run(async ({ zk, wait, world }) => {
+test('an item that release 0.7 has put back is delivered in its place', () =>
+  run(async ({ zk }) => {
     const queue = new recipes.SimpleDistributedQueue(zk, '/q')
     for (const item of ['first', 'second']) await queue.offer(item)
-    world.sim.schedule(world.sim.now + 2.7 * ROUND_TRIP_MS, () =>
-      world.sim.network.cut('far', 'zk'),
-    )
-    await expect(queue.take({ timeoutMs: 500 })).rejects.toMatchObject({ mayHaveHappened: true })
-    world.sim.network.healAll()
-    await wait(4_000)
-    // Curator orders the items by their whole names.
-    const [oldest] = (await zk.getChildren('/q')).children.toSorted()
-    expect(await zk.getText(`/q/${oldest}`)).toBe('first')
+    await zk.delete('/q/qn-0000000000')
+    await zk.create('/q/qn-0000000000-0b5c8e0e-6f0a-4c56-9d0e-123456789012', 'first')
     expect([`${await queue.take()}`, `${await queue.take()}`]).toEqual(['first', 'second'])
   }))
 
@@ -556,18 +552,21 @@ test('a write without a reply may have happened, also if the client closes durin
     expect(await removing).toMatchObject([{ reason: { mayHaveHappened: true } }])
   }))
 
-test('the log names an item that a client cannot put back, because it is closed in an outage', () =>
-  run(async ({ zk, world }) => {
+test.each([
+  ['the server returns', ({ world }) => world.sim.network.healAll()],
+  ['the client is closed', ({ zk }) => zk.close()],
+])('a take whose deletion is unanswered outlasts its time, and has the item when %s', (_, end) =>
+  run(async given => {
+    const { zk, near, wait, world } = given
     const queue = new recipes.SimpleDistributedQueue(zk, '/q')
     await queue.offer('item')
-    const logged = vi.spyOn(zk.runtime.logger, 'error')
     world.sim.schedule(world.sim.now + 2.7 * ROUND_TRIP_MS, () =>
       world.sim.network.cut('far', 'zk'),
     )
-    await expect(queue.take({ timeoutMs: 500 })).rejects.toMatchObject({ mayHaveHappened: true })
-    await zk.close()
-    await new Promise(resolve => world.sim.schedule(world.sim.now + 1, resolve))
-    expect(logged.mock.calls.map(([, text]) => text)).toEqual([
-      expect.stringContaining('/q/qn-0000000000 may be lost'),
-    ])
-  }))
+    const taking = Promise.allSettled([queue.take({ timeoutMs: 500 }).then(String)])
+    await wait(60_000)
+    expect(await near.exists('/q/qn-0000000000')).toBeUndefined()
+    await end(given)
+    expect(await taking).toEqual([{ status: 'fulfilled', value: 'item' }])
+  }),
+)

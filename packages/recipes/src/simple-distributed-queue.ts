@@ -1,25 +1,23 @@
 /**
  * A first-in, first-out queue that several programs share (Curator `SimpleDistributedQueue`).
  *
- * A consumer gets the oldest item, and no item is lost as long as the consumer keeps running. If a
+ * A consumer gets the oldest item. An item reaches the caller or stays in the queue, so `take` and
+ * `poll` outlast `timeoutMs` and `signal` once they have sent the item's deletion. If a
  * connection breaks during `take`, two consumers might get the same item. If it breaks during
  * `offer`, the item might have been added, and the call rejects with an error whose
  * `mayHaveHappened` property is true. To find the oldest item, a consumer lists all items, so the
  * queue should hold at most a few thousand.
  */
-import { CreateMode, ErrorCode, onAbort, orAbsent, toData, ZooKeeperError } from '@baton/client'
+import { CreateMode, orAbsent, toData, ZooKeeperError } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
-import { createIfAbsent, createWithParents, join, uuid } from './own-znode.ts'
+import { createWithParents, join, uuid } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
 import { listInOrder, mayRepeatNumbers } from './sequence-order.ts'
-import { checkRecipe, report } from './report.ts'
+import { checkRecipe } from './report.ts'
 
 const PREFIX = 'qn-'
-const NUMBER_LENGTH = 10
-/** After a timeout or an abort, `take` and `poll` wait this long for the reply to their deletion. */
-const LAST_REPLY_MS = 500
 
 export class SimpleDistributedQueue {
   readonly #zk: ZooKeeper
@@ -102,8 +100,7 @@ export class SimpleDistributedQueue {
   async #takeOldest(signal: AbortSignal): Promise<{ readonly data: Data } | undefined> {
     for (const path of await this.#items(signal)) {
       const found = await this.#read(path, signal)
-      if (found !== undefined && (await this.#claim(path, found.data, signal)))
-        return { data: found.data }
+      if (found !== undefined && (await this.#claim(path, signal))) return { data: found.data }
     }
     return undefined
   }
@@ -116,71 +113,25 @@ export class SimpleDistributedQueue {
   }
 
   /**
-   * Claims an item for this consumer, and returns true on success. An abort must not lose an item
-   * whose deletion is on its way. So the call waits a moment longer for the reply. After that, it
-   * rejects, and the item is put back.
+   * Claims an item for this consumer by deleting its znode, and returns true on success. Once the
+   * deletion may have reached a server, the signal no longer counts, because an abort would lose the
+   * item. If the reply is lost and no retry tells who has deleted the znode, the method returns true,
+   * because delivering an item twice is better than losing it.
    */
-  async #claim(path: string, data: Data, signal: AbortSignal): Promise<boolean> {
-    const zk = this.#zk
-    signal.throwIfAborted()
-    const deleting = this.#delete(path, signal)
-    const late = new AbortController()
-    const giveUp = (): void => {
-      // A closing client cannot put the item back, and its own time limit ends the deletion.
-      if (zk.isOver) return
-      this.#putBack(path, data, deleting)
-      late.abort(new ZooKeeperError(ErrorCode.requestTimeout, { isUnanswered: true }))
-    }
-    let cancel = (): void => {}
-    const forget = onAbort(signal, () => (cancel = zk.runtime.clock.after(LAST_REPLY_MS, giveUp)))
-    try {
-      return await orAbort(late.signal, deleting)
-    } finally {
-      forget()
-      cancel()
-    }
-  }
-
-  /**
-   * Deletes an item's znode. If the reply is lost and a retry finds no znode, either this consumer
-   * or another one has deleted it. The method then returns true, because delivering an item twice
-   * is better than losing it.
-   */
-  async #delete(path: string, signal: AbortSignal): Promise<boolean> {
+  async #claim(path: string, signal: AbortSignal): Promise<boolean> {
     for (let mayBeOurs = false; ;) {
+      if (!mayBeOurs) signal.throwIfAborted()
       try {
         const deleted = await orAbsent(this.#zk.delete(path).then(() => true))
         return deleted ?? mayBeOurs
       } catch (error) {
-        if (!isOutage(this.#zk, error))
-          throw mayBeOurs ? Object.assign(error as Error, { mayHaveHappened: true }) : error
+        if (!(error instanceof ZooKeeperError)) throw error
         mayBeOurs ||= error.mayHaveHappened
-        if (!mayBeOurs) signal.throwIfAborted()
+        if (isOutage(this.#zk, error)) continue
+        if (mayBeOurs) return true
+        throw error
       }
     }
-  }
-
-  /**
-   * Creates an item again, unless `deleting` shows that this consumer has not deleted it. If the
-   * program closes its client first, the request goes out right behind the deletion.
-   */
-  #putBack(path: string, data: Data, deleting: Promise<boolean>): void {
-    const zk = this.#zk
-    // The new name begins with the item's number, which keeps its place for Curator's consumers too.
-    const at = path.lastIndexOf(PREFIX)
-    const name = `${path.slice(at, at + PREFIX.length + NUMBER_LENGTH)}-${uuid(zk)}`
-    let isDecided = false
-    const decide = (mayBeOurs: boolean): void => {
-      if (isDecided) return
-      isDecided = true
-      forget()
-      if (!mayBeOurs) return
-      createIfAbsent(zk, join(this.#path, name), data, CreateMode.persistent).catch(
-        (error: unknown) => report(zk, `the item ${path} may be lost: putting it back`, error),
-      )
-    }
-    const forget = zk.beforeClose(() => decide(true))
-    deleting.then(decide, (error: ZooKeeperError) => decide(error.mayHaveHappened))
   }
 
   async #items(signal: AbortSignal): Promise<readonly string[]> {
