@@ -230,42 +230,6 @@ describe('damaged files', () => {
       /Bad persisted data for segment 6/,
     ],
     [
-      'a recovery file in paxos/ whose segment is missing',
-      remove(OPEN),
-      INCONSISTENT,
-      /accepted to end with txid 8 but is/,
-    ],
-    [
-      'a truncated finalized segment',
-      cut(FINALIZED, 60),
-      INCONSISTENT,
-      /read up to txid 2 only, then it ends/,
-    ],
-    [
-      'an empty finalized segment',
-      cut(FINALIZED, 0),
-      INCONSISTENT,
-      /can be read up to txid 0 only/,
-    ],
-    [
-      'a flipped bit in a finalized segment',
-      flip(FINALIZED, IN_LATER_OP),
-      INCONSISTENT,
-      /wrong checksum at txid 2/,
-    ],
-    [
-      'a flipped bit in a segment header',
-      flip(FINALIZED, IN_HEADER),
-      INCONSISTENT,
-      /layout version -67 with flags/,
-    ],
-    [
-      'a flipped bit in a recovered segment',
-      flip(OPEN, IN_LATER_OP),
-      INCONSISTENT,
-      /accepted to end/,
-    ],
-    [
       'a damaged first op that is followed by valid ops',
       both(remove('paxos/6'), flip(OPEN, IN_OP)),
       INCONSISTENT,
@@ -295,6 +259,32 @@ describe('damaged files', () => {
       expect(node.files(name)).toEqual(before)
     },
   )
+
+  test.each([
+    ['a truncated finalized segment', cut(FINALIZED, 60), /read up to txid 2 only, then it ends/],
+    ['an empty finalized segment', cut(FINALIZED, 0), /can be read up to txid 0 only/],
+    ['a flipped bit in a finalized segment', flip(FINALIZED, IN_LATER_OP), /checksum at txid 2/],
+    ['a flipped bit in a segment header', flip(FINALIZED, IN_HEADER), /version -67 with flags/],
+  ])('the JournalNode opens a journal with %s, and warns', async (_, damage, why) => {
+    const name = copy()
+    damage(file => join(node.directoryOf(name), 'current', file))
+    const before = node.files(name)
+    const found = await call('getEditLogManifest', { ...jidOf(name), sinceTxId: 1 })
+    expect(found).toMatchObject({ manifest: { logs: [{ startTxId: 1, endTxId: 5 }] } })
+    await expect.poll(() => node.child.log).toMatch(why)
+    expect(node.files(name)).toEqual(before)
+  })
+
+  test.each([
+    ['is missing', remove(OPEN)],
+    ['has a flipped bit', flip(OPEN, IN_LATER_OP)],
+  ])('if a recovered segment %s, the JournalNode refuses only its recovery', async (_, damage) => {
+    const name = copy()
+    damage(file => join(node.directoryOf(name), 'current', file))
+    await call('newEpoch', { ...jidOf(name), nsInfo: NAMESPACE, epoch: 3 })
+    const preparing = call('prepareRecovery', { reqInfo: info(name, 3), segmentTxId: 6 })
+    expect(await wordsOf(preparing)).toContain('accepted to end at txid 8')
+  })
 
   test('the JournalNode treats an unreadable committed-txid file as missing, and still serves the journal', async () => {
     const name = copy()

@@ -182,6 +182,36 @@ test('a file that replaces a segment is served, and is reported if it is damaged
   ])
 })
 
+test('a half-copied segment is served after a restart as before it, with a warning', async () => {
+  const { cluster, writer, warnings, put, offered } = await start()
+  put(finalizedName(11, 15), segment(11, 15).subarray(0, 50))
+  await cluster.restart('jn1')
+  cluster.kill('jn2')
+  expect((await writer.read(1)).lastTxid).toBe(15)
+  expect(offered()).toBe('1-5 6-10 11-15')
+  expect(warnings).toContainEqual(expect.stringMatching(/0015 can be read up to txid 1\d only/))
+})
+
+test('segments that were copied into a newly formatted journal are served after a restart', async () => {
+  const cluster = new QuorumCluster({ seed: 1 })
+  const writer = await cluster.writer()
+  await writer.run(journal => journal.format(false))
+  for (const host of ALL) cluster.sim.host(host).disk.put(pathOf(SECOND), segment(6, 10))
+  await cluster.sim.runFor(2_000)
+  for (const host of ALL) await cluster.restart(host)
+  expect((await writer.read(6)).lastTxid).toBe(10)
+})
+
+test('the other JournalNodes fetch the last copy of a segment that lies beside its remnant', async () => {
+  const { cluster, sim, writer, put, lose } = await start({ isSynced: true })
+  put(inProgressName(6), segment(6, 8))
+  await lose(SECOND, ['jn2', 'jn3'])
+  await sim.runFor(600_000)
+  for (const host of ALL) expect(cluster.content(host, SECOND)).toEqual(segment(6, 10))
+  expect(cluster.segments('jn1')).not.toContain(inProgressName(6))
+  expect((await writer.read(1)).lastTxid).toBe(15)
+})
+
 test('a file that replaces the open segment is not finalized', async () => {
   const { cluster, sim, finalize, put } = await start()
   put(inProgressName(16), segment(16, 18))

@@ -8,7 +8,6 @@ import {
 } from '@baton/hadoop'
 import type {
   CallContext,
-  GetEditLogManifestRequest,
   GetEditLogManifestResponse,
   GetJournaledEditsResponse,
   Handler,
@@ -27,7 +26,7 @@ import { atMost, joinBytes } from '@baton/runtime'
 import type { Address, Admit } from '@baton/runtime'
 import { JournalError, notFormatted } from '../core/journal-node/journal-error.ts'
 import type { JournalCall } from '../core/journal-node/inputs-and-effects.ts'
-import { manifestOf } from '../core/journal-node/journal-state.ts'
+import { manifestOf, type ManifestRequest } from '../core/journal-node/journal-state.ts'
 import { indexFrom } from '../core/journal-node/segment-list.ts'
 import type { JournalDriver } from './journal-driver.ts'
 import { CacheMissError } from '../core/journal-node/journaled-edits-cache.ts'
@@ -69,7 +68,7 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   const asLong = atMost(1)
   const manifest = async (
     journal: JournalDriver,
-    request: GetEditLogManifestRequest,
+    request: ManifestRequest,
     nextStep: NextStep,
   ): Promise<GetEditLogManifestResponse> => ({
     manifest: await buildManifest(journal, request, { nextStep, asLong }),
@@ -120,7 +119,12 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   })
   const { name: interName, ...interMethods } = InterQJournalProtocol
   server.register(interName, {
-    getEditLogManifestFromJournal: read(node, interMethods.getEditLogManifestFromJournal, manifest),
+    getEditLogManifestFromJournal: read(
+      node,
+      interMethods.getEditLogManifestFromJournal,
+      (journal, request, nextStep) =>
+        manifest(journal, { ...request, isForSyncer: true }, nextStep),
+    ),
     getStorageInfo: ask(node, interMethods.getStorageInfo, formatted),
     getStorageInfoFromJournal: ask(node, interMethods.getStorageInfoFromJournal, formatted),
   })
@@ -243,7 +247,7 @@ const PART_LENGTH = 2_000
 
 async function buildManifest(
   journal: JournalDriver,
-  request: GetEditLogManifestRequest,
+  request: ManifestRequest,
   { nextStep, asLong }: { readonly nextStep: NextStep; readonly asLong: Admit },
 ): Promise<RemoteEditLogManifest> {
   formatted(journal)
@@ -256,7 +260,7 @@ async function buildManifest(
 
 async function buildInParts(
   journal: JournalDriver,
-  request: GetEditLogManifestRequest,
+  request: ManifestRequest,
   nextStep: NextStep,
 ): Promise<RemoteEditLogManifest> {
   await nextStep()

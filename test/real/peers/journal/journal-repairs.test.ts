@@ -8,18 +8,24 @@ import { RepairedQuorum, startQuorums } from './repaired-quorum.ts'
 
 /*
  * Takes three of Hadoop's JournalNodes and three of Baton's through the same random writes, failovers
- * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds.
+ * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds. With every fourth seed, all JournalNodes
+ * restart after each step. With all seeds, Baton must be able to open what an operator has changed.
  */
 const [FIRST, LAST = FIRST] = (process.env['REPAIR_SEEDS'] ?? '1-6').split('-').map(Number)
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at)
 const ROUND_COUNT = 6
 const WORK = ['write', 'write', 'roll', 'roll', 'backUp']
+const CHANGES_FILES = /^(?:copy|deleteSegments|overwrite)/
 const REPAIRS = [
   ['crash'],
   ['crash', 'restart'],
   ['copySegments'],
   ['copySegments', 'write', 'roll', 'write'],
   ['copySegments', 'write', 'restart'],
+  ['copyPartly'],
+  ['copyPartly', 'restart'],
+  ['copyPartly', 'write', 'restart', 'copySegments'],
+  ['deleteSegments', 'copyPartly', 'restart'],
   ['deleteSegments'],
   ['deleteSegments', 'roll', 'copySegments'],
   ['deleteSegments', 'restart', 'copySegments'],
@@ -62,10 +68,12 @@ function* stepsOf(seed, java) {
       choice: random.int(9),
     }
     if (kind === 'deleteSegments') return { ...drawn, names: someOf(java.segments(nodes[0])) }
-    if (kind !== 'copySegments') return drawn
+    if (kind !== 'copySegments' && kind !== 'copyPartly') return drawn
     const archive = random.chance(0.5) ? archives.at(-1) : random.pick(archives)
     const hasOpen = random.chance(0.3)
     const files = someOf(archive.filter(({ name }) => hasOpen || !name.includes('inprogress')))
+    // An interrupted copy on every JournalNode would end most sequences.
+    if (kind === 'copyPartly' && random.chance(0.8)) drawn.nodes = nodes.slice(-1)
     return { ...drawn, files, names: files.map(({ name }) => name) }
   }
   for (const kind of ['initialize', 'failOver', 'write', 'backUp']) yield next(kind)
@@ -79,6 +87,14 @@ function* stepsOf(seed, java) {
   }
 }
 
+function* withRestarts(seed, steps) {
+  for (const step of steps) {
+    yield step
+    if (seed % 4 === 0) yield { ...step, kind: 'restartAll', names: [] }
+  }
+}
+
+const isNewWriter = kind => kind === 'failOver' || kind === 'restartAll'
 const has = (edits, { txid, step }) => edits.some(one => one.txid === txid && one.step === step)
 
 /** Where Hadoop goes on, Baton may refuse only two histories, and must keep the edits in place. */
@@ -100,14 +116,16 @@ test.each(SEEDS)("Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)
   const [java, baton] = both
   let story = ''
   try {
-    for (const step of stepsOf(seed, java)) {
+    for (const step of withRestarts(seed, stepsOf(seed, java))) {
       const { kind, nodes, missed, names = [] } = step
       await Promise.all(both.map(quorum => quorum[kind](step)))
       const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
       const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
       story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
+      if (CHANGES_FILES.test(kind))
+        await expect(baton.openCopies(runtime), story).resolves.toBeUndefined()
       if (java.refusal !== undefined && baton.refusal !== undefined) continue
-      if (java.refusal !== undefined && kind !== 'failOver') return
+      if (java.refusal !== undefined && !isNewWriter(kind)) return
       // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
       const reached = [0, 1, 2].filter(node => node !== missed)
       const places = java.refusal
@@ -115,9 +133,7 @@ test.each(SEEDS)("Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)
         : [java.replayed]
       const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
       if (baton.refusal !== undefined) {
-        // A journal that cannot be opened cannot be formatted either, which loses nothing.
-        if (kind === 'initialize') return expect(baton.refusal).toContain('inconsistent state')
-        expect(kind, `${story}${baton.refusal}`).toBe('failOver')
+        expect(isNewWriter(kind), `${story}${baton.refusal}`).toBe(true)
         return await checkRefusal(baton, kept, story)
       }
       // If a repair has made writers use a txid twice, the later edit counts.

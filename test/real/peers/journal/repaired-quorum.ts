@@ -9,7 +9,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { IpcClient, QJournalProtocol, RemoteException } from '@baton/hadoop'
-import { EditLogError, QuorumError, readOp } from '@baton/journal'
+import { EditLogError, JNStorage, QuorumError, readOp } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { editOp } from '../../../support/edit-ops.ts'
 import {
@@ -223,6 +223,28 @@ export class RepairedQuorum {
       await client.call(rpc, QJournalProtocol.getJournalState, request, { rpcTimeoutMs: 60_000 })
   }
 
+  /** Restarts the JournalNodes, and then the writer if there was one. */
+  async restartAll(step) {
+    const wasWriting = this.#writer !== undefined
+    this.restart()
+    if (wasWriting) await this.failOver(step)
+  }
+
+  /** Loads a copy of each directory as a starting JournalNode of Baton would, and disturbs nothing. */
+  async openCopies(runtime) {
+    for (const node of [0, 1, 2]) {
+      const directory = `${this.options.nodes[node].edits}-copy`
+      copyTree(this.root(node), directory)
+      try {
+        const storage = await JNStorage.open({ ...runtime, directory, lockText: 'test' })
+        await storage.load()
+        await storage.close()
+      } finally {
+        fs.rmSync(directory, { recursive: true, force: true })
+      }
+    }
+  }
+
   backUp() {
     const backup = `${this.options.nodes[0].edits}-backups/${this.#id}-${this.#backups.length}`
     this.#backups.push(backup)
@@ -270,6 +292,15 @@ export class RepairedQuorum {
     for (const node of nodes.filter(one => fs.existsSync(this.path(one)))) {
       for (const { name, bytes } of files) fs.writeFileSync(this.path(node, name), bytes)
     }
+  }
+
+  /** A copy that was interrupted has left the beginning of its last file. */
+  copyPartly({ nodes, files, choice }) {
+    const cut = ({ name, bytes }) => {
+      const paddingAt = bytes.findLastIndex(byte => byte !== 0xff) + 1
+      return { name, bytes: bytes.subarray(0, Math.floor((paddingAt * choice) / 9)) }
+    }
+    return this.copySegments({ nodes, files: files.slice(0, -1).concat(files.slice(-1).map(cut)) })
   }
 
   deleteSegments({ nodes, names }) {

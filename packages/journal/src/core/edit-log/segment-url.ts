@@ -26,13 +26,15 @@ export interface SegmentOwner {
  * Builds the URL from which a segment can be downloaded. The scheme and port are those that the
  * JournalNode reported. The host is the one from the caller's configuration, because a JournalNode
  * with several addresses may report one that the caller cannot reach. Returns undefined if the
- * JournalNode has no HTTP port.
+ * JournalNode has no HTTP port. Without `inProgressOk`, the JournalNode serves only a finalized file,
+ * also if an in-progress remnant lies beside it.
  */
 export function segmentUrl(
   host: string,
   { httpPort, fromURL }: HttpEndpoint,
   { journalId, namespace }: SegmentOwner,
   segmentTxid: number,
+  inProgressOk = true,
 ): string | undefined {
   const said = fromURL === undefined ? undefined : /^(https?):\/\/.*:(\d+)\/?$/.exec(fromURL)
   const scheme = said?.[1] ?? 'http'
@@ -43,6 +45,7 @@ export function segmentUrl(
   const literal = host.includes(':') ? `[${host}]` : host
   return (
     `${scheme}://${literal}:${port}/getJournal?jid=${encodeURIComponent(journalId)}` +
-    `&segmentTxId=${segmentTxid}&storageInfo=${encodeURIComponent(storageInfo)}&inProgressOk=true`
+    `&segmentTxId=${segmentTxid}&storageInfo=${encodeURIComponent(storageInfo)}` +
+    `&inProgressOk=${inProgressOk}`
   )
 }

@@ -112,7 +112,10 @@ function onListed(j: JournalContext, { deleted, added, rivals, overwrittenTxid }
     if (state.current === undefined) noteWritten(state, state.segments.at(-1))
   }
   state.rivals = rivals
-  return overwrittenTxid === undefined ? [] : [{ kind: 'scanSegment', txid: overwrittenTxid }]
+  if (overwrittenTxid !== undefined) return [{ kind: 'scanSegment', txid: overwrittenTxid }]
+  // A format writes no epoch file, and a journal with segments does not open without that file.
+  const lacksEpochFile = added.length > 0 && state.promisedEpoch === 0
+  return lacksEpochFile ? [{ kind: 'savePromisedEpoch', epoch: 0 }] : []
 }
 
 function onAppended(

@@ -102,6 +102,16 @@ export function hasRivals({ rivals }: Pick<JournalState, 'rivals'>, txid: number
   return findSegment(rivals, txid) !== undefined
 }
 
+/** Returns the finalized file that begins at `txid`, unless several do. A remnant does not count. */
+export function soleFinalizedAt(
+  state: Pick<JournalState, 'segments' | 'rivals'>,
+  txid: number,
+): Segment | undefined {
+  const files = [findSegment(state.segments, txid), ...rivalsAt(state, txid)]
+  const finalized = files.filter(file => file?.isInProgress === false)
+  return finalized.length === 1 ? finalized[0] : undefined
+}
+
 export function describeOverlap(txid: number): string {
   return (
     `More than one segment file holds txid ${txid}, and this JournalNode does not choose between` +
@@ -117,6 +127,11 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
   return lastTxid >= firstTxid
 }
 
+export interface ManifestRequest extends Omit<GetEditLogManifestRequest, 'jid'> {
+  /** True if the syncer of another JournalNode asks, which downloads only finalized files. */
+  readonly isForSyncer?: boolean
+}
+
 /**
  * Lists the segments that hold txids of `sinceTxId` or higher (`Journal.getEditLogManifest`). If an
  * in-progress segment overlaps the next segment, it is reported as ending just before that one,
@@ -124,11 +139,12 @@ export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
  */
 export function manifestOf(
   state: Pick<JournalState, 'segments' | 'rivals' | 'current' | 'proposed' | 'committedTxid'>,
-  request: Omit<GetEditLogManifestRequest, 'jid'>,
+  request: ManifestRequest,
 ): RemoteEditLogManifest {
   const {
     sinceTxId,
     inProgressOk = false,
+    isForSyncer = false,
     newestCount = Infinity,
     oldestCount = Infinity,
   } = request
@@ -156,8 +172,11 @@ export function manifestOf(
       if (firstTxid <= listedTxid)
         throw new JournalError('illegalState', describeOverlap(firstTxid))
       listedTxid = Math.max(firstTxid, endTxId)
-      // A reader that relied on a file with rivals would fail, although other JournalNodes serve it.
-      if (!hasRivals(state, firstTxid)) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
+      // A NameNode's download does not say that it wants the finalized file, so it is refused if the
+      // file has rivals. The NameNode must rely on the other JournalNodes instead.
+      const isServed =
+        !hasRivals(state, firstTxid) || (isForSyncer && file === soleFinalizedAt(state, firstTxid))
+      if (isServed) logs.push({ startTxId: firstTxid, endTxId, isInProgress })
     }
   }
   return { logs, committedTxnId: state.committedTxid }

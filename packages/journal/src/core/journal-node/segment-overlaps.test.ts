@@ -120,6 +120,19 @@ test.each([
 })
 
 test.each([
+  ['4-6+', '4-9', [9]],
+  ['4-9', '4-6+', [9]],
+  ['4-6+', '', []],
+])(
+  'of "%s" and the rival "%s", a syncer is offered only the finalized file',
+  (own, rival, ends) => {
+    const state = toJournalState(storedWith(own, rival))
+    const { logs } = manifestOf(state, { sinceTxId: 1, isForSyncer: true })
+    expect(logs.map(log => log.endTxId)).toEqual(ends)
+  },
+)
+
+test.each([
   // A final `!` says that the last segment is being written.
   ['1-3 7-9', '', 1, '4-6', true],
   ['4-6', '', 1, '4-6', false],

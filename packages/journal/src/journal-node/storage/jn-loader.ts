@@ -249,12 +249,11 @@ export class JournalLoader {
   /**
    * Reads the segments, newest first. A damaged in-progress segment may be moved aside if a later
    * segment exists. A writer starts a segment only after a majority has finalized the previous one,
-   * so other JournalNodes have the damaged segment's edits. A damaged finalized segment is an
-   * error, because this JournalNode may be part of the majority that must keep its edits.
+   * so other JournalNodes have the damaged segment's edits.
    */
   async #readSegments(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
     const newest = files.findLast(file => file.kind === 'finalized')
-    if (newest?.kind === 'finalized') await this.#segments.checkFinalized(toSegment(newest))
+    if (newest?.kind === 'finalized') await this.#segments.checkFinalized(newest)
     const segments: Segment[] = []
     for (const file of files.toReversed()) {
       try {
@@ -275,9 +274,9 @@ export class JournalLoader {
   }
 
   /**
-   * Checks a stored recovery decision against the segments on disk. Returns the decision if its
-   * segment ends at the accepted txid. Otherwise removes the decision if it is obsolete, and throws
-   * if it is not. Hadoop leaves obsolete decisions behind when it purges or discards a segment.
+   * Checks a stored recovery decision against the segments on disk. Returns the decision unless it
+   * is obsolete: Hadoop leaves decisions behind when it purges or discards a segment. If the segment
+   * has changed, the decision makes `prepareRecovery` refuse, as it did before the restart.
    */
   async #validateDecision(
     { txid, data }: Decision,
@@ -302,7 +301,9 @@ export class JournalLoader {
     }
     const wanted = `Segment ${txid} was accepted to end with txid ${endTxid}`
     const has = found === undefined ? 'is not here' : `ends with ${found.lastTxid}`
-    const advice = 'restore this JournalNode as if its disk had been lost'
-    throw this.#directory.inconsistent(`${wanted} but ${has}: ${advice}`)
+    const advice = 'Its recovery needs a majority of the other JournalNodes'
+    const { logger, current } = this.#directory
+    logger.warn({ directory: current }, `${wanted} but ${has}. ${advice}`)
+    return [data]
   }
 }

@@ -72,12 +72,6 @@ const DAMAGES: Readonly<Record<string, readonly [string, Uint8Array | string, st
     javaFile('paxos/26'),
     'data for segment 9',
   ],
-  'a recovery decision without its segment': ['paxos/26', javaFile('paxos/26'), 'but is not here'],
-  'a truncated finalized segment': [
-    'edits_0000000000000000001-0000000000000000009',
-    file(1, 8),
-    'up to txid 8 only, then it ends there. Move it away, then restart',
-  ],
   'a segment whose header is damaged': [
     'edits_inprogress_0000000000000000001',
     Buffer.concat([Buffer.alloc(8), ops(1, 2)]),

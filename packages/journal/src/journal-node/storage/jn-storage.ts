@@ -12,6 +12,7 @@ import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
   RestoredSegment,
+  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -229,7 +230,17 @@ export class JNStorage {
   /** Opens a segment file for reading. The file may end with padding. The caller must close it. */
   async openSegment(firstTxid: number): Promise<OpenedSegment | undefined> {
     const opened = await this.#asReader(() => this.#segments.open(firstTxid))
-    if (opened === undefined) return undefined
+    return opened && this.#forReader(opened)
+  }
+
+  /** Like `openSegment`, for one of several files that begin at the same txid. */
+  async openRival(segment: Segment): Promise<OpenedSegment> {
+    return this.#forReader(
+      await this.#asReader(() => this.#segments.openFile(segmentName(segment))),
+    )
+  }
+
+  #forReader(opened: OpenedSegment): OpenedSegment {
     const { file } = opened
     const read: SentFile['read'] = (...range) => this.#asReader(() => file.read(...range))
     return { ...opened, file: { path: file.path, read, close: () => file.close() } }

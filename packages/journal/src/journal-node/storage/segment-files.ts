@@ -11,7 +11,7 @@ import {
 } from '../../core/journal-node/segment-list.ts'
 import { OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { orDoubt } from './disk-doubt.ts'
-import { EMPTY, finalizedName, inProgressName, parseEditsName, segmentName } from './jn-files.ts'
+import { EMPTY, finalizedName, inProgressName, parseEditsName } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { lastCommonTxid } from './segment-comparison.ts'
@@ -180,15 +180,18 @@ export class SegmentFiles {
     for (let tries = 0; ; tries += 1) {
       const found = await this.find(firstTxid)
       if (found === undefined) return undefined
-      const name = nameOf(found)
       try {
-        const file = await this.#directory.disk.open(this.#directory.path(name), 'read')
-        return { name, sizeBytes: await sizeOf(file), file }
+        return await this.openFile(nameOf(found))
       } catch (error) {
         const isRenamed = error instanceof DiskError && error.code === 'ENOENT'
         if (!isRenamed || tries >= RENAMES_MAX) throw error
       }
     }
+  }
+
+  async openFile(name: string): Promise<OpenedSegment> {
+    const file = await this.#directory.disk.open(this.#directory.path(name), 'read')
+    return { name, sizeBytes: await sizeOf(file), file }
   }
 
   /** Returns a segment's txid range, or undefined if it is missing or was moved aside as empty. */
@@ -227,19 +230,21 @@ export class SegmentFiles {
   }
 
   /**
-   * Reads a finalized segment and verifies that it holds every txn that its file name states.
-   * Hadoop makes no such check.
+   * Syncs a finalized segment, and warns if it lacks a txn that its name states. The file stays in
+   * use, as in Hadoop and in a running JournalNode, because a majority may depend on its other edits.
    */
-  async checkFinalized(segment: Segment): Promise<void> {
-    const { firstTxid, lastTxid } = segment
-    const name = segmentName(segment)
-    const path = this.#directory.path(name)
-    const scan = await this.#scanDurably(path, firstTxid, lastTxid)
-    if (scan.lastTxid === lastTxid) return
-    const why = scan.why ?? 'ends there'
-    const text = `${name} can be read up to txid ${scan.lastTxid} only, then it ${why}`
-    const advice = 'Move it away, then restart: it is fetched again from the other JournalNodes'
-    throw this.#directory.inconsistent(`${text}. ${advice}`)
+  async checkFinalized(file: FinalizedFile): Promise<void> {
+    const path = this.#directory.path(nameOf(file))
+    const scan = await this.#scanDurably(path, file.firstTxid, file.lastTxid).catch(
+      unlessUnreadable,
+    )
+    if (scan?.lastTxid === file.lastTxid) return
+    const problem =
+      scan === undefined
+        ? 'cannot be read. Give it the owner and mode of the other segments'
+        : `can be read up to txid ${scan.lastTxid} only, then it ${scan.why ?? 'ends there'}.` +
+          ' Replace it with an intact copy from another JournalNode'
+    this.#directory.logger.warn({ path }, `${nameOf(file)} ${problem}`)
   }
 
   /** Ensures that all ops up to `endTxid` are durable and that only padding follows them. */

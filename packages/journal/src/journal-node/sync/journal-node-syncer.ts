@@ -175,7 +175,7 @@ export class JournalNodeSyncer {
     const { info } = journal.state
     if (info === undefined) return undefined
     const owner = { journalId: journal.id, namespace: { storageInfo: info } }
-    const url = segmentUrl(address.host, endpoint, owner, startTxId)
+    const url = segmentUrl(address.host, endpoint, owner, startTxId, false)
     if (url === undefined) return undefined
     const staged = { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false }
     const damage = await stageSegment(this.#tools, journal.storage, url, staged)

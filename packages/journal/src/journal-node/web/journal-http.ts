@@ -7,7 +7,12 @@ import type { HttpAnswer, HttpCaller } from '@baton/runtime'
 import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { parseEditsName } from '../storage/jn-files.ts'
 import type { OpenedSegment } from '../storage/segment-files.ts'
-import { describeOverlap, hasRivals, segmentAt } from '../../core/journal-node/journal-state.ts'
+import {
+  describeOverlap,
+  hasRivals,
+  segmentAt,
+  soleFinalizedAt,
+} from '../../core/journal-node/journal-state.ts'
 import { jmxText } from './jmx-text.ts'
 import { journalBeans } from './journal-beans.ts'
 import type { JournalDriver } from '../journal-driver.ts'
@@ -137,17 +142,19 @@ async function openSegment(
 
 /**
  * Serves a segment file. If `isFinalized` is true, the caller wants only a finalized segment, and
- * an in-progress segment is reported as not found.
+ * an in-progress segment is ignored.
  */
 async function segmentAnswer(
   journal: JournalDriver,
   txid: number,
   isFinalized: boolean,
 ): Promise<HttpAnswer> {
-  const found = await openSegment(journal, txid)
+  let found = await openSegment(journal, txid)
   if (hasRivals(journal.state, txid)) {
     await found?.file.close()
-    return failure(500, describeOverlap(txid))
+    const finalized = isFinalized ? soleFinalizedAt(journal.state, txid) : undefined
+    if (finalized === undefined) return failure(500, describeOverlap(txid))
+    found = await journal.storage.openRival(finalized)
   }
   const isWanted = !isFinalized || parseEditsName(found?.name ?? '')?.kind === 'finalized'
   if (!isWanted) await found?.file.close()
