@@ -1,6 +1,7 @@
 import { join, relative } from 'node:path'
 import ts from 'typescript'
 import { LIBRARIES } from '../../../packages/cli/bundle/entry-points.mjs'
+import { DECLARATIONS } from '../../../packages/diagnosis/src/core/status/rules/index.ts'
 import { ROOT } from '../../support/paths.ts'
 
 /*
@@ -42,6 +43,17 @@ const RULE_SOURCES = {
   check: 'diagnosis/src/core/check/',
   status: 'diagnosis/src/core/status/',
   switchover: 'diagnosis/src/core/switchover/',
+}
+
+/** Lists the status rules that `baton check` shows under their own names. */
+function listKeptInCheck() {
+  const member = { address: 'host:1', mode: null, faults: ['diskFull'] }
+  const status = { coordinationServers: [member], journalNodes: [member] }
+  return DECLARATIONS.flatMap(({ name, check }) => {
+    const finding = { severity: 'warning', about: member.address }
+    const shown = typeof check === 'function' ? check(finding, status) : check
+    return shown === false || shown.as ? [] : name
+  })
 }
 
 const VAGUE_RETURN_TYPE = '): object {'
@@ -100,14 +112,19 @@ export class DeclaredTypes {
 
   /**
    * Lists the finding codes, which are the values of the field `rule`. They are read from the
-   * sources, because the field's type does not say which command has a rule.
+   * sources, because the field's type does not say which command has a rule. `baton check` also has
+   * the codes of the status rules that declare so, some under another name (`as`).
    */
   findingCodes() {
-    return Object.entries(RULE_SOURCES).flatMap(([command, prefix]) =>
-      this.#sourcesBelow(prefix)
-        .flatMap(({ text }) => text.match(/(?<=\b(?:name|rule): ')[a-z-]+(?=')/g) ?? [])
-        .map(code => `finding ${command} ${code}`),
+    const find = (prefix, fields) =>
+      this.#sourcesBelow(prefix).flatMap(
+        ({ text }) => text.match(RegExp(`(?<=\\b(?:${fields}): ')[a-z0-9-]+(?=')`, 'g')) ?? [],
+      )
+    const own = Object.entries(RULE_SOURCES).flatMap(([command, prefix]) =>
+      find(prefix, 'name|rule').map(code => `finding ${command} ${code}`),
     )
+    const repeated = [...listKeptInCheck(), ...find(RULE_SOURCES.status, 'as')]
+    return [...own, ...repeated.map(code => `finding check ${code}`)]
   }
 
   #sourcesBelow(prefix) {

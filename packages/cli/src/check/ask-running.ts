@@ -3,7 +3,7 @@
  * compares their answers with the configuration files.
  */
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { decodeActiveNodeInfo, isKerberosOn, requireOffered } from '@baton/hadoop'
+import { isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
@@ -14,16 +14,13 @@ import { askClocks } from './ask-clocks.ts'
 import { resolveHosts } from './resolve-hosts.ts'
 import {
   nameNodesOf,
-  nameservicesOf,
   parseServerLine,
-  type NamedNode,
   type Running,
   type RunningServer,
   type Site,
 } from '@baton/diagnosis/check'
 
 const ANSWER_WITHIN_MS = 2_000
-const ELECTION = ['ActiveStandbyElectorLock', 'ActiveBreadCrumb']
 
 /**
  * Queries all daemons in parallel. Rejects with `ConfigurationError` if their addresses are not
@@ -36,16 +33,13 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const [node] = nameNodesOf(conf)
   const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
-  const [statuses, running, clocks, znodes] = await Promise.all([
-    withWatches(io, conf, undefined, queryStatuses),
+  const [statuses, running, clocks, nameservices] = await Promise.all([
+    withWatches(io, conf, undefined, watches =>
+      queryStatuses(watches, { isPatient: true, mayDump: false }),
+    ),
     Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
     askClocks(runtime, conf),
-    config &&
-      askZnodes(
-        runtime,
-        isKerberosOn(conf) ? withTicketLogin(config) : config,
-        nameservicesOf(conf),
-      ),
+    config && listNameservices(runtime, isKerberosOn(conf) ? withTicketLogin(config) : config),
   ])
   const lines = running.flat().flatMap(({ values }) => [...values].map(line => line.join('=')))
   const hosts = lines.map(line => parseServerLine(line).host).filter(host => host !== '')
@@ -55,8 +49,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
     statuses,
     servers: running.flat(),
     ...clocks,
-    nameservices: znodes?.nameservices,
-    namedNodes: znodes?.namedNodes ?? [],
+    nameservices,
     log4j: await read(`${site.directory}/log4j.properties`),
   }
 }
@@ -77,34 +70,20 @@ async function askServer(runtime: Runtime, address: Address): Promise<readonly R
   return values.has('serverId') ? [{ address: formatAddress(address), values }] : []
 }
 
-async function askZnodes(
+/** Lists the nameservices that have a znode. Returns undefined if the servers do not tell. */
+async function listNameservices(
   runtime: Runtime,
   config: ZkfcConfig,
-  nameservices: readonly string[],
-): Promise<Pick<Running, 'nameservices' | 'namedNodes'>> {
-  const above = parentDirectory(config.parentPath)
-  const limits = { timeoutMs: ANSWER_WITHIN_MS }
+): Promise<readonly string[] | undefined> {
   const zookeeper = new ZooKeeper({ runtime, ...zooKeeperAccess(config) })
   try {
-    const { children } = await zookeeper.getChildren(above, limits)
-    const paths = nameservices.flatMap(id => ELECTION.map(name => `${above}/${id}/${name}`))
-    const named = paths.map(async (znode): Promise<readonly NamedNode[]> => {
-      const found = await zookeeper.getData(znode, limits).catch(ignoreZooKeeperError)
-      return !found?.data ? [] : [{ znode, ...decodeActiveNodeInfo(found.data) }]
-    })
-    return { nameservices: children, namedNodes: (await Promise.all(named)).flat() }
+    const above = parentDirectory(config.parentPath)
+    return (await zookeeper.getChildren(above, { timeoutMs: ANSWER_WITHIN_MS })).children
   } catch (error) {
-    ignoreZooKeeperError(error)
-    return { nameservices: undefined, namedNodes: [] }
+    // The status reports a missing, protected or unreachable znode.
+    if (error instanceof ZooKeeperError) return undefined
+    throw error
   } finally {
     await zookeeper.close()
   }
-}
-
-/**
- * Ignores a ZooKeeper error and rethrows any other error. A missing, protected or unreachable znode
- * does not show a mistake in the configuration files, so `baton check` does not report it here.
- */
-function ignoreZooKeeperError(error: unknown): undefined {
-  if (!(error instanceof ZooKeeperError)) throw error
 }

@@ -16,12 +16,12 @@ import {
   IDENTITY_RULES,
   joinFindings,
   JOURNAL_RULES,
+  judgeRunning,
   KDC_RULES,
   listNameNodeHosts,
   merged,
   nameNodesOf,
   RIGHTS_RULES,
-  RUNNING_RULES,
   SERVER_RULES,
   SITE_RULES,
   START_RULES,
@@ -35,7 +35,7 @@ import {
   type Severity,
 } from '@baton/diagnosis/check'
 import { groupByHost } from '@baton/diagnosis/status'
-import { clientFindings, clientWaits, renderClientWaits } from './client-advice.ts'
+import { clientFindings, clientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
 import { findDetachedNameNodes } from './name-node-processes.ts'
 import { readFiles } from './read-files.ts'
@@ -53,6 +53,7 @@ interface Options {
   readonly offline?: true
   readonly client?: true
   readonly json?: true
+  readonly verbose?: true
 }
 
 export async function runCheck({
@@ -94,7 +95,11 @@ export async function runCheck({
   const clients = await clientWaits(files)
   const page = detectPage(io)
   if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients })
-  else io.stdout(renderClientWaits(clients, page) + render({ ...files, ...tried }, findings, page))
+  else {
+    // With --client, the advice on clients is what the user has asked for.
+    const isBrief = page.columns !== undefined && !options.verbose && !client
+    io.stdout(render({ ...files, ...tried, findings, clients }, page, isBrief))
+  }
   return Math.max(0, maxOf(findings.map(({ severity }) => EXIT[severity])))
 }
 
@@ -173,7 +178,7 @@ async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Fi
   if (site === undefined) return []
   const { askRunning } = await import('./ask-running.ts')
   try {
-    return applyRules(RUNNING_RULES, { ...(await askRunning(io, site)), zooCfgs: servers })
+    return judgeRunning({ ...(await askRunning(io, site)), zooCfgs: servers })
   } catch (error) {
     const isExpected = error instanceof ConfigurationError || error instanceof GssError
     if (!isExpected) throw error

@@ -16,6 +16,7 @@ export function checkCommand(): BatonCommand {
     .addOption(nameserviceOption('only this nameservice'))
     .option('--offline', 'check only the files, without asking the daemons')
     .option('--client', "the files are an application's: check only the settings of clients")
+    .option('--verbose', 'in a terminal, also print the advice that every run would repeat')
     .addOption(jsonOption())
     .examples(
       ['baton check', 'the files of this host, and the running daemons'],

@@ -7,6 +7,7 @@ import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
+import { renderClientWaits, type ClientAdvice } from './client-advice.ts'
 import type { Tried } from './try-daemons.ts'
 
 const COLOURS: Readonly<Record<Severity, Colour>> = {
@@ -15,26 +16,42 @@ const COLOURS: Readonly<Record<Severity, Colour>> = {
   notice: 'dim',
 }
 
-export function render(
-  { sites, servers, daemons }: Files & Pick<Tried, 'daemons'>,
-  findings: readonly Finding[],
-  page: Page,
-): string {
+interface Report extends Pick<Files, 'sites' | 'servers'>, Pick<Tried, 'daemons'> {
+  readonly findings: readonly Finding[]
+  readonly clients: readonly ClientAdvice[]
+}
+
+/** With `isBrief`, one line stands for the advice that a healthy cluster gets in every run. */
+export function render(report: Report, page: Page, isBrief: boolean): string {
+  const { sites, servers, daemons, findings, clients } = report
   const checked = [
     ...sites.map(({ name, directory }) => formatSource(name, directory)),
     ...servers.map(({ name, config }) => formatSource(name, config.file)),
   ]
-  const causes = listCauses(findings)
+  const all = listCauses(findings)
+  const causes = isBrief ? all.filter(({ topic }) => topic === undefined) : all
   const lines = [
     ...causes.flatMap(finding => [...renderFinding(finding, page), '']),
     ...locateManual(causes.map(({ remedy }) => remedy)).flatMap(line => wrap(line, page, '  ')),
+    ...(isBrief ? renderTopics(all, clients, page) : []),
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
     ...(daemons.length === 0
       ? []
       : wrap(`checked for a start on this host: ${daemons.join(', ')}`, page, '  ')),
     countBySeverity(causes),
   ]
-  return linesText(lines)
+  return (isBrief ? '' : renderClientWaits(clients, page)) + linesText(lines)
+}
+
+function renderTopics(
+  findings: readonly Finding[],
+  clients: readonly ClientAdvice[],
+  page: Page,
+): readonly string[] {
+  const topics = new Set(findings.flatMap(({ topic }) => topic ?? []))
+  if (clients.length > 0) topics.add('the wait of clients')
+  if (topics.size === 0) return []
+  return wrap(`--verbose has advice on ${[...topics].join(', and on ')}`, page, '  ')
 }
 
 /**

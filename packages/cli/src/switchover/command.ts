@@ -20,6 +20,11 @@ export function switchoverCommand(): BatonCommand {
       '--allow-differences',
       'move the role even if the target would treat data differently, or has stopped loading edits',
     )
+    .option(
+      '--allow-fencing',
+      'move the role even if the active NameNode cannot step down; fencing may then kill it',
+    )
+    .option('--verbose', 'in a terminal, also list the checks that have passed')
     .option('--at <time>', 'wait until this time, in UTC')
     .addOption(jsonOption())
     .examples(

@@ -16,6 +16,8 @@ const GAP_MS_MAX = 15_000
 export interface Move {
   readonly from: string
   readonly to: string
+  /** True if the controllers should fence `from` soon, instead of waiting for it to step down. */
+  readonly needsFencing?: true | undefined
 }
 
 export interface MoveResult {
@@ -57,14 +59,17 @@ export async function moveRole(
  * then asks the controller of `to` for a graceful failover. Resolves with an error message, or with
  * undefined on success.
  */
-async function requestMove(tools: Tools, { from, to }: Move): Promise<string | undefined> {
+async function requestMove(
+  tools: Tools,
+  { from, to, needsFencing }: Move,
+): Promise<string | undefined> {
   const { io, conf, nameservice, client } = tools
   const control = new ControlClient(client, CONTROL_LIMITS)
   const oldController = zkfcAddress(conf, nameservice, from)
-  const announced = await control.announceSwitchover(oldController, true)
+  const announced = await control.announceSwitchover(oldController, !needsFencing)
   if (announced.kind === 'silent')
     return `the controller of ${from} does not answer: ${announced.why}`
-  if (announced.kind !== 'answered') {
+  if (announced.kind !== 'answered' && !needsFencing) {
     const limit = durationText(conf.read(CONTROLLER_KEYS.gracefulFenceTimeoutMs))
     io.stderr(
       `The switchover could not be announced to the controller of ${from} (${announced.why}), ` +

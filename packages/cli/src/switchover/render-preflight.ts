@@ -2,7 +2,7 @@ import { listCauses } from '@baton/diagnosis/findings'
 import { maxOf } from '@baton/runtime'
 import { renderFinding } from '../status/render.ts'
 import { paint, plain, type Page } from '../shared/io/text-page.ts'
-import type { Check, Preflight } from '@baton/diagnosis/switchover'
+import { isAboutScope, type Check, type Preflight } from '@baton/diagnosis/switchover'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
@@ -18,20 +18,32 @@ const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
   ['lives, has the lock', 'running, has the lock'],
 ])
 
-/** Formats each check with its value, followed by advice for the failed checks. */
+/**
+ * Formats each check with its value, followed by advice for the failed checks. With `isBrief`, one
+ * line stands for the checks that have passed, and for those that say the same in every run.
+ */
 export function renderPreflight(
   nameservice: string,
   { from, to, checks, findings }: Preflight,
   page: Page,
+  isBrief = false,
 ): readonly string[] {
-  const width = maxOf(checks.map(({ name }) => name.length))
+  const passed = checks.filter(({ isOk }) => isOk === true)
+  const summary = {
+    name: `${passed.length} checks have passed`,
+    value: '(--verbose lists all checks)',
+    isOk: true,
+  }
+  const open = checks.filter(check => check.isOk !== true && !isAboutScope(check))
+  const shown = isBrief ? [summary, ...open] : checks
+  const width = maxOf(shown.map(({ name }) => name.length))
   const line = ({ name, value, isOk }: Check): string => {
     const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
     return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${SHOWN_VALUES.get(value) ?? plain(value)}`
   }
   return [
     `${nameservice}: from ${from.id} to ${to.id}`,
-    ...checks.map(line),
+    ...shown.map(line),
     ...listCauses(findings).flatMap(finding => renderFinding(finding, page)),
   ]
 }

@@ -3,6 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
 import {
+  isHeldUpByStall,
+  listNeeded,
   preflight,
   refused,
   withBusyChecks,
@@ -32,6 +34,8 @@ export interface Overrides {
   readonly force?: true
   /** The target may lack a protection or DataNodes of the active NameNode. */
   readonly allowDifferences?: true
+  /** The active NameNode may be fenced if it cannot step down. */
+  readonly allowFencing?: true
 }
 
 /** Runs the checks that must pass before a switchover (a planned failover). */
@@ -55,20 +59,24 @@ export async function runPreflight(
 async function checkRepeatedly(
   tools: Tools,
   to: string | undefined,
-  { force, allowDifferences }: Overrides,
+  overrides: Overrides,
 ): Promise<PreflightResult> {
   let answeredIds: readonly string[] | undefined
   for (let attempt = 1; ; attempt++) {
-    const [status, events] = await Promise.all([tools.watch.poll(), fetchAllEvents(tools)])
+    const [status, events] = await Promise.all([
+      tools.watch.poll({ isPatient: true, mayDump: false }),
+      fetchAllEvents(tools),
+    ])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
-    const first = preflight(status, to, pauses, force)
+    const first = preflight(status, to, pauses, overrides.force)
     const isSaving = 'obstacle' in first ? undefined : await tools.watch.askIsSaving(first.from.id)
+    const stepDown = { isSaving, allowsFencing: overrides.allowFencing === true }
     const found =
       'obstacle' in first
         ? first
-        : withStepDownCheck(
-            withBusyChecks(withComparison(first, allowDifferences === true), answeredIds ?? []),
-            isSaving,
+        : withBusyChecks(
+            withStepDownCheck(withComparison(first, overrides.allowDifferences === true), stepDown),
+            answeredIds ?? [],
           )
     const refusal = 'obstacle' in found ? undefined : await probeAccess(tools, found.to.id)
     const plan = 'obstacle' in found || !refusal ? found : refused(found, refusal)
@@ -77,9 +85,12 @@ async function checkRepeatedly(
     // denied access, or the target is already active.
     const isFinal =
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
-    if (isReady || isFinal || attempt === ATTEMPTS_MAX)
+    if (isReady || isFinal || attempt === ATTEMPTS_MAX) {
+      tools.watch.stopSampling()
       return { status, plan: withCompleteCommands(tools, plan), events }
-    const busy = 'obstacle' in plan ? [] : [plan.from, plan.to].filter(({ isBusy }) => isBusy)
+    }
+    const needed = 'obstacle' in plan ? [] : listNeeded(plan)
+    const busy = needed.filter(node => node.isBusy && !isHeldUpByStall(node))
     if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
     await sleep(PAUSE_MS)
   }

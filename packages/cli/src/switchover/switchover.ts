@@ -17,6 +17,7 @@ import { expectedOutage, outageText, type ExpectedOutage } from './expected-outa
 import { runPreflight, type Overrides } from './run-preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
 import { moveRole } from './move-role.ts'
+import { findSignOfFencing } from './old-name-node.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from './tools.ts'
 
 interface Options extends Overrides {
@@ -26,6 +27,7 @@ interface Options extends Overrides {
   readonly dryRun?: true
   readonly at?: string
   readonly json?: true
+  readonly verbose?: true
 }
 
 export async function runSwitchover({
@@ -77,6 +79,8 @@ interface Outcome {
   readonly fencedBy?: string
   /** Names every method that has acted. */
   readonly fencing?: string | undefined
+  /** What shows that the old active NameNode has not stepped down, if no controller reports it. */
+  readonly signOfFencing?: string
   readonly status: NameserviceStatus
 }
 
@@ -95,8 +99,7 @@ class Switchover {
     if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#explainNoControllers()
     if (atMs !== undefined) {
       const { plan } = await runPreflight(this.#tools, to, this.#options)
-      const text =
-        'obstacle' in plan ? [plan.obstacle] : renderPreflight(nameservice, plan, detectPage(io))
+      const text = 'obstacle' in plan ? [plan.obstacle] : this.#render(plan)
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
       const last = `This is the state now. The switchover begins at ${minuteText(atMs)} UTC, in ${wait}, after another check. Ctrl-C cancels it`
       io.stderr(linesText([...text, last]))
@@ -171,31 +174,40 @@ class Switchover {
     }
     const outcome = await this.#act(plan)
     if (outcome === undefined) return EXIT.interrupted
-    if (json) printJson(io, { ...toJson(nameservice, plan), ...outcome })
+    const isFenced = outcome.fencedBy !== undefined || outcome.signOfFencing !== undefined
+    if (json) printJson(io, { ...toJson(nameservice, plan), ...outcome, isFenced })
     else io.stdout(this.#formatOutcome(plan, outcome))
-    return outcome.isDone && outcome.fencedBy === undefined ? EXIT.ok : EXIT.problem
+    return outcome.isDone && !isFenced ? EXIT.ok : EXIT.problem
+  }
+
+  #render(plan: Preflight): readonly string[] {
+    const { io, nameservice } = this.#tools
+    const page = detectPage(io)
+    const isBrief = page.columns !== undefined && !this.#options.verbose
+    return renderPreflight(nameservice, plan, page, isBrief)
   }
 
   #show(plan: Plan): void {
-    const { io, nameservice } = this.#tools
+    const { io } = this.#tools
     const { from, isReady, expected, activationMs } = plan
     const last = isReady
       ? `expected: ${outageText(expected, activationMs)}`
       : `the role is NOT moved: ${from.id} stays active`
-    const lines = [...renderPreflight(nameservice, plan, detectPage(io)), last]
+    const lines = [...this.#render(plan), last]
     io.stdout(linesText(lines))
   }
 
   /** Performs the switchover. Returns undefined if it was interrupted. */
-  async #act({ from, to }: Plan): Promise<Outcome | undefined> {
-    const { io, runtime, conf, nameservice, client } = this.#tools
+  async #act({ from, to, needsFencing }: Plan): Promise<Outcome | undefined> {
+    const { io, runtime, conf, nameservice, client, watch } = this.#tools
+    const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id) }
     const interrupt = new AbortController()
     const cancel = io.onSignal(INTERRUPTS, () => {
       interrupt.abort()
       client.close()
     })
     const startedAt = runtime.clock.wallTime()
-    const move = { from: from.id, to: to.id }
+    const move = { from: from.id, to: to.id, needsFencing }
     const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
     if (interrupt.signal.aborted) {
@@ -206,7 +218,11 @@ class Switchover {
       )
       return undefined
     }
-    if (error !== undefined) return { isDone: false, error, status }
+    const observe = async (): Promise<Pick<Outcome, 'signOfFencing'>> => {
+      const signOfFencing = await findSignOfFencing(watch, old, status)
+      return signOfFencing === undefined ? {} : { signOfFencing }
+    }
+    if (error !== undefined) return { isDone: false, error, status, ...(await observe()) }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     // Find this switchover in the controllers' event history, to report its outage and any fencing.
     // Use the newest change of the active NameNode if it has our target and happened after we
@@ -221,32 +237,39 @@ class Switchover {
       isDone: true,
       status,
       ...(withoutActiveMs === undefined ? {} : { withoutActiveMs }),
-      ...(fencedBy === undefined ? {} : { fencedBy, fencing: change && describeFencing(change) }),
+      ...(fencedBy === undefined
+        ? await observe()
+        : { fencedBy, fencing: change && describeFencing(change) }),
     }
   }
 
   #formatOutcome({ from, to }: Plan, outcome: Outcome): string {
-    const { isDone, error, withoutActiveMs, fencing, status } = outcome
-    if (isDone) {
-      const old = status.nameNodes.find(({ id }) => id === from.id)?.state ?? 'not answering'
-      const outage =
-        withoutActiveMs === undefined
-          ? ''
-          : `. No NameNode was active for ${durationText(withoutActiveMs)}`
-      const fenced =
-        fencing === undefined
-          ? ''
-          : `${from.id} did not step down. ${fencing}. Start ${from.id} again if it has exited\n`
-      return `${to.id} is active, ${from.id} is ${old}${outage}\n${fenced}`
+    const { isDone, error, withoutActiveMs, status } = outcome
+    if (!isDone) {
+      return linesText([
+        `the switchover failed: ${this.#tools.completeCommands(error ?? '')}`,
+        '',
+        'This is the state now:',
+        ...render([status], detectPage(this.#tools.io)),
+        ...describeFate(from.id, outcome),
+      ])
     }
-    const lines = [
-      `the switchover failed: ${this.#tools.completeCommands(error ?? '')}`,
-      '',
-      'This is the state now:',
-      ...render([status], detectPage(this.#tools.io)),
-    ]
-    return linesText(lines)
+    const old = status.nameNodes.find(({ id }) => id === from.id)?.state ?? 'not answering'
+    const sentences = [`${to.id} is active, ${from.id} is ${old}`]
+    if (withoutActiveMs !== undefined)
+      sentences.push(`No NameNode was active for ${durationText(withoutActiveMs)}`)
+    return linesText([sentences.join('. '), ...describeFate(from.id, outcome)])
   }
+}
+
+/** Returns the last line, if the old active NameNode has not simply stepped down. */
+function describeFate(id: string, { fencing, signOfFencing }: Outcome): readonly string[] {
+  const advice = `Start ${id} again if it has exited`
+  if (fencing !== undefined) return [`${id} did not step down. ${fencing}. ${advice}`]
+  if (signOfFencing === undefined) return []
+  return [
+    `${id} was probably fenced, because ${signOfFencing}. Its log and those of the controllers say more. ${advice}`,
+  ]
 }
 
 const WAIT_STEP_MS = 10_000

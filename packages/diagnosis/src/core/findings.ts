@@ -1,5 +1,4 @@
 /** The rules and findings that `baton status`, `baton check` and `baton switchover` share. */
-import type { RuleName } from './rule-names.ts'
 
 /**
  * - `critical`: HDFS is unavailable, or its data is in danger.
@@ -13,7 +12,7 @@ export type Severity = (typeof SEVERITIES)[number]
 
 /** Identifies another finding of the same report. */
 export interface Cause {
-  readonly rule: RuleName
+  readonly rule: string
   readonly about: string
 }
 
@@ -31,7 +30,7 @@ export interface Found {
 }
 
 export type Finding<
-  Name extends RuleName = RuleName,
+  Name extends string = string,
   F extends Found = Found,
   S extends Severity = Severity,
 > = F & {
@@ -40,18 +39,13 @@ export type Finding<
   readonly severity: S
 }
 
-export interface Rule<
-  Name extends RuleName,
-  Facts,
-  F extends Found,
-  S extends Severity = Severity,
-> {
+export interface Rule<Name extends string, Facts, F extends Found, S extends Severity = Severity> {
   readonly name: Name
   readonly severity: S | ((facts: Facts) => S)
   readonly find: (facts: Facts) => readonly F[]
 }
 
-export function applyRule<Name extends RuleName, Facts, F extends Found, S extends Severity>(
+export function applyRule<Name extends string, Facts, F extends Found, S extends Severity>(
   { name: rule, severity, find }: Rule<Name, Facts, F, S>,
   facts: Facts,
 ): readonly Finding<Name, F, S>[] {

@@ -122,6 +122,14 @@ export function askPendingReportCount(
   return lastAnswers.orLast(`pending reports at ${url}`, asked, count => count === undefined)
 }
 
+export function askStartTime(
+  { web }: NameNodeTools,
+  { web: url }: HaServiceTarget,
+): Promise<number | undefined> {
+  const started = nameNodeAttribute('NameNodeInfo', 'NNStartedTimeInMillis')
+  return fetchNumber({ access: web, url }, started)
+}
+
 export function askMissingBlockCount(
   { web, lastAnswers }: NameNodeTools,
   { web: url }: HaServiceTarget,

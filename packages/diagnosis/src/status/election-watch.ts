@@ -1,10 +1,16 @@
 import { changedServers, listedServers, orAbsent, ZooKeeper, type Stat } from '@baton/client'
-import { decodeActiveNodeInfo } from '@baton/hadoop'
+import { decodeActiveNodeInfo, ProtocolError } from '@baton/hadoop'
 import { formatAddress, type Runtime } from '@baton/runtime'
 import { findOwner, LOCK_NAME, PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
 import type { HaServiceTarget, ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
-import type { Answer, ElectionFacts, EnsembleMembers, LockFacts } from '../core/status/facts.ts'
+import type {
+  Answer,
+  ElectionFacts,
+  EnsembleMembers,
+  LockFacts,
+  NamedNode,
+} from '../core/status/facts.ts'
 import { toAnswer } from './answer-of.ts'
 import { ANY_PORT } from './changed-ensemble.ts'
 
@@ -59,10 +65,14 @@ export class ElectionWatch {
       this.#members(),
       this.#findForeign(),
     ])
+    const znodes = [lock, breadcrumb].flatMap(znode => znode ?? [])
+    const namedNodes = znodes.flatMap(znode => decode(znode) ?? [])
     return {
       isFormatted: parent !== undefined,
-      lock: lock === undefined ? undefined : lockFacts(lock),
-      breadcrumb: breadcrumb === undefined ? undefined : namenodeIn(breadcrumb),
+      lock: lock && lockFacts(lock),
+      breadcrumb: breadcrumb && decode(breadcrumb)?.namenodeId,
+      namedNodes,
+      unreadableZnodes: znodes.filter(znode => !decode(znode)).map(({ path }) => path),
       pauses: pauses === undefined ? [] : pausesHolding(pauses.data, this.#clock.wallTime()),
       members,
       ...(foreign && { foreign }),
@@ -86,8 +96,9 @@ export class ElectionWatch {
   }
 
   async #read(name: string): Promise<Znode | undefined> {
-    const found = await orAbsent(this.#zookeeper.getData(`${this.#parentPath}/${name}`, LIMITS))
-    return found && { ...found, data: found.data ?? new Uint8Array(0) }
+    const path = `${this.#parentPath}/${name}`
+    const found = await orAbsent(this.#zookeeper.getData(path, LIMITS))
+    return found && { ...found, path, data: found.data ?? new Uint8Array(0) }
   }
 
   close(): Promise<void> {
@@ -111,18 +122,27 @@ export function membersIn(config: string, isSecured: boolean): EnsembleMembers {
 }
 
 interface Znode {
+  readonly path: string
   readonly data: Uint8Array
   readonly stat: Stat
 }
 
-function lockFacts(lock: Znode): LockFacts {
+function lockFacts(lock: Znode): LockFacts | undefined {
+  const named = decode(lock)
+  if (named === undefined) return undefined
   const { ephemeralOwner, ctime } = lock.stat
   const session = `0x${ephemeralOwner.toString(16)}`
-  const { namenodeId, hostname, zkfcPort } = decodeActiveNodeInfo(lock.data)
+  const { namenodeId, hostname, zkfcPort } = named
   const controllerAddress = formatAddress({ host: hostname, port: zkfcPort })
   return { namenodeId, session, sinceMs: Number(ctime), controllerAddress }
 }
 
-function namenodeIn({ data }: Znode): string {
-  return decodeActiveNodeInfo(data).namenodeId
+/** Returns undefined if the data is not Hadoop's record of a NameNode. */
+function decode({ path, data }: Znode): NamedNode | undefined {
+  try {
+    return { znode: path, ...decodeActiveNodeInfo(data) }
+  } catch (error) {
+    if (error instanceof ProtocolError) return undefined
+    throw error
+  }
 }

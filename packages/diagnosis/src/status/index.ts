@@ -1,7 +1,7 @@
 export { atMostEvery } from './at-most-every.ts'
 export { NameserviceWatch, type NameserviceWatchOptions } from './nameservice-watch.ts'
 export type { Severity } from '../core/findings.ts'
-export type { Finding } from '../core/status/rules/rule.ts'
+export type { Finding } from '../core/status/rules/index.ts'
 export type { HostLoss } from '../core/status/host-loss.ts'
 export type { NameNodeStatus, NameserviceStatus } from '../core/status/status.ts'
 export { EXIT_CODES, type Outcome, type Verdict } from '../core/status/verdict.ts'

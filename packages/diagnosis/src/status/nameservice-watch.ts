@@ -41,6 +41,7 @@ import {
   askMissingBlockCount,
   askNameNode,
   askPendingReportCount,
+  askStartTime,
   askState,
   awaitAnswer,
   dataNodeReader,
@@ -218,7 +219,7 @@ export class NameserviceWatch {
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
-  /** Without `stalls`, the status ignores them. That is right for a command that acts on it. */
+  /** Without `stalls`, the status ignores them, and takes no samples of the NameNodes. */
   async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
     const status = await this.#query(stalls)
     const complete = commandCompleter(this.#options.conf, status.nameservice)
@@ -320,6 +321,18 @@ export class NameserviceWatch {
     return part && askIsSaving(this.#tools, part.target)
   }
 
+  /** Returns when a NameNode's process has started, or undefined if its web port does not tell. */
+  async askStartTime(namenodeId: string): Promise<number | undefined> {
+    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
+    return part && askStartTime(this.#tools, part.target)
+  }
+
+  /** Ends the sampling that a poll with `stalls` has begun. Another such poll begins it anew. */
+  stopSampling(): void {
+    for (const stalls of this.#stalls.values()) stalls.close()
+    this.#stalls.clear()
+  }
+
   /** Waits for a call to a busy NameNode. Returns whether it was answered within the health timeout. */
   async awaitAnswer(namenodeId: string): Promise<boolean> {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
@@ -333,7 +346,7 @@ export class NameserviceWatch {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const stalls of this.#stalls.values()) stalls.close()
+    this.stopSampling()
     this.#tools.client.close()
     await this.#coordination?.close()
   }

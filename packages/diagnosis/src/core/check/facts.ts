@@ -3,7 +3,7 @@
  * running daemons.
  */
 import type { NameserviceStatus } from '../status/status.ts'
-import type { ActiveNodeInfo, Configuration } from '@baton/hadoop'
+import type { Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
 import type { Found } from './findings.ts'
 import type { HostAddresses } from './host-spellings.ts'
@@ -77,14 +77,6 @@ export interface UnreadableClock {
 }
 
 /**
- * The path of an election znode (ActiveStandbyElectorLock or ActiveBreadCrumb), together with the
- * NameNode that the znode's data identifies.
- */
-export interface NamedNode extends ActiveNodeInfo {
-  readonly znode: string
-}
-
-/**
  * The answers of the running daemons to the queries of `baton check`. `site` is the configuration
  * from which the daemons' addresses were taken.
  */
@@ -97,7 +89,6 @@ export interface Running {
   readonly unreadableClocks: readonly UnreadableClock[]
   /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */
   readonly nameservices: readonly string[] | undefined
-  readonly namedNodes: readonly NamedNode[]
   /** The text of `log4j.properties` beside the site files, or '' if it cannot be read. */
   readonly log4j: string
 }

@@ -2,7 +2,6 @@
 import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { applyRule, findCause, sortBySeverity } from '../findings.ts'
 import type * as shared from '../findings.ts'
-import type { CheckRuleName } from '../rule-names.ts'
 
 /** The severities that `baton check` uses, the most severe first. */
 export const SEVERITIES = ['error', 'warning', 'notice'] as const
@@ -12,10 +11,12 @@ export interface Found extends shared.Found {
   /** The key that the finding is about, or '' if it concerns a whole file. */
   readonly key: string
   readonly files: readonly string[]
+  /** Marks advice that a healthy cluster gets in every run. A terminal shows only these words. */
+  readonly topic?: string
 }
 
-export type Finding = shared.Finding<CheckRuleName, Found, Severity>
-export type Rule<Facts> = shared.Rule<CheckRuleName, Facts, Found, Severity>
+export type Finding = shared.Finding<string, Found, Severity>
+export type Rule<Facts> = shared.Rule<string, Facts, Found, Severity>
 
 /**
  * Runs the rules and returns their findings. If a rule throws because a configuration value is
@@ -43,7 +44,7 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
     each.set(name, { ...finding, files: [...new Set(files)] })
   }
   const all = [...each.values()]
-  // `baton check` repeats only some findings of `baton status`, so a cause may be missing here.
+  // `baton check` hides or renames some findings of `baton status`, so a cause may be missing here.
   const withoutCause = ({ causedBy: _, ...finding }: Finding): Finding => finding
   return sortBySeverity(all.map(one => (findCause(all, one) ? one : withoutCause(one))))
 }

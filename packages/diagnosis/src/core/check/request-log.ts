@@ -18,6 +18,7 @@ export function findRequestLog({ site, statuses, log4j }: Running): readonly Fou
   return [
     {
       key: 'log4j.logger.http.requests',
+      topic: 'the request log',
       files: [`${site.directory}/log4j.properties`],
       why: "this file does not configure the logger http.requests, so a NameNode writes a line to its log for each request to its web port. Baton's controllers and console send such requests every few seconds",
       remedy:

@@ -2,19 +2,14 @@
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
-import {
-  HOST_RULES,
-  IDENTITY_RULE_NAMES,
-  type RuleName,
-  type StatusRuleName,
-} from '../rule-names.ts'
+import { HOST_RULES, IDENTITY_RULE_NAMES } from '../rule-names.ts'
 import { controllerName, hostOf } from '../status/answers.ts'
-import type { Finding as StatusFinding, Found as StatusFound } from '../status/rules/rule.ts'
-import { findUnusableJournalNodes } from '../status/unusable-members.ts'
+import type { Finding as StatusFinding } from '../status/rules/index.ts'
 import type { Running, Server } from './facts.ts'
-import type { Finding, Found, Rule } from './findings.ts'
+import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
 import { findRequestLog } from './request-log.ts'
+import { repeat, repeatStatus } from './status-findings.ts'
 import { findOddLines } from './host-spellings.ts'
 import { formatValuesByHost } from './difference-rules.ts'
 
@@ -32,7 +27,16 @@ const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
  */
 const CLOCK_MS_MAX = 2_000
 
-export const RUNNING_RULES: readonly Rule<Compared>[] = [
+/** Returns the findings of the status that `baton check` shows, and those of its own rules. */
+export function judgeRunning(running: Compared): readonly Finding[] {
+  const { site, statuses } = running
+  return [
+    ...statuses.flatMap(status => repeatStatus(site.conf, status)),
+    ...applyRules(RUNNING_RULES, running),
+  ]
+}
+
+const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'nothing-answers',
     severity: 'notice',
@@ -49,54 +53,6 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         },
       ]
     },
-  },
-  {
-    name: 'slow-lookups',
-    severity: 'warning',
-    find: ({ statuses }) =>
-      statuses
-        .flatMap(({ findings }) => findings)
-        .filter(({ rule }) => rule === 'slow-lookups')
-        .map(({ why, remedy }) => ({ key: '', files: ['/etc/resolv.conf'], why, remedy })),
-  },
-  ...HOST_RULES.map((name): Rule<Compared> => ({
-    name,
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, name),
-  })),
-  // What is only a warning in the status, such as a controller on loopback, is one here too.
-  ...IDENTITY_RULE_NAMES.flatMap(name =>
-    (['error', 'warning'] as const).map((severity): Rule<Compared> => ({
-      name,
-      severity,
-      find: ({ statuses }) =>
-        statuses
-          .flatMap(({ findings }) => findings)
-          .filter(
-            one => one.rule === name && (one.severity === 'warning') === (severity === 'warning'),
-          )
-          .map(repeat),
-    })),
-  ),
-  {
-    name: 'not-let-in',
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, 'not-let-in'),
-  },
-  {
-    name: 'without-ha',
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, 'without-ha'),
-  },
-  {
-    name: 'still-manual',
-    severity: 'error',
-    find: running => repeatStatusFindings(running, 'still-manual'),
-  },
-  {
-    name: 'standby-differs',
-    severity: 'error',
-    find: running => repeatStatusFindings(running, 'standby-differs'),
   },
   {
     name: 'standby-comparison',
@@ -116,54 +72,6 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
   },
   {
-    name: 'no-usable-majority',
-    severity: 'error',
-    find: running => findUnusableMembers(running, ['critical', 'error']),
-  },
-  {
-    name: 'unusable-member',
-    severity: 'warning',
-    find: running => findUnusableMembers(running, ['warning']),
-  },
-  {
-    name: 'fencing-fails',
-    severity: 'error',
-    find: running => fencingFindings(running, ['fencing-would-fail', 'fencing-of-standby']),
-  },
-  {
-    name: 'fencing-method-fails',
-    severity: 'warning',
-    find: running =>
-      fencingFindings(running, ['fencing-method-fails', 'fencing-by-people', 'host-loss']),
-  },
-  {
-    name: 'fences-nothing',
-    severity: 'warning',
-    // The controllers may have the method from another host's files. See `joinFindings`.
-    find: running =>
-      fencingFindings(running, ['fences-nothing']).map(one => ({ ...one, files: [] })),
-  },
-  {
-    name: 'cannot-freeze',
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, 'cannot-freeze'),
-  },
-  {
-    name: 'no-attach-socket',
-    severity: 'notice',
-    find: running => repeatStatusFindings(running, 'no-attach-socket'),
-  },
-  {
-    name: 'no-lease',
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, 'no-lease'),
-  },
-  {
-    name: 'jmx-locked',
-    severity: 'warning',
-    find: running => repeatStatusFindings(running, 'jmx-locked'),
-  },
-  {
     name: 'host-loss',
     severity: 'notice',
     find: ({ site, statuses }) =>
@@ -177,15 +85,6 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         const remedy = '"The lease" in deploy/failover.md explains what is needed'
         return [about(site.conf, FENCING, why, remedy)]
       }),
-  },
-  {
-    name: 'quorum-out-of-date',
-    severity: 'warning',
-    find: ({ site, statuses }) =>
-      statuses
-        .flatMap(({ findings }) => findings)
-        .filter(({ rule, severity }) => rule === 'quorum-out-of-date' && severity === 'warning')
-        .map(({ why, remedy }) => about(site.conf, QUORUM, why, remedy)),
   },
   {
     name: 'one-id-twice',
@@ -282,42 +181,34 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     },
   },
   {
-    name: 'not-formatted',
-    severity: 'error',
-    find: running => repeatForParentZnode(running, 'not-formatted'),
-  },
-  {
-    name: 'foreign-election',
-    severity: 'error',
-    find: running => repeatForParentZnode(running, 'foreign-election'),
-  },
-  {
     name: 'znode-of-others',
     severity: 'error',
-    find: ({ site: { conf }, namedNodes, statuses }) =>
-      namedNodes.flatMap(({ znode, nameserviceId, namenodeId, port, zkfcPort }) => {
-        const { findings = [] } = statuses.find(one => one.nameservice === nameserviceId) ?? {}
-        if (findings.some(({ rule }) => rule === 'foreign-election')) return []
-        const known = conf.getTrimmedStrings(suffixed('dfs.ha.namenodes', nameserviceId))
-        const list = suffixed('dfs.ha.namenodes', nameserviceId)
-        const remedy =
-          'give the host of that controller the same configuration files as this host, and restart the controller'
-        if (!known.includes(namenodeId)) {
-          const why = `${znode} names ${namenodeId}, which is not one of ${known.join(', ')}: a controller runs with a different configuration`
-          return [about(conf, list, why, remedy)]
-        }
-        const named = [
-          [portKey(conf, nameserviceId, namenodeId), port],
-          [effectiveKey(conf, 'dfs.ha.zkfc.port', nameserviceId, namenodeId), zkfcPort],
-        ] as const
-        return named.flatMap(([key, ran]) => {
-          const value = conf.getTrimmed(key) ?? ''
-          const ours = /(?:^|:)(\d+)\/?$/.exec(value)?.[1] ?? '8020'
-          if (Number(ours) === ran) return []
-          const why = `the file has port ${ours}, but ${znode} has port ${ran}: the controller of ${namenodeId} runs with a different configuration, and a failover would fence the wrong port`
-          return [about(conf, key, why, remedy)]
-        })
-      }),
+    find: ({ site: { conf }, statuses }) =>
+      statuses
+        .flatMap(({ namedNodes }) => namedNodes)
+        .flatMap(({ znode, nameserviceId, namenodeId, port, zkfcPort }) => {
+          const { findings = [] } = statuses.find(one => one.nameservice === nameserviceId) ?? {}
+          if (findings.some(({ rule }) => rule === 'foreign-election')) return []
+          const known = conf.getTrimmedStrings(suffixed('dfs.ha.namenodes', nameserviceId))
+          const list = suffixed('dfs.ha.namenodes', nameserviceId)
+          const remedy =
+            'give the host of that controller the same configuration files as this host, and restart the controller'
+          if (!known.includes(namenodeId)) {
+            const why = `${znode} names ${namenodeId}, which is not one of ${known.join(', ')}: a controller runs with a different configuration`
+            return [about(conf, list, why, remedy)]
+          }
+          const named = [
+            [portKey(conf, nameserviceId, namenodeId), port],
+            [effectiveKey(conf, 'dfs.ha.zkfc.port', nameserviceId, namenodeId), zkfcPort],
+          ] as const
+          return named.flatMap(([key, ran]) => {
+            const value = conf.getTrimmed(key) ?? ''
+            const ours = /(?:^|:)(\d+)\/?$/.exec(value)?.[1] ?? '8020'
+            if (Number(ours) === ran) return []
+            const why = `the file has port ${ours}, but ${znode} has port ${ran}: the controller of ${namenodeId} runs with a different configuration, and a failover would fence the wrong port`
+            return [about(conf, key, why, remedy)]
+          })
+        }),
   },
   {
     name: 'clocks',
@@ -358,6 +249,7 @@ export function joinFindings(
   const ofDaemons = ofAllDaemons.filter(({ rule, about: part }) =>
     ofFiles.every(one => one.rule !== rule || part === undefined || one.about !== part),
   )
+  // The controllers may have the method from the files of another host.
   const isIdle = ({ rule }: Finding): boolean => rule === 'fences-nothing'
   if (!ofDaemons.some(isIdle)) return [...ofFiles, ...ofDaemons]
   const files = ofFiles.filter(isIdle).flatMap(one => one.files)
@@ -365,65 +257,6 @@ export function joinFindings(
     ...ofFiles.filter(one => !isIdle(one)),
     ...ofDaemons.map(one => (isIdle(one) ? { ...one, files } : one)),
   ]
-}
-
-/** Finds JournalNodes and coordination servers that answer, but do not count for a majority. */
-function findUnusableMembers(
-  { statuses }: Running,
-  severities: readonly string[],
-): readonly Found[] {
-  return statuses
-    .flatMap(status => [
-      ...findUnusableJournalNodes(status),
-      ...status.findings.filter(
-        ({ rule }) => rule === 'coordination-disk-full' || rule === 'coordination-disk-hangs',
-      ),
-    ])
-    .filter(({ severity }) => severities.includes(severity))
-    .map(repeat)
-}
-
-function repeat({
-  rule,
-  about: part,
-  why,
-  remedy,
-  never,
-  causedBy,
-}: StatusFound & { readonly rule?: RuleName }): Found {
-  // The text of a finding names only its own component, so it cannot stand for a similar one.
-  const cause = causedBy !== undefined && causedBy.rule !== rule && { causedBy }
-  return {
-    key: '',
-    files: [],
-    about: part,
-    why: `${part}: ${why}`,
-    remedy,
-    ...(never && { never }),
-    ...cause,
-  }
-}
-
-function repeatStatusFindings({ statuses }: Running, name: StatusRuleName): readonly Found[] {
-  return statuses
-    .flatMap(({ findings }) => findings)
-    .filter(({ rule }) => rule === name)
-    .map(repeat)
-}
-
-function fencingFindings(
-  { site, statuses }: Running,
-  rules: readonly StatusFinding['rule'][],
-): readonly Found[] {
-  return statuses.flatMap(({ nameservice, findings }) =>
-    findings
-      .filter(({ rule }) => rules.includes(rule))
-      .map(repeat)
-      .map(found => {
-        const key = effectiveKey(site.conf, FENCING, nameservice)
-        return { ...found, ...about(site.conf, key, found.why, found.remedy) }
-      }),
-  )
 }
 
 function idOf({ values }: Running['servers'][number]): string {
@@ -483,13 +316,6 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
       return { key, address, what: 'this JournalNode', part: address, silence, isRefusing }
     }),
   ])
-}
-
-function repeatForParentZnode(running: Running, rule: StatusRuleName): readonly Found[] {
-  return repeatStatusFindings(running, rule).map(({ why, remedy, never }) => ({
-    ...about(running.site.conf, 'ha.zookeeper.parent-znode', why, remedy),
-    ...(never && { never }),
-  }))
 }
 
 function answersAnything(running: Running): boolean {

@@ -62,7 +62,7 @@ export const START_RULES: readonly Rule<readonly Refusal[]>[] = [
       describe(
         all.filter(({ doubt }) => doubt === 'notSetUp'),
         daemons => `nothing, unless you want to run ${daemons} on this host`,
-      ),
+      ).map(found => ({ ...found, topic: 'daemons that are not set up here' })),
   },
 ]
 

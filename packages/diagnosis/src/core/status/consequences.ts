@@ -10,9 +10,8 @@ import { controllerName, hostOf, isLate, listProblems, valueOf } from './answers
 import { awaitsFirstEdits } from './conversion.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
-import { ruleOf } from './rules/index.ts'
+import { ruleOf, type Finding } from './rules/index.ts'
 import { deferTo } from './rules/safe-mode.ts'
-import type { Finding } from './rules/rule.ts'
 import { findUnguardedManual } from './rules/still-manual.ts'
 import type { View } from './view.ts'
 

@@ -10,7 +10,7 @@ import type { NameNodeFacts } from './facts.ts'
 import { runsJava } from './commands.ts'
 import { runsInPods } from './pods.ts'
 import { adviseStarts } from './rules/members.ts'
-import type { Finding } from './rules/rule.ts'
+import type { FindingOf } from './rules/rule.ts'
 import type { View } from './view.ts'
 
 /** The advice for site files that define no pair of NameNodes. */
@@ -28,7 +28,7 @@ function runsWithoutHa({ status }: NameNodeFacts): boolean {
  * Returns the only finding that matters while the one running NameNode has no HA. The other rules
  * would report an outage, and advise starting daemons whose turn has not come.
  */
-export function findSingleNameNode(view: View): Finding | undefined {
+export function findSingleNameNode(view: View): FindingOf<'without-ha'> | undefined {
   const [node, second] = view.nameNodes.filter(({ status }) => status.kind !== 'silent')
   if (node === undefined || second !== undefined || !runsWithoutHa(node)) return undefined
   return {

@@ -1,5 +1,6 @@
 /** The answers of all components of one nameservice. The status is computed from them alone. */
 import type {
+  ActiveNodeInfo,
   Checkpoint,
   DataNodeContact,
   ObservedStatus,
@@ -224,7 +225,7 @@ export interface NameNodeFacts {
   readonly failedDirectories?: readonly string[]
   /** When a rolling upgrade that is not finalized began, in ms since 1970. */
   readonly upgradeSinceMs?: number | undefined
-  /** Present only in a status that is shown to people, so that no decision can depend on it. */
+  /** Present only in a status that a person has asked for, so that no automatic action depends on it. */
   readonly service?: ServiceReport | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
@@ -275,6 +276,10 @@ export interface ElectionFacts {
   readonly lock: LockFacts | undefined
   /** The id of the NameNode that must be fenced before another one becomes active. */
   readonly breadcrumb: string | undefined
+  /** What the lock and the breadcrumb say. */
+  readonly namedNodes?: readonly NamedNode[]
+  /** The paths of the lock or the breadcrumb, if their data is no record of a NameNode. */
+  readonly unreadableZnodes?: readonly string[]
   /** A NameNode that uses the election's znodes, and is not known to belong to this cluster. */
   readonly foreign?: { readonly id: string; readonly address: string; readonly znode: string }
   /**
@@ -285,6 +290,11 @@ export interface ElectionFacts {
   readonly members?: EnsembleMembers
   /** The session timeout that ZooKeeper grants if it is asked for the controllers' timeout. */
   readonly sessionTimeoutMs?: number
+}
+
+/** The path of the lock or the breadcrumb, and the NameNode that its data identifies. */
+export interface NamedNode extends ActiveNodeInfo {
+  readonly znode: string
 }
 
 export interface EnsembleMembers {

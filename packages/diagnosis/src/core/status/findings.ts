@@ -1,11 +1,11 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
-import { applyRule, sortBySeverity } from '../findings.ts'
+import { applyRule, sortBySeverity, type Severity } from '../findings.ts'
 import { whyNot } from './answers.ts'
 import { findSingleNameNode } from './conversion.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
-import { ruleOf, RULES } from './rules/index.ts'
+import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
-import type { Finding } from './rules/rule.ts'
+import type { Found } from './rules/rule.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
@@ -37,7 +37,7 @@ export function preventsFailover(finding: Finding): boolean {
 function judge(view: View): readonly Finding[] {
   const isOwnElection = view.electionState?.foreign === undefined
   const rules = RULES.filter(({ needsOwnElection }) => isOwnElection || !needsOwnElection)
-  const found = rules.flatMap(rule => applyRule(rule, view))
+  const found = rules.flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
   const remedy = 'correct the problems below, so that a standby can take over'
   const advised = found.map(one =>

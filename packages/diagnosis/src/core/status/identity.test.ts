@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { applyRules } from '../check/findings.ts'
-import { RUNNING_RULES } from '../check/running-rules.ts'
+import { repeatStatus } from '../check/status-findings.ts'
 import { listCauses } from '../findings.ts'
 import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
 import { JOURNAL_NODE_RULES } from './rules/journal-nodes.ts'
@@ -327,8 +326,5 @@ test.each(['warning', 'error'])('baton check repeats a %s about loopback as such
   const findings = [
     { rule: 'loopback', severity, about: 'h2', why: 'why', remedy: 'remedy', never: 'harm' },
   ]
-  const rules = RUNNING_RULES.filter(({ name }) => name === 'loopback')
-  expect(applyRules(rules, { statuses: [{ findings }] })).toMatchObject([
-    { severity, never: 'harm' },
-  ])
+  expect(repeatStatus(undefined, { findings })).toMatchObject([{ severity, never: 'harm' }])
 })

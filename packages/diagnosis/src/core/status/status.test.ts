@@ -1,7 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
-import { applyRules, merged } from '../check/findings.ts'
-import { joinFindings, RUNNING_RULES } from '../check/running-rules.ts'
+import { merged } from '../check/findings.ts'
+import { joinFindings, judgeRunning } from '../check/running-rules.ts'
 import { listCauses } from '../findings.ts'
 import { unlessStuck } from './answers.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
@@ -1461,12 +1461,43 @@ test.each([
   (rule, lost, answer, differs, count) => {
     const { status } = seenFromFirstHost(lost, answer, differs)
     const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
-    const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [], namedNodes: [] }
-    const findings = merged(applyRules(RUNNING_RULES, { site, statuses: [status], ...unasked }))
+    const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
+    const findings = merged(judgeRunning({ site, statuses: [status], ...unasked }))
     expect(listCauses(findings)).toMatchObject([{ rule, severity: 'warning' }])
     expect(findings.filter(one => one.rule === 'no-answer')).toHaveLength(count)
   },
 )
+
+const checkWith = (facts: object) => {
+  const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
+  const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
+  return judgeRunning({ site, statuses: [buildStatus({ ...well, ...facts })], ...unasked })
+}
+const takesPart = { role: 'active', session: { state: 'connected' } }
+
+test.each([
+  ['a healthy cluster', {}, []],
+  [
+    'a parent znode that the controllers do not use',
+    {
+      nameNodes: [{ ...nn1, ...told('nn1', takesPart) }, nn2],
+      election: tell({ isFormatted: false, pauses: [] }),
+    },
+    [{ rule: 'wrong-coordination', severity: 'warning', key: 'ha.zookeeper.parent-znode' }],
+  ],
+  [
+    'a damaged breadcrumb',
+    { election: tell({ ...election, breadcrumb: undefined, unreadableZnodes: ['/crumb'] }) },
+    [{ rule: 'znode-unreadable', severity: 'error', about: '/crumb' }],
+  ],
+  [
+    'safe mode, which does not change the exit code',
+    { nameNodes: [{ ...nn1, safeMode: tell('Safe mode is ON.') }, nn2] },
+    [{ rule: 'active-in-safe-mode', severity: 'notice' }],
+  ],
+])('baton check knows from the status about %s', (_, facts, expected) => {
+  expect(checkWith(facts)).toMatchObject(expected)
+})
 
 test('without a ticket, baton check shows one finding, and does not advise starting what runs', () => {
   const status = buildStatus({
@@ -1476,8 +1507,8 @@ test('without a ticket, baton check shows one finding, and does not advise start
     adviceOnRights: 'run kinit',
   })
   const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
-  const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [], namedNodes: [] }
-  const findings = merged(applyRules(RUNNING_RULES, { site, statuses: [status], ...unasked }))
+  const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
+  const findings = merged(judgeRunning({ site, statuses: [status], ...unasked }))
   expect(listCauses(findings)).toMatchObject([{ rule: 'not-let-in', remedy: 'run kinit' }])
   expect(findings.map(({ remedy }) => remedy).join()).not.toContain('start it')
 })

@@ -12,7 +12,14 @@ import type {
 } from '@baton/zkfc'
 import type { Difference } from '../comparison/differences.ts'
 import { listRecentActions } from './actions.ts'
-import type { Answer, JournalFault, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
+import type {
+  Answer,
+  JournalFault,
+  LastActive,
+  NamedNode,
+  NameNodeFacts,
+  NameserviceFacts,
+} from './facts.ts'
 import {
   causeOf,
   pickBestProof,
@@ -28,7 +35,7 @@ import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { explainHosts } from './hosts.ts'
 import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
 import { withoutForeignIds } from './rules/foreign-election.ts'
-import type { Finding } from './rules/rule.ts'
+import type { Finding } from './rules/index.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -45,6 +52,8 @@ export interface NameserviceStatus {
   readonly lastActive: LastActiveStatus | null
   /** The freezes, kills and takeovers by the lease in the last 24 hours, the oldest first. */
   readonly actions: readonly AutomaticAction[]
+  /** The NameNodes that the lock and the breadcrumb name. */
+  readonly namedNodes: readonly NamedNode[]
   readonly nameNodes: readonly NameNodeStatus[]
   readonly coordinationServers: readonly CoordinationServerStatus[]
   readonly journalNodes: readonly JournalNodeStatus[]
@@ -163,6 +172,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     lastActive:
       view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
     actions: listRecentActions(view.nameNodes),
+    namedNodes: view.electionState?.namedNodes ?? [],
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(
       ({

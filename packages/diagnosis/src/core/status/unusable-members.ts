@@ -1,4 +1,4 @@
-import type { Finding } from './rules/rule.ts'
+import type { Finding } from './rules/index.ts'
 import type { NameserviceStatus } from './status.ts'
 
 /**

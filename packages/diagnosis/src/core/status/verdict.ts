@@ -6,8 +6,7 @@ import type { Severity } from '../findings.ts'
 import { isBusy, isDown, joinIds, reportOf, valueOf } from './answers.ts'
 import { preventsFailover } from './findings.ts'
 import { describeLostDataNodes, findOverdue, takeoverBy } from './readiness.ts'
-import { ruleOf } from './rules/index.ts'
-import type { Finding } from './rules/rule.ts'
+import { ruleOf, type Finding } from './rules/index.ts'
 import { isJournalUnsure, type View } from './view.ts'
 
 /**

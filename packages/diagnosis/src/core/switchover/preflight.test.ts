@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { preflight, refused, withBusyChecks, withStepDownCheck } from './preflight.ts'
+import { preflight, refused, withBusyChecks } from './preflight.ts'
+import { withStepDownCheck } from './step-down.ts'
 
 function node(id, state, more = {}) {
   return {
@@ -194,11 +195,45 @@ test.each([
   'the step-down check blocks a switchover only if the active NameNode is known to be busy (the NameNode %s)',
   (_, isSaving, silence, isOk) => {
     const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
-    const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), isSaving)
+    const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), { isSaving })
     expect(plan.checks.at(-1)).toMatchObject({ name: 'step-down of nn1', isOk })
     expect(plan.isReady).toBe(isOk !== false)
   },
 )
+
+test.each([
+  ["Hadoop's", 'editLogSync', false, false],
+  ["Hadoop's", 'namespaceLock', false, false],
+  ["Hadoop's", 'garbageCollection', false, false],
+  ["Hadoop's", 'unknown', true, false],
+  ["Hadoop's", 'unknown', false, true],
+  ["Baton's", 'editLogSync', false, false],
+  ["Baton's", 'logging', false, false],
+  ["Baton's", 'groupLookups', true, true],
+  ["Baton's", 'fullHeap', true, true],
+])(
+  'beside %s controller, a stall by %s (busy: %s) lets a switchover begin: %s. With --allow-fencing, it always does',
+  (kind, cause, isBusy, isReady) => {
+    const stall = { cause, durationMs: 12_000, symptom: 'kept writes waiting', why: 'why' }
+    const controller = { ...nn1.controller, report: kind === "Baton's" ? {} : null }
+    const findings = [{ ...error('nn1'), rule: 'namenode-stalls' }]
+    const found = status([{ ...nn1, stall, isBusy, controller }, nn2], { findings })
+    const check = allowsFencing =>
+      withStepDownCheck(preflight(found, undefined, []), { isSaving: false, allowsFencing })
+    expect(check(false).isReady).toBe(isReady)
+    expect(check(false).checks.at(-1).value).not.toBe('possible now')
+    expect(check(false).findings[0].remedy.endsWith('nn2 --allow-fencing')).toBe(!isReady)
+    expect(withBusyChecks(check(true), []).isReady).toBe(true)
+    expect(check(true).needsFencing === true).toBe(isBusy || !isReady)
+  },
+)
+
+test('--allow-fencing leaves a healthy NameNode its time to step down, and overrides no other check', () => {
+  const facts = { isSaving: false, allowsFencing: true }
+  const plan = withStepDownCheck(preflight(status([nn1, nn2]), undefined, [pause]), facts)
+  expect(plan.needsFencing).toBeUndefined()
+  expect(withStepDownCheck(plan, { ...facts, isSaving: true }).isReady).toBe(false)
+})
 
 test('a switchover targets the standby with the least lag, and is not blocked by a check whose result is unknown', () => {
   const shy = { isHealthy: null, isInSafeMode: null }

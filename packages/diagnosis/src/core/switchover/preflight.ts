@@ -21,6 +21,8 @@ export interface Preflight {
   /** Advice for the failed checks, and any other problems. */
   readonly findings: readonly Finding[]
   readonly isReady: boolean
+  /** True if the active NameNode may not step down in time, and the user accepts its fencing. */
+  readonly needsFencing?: true
 }
 
 /** Says why no switchover is possible at all, so that there is nothing to check. */
@@ -60,9 +62,7 @@ export function preflight(
     ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
   ]
-  const isBlocked = findings.some(
-    one => BLOCKING.includes(one.severity) && !ruleOf(one).allowsSwitchover,
-  )
+  const isBlocked = findings.some(stopsSwitchover)
   return {
     from,
     to: target,
@@ -73,6 +73,11 @@ export function preflight(
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
+}
+
+function stopsSwitchover(finding: Finding): boolean {
+  const { stopsSwitchover: declared } = ruleOf(finding)
+  return declared === 'ifError' ? BLOCKING.includes(finding.severity) : declared === true
 }
 
 /** Shows the answer of the target's controller, and whether the role could ever leave the target. */
@@ -156,51 +161,29 @@ export function refused(plan: Preflight, why: string): Preflight {
 }
 
 /**
- * Adds one check to the plan of a switchover: whether the active NameNode can become standby in
- * time. `isSaving` is true if that NameNode is saving its namespace, and undefined if this is
- * unknown.
- */
-export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined): Preflight {
-  const { id, controller } = plan.from
-  const name = `step-down of ${id}`
-  const obstacle = isSaving ? 'it is saving its namespace' : controller?.report?.silence?.text
-  if (obstacle === undefined) {
-    const isOk = isSaving === undefined ? null : true
-    const value = isOk ? 'possible now' : 'not known: its web port does not answer'
-    return { ...plan, checks: [...plan.checks, { name, value, isOk }] }
-  }
-  const finding: Finding = {
-    rule: 'cannot-step-down',
-    severity: 'error',
-    about: id,
-    why: `it cannot step down now, and clients would wait until it can: ${obstacle}`,
-    remedy:
-      'run baton switchover again in a minute. If nothing has changed, baton status says whether it works or hangs',
-  }
-  const value = isSaving ? 'not during saveNamespace' : 'not while it is busy'
-  return {
-    ...plan,
-    checks: [...plan.checks, { name, value, isOk: false }],
-    findings: [finding, ...plan.findings],
-    isReady: false,
-  }
-}
-
-/**
  * Adds a check for each busy NameNode of a switchover. One that has answered a call in the end only
  * makes the switchover slower. Any other may hang.
  */
 export function withBusyChecks(plan: Preflight, answeredIds: readonly string[]): Preflight {
-  const checks = [plan.from, plan.to]
+  const adviseOnBusy = (id: string): string =>
+    id === plan.from.id
+      ? 'Try again later, or add --allow-fencing, which may kill it'
+      : 'Try again later'
+  const checks = listNeeded(plan)
     .filter(({ isBusy }) => isBusy)
     .map(({ id }) => ({
       name: `calls to ${id}`,
       ...(answeredIds.includes(id)
         ? { value: 'slow: it is busy, which lengthens the outage', isOk: null }
-        : { value: 'unanswered: it is busy. Try again later', isOk: false }),
+        : { value: `unanswered: it is busy. ${adviseOnBusy(id)}`, isOk: false }),
     }))
   const isReady = plan.isReady && checks.every(({ isOk }) => isOk !== false)
   return { ...plan, checks: [...plan.checks, ...checks], isReady }
+}
+
+/** Returns the NameNodes that have to answer calls during the switchover. */
+export function listNeeded({ from, to, needsFencing }: Preflight): readonly NameNodeStatus[] {
+  return needsFencing ? [to] : [from, to]
 }
 
 /** Chooses the standby that is least behind, preferring those that can take over at once. */

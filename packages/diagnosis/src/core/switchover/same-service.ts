@@ -1,6 +1,16 @@
 import { isSerious, SCOPE } from '../comparison/differences.ts'
 import type { Check, Preflight } from './preflight.ts'
 
+const SCOPE_CHECKS: readonly Check[] = [
+  { name: 'the comparison covers', value: SCOPE.covered, isOk: null },
+  { name: 'it cannot see', value: SCOPE.unseen, isOk: null },
+]
+
+/** True for the entries that only say what the comparison covers. */
+export function isAboutScope({ name }: Check): boolean {
+  return SCOPE_CHECKS.some(one => one.name === name)
+}
+
 /** Adds the comparison of the two NameNodes. With `isAllowed`, no difference stops the switchover. */
 export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
   const {
@@ -24,10 +34,6 @@ export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
           },
     )
   }
-  checks.push(
-    { name: 'the comparison covers', value: SCOPE.covered, isOk: null },
-    { name: 'it cannot see', value: SCOPE.unseen, isOk: null },
-  )
   const isReady = plan.isReady && checks.every(({ isOk }) => isOk !== false)
-  return { ...plan, checks: [...plan.checks, ...checks], isReady }
+  return { ...plan, checks: [...plan.checks, ...checks, ...SCOPE_CHECKS], isReady }
 }

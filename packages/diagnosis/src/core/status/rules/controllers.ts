@@ -19,13 +19,15 @@ import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
 import { adviseStart, verbFor } from '../silent-daemons.ts'
 import { findAddresses, type View } from '../view.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
-import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
+import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 
-export const CONTROLLER_RULES: readonly Rule[] = [
+export const CONTROLLER_RULES = defineRules([
   {
     // This rule comes before the advice to start the controller of the new NameNode.
     name: 'namenode-unknown',
     severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
     find: view =>
       [...view.nameNodes.filter(node => !view.active.includes(node)), ...view.active].flatMap(
         node => {
@@ -47,6 +49,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     // first. If no controller runs, the first one to start makes its own NameNode active.
     name: 'active-without-controller',
     severity: view => (isNoControllerRunning(view) ? 'error' : 'warning'),
+    check: false,
+    stopsSwitchover: 'ifError',
     find: view =>
       view.active.flatMap(node =>
         withoutController(
@@ -62,6 +66,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     // An automatic failover needs no connection from this host to the controller.
     failoverRisk: ({ others }) =>
       others.some(mayHaveController) ? 'It is unknown whether a standby can take over' : undefined,
+    check: false,
+    stopsSwitchover: 'ifError',
     find: view =>
       view.others.flatMap(node =>
         withoutController(view, node, `nothing would make ${node.id} active in a failover`),
@@ -70,6 +76,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   {
     name: 'controller-problem',
     severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
     find: view =>
       view.nameNodes.flatMap(({ id, host, controller }) =>
         listProblems(controller)
@@ -92,6 +100,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     name: 'no-lease',
     severity: 'warning',
     isAboutSetup: true,
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ nameNodes, isNewWriterRefused }) =>
       nameNodes.flatMap(node => {
         const fault = findLeaseFault(node)
@@ -105,6 +115,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     name: 'jmx-locked',
     severity: 'warning',
     isAboutSetup: true,
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, controller }) =>
         listProblems(controller)
@@ -119,6 +131,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   {
     name: 'namenode-not-supervised',
     severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
@@ -132,6 +146,8 @@ export const CONTROLLER_RULES: readonly Rule[] = [
     name: 'no-attach-socket',
     severity: 'notice',
     isAboutSetup: true,
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.lacksAttachSocket)
@@ -141,7 +157,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
           remedy: NO_ATTACH_SOCKET.remedy,
         })),
   },
-]
+])
 
 /** If NameNodes were added or removed, the change is intended, and only a restart is missing. */
 function adviseOnChangedKeys(

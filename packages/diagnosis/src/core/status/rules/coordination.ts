@@ -17,7 +17,7 @@ import { lacksMajority } from '../journal-faults.ts'
 import { runsInPods } from '../pods.ts'
 import type { View } from '../view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
-import type { Found, Rule } from './rule.ts'
+import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
 
 const NEVER_RESTART_ACTIVE =
   'restart the active NameNode before the service is back: no NameNode could become active again'
@@ -121,10 +121,12 @@ function adviseOnLostService(view: View): string {
   )
 }
 
-export const LOST_COORDINATION_RULES: readonly Rule[] = [
+export const LOST_COORDINATION_RULES = defineRules([
   {
     name: 'coordination-down',
     severity: 'error',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { election, coordinationServers: servers } = view
       if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isOnlySlow(view)) return []
@@ -135,6 +137,8 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
   {
     name: 'coordination-disk-full',
     severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    check: showAsUnusable,
+    stopsSwitchover: 'ifError',
     find: view =>
       view.coordinationServers
         .filter(({ isDiskFull }) => isDiskFull)
@@ -149,6 +153,8 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
   {
     name: 'coordination-disk-hangs',
     severity: view => (isBlockedByDisks(view) ? 'error' : 'warning'),
+    check: showAsUnusable,
+    stopsSwitchover: 'ifError',
     find: view =>
       view.coordinationServers
         .filter(({ isDiskHung }) => isDiskHung)
@@ -163,6 +169,8 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
   {
     name: 'coordination-slow',
     severity: 'unclear',
+    check: 'notice',
+    stopsSwitchover: false,
     find: view => {
       if (!isOnlySlow(view)) return []
       const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
@@ -174,6 +182,8 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
   {
     name: 'not-formatted',
     severity: 'error',
+    check: { severity: 'error', key: 'ha.zookeeper.parent-znode' },
+    stopsSwitchover: true,
     find: view => {
       const { electionState: election, nameservice } = view
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
@@ -194,12 +204,19 @@ export const LOST_COORDINATION_RULES: readonly Rule[] = [
       return [{ about, why, remedy, gist }]
     },
   },
-]
+])
 
-export const COORDINATION_SERVER_RULES: readonly Rule[] = [
+export const COORDINATION_SERVER_RULES = defineRules([
   {
     name: 'wrong-coordination',
     severity: 'warning',
+    check: (_, { coordinationServers }) => ({
+      severity: 'warning',
+      key: coordinationServers.some(({ mode }) => mode !== null)
+        ? 'ha.zookeeper.parent-znode'
+        : 'ha.zookeeper.quorum',
+    }),
+    stopsSwitchover: false,
     find: view => {
       if (!usesOtherEnsemble(view)) return []
       const [participant] = listParticipants(view)
@@ -221,6 +238,8 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
   {
     name: 'coordination-server-down',
     severity: 'warning',
+    check: showUnlessSilent,
+    stopsSwitchover: false,
     find: view => {
       if (view.election?.kind === 'silent' && !isOnlySlow(view)) return []
       return view.coordinationServers.flatMap(member => {
@@ -243,6 +262,8 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
     // A member that `ha.zookeeper.quorum` omits is only a notice, because operators may leave out
     // observers on purpose. A listed server that is no longer a member is a warning.
     severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
+    check: ({ severity }) => severity === 'warning' && { severity, key: 'ha.zookeeper.quorum' },
+    stopsSwitchover: false,
     find: view => {
       const { staleQuorum, coordinationServers } = view
       const { removed = [], added = [], chroot = '', isFollowed } = staleQuorum ?? {}
@@ -267,4 +288,4 @@ export const COORDINATION_SERVER_RULES: readonly Rule[] = [
       return [{ about: 'coordination service', why, remedy }]
     },
   },
-]
+])

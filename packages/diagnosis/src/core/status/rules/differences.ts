@@ -1,16 +1,18 @@
 import { isSerious } from '../../comparison/differences.ts'
 import { explainDifference } from '../../comparison/findings.ts'
 import { dfsadminOn } from '../commands.ts'
-import type { Rule } from './rule.ts'
+import { defineRule } from './rule.ts'
 
 /** This is only a warning, because an automatic failover to such a standby still takes place. */
-export const DIFFERENCE_RULE: Rule = {
+export const DIFFERENCE_RULE = defineRule({
   name: 'standby-differs',
   severity: 'warning',
+  check: 'error',
+  stopsSwitchover: 'byOwnCheck',
   find: ({ active, others }) =>
     others.flatMap(node => {
       const refresh = [...active, node].map(one => dfsadminOn(one, '-refreshNodes')).join(' and ')
       const serious = node.differences?.filter(one => isSerious(one) && one.kind !== 'edits') ?? []
       return serious.map(one => explainDifference(node.id, one, refresh))
     }),
-}
+})

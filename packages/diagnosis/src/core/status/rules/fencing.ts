@@ -16,15 +16,21 @@ import { CREATE_KEY_FOR_HADOOP } from '../hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../lease-faults.ts'
 import { FENCES_NOTHING } from '../fencing-words.ts'
 import type { View } from '../view.ts'
-import type { Found, Rule } from './rule.ts'
+import { defineRules, type Found } from './rule.ts'
 
-export const FENCING_RULES: readonly Rule[] = [
+const key = 'dfs.ha.fencing.methods'
+const FENCING_FAILS = { severity: 'error', as: 'fencing-fails', key } as const
+const METHOD_FAILS = { severity: 'warning', as: 'fencing-method-fails', key } as const
+
+export const FENCING_RULES = defineRules([
   {
     name: 'fencing-would-fail',
     severity: 'error',
     // Hadoop's controller has to fence even a NameNode that has exited.
     failoverRisk: view =>
       runsJava(view, 'zkfc') ? undefined : 'If it hangs, no standby can take over',
+    check: FENCING_FAILS,
+    stopsSwitchover: true,
     find: view => view.active.flatMap(node => fencing(view, node).withoutSpare),
   },
   {
@@ -34,8 +40,9 @@ export const FENCING_RULES: readonly Rule[] = [
       others.some(one => one.fencing.hadoop?.keyFault?.kind === 'unusable') ? 'error' : 'warning',
     failoverRisk: ({ candidates }) =>
       candidates.length > 0 ? 'A later failover would fail' : undefined,
-    allowsSwitchover: true,
     isAboutRehearsal: true,
+    check: FENCING_FAILS,
+    stopsSwitchover: false,
     find: view => {
       const { others, active } = view
       const said = new Set(
@@ -51,6 +58,8 @@ export const FENCING_RULES: readonly Rule[] = [
     severity: 'warning',
     allowsFencing: true,
     isAboutRehearsal: true,
+    check: METHOD_FAILS,
+    stopsSwitchover: false,
     find: view =>
       view.nameNodes.flatMap(node => [
         ...fencing(view, node).withSpare,
@@ -61,6 +70,8 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'fencing-check-refused',
     severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, fencing: { refusedChecks = [] } }) => {
         const reported = collectProofs(nameNodes, id)
@@ -78,12 +89,16 @@ export const FENCING_RULES: readonly Rule[] = [
     severity: ({ journalNodes }) => (journalNodes === undefined ? 'error' : 'warning'),
     failoverRisk: () => 'A failover could damage the file system',
     fencingSummary: FENCES_NOTHING,
+    check: { severity: 'warning', key },
+    stopsSwitchover: 'ifError',
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
   {
     name: 'fencing-by-people',
     severity: 'warning',
     fencingSummary: 'left to a person',
+    check: METHOD_FAILS,
+    stopsSwitchover: false,
     find: view =>
       view.active.flatMap(({ id, ...node }) => {
         const method = listMethods(view, { id, ...node }).find(requiresOperator)
@@ -98,6 +113,8 @@ export const FENCING_RULES: readonly Rule[] = [
     name: 'cannot-freeze',
     severity: 'warning',
     isAboutSetup: true,
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, status, controller }) => {
         const problem = reportOf(controller)?.lease?.freezeProblem
@@ -109,6 +126,8 @@ export const FENCING_RULES: readonly Rule[] = [
   {
     name: 'host-loss',
     severity: 'warning',
+    check: METHOD_FAILS,
+    stopsSwitchover: false,
     find: ({ hostLoss, active }) =>
       hostLoss?.outcome !== 'nobody'
         ? []
@@ -131,7 +150,7 @@ export const FENCING_RULES: readonly Rule[] = [
             }
           }),
   },
-]
+])
 
 /**
  * Returns the fencing methods for a NameNode, in order. The methods that the controllers report

@@ -2,11 +2,13 @@
 import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
 import { reportOf, valueOf } from '../answers.ts'
 import type { NameserviceFacts } from '../facts.ts'
-import type { Rule } from './rule.ts'
+import { defineRule } from './rule.ts'
 
-export const FOREIGN_ELECTION_RULE: Rule = {
+export const FOREIGN_ELECTION_RULE = defineRule({
   name: 'foreign-election',
   severity: ({ active }) => (active.length === 0 ? 'critical' : 'error'),
+  check: { severity: 'error', key: 'ha.zookeeper.parent-znode' },
+  stopsSwitchover: true,
   find: ({ electionState }) => {
     if (electionState?.foreign === undefined) return []
     const { id, address, znode } = electionState.foreign
@@ -20,7 +22,7 @@ export const FOREIGN_ELECTION_RULE: Rule = {
       },
     ]
   },
-}
+})
 
 /**
  * Removes the lock and the breadcrumb from the facts if they are foreign, because their ids would be

@@ -12,7 +12,7 @@ import {
 import { faultsOf, lacksMajority } from '../journal-faults.ts'
 import { podOf } from '../pods.ts'
 import type { View } from '../view.ts'
-import type { Found, Rule } from './rule.ts'
+import { defineRules, type Found } from './rule.ts'
 
 const LOST_JOURNALS = '"Lost journals" in deploy/runbook.md'
 export const NEVER_FORMAT =
@@ -21,11 +21,13 @@ export const NEVER_FORMAT =
 const riskOfFailover = ({ candidates }: View): string | undefined =>
   candidates.length > 0 ? 'A failover could fail' : undefined
 
-export const IDENTITY_RULES: readonly Rule[] = [
+export const IDENTITY_RULES = defineRules([
   {
     name: 'other-namespace',
     severity: view => (isJournalForeign(view) && view.active.length === 0 ? 'critical' : 'error'),
     failoverRisk: riskOfFailover,
+    check: 'same',
+    stopsSwitchover: true,
     find: view =>
       isJournalForeign(view)
         ? [foreignJournal(view)]
@@ -35,6 +37,8 @@ export const IDENTITY_RULES: readonly Rule[] = [
     name: 'id-of-other-host',
     // The daemons may have got the right id with -D, or may have started before the files changed.
     severity: ({ nameNodes }) => (nameNodes.some(findWrongRole) ? 'error' : 'warning'),
+    check: 'same',
+    stopsSwitchover: 'ifError',
     find: view => {
       const copied = findCopiedId(view)
       return view.nameNodes.flatMap((node): readonly Found[] => {
@@ -52,6 +56,8 @@ export const IDENTITY_RULES: readonly Rule[] = [
     name: 'loopback',
     severity: view => (listHiddenDaemons(view).some(({ node }) => node) ? 'error' : 'warning'),
     failoverRisk: riskOfFailover,
+    check: 'same',
+    stopsSwitchover: 'ifError',
     find: view =>
       findLoopbackNames(view).flatMap(({ name, names, ip, remedy }) => {
         const hidden = listHiddenDaemons(view).filter(({ address }) =>
@@ -70,7 +76,7 @@ export const IDENTITY_RULES: readonly Rule[] = [
         }
       }),
   },
-]
+])
 
 /** Returns the id for which a NameNode's controller acts, if that is not the id of the NameNode. */
 function findWrongRole({ id, controller }: NameNodeFacts): string | undefined {

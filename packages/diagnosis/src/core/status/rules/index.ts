@@ -13,13 +13,13 @@ import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
 import { DANGER_RULES, ROLE_RULES } from './role.ts'
-import type { Finding, Rule, RuleProperties } from './rule.ts'
+import type { FindingOf, RuleProperties } from './rule.ts'
 import { STALL_RULES } from './stalls.ts'
 import { STILL_MANUAL_RULE } from './still-manual.ts'
 import { TICKET_RULE } from './tickets.ts'
 import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 
-export const RULES: readonly Rule[] = [
+export const RULES = [
   ...DANGER_RULES,
   ...IDENTITY_RULES,
   FOREIGN_ELECTION_RULE,
@@ -45,7 +45,36 @@ export const RULES: readonly Rule[] = [
   ...NOTICE_RULES,
 ]
 
-/** Returns the properties of a finding's rule. A finding from outside `RULES` has the defaults. */
+/** The findings that sum up or replace others. `findings.ts` and `hosts.ts` make them. */
+const SUMMARIES = [
+  { name: 'host-cut-off', check: 'warning', stopsSwitchover: 'ifError' },
+  { name: 'host-silent', check: 'warning', stopsSwitchover: 'ifError' },
+  { name: 'host-stopped', check: 'warning', stopsSwitchover: 'ifError' },
+  { name: 'not-let-in', check: 'warning', stopsSwitchover: true },
+  { name: 'nothing-answers', check: false, stopsSwitchover: true },
+  { name: 'without-ha', check: 'warning', stopsSwitchover: true },
+] as const
+
+export const DECLARATIONS: readonly (RuleProperties & { readonly name: string })[] = [
+  ...RULES,
+  ...SUMMARIES,
+]
+
+/** Scripts and alerts read these names in the field `rule`, so they never change. */
+export type RuleName = (typeof RULES | typeof SUMMARIES)[number]['name']
+
+/** The findings that `baton switchover` and `baton journal ls` add to those of the status. */
+type CommandRuleName =
+  | 'cannot-step-down'
+  | 'ends-safe-mode'
+  | 'journalnode-not-ready'
+  | 'not-allowed'
+
+export type Finding = FindingOf<RuleName | CommandRuleName>
+
+/** Returns the properties of a finding's rule. Only a command's own findings have none. */
 export function ruleOf({ rule }: Finding): RuleProperties {
-  return RULES.find(({ name }) => name === rule) ?? {}
+  return (
+    DECLARATIONS.find(({ name }) => name === rule) ?? { check: false, stopsSwitchover: 'ifError' }
+  )
 }

@@ -15,12 +15,24 @@ import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-f
 import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
 import { isJournalUnsure, type View } from '../view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
-import type { Found, Rule } from './rule.ts'
+import {
+  defineRules,
+  showAsUnusable,
+  showUnlessSilent,
+  type ChooseInCheck,
+  type Found,
+} from './rule.ts'
 
 const ABOUT = 'JournalNodes'
 const ROLL = 'hdfs dfsadmin -rollEdits'
 
-export const LOST_JOURNAL_RULES: readonly Rule[] = [
+/** `baton check` has a rule of its own for JournalNodes that do not answer. */
+const showJournalFault: ChooseInCheck = (finding, status) =>
+  status.journalNodes.some(
+    ({ address, faults }) => faults.length > 0 && [address, ABOUT].includes(finding.about),
+  ) && showAsUnusable(finding)
+
+export const LOST_JOURNAL_RULES = defineRules([
   {
     name: 'journal-majority',
     // Without a majority of the JournalNodes, the active NameNode cannot write edits, and it exits
@@ -28,12 +40,16 @@ export const LOST_JOURNAL_RULES: readonly Rule[] = [
     severity: 'critical',
     // Without a `gist`, the JournalNodes refuse only the active NameNode, and not a new writer.
     preventsFailoverIf: ({ gist }) => gist !== undefined,
+    check: showJournalFault,
+    stopsSwitchover: true,
     find: view => (view.isJournalLost && !needsOnlyNewWriter(view) ? [lostMajority(view)] : []),
   },
   {
     name: 'journal-out-of-sync',
     severity: 'critical',
     isSolvedByFailover: true,
+    check: showJournalFault,
+    stopsSwitchover: true,
     find: view =>
       (needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []).map(active => ({
         about: ABOUT,
@@ -44,6 +60,8 @@ export const LOST_JOURNAL_RULES: readonly Rule[] = [
   {
     name: 'journal-refuses-writer',
     severity: 'error',
+    check: showJournalFault,
+    stopsSwitchover: true,
     find: view => {
       const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
       if (isJournalLost || !isNewWriterRefused) return []
@@ -53,12 +71,14 @@ export const LOST_JOURNAL_RULES: readonly Rule[] = [
       return [{ about: ABOUT, why, remedy: adviseOnMajority(view), gist }]
     },
   },
-]
+])
 
-export const JOURNAL_NODE_RULES: readonly Rule[] = [
+export const JOURNAL_NODE_RULES = defineRules([
   {
     name: 'journalnode-down',
     severity: 'warning',
+    check: showUnlessSilent,
+    stopsSwitchover: false,
     find: view => {
       const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
       if (isJournalLost || isNewWriterRefused) return []
@@ -84,6 +104,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-disk-hangs',
     severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
     find: view =>
       withFault(view, 'diskHung').map(({ address }) => ({
         about: address,
@@ -96,6 +118,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-disk-full',
     severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
     find: view =>
       withFault(view, 'diskFull').map(({ address }) => ({
         about: address,
@@ -107,6 +131,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-other-cluster',
     severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
     find: view =>
       withFault(view, 'otherCluster').map(node => ({
         about: node.address,
@@ -118,6 +144,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-restarted',
     severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
     find: view =>
       (view.isJournalLost ? [] : withFault(view, 'restarted')).map(({ address }) => ({
         about: address,
@@ -131,6 +159,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
   {
     name: 'journalnode-behind',
     severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
     find: view =>
       (view.isJournalLost ? [] : (view.journalNodes ?? [])).flatMap(node => {
         const [fault = valueOf(node.answer)?.isBehind ? 'outOfSync' : undefined] = faultsOf(node)
@@ -147,6 +177,8 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
     name: 'journalnode-web-unprotected',
     severity: 'warning',
     isAboutSetup: true,
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ journalNodes = [] }) =>
       journalNodes
         .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)
@@ -157,7 +189,7 @@ export const JOURNAL_NODE_RULES: readonly Rule[] = [
             'add that principal to dfs.web.authentication.kerberos.keytab, or restrict the port with a firewall and set baton.journalnode.http.trust-user-name=true. Either takes effect at its next start',
         })),
   },
-]
+])
 
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)

@@ -15,15 +15,17 @@ import type { NameNodeFacts } from '../facts.ts'
 import { podOf } from '../pods.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
-import { errorIfNoCandidate, type Rule } from './rule.ts'
+import { defineRules, errorIfNoCandidate } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 const isOnlyBusy = (node: NameNodeFacts): boolean => isBusy(node) && !node.service?.stall
 
-export const NAMENODE_RULES: readonly Rule[] = [
+export const NAMENODE_RULES = defineRules([
   {
     name: 'namenode-down',
     severity: errorIfNoCandidate,
+    check: false,
+    stopsSwitchover: 'ifError',
     find: view =>
       view.others
         .filter(({ id, status }) => status.kind !== 'answered' && !isExplained(view, id))
@@ -42,6 +44,8 @@ export const NAMENODE_RULES: readonly Rule[] = [
       // Only Baton's controller would say if this had lasted too long to be ordinary work.
       return reportOf(busy.controller) === undefined ? 'unclear' : 'warning'
     },
+    check: false,
+    stopsSwitchover: 'byOwnCheck',
     find: ({ nameNodes, active }) =>
       nameNodes.filter(isOnlyBusy).map(node => ({
         about: node.id,
@@ -55,6 +59,8 @@ export const NAMENODE_RULES: readonly Rule[] = [
   {
     name: 'unhealthy',
     severity: errorIfNoCandidate,
+    check: 'notice',
+    stopsSwitchover: 'ifError',
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, host, health }) => {
         const problem = valueOf(health) ?? ''
@@ -67,6 +73,8 @@ export const NAMENODE_RULES: readonly Rule[] = [
   {
     name: 'wrong-address',
     severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ wrongAddresses, nameservice }) =>
       wrongAddresses.map(({ id, address, rightAddress }) => ({
         about: id,
@@ -74,7 +82,7 @@ export const NAMENODE_RULES: readonly Rule[] = [
         remedy: `do not start anything. Correct dfs.namenode.rpc-address.${nameservice}.${id} (or servicerpc-address) in hdfs-site.xml of this host`,
       })),
   },
-]
+])
 
 function describeState({ setup }: View, node: NameNodeFacts): string {
   if (!isRefused(node.status) || answersItsController(node)) return 'does not answer'

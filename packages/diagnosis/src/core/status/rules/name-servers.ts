@@ -1,13 +1,15 @@
 import { durationText, maxOf } from '@baton/runtime'
-import type { Rule } from './rule.ts'
+import { defineRule } from './rule.ts'
 
 const REMEDY =
   'repair the name server, or put one that works first in /etc/resolv.conf on every host.' +
   ' Entries in /etc/hosts for the hosts of the cluster also help'
 
-export const NAME_SERVER_RULE: Rule = {
+export const NAME_SERVER_RULE = defineRule({
   name: 'slow-lookups',
   severity: 'warning',
+  check: { severity: 'warning', file: '/etc/resolv.conf' },
+  stopsSwitchover: false,
   find: ({ slowLookups = [] }) => {
     const failed = slowLookups.filter(({ hasFailed }) => hasFailed)
     const [first, ...more] = failed.length > 0 ? failed : slowLookups
@@ -21,4 +23,4 @@ export const NAME_SERVER_RULE: Rule = {
           " Baton's daemons use the addresses that they know, but a NameNode waits for several lookups when it becomes active"
     return [{ about: 'name servers', why, remedy: REMEDY }]
   },
-}
+})

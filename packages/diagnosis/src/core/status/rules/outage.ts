@@ -29,17 +29,19 @@ import {
 } from './failed-activation.ts'
 import { adviseOnObserver } from './observers.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
-import type { Finding, Found, Rule } from './rule.ts'
+import { defineRules, type FindingOf, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController, waitForDump } from './silent-name-node.ts'
 
 export const FORCED =
   'use haadmin -transitionToActive with --forcemanual or --forceactive, or -failover with --forceactive:' +
   ' these skip fencing, and two NameNodes could be active'
 
-export const OUTAGE_RULES: readonly Rule[] = [
+export const OUTAGE_RULES = defineRules([
   {
     name: 'everything-down',
     severity: 'critical',
+    check: false,
+    stopsSwitchover: true,
     find: view => {
       if (!isEverythingDown(view)) return []
       const why = 'the ports of all components refuse connections'
@@ -55,6 +57,8 @@ export const OUTAGE_RULES: readonly Rule[] = [
     name: 'fencing-failed',
     severity: 'critical',
     // Several controllers take turns at the same NameNode. One finding about it is enough.
+    check: 'notice',
+    stopsSwitchover: true,
     find: view =>
       failuresIn(view)
         .flatMap(failure => unfenced(view, failure))
@@ -63,22 +67,30 @@ export const OUTAGE_RULES: readonly Rule[] = [
   {
     name: 'fencing-runs',
     severity: 'critical',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => fencesIn(view).map(fence => beingFenced(view, fence)),
   },
   {
     name: 'transition-runs',
     severity: 'critical',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => transitionsIn(view).map(found => inTransition(view, found)),
   },
   {
     name: 'active-hangs',
     severity: 'critical',
     isSolvedByFailover: true,
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => hanging(view).map(node => hangs(view, node)),
   },
   {
     name: 'active-unreachable',
     severity: 'critical',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view =>
       unreachable(view).map(node => ({
         about: node.id,
@@ -91,6 +103,8 @@ export const OUTAGE_RULES: readonly Rule[] = [
   {
     name: 'frozen',
     severity: 'critical',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view =>
       frozen(view).map(node => ({
         about: node.id,
@@ -105,6 +119,8 @@ export const OUTAGE_RULES: readonly Rule[] = [
     name: 'no-active',
     severity: 'critical',
     needsOwnElection: true,
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { active, nameNodes, nameservice } = view
       const isNamed =
@@ -128,7 +144,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
       return [{ about: nameservice, why, remedy, never: FORCED }]
     },
   },
-]
+])
 
 /**
  * True if an outage rule in this file already gives advice about the NameNode `id`. Other rules
@@ -250,7 +266,7 @@ function adviseWaitForFence(by: NameNodeFacts, id: string): string {
 }
 
 /** Returns the advice of `findWaitForTakeover`'s finding. Nothing can be run on the lost host. */
-export function adviseWhileHostIsLost(view: View, { fencingOf, remedy }: Finding): string {
+export function adviseWhileHostIsLost(view: View, { fencingOf, remedy }: Found): string {
   const fence = fencesIn(view).find(({ fencing }) => fencing.namenodeId === fencingOf)
   return fence === undefined ? remedy : adviseWaitForFence(fence.by, fence.fencing.namenodeId)
 }
@@ -399,7 +415,7 @@ export function waitsForOtherProblems(view: View): boolean {
 }
 
 /** Returns the finding that reports the outage, if a standby is about to replace one of `lost`. */
-export function findWaitForTakeover(
+export function findWaitForTakeover<Finding extends FindingOf<string>>(
   view: View,
   lost: readonly NameNodeFacts[],
   findings: readonly Finding[],

@@ -2,12 +2,14 @@ import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
 import { controllerName, reportOf } from '../answers.ts'
 import { adviseStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
-import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
+import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 
-export const PAUSE_RULES: readonly Rule[] = [
+export const PAUSE_RULES = defineRules([
   {
     name: 'paused',
     severity: errorIfNoCandidate,
+    check: 'notice',
+    stopsSwitchover: 'ifError',
     find: view =>
       view.pauses.map(pause => ({
         about: pause.namenodeId ?? view.nameservice,
@@ -22,6 +24,8 @@ export const PAUSE_RULES: readonly Rule[] = [
   {
     name: 'pause-unknown',
     severity: 'error',
+    check: 'notice',
+    stopsSwitchover: true,
     find: ({ pauses, nameNodes, active }) =>
       pauses.length === 0
         ? []
@@ -37,7 +41,7 @@ export const PAUSE_RULES: readonly Rule[] = [
             return [{ about: controllerName(id), why, remedy }]
           }),
   },
-]
+])
 
 /** Returns how to end the pause that keeps the protection of safe mode, if `pauses` has one. */
 export function adviseOnSafeModePause(

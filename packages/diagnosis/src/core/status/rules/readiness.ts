@@ -26,7 +26,7 @@ import {
 import { explainDifference } from '../../comparison/findings.ts'
 import { NEVER_FORMAT } from './identity.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
-import { delayMove, errorIfNoCandidate, lacksElection, type Found, type Rule } from './rule.ts'
+import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
 
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
@@ -35,12 +35,13 @@ const NEEDS_SERVICE =
 const CATCH_UP_NOW =
   'before a switchover: hdfs dfsadmin -rollEdits, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, '
 
-export const READINESS_RULES: readonly Rule[] = [
+export const READINESS_RULES = defineRules([
   {
     name: 'active-cannot-serve',
     severity: 'error',
     affectsOnlyClients: true,
-    allowsSwitchover: true,
+    check: 'notice',
+    stopsSwitchover: false,
     find: view => {
       if (view.dueHandover === undefined) return []
       const { from, to, reason } = view.dueHandover
@@ -60,6 +61,8 @@ export const READINESS_RULES: readonly Rule[] = [
   {
     name: 'not-ready',
     severity: errorIfNoCandidate,
+    check: 'notice',
+    stopsSwitchover: 'ifError',
     find: view => view.others.flatMap(node => explainObstacles(view, node)),
   },
   {
@@ -69,6 +72,8 @@ export const READINESS_RULES: readonly Rule[] = [
       findLagging(view).some(({ behindTxns }) => behindTxns > LAG_TXNS_MAX)
         ? 'warning'
         : 'notice',
+    check: ({ severity }) => severity === 'warning' && 'notice',
+    stopsSwitchover: 'byOwnCheck',
     find: view => [
       ...view.others.flatMap(node => {
         const overdue = findOverdue(node)
@@ -87,16 +92,16 @@ export const READINESS_RULES: readonly Rule[] = [
         })),
     ],
   },
-]
+])
 
 /** The rules for an active NameNode that cannot serve clients, if a failover would not help. */
-export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
+export const ACTIVE_SERVICE_RULES = defineRules([
   {
     name: 'active-in-safe-mode',
     severity: 'error',
     affectsOnlyClients: true,
-    // The switchover's own `checkProtection` decides whether it may end safe mode.
-    allowsSwitchover: true,
+    check: 'notice',
+    stopsSwitchover: 'byOwnCheck',
     find: view =>
       view.active.flatMap(node => {
         const why = valueOf(node.safeMode) ?? ''
@@ -110,7 +115,8 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
     name: 'active-without-datanodes',
     severity: 'error',
     affectsOnlyClients: true,
-    allowsSwitchover: true,
+    check: 'notice',
+    stopsSwitchover: false,
     find: view =>
       view.active.flatMap(node => {
         const lost = describeLostDataNodes(node, view)
@@ -123,7 +129,7 @@ export const ACTIVE_SERVICE_RULES: readonly Rule[] = [
         return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
       }),
   },
-]
+])
 
 type Explanation = Omit<Found, 'about'> | undefined
 type Explain = (view: View, node: NameNodeFacts, obstacle: Obstacle) => Explanation

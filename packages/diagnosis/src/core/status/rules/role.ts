@@ -3,12 +3,14 @@ import { maxOf } from '@baton/runtime'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { commandForLog, stopCommands } from '../commands.ts'
 import { adviseOnObserver } from './observers.ts'
-import { delayMove, type Rule } from './rule.ts'
+import { defineRules, delayMove } from './rule.ts'
 
-export const DANGER_RULES: readonly Rule[] = [
+export const DANGER_RULES = defineRules([
   {
     name: 'two-active',
     severity: 'critical',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { active, electionState: election, journalNodes } = view
       if (active.length < 2) return []
@@ -31,12 +33,27 @@ export const DANGER_RULES: readonly Rule[] = [
       return [{ about: joinIds(active), why: `each says that it is active: ${writes}`, remedy }]
     },
   },
-]
+])
 
-export const ROLE_RULES: readonly Rule[] = [
+export const ROLE_RULES = defineRules([
+  {
+    name: 'znode-unreadable',
+    severity: 'error',
+    check: 'error',
+    stopsSwitchover: true,
+    find: ({ electionState }) =>
+      (electionState?.unreadableZnodes ?? []).map(znode => ({
+        about: znode,
+        why: "its data is not Hadoop's record of a NameNode, so a controller cannot tell which NameNode it has to fence",
+        remedy: 'follow "A damaged znode" in deploy/runbook.md',
+        gist: `${znode} is damaged`,
+      })),
+  },
   {
     name: 'no-standby',
     severity: 'error',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { others, active } = view
       if (others.length > 0 || active.length !== 1) return []
@@ -53,6 +70,8 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'lock-of-other',
     severity: 'error',
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { electionState: election, nameNodes } = view
       const [active, second] = view.active
@@ -73,9 +92,12 @@ export const ROLE_RULES: readonly Rule[] = [
     name: 'no-lock',
     severity: 'error',
     needsOwnElection: true,
+    check: 'notice',
+    stopsSwitchover: true,
     find: view => {
       const { electionState: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []
+      if (election.unreadableZnodes?.length) return []
       // Report nothing if a controller is down, because another status rule reports that cause.
       if (active.length !== 1 || candidates.length === 0) return []
       const why = 'a controller is running, but none holds the lock or takes part in the election'
@@ -87,15 +109,16 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'breadcrumb-of-other',
     severity: 'error',
-    allowsSwitchover: true,
     needsOwnElection: true,
+    check: 'notice',
+    stopsSwitchover: false,
     find: view => {
       const { electionState: election } = view
       const [active, second] = view.active
       const holdsLock = election?.lock !== undefined && election.lock.namenodeId === active?.id
       if (active === undefined || second !== undefined || !holdsLock) return []
       const named = election.breadcrumb
-      if (named === active.id) return []
+      if (named === active.id || election.unreadableZnodes?.length) return []
       const what = named === undefined ? 'nobody' : named
       const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
       const hasObstacle = view.candidates.length === 0 || (valueOf(active.safeMode) ?? '') !== ''
@@ -108,6 +131,8 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'breadcrumb-misread',
     severity: 'error',
+    check: 'notice',
+    stopsSwitchover: true,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id: by, controller }) => {
         const { names = [], readers = [] } = reportOf(controller)?.breadcrumb ?? {}
@@ -122,4 +147,4 @@ export const ROLE_RULES: readonly Rule[] = [
         })
       }),
   },
-]
+])

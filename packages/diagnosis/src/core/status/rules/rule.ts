@@ -1,5 +1,4 @@
 import type * as shared from '../../findings.ts'
-import type { CommandRuleName, StatusRuleName } from '../../rule-names.ts'
 import type { View } from '../view.ts'
 
 export interface Found extends shared.Found {
@@ -10,22 +9,84 @@ export interface Found extends shared.Found {
   readonly gist?: string
 }
 
-export type Finding = shared.Finding<StatusRuleName | CommandRuleName, Found>
-export type Rule = shared.Rule<StatusRuleName, View, Found> & RuleProperties
+export type FindingOf<Name extends string> = shared.Finding<Name, Found>
+type Rule<Name extends string> = shared.Rule<Name, View, Found> & RuleProperties
+
+/** Checks the type of a rule, and keeps its name as a type, from which `RuleName` is made. */
+export function defineRule<Name extends string>(rule: Rule<Name>): Rule<Name> {
+  return rule
+}
+
+export function defineRules<Name extends string>(
+  rules: readonly Rule<Name>[],
+): readonly Rule<Name>[] {
+  return rules
+}
+
+/**
+ * The severity in `baton check`, which decides its exit code. A lasting fault of the setup is a
+ * `warning` or an `error`, or the `same` as in the status. The present state of the cluster, such as
+ * a pause or an outage, is a `notice`, because scripts check their files during maintenance too.
+ */
+type SeverityInCheck = 'error' | 'warning' | 'notice' | 'same'
+
+export interface ShownInCheck {
+  readonly severity: SeverityInCheck
+  /** The finding's name in `baton check`, if earlier releases have given it another one there. */
+  readonly as?: string
+  /** The key or the file to correct. */
+  readonly key?: string
+  readonly file?: string
+}
+
+/** False hides a finding, if a rule of `baton check` reports the same, or a healthy cluster has it. */
+type InCheck = false | SeverityInCheck | ShownInCheck
+
+interface Member {
+  readonly address: string
+  readonly silence?: string
+}
+
+export type ChooseInCheck = (
+  finding: { readonly severity: shared.Severity; readonly about: string },
+  status: {
+    readonly coordinationServers: readonly (Member & { readonly mode: string | null })[]
+    readonly journalNodes: readonly (Member & { readonly faults: readonly string[] })[]
+  },
+) => InCheck
+
+/** `baton check` has a rule of its own for the daemons that do not answer. */
+export const showUnlessSilent: ChooseInCheck = ({ about }, { coordinationServers, journalNodes }) =>
+  [...coordinationServers, ...journalNodes].some(
+    ({ address, silence }) => address === about && silence === undefined,
+  ) && 'notice'
+
+/** Shows a JournalNode or a coordination server that answers, but does not count for a majority. */
+export function showAsUnusable({ severity }: { readonly severity: shared.Severity }): ShownInCheck {
+  return severity === 'warning'
+    ? { severity, as: 'unusable-member' }
+    : { severity: 'error', as: 'no-usable-majority' }
+}
 
 /**
  * What the findings of a rule mean for other decisions. By default, a critical finding or an error
- * rules out both a failover and a switchover.
+ * rules out a failover.
  */
 export interface RuleProperties {
+  /** Whether and how `baton check` shows the findings. */
+  readonly check: InCheck | ChooseInCheck
+  /**
+   * Whether `baton switchover` refuses. With `ifError`, it does while the finding is critical or an
+   * error. With `byOwnCheck`, one of its checks decides from the details, as whether the finding
+   * concerns the target.
+   */
+  readonly stopsSwitchover: boolean | 'ifError' | 'byOwnCheck'
   /** The problem affects clients, but does not prevent a failover. */
   readonly affectsOnlyClients?: true
   /** The remedy is that a standby takes over. */
   readonly isSolvedByFailover?: true
   /** Selects the findings that prevent a failover, if not all of them do. */
   readonly preventsFailoverIf?: (found: Found) => boolean
-  /** The problem does not block a switchover, because the switchover may end it. */
-  readonly allowsSwitchover?: true
   /** The verdict's words in place of "No standby can take over", if some failovers still work. */
   readonly failoverRisk?: (view: View) => string | undefined
   /** The words of the switchover's check of fencing, in place of "would fail". */

@@ -8,23 +8,25 @@ import { commandOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { takeoverBy } from '../readiness.ts'
 import type { View } from '../view.ts'
-import { delayMove, type Found, type Rule } from './rule.ts'
+import { defineRule, delayMove, type Found } from './rule.ts'
 
 const IS_OFF = 'automatic failover is on in the files of this host, but off in the running NameNode'
 
-export const STILL_MANUAL_RULE: Rule = {
+export const STILL_MANUAL_RULE = defineRule({
   name: 'still-manual',
   severity: view =>
     view.candidates.length === 0 && view.others.some(node => isManual(view, node))
       ? 'error'
       : 'warning',
+  check: 'error',
+  stopsSwitchover: 'ifError',
   find: view => [
     ...view.nameNodes
       .filter(node => !view.active.includes(node) && isManual(view, node))
       .map(node => explainStandby(view, node)),
     ...view.active.filter(node => isManual(view, node)).map(node => explainActive(view, node)),
   ],
-}
+})
 
 /** A controller also knows it from a refused call, if the web port cannot be read. */
 function isManual(view: View, node: NameNodeFacts): boolean {

@@ -4,7 +4,7 @@ import { isCheckpointOverdue } from '@baton/zkfc'
 import { valueOf } from '../answers.ts'
 import { dfsadminOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
-import type { Rule } from './rule.ts'
+import { defineRules } from './rule.ts'
 
 /**
  * Without `-fs`, the commands go to every NameNode: they fail if one is down, and end the safe mode
@@ -16,10 +16,12 @@ function adviseSave({ address, safeMode }: NameNodeFacts): string {
   return `. To make one now, while clients cannot write, run hdfs dfsadmin -fs hdfs://${address} with ${steps}`
 }
 
-export const STORAGE_RULES: readonly Rule[] = [
+export const STORAGE_RULES = defineRules([
   {
     name: 'name-directory-failed',
     severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes
         .filter(node => node.failedDirectories?.length)
@@ -32,6 +34,8 @@ export const STORAGE_RULES: readonly Rule[] = [
   {
     name: 'rolling-upgrade',
     severity: 'notice',
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ active, atMs }) =>
       active.flatMap(({ id, upgradeSinceMs }) =>
         upgradeSinceMs === undefined
@@ -47,6 +51,8 @@ export const STORAGE_RULES: readonly Rule[] = [
   {
     name: 'checkpoint-overdue',
     severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ active }) =>
       active.flatMap(node => {
         const { id, checkpoint } = node
@@ -64,4 +70,4 @@ export const STORAGE_RULES: readonly Rule[] = [
         }
       }),
   },
-]
+])

@@ -1,9 +1,11 @@
 import { controllerName, hostOf, listProblems, valueOf } from '../answers.ts'
-import type { Found, Rule } from './rule.ts'
+import { defineRule, type Found } from './rule.ts'
 
-export const TICKET_RULE: Rule = {
+export const TICKET_RULE = defineRule({
   name: 'tickets-overdue',
   severity: 'warning',
+  check: 'warning',
+  stopsSwitchover: false,
   find: ({ nameNodes, journalNodes = [], coordinationServers }) => [
     ...nameNodes.flatMap(({ id, host, controller }) =>
       listProblems(controller)
@@ -17,7 +19,7 @@ export const TICKET_RULE: Rule = {
       .filter(({ areTicketsOverdue }) => areTicketsOverdue)
       .map(({ address }) => describe(address, 'coordination server', 'join a new leader')),
   ],
-}
+})
 
 function describe(address: string, daemon: string, task: string): Found {
   const why = `this ${daemon} gets no new Kerberos tickets, and without valid ones it cannot ${task}. Its log says why`

@@ -5,17 +5,19 @@ import { aboutFencing, causeOf, collectProofs, isBusy, valueOf, whyNot } from '.
 import { adviseStatusOn, firewallOf } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
-import type { Rule } from './rule.ts'
+import { defineRules } from './rule.ts'
 
 /** True if the command already runs as the NameNodes' user, who alone may check their health. */
 function isSuperuser(nameNodes: readonly NameNodeFacts[]): boolean {
   return nameNodes.some(({ health }) => health.kind === 'answered')
 }
 
-export const UNCLEAR_RULES: readonly Rule[] = [
+export const UNCLEAR_RULES = defineRules([
   {
     name: 'controllers-misconfigured',
     severity: 'unclear',
+    check: false,
+    stopsSwitchover: false,
     find: ({ misconfigured: why }) =>
       why === ''
         ? []
@@ -31,6 +33,8 @@ export const UNCLEAR_RULES: readonly Rule[] = [
   {
     name: 'election-not-told',
     severity: 'unclear',
+    check: 'notice',
+    stopsSwitchover: false,
     find: ({ election, adviceOnRights, misconfigured, nameNodes }) =>
       election?.kind !== 'withheld' || misconfigured !== ''
         ? []
@@ -45,7 +49,7 @@ export const UNCLEAR_RULES: readonly Rule[] = [
             },
           ],
   },
-]
+])
 
 const QUESTIONS = [
   ['health', 'health'],
@@ -71,11 +75,13 @@ function adviseOnMissingAnswer(
   return `this command cannot see its DataNodes and its lag. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3. If the key is right, check ${firewallOf(view, host)}`
 }
 
-export const NOTICE_RULES: readonly Rule[] = [
+export const NOTICE_RULES = defineRules([
   {
     name: 'not-told',
     severity: 'notice',
     isAboutSetup: true,
+    check: false,
+    stopsSwitchover: false,
     find: view =>
       view.nameNodes
         .filter(
@@ -98,6 +104,8 @@ export const NOTICE_RULES: readonly Rule[] = [
     name: 'fencing-not-tried',
     severity: 'notice',
     fencingSummary: 'configured, but not tested from here',
+    check: false,
+    stopsSwitchover: false,
     find: view =>
       view.active.flatMap(({ id, fencing: { mistakes, failures, methods, hadoop } }) => {
         if (hadoop && valueOf(failures)?.length === 0 && methods.some(needsHost)) {
@@ -123,6 +131,8 @@ export const NOTICE_RULES: readonly Rule[] = [
     name: 'service-not-told',
     severity: 'notice',
     isAboutSetup: true,
+    check: false,
+    stopsSwitchover: false,
     find: ({ coordinationServers, journalNodes = [] }) =>
       [...coordinationServers, ...journalNodes].flatMap(({ address, answer }) =>
         answer.kind !== 'withheld'
@@ -143,6 +153,8 @@ export const NOTICE_RULES: readonly Rule[] = [
     name: 'journalnode-not-checked',
     severity: 'notice',
     isAboutSetup: true,
+    check: false,
+    stopsSwitchover: false,
     find: ({ journalNodes = [] }) =>
       journalNodes.flatMap(({ address, answer }) => {
         const reason = valueOf(answer)?.unchecked
@@ -156,6 +168,8 @@ export const NOTICE_RULES: readonly Rule[] = [
   {
     name: 'manual',
     severity: 'notice',
+    check: false,
+    stopsSwitchover: false,
     find: ({ election, nameservice }) =>
       election !== undefined
         ? []
@@ -168,4 +182,4 @@ export const NOTICE_RULES: readonly Rule[] = [
             },
           ],
   },
-]
+])
