@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { execaSync } from 'execa'
@@ -10,8 +11,8 @@ import { startCoordination } from '../support/zookeeper.ts'
 import { formatMeasured } from './statistics.ts'
 import type { Measured } from './statistics.ts'
 
-const JAVA = new URL('client/ClientSpeed.java', import.meta.url).pathname
-const OURS = new URL('client/client-speed.mjs', import.meta.url).pathname
+const JAVA = fileURLToPath(new URL('client/ClientSpeed.java', import.meta.url))
+const OURS = fileURLToPath(new URL('client/client-speed.mjs', import.meta.url))
 const OTHER = 'node-zookeeper-client@1.1.3'
 
 interface Figure {

@@ -1,6 +1,7 @@
 import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { Configuration, promoteKeys } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { parseZooCfg, withMyId } from '@baton/server'
@@ -12,7 +13,7 @@ import { sampleProperties } from '../support/site.ts'
 
 /** Checks the sample files in deploy/, which new users copy. */
 
-const DEPLOY = new URL('../../deploy/', import.meta.url).pathname
+const DEPLOY = fileURLToPath(new URL('../../deploy/', import.meta.url))
 const runtime = createNodeRuntime()
 
 test('the sample site files load without warnings, and their fencing methods are valid', async () => {

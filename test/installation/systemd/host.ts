@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import type { ResultPromise } from 'execa'
 import { mustRun, run, until } from '../../support/child.ts'
@@ -19,7 +20,7 @@ export const singleHostDebian = (): Promise<string> =>
 export const canBoot =
   process.getuid?.() === 0 && ['/usr/sbin/debootstrap', '/usr/bin/systemd-nspawn'].every(existsSync)
 
-const POWER = new URL('power.sh', import.meta.url).pathname
+const POWER = fileURLToPath(new URL('power.sh', import.meta.url))
 
 /** Creates a network switch for hosts. It has no link to the network of this machine. */
 export function createSwitch(): Promise<Namespace> {

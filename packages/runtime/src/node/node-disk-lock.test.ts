@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { NodeDisk } from '@baton/runtime/node'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
@@ -17,7 +18,7 @@ test('a file cannot be locked while another process holds its lock, but can be l
   const world = await makeNodeWorld()
   const disk = new NodeDisk()
   const path = `${world.directory}/lock`
-  const here = new URL('.', import.meta.url).pathname
+  const here = fileURLToPath(new URL('.', import.meta.url))
   const args = ['--input-type=module', '-e', HOLDER, here, path]
   const holder = execa(process.execPath, args, { ipc: true, reject: false })
   expect(await holder.getOneMessage()).toBe(true)

@@ -88,7 +88,7 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
         const { error } = await server.whenEnded
         if (error !== undefined) this.errors.push(`server ${sid}: ${error.message}`)
       } catch (error) {
-        this.errors.push(`server ${sid}: ${(error as Error).stack}`)
+        this.errors.push(`server ${sid}: ${String(error)}`)
       }
       this.running.delete(sid)
     })

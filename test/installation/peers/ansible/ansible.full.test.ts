@@ -1,5 +1,6 @@
 /** The playbooks replace the three servers of an ensemble while a client writes. */
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { jarsOf } from '../../../support/java.ts'
@@ -64,7 +65,7 @@ async function expectRoundTrip(task: () => Promise<void>): Promise<void> {
   const files = () => Promise.all(hosts.map(host => host.mustRun(list)))
   const before = await files()
   const node = [process.execPath, '--conditions=source', '--import=tsx']
-  const program = new URL('exchange-writer.ts', import.meta.url).pathname
+  const program = fileURLToPath(new URL('exchange-writer.ts', import.meta.url))
   const writer = teardown.start({
     name: 'writer',
     command: networkSwitch.command([...node, program, ...NUMBERS.map(hostAddress)]),

@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import { mustRun, until } from '../../../support/child.ts'
 import { PATH } from '../../debian.ts'
 
-const SCRIPT = new URL('host.sh', import.meta.url).pathname
+const SCRIPT = fileURLToPath(new URL('host.sh', import.meta.url))
 
 /** A host of `host.sh`. All its state is in its folder, so another process can take it over. */
 export class Host {

@@ -4,6 +4,7 @@
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, expect, test } from 'vitest'
@@ -21,7 +22,7 @@ const file = join(directory, 'seen')
 const classPath = [classesOf('Recipes', 'curator')]
 const COMMANDS = {
   java: () => javaCommand('curator', 'Recipes', { classPath }),
-  ours: () => [process.execPath, new URL('recipes-contender.mjs', import.meta.url).pathname],
+  ours: () => [process.execPath, fileURLToPath(new URL('recipes-contender.mjs', import.meta.url))],
 }
 const KILLS = 2
 

@@ -1,12 +1,15 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { run, type Ran } from '../../../test/test-io.ts'
 import type { Signal } from '../../shared/io/cli-io.ts'
 
-const STAND_IN = new URL('../../../test/ensemble/stand-in-server.mjs', import.meta.url).pathname
+const STAND_IN = fileURLToPath(
+  new URL('../../../test/ensemble/stand-in-server.mjs', import.meta.url),
+)
 
 let directory = ''
 let port = 0
