@@ -18,8 +18,8 @@ test.each([
   ['in a unit without Restart=', true, 'systemd', UNIT, 'MainPID=70\nRestart=no'],
   ['in a unit with Restart=', false, 'systemd', UNIT, 'MainPID=70\nRestart=on-failure'],
   [
-    'in a unit that restarts it after a signal',
-    false,
+    'in a unit that restarts it only after a signal',
+    true,
     'systemd',
     UNIT,
     'MainPID=70\nRestart=on-abnormal',

@@ -1,14 +1,13 @@
-/** Finds out whether anything would restart a NameNode that the controller has killed. */
-import type { Exec } from '@baton/runtime'
+/** Finds out whether anything would restart a NameNode that is killed or exits in a failover. */
+import { restartsAfterFailure, type Exec } from '@baton/runtime'
 
 const ANSWER_WITHIN_MS = 5_000
-const RESTARTING = /^Restart=(?:always|on-failure|on-abnormal|on-abort)$/m
 /** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */
 const INTERACTIVE_SHELL = /^-?(?:\S*\/)?(?:ba|z|k)?sh\0(?:(?:-[il]+|--login)\0)*$/
 
 /**
  * Returns true only if that is certain: no living parent could be a supervisor, and the process is
- * not the main one of a unit with `Restart=`. `read` returns an empty text for a hidden file.
+ * not the main one of a unit that restarts it. `read` returns an empty text for a hidden file.
  */
 export async function isUnsupervised(
   pid: number,
@@ -34,5 +33,6 @@ export async function isUnsupervised(
     },
   )
   const [, mainPid] = /^MainPID=(\d+)$/m.exec(stdout) ?? []
-  return mainPid !== undefined && !(Number(mainPid) === pid && RESTARTING.test(stdout))
+  const [, restart = ''] = /^Restart=(.*)$/m.exec(stdout) ?? []
+  return mainPid !== undefined && !(Number(mainPid) === pid && restartsAfterFailure(restart))
 }

@@ -3,13 +3,8 @@
  * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
  * cluster has a standby again.
  */
+import { restartsAfterFailure } from '@baton/runtime'
 import type { Rule } from './findings.ts'
-
-/**
- * The values of systemd's `Restart=` option with which a service is restarted both after it was
- * killed and after it exited with an error.
- */
-const RESTARTING: ReadonlySet<string> = new Set(['always', 'on-failure'])
 
 export interface Unit {
   readonly name: string
@@ -41,7 +36,7 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
     severity: 'warning',
     find: ({ units }) =>
       units
-        .filter(({ restart }) => !RESTARTING.has(restart))
+        .filter(({ restart }) => !restartsAfterFailure(restart))
         .map(({ name, files, restart }) => ({
           key: 'Restart',
           files,
@@ -56,7 +51,7 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
       processes
         .filter(
           ({ unit, restart }) =>
-            !RESTARTING.has(restart) && units.every(({ name }) => name !== unit),
+            !restartsAfterFailure(restart) && units.every(({ name }) => name !== unit),
         )
         .map(({ pid }) => {
           const [unit, another] = units

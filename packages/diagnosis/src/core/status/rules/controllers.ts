@@ -138,7 +138,7 @@ export const CONTROLLER_RULES = defineRules([
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
         .map(({ id, host, status }) => ({
           about: id,
-          why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. Its controller may kill it in a failover, and then it stays down`,
+          why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. It may exit or be killed in a failover, and then it stays down`,
           remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? 'run baton switchover, and then ' : ''}on ${host}: sudo baton adopt namenode`,
         })),
   },
