@@ -1,4 +1,6 @@
+import { tmpdir } from 'node:os'
 import { createNodeRuntime } from '@baton/runtime/node'
+import { HOST_ROOT } from '@baton/runtime/node/host-root'
 import { main } from '../src/index.ts'
 import type { CliIo } from '../src/index.ts'
 
@@ -19,6 +21,12 @@ export interface RunOptions {
   readonly io?: Partial<CliIo>
 }
 
+/** Returns a host without daemons and units, whatever runs on this machine. */
+export async function emptyHost(): ReturnType<CliIo['host']> {
+  const { createNodeHost, hostBelow } = await import('@baton/setup/node')
+  return hostBelow(createNodeHost(), tmpdir())
+}
+
 /** Runs the program in this process, with real sockets and files, and captures its output. */
 export async function run(argv: readonly string[], options: RunOptions = {}): Promise<Ran> {
   let stdout = ''
@@ -26,7 +34,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
   const lines = [...(options.stdin ?? [])]
   const readLine = async (): Promise<string | undefined> => lines.shift()
   const io: CliIo = {
-    env: { PATH: process.env['PATH'], ...options.env },
+    env: { PATH: process.env['PATH'], [HOST_ROOT]: process.env[HOST_ROOT], ...options.env },
     stdout: text => {
       stdout += text
     },
@@ -43,6 +51,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     processUser: 'hdfs',
     defaultConfDirectory: '/no/such/directory',
     defaultZooCfg: '/no/such/file',
+    host: emptyHost,
     program: [process.execPath, '/no/such/program'],
     process: { id: process.pid, host: 'here', isRunning: id => id === process.pid },
     localAddresses: () => [],

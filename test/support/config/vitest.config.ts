@@ -1,10 +1,11 @@
 import { availableParallelism } from 'node:os'
+import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { parseCLI, type Reporter } from 'vitest/node'
 import { REFUSE_SKIPS } from './allowed-skips.ts'
 import { LongestFirst } from './longest-first.ts'
 
-const ROOT = new URL('../../..', import.meta.url).pathname
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const PEERS = 'test/*/peers/**'
 /**
  * Matches the tests that take long, because they try new random seeds, reinsert known bugs, or
@@ -53,7 +54,11 @@ export default defineConfig(({ mode }) => ({
     ...SUITES[mode],
     setupFiles: ['test/support/config/setup.ts'],
     root: ROOT,
-    globalSetup: ['test/support/clean-up.ts', 'test/support/config/bundle-program.ts'],
+    globalSetup: [
+      'test/support/clean-up.ts',
+      'test/support/config/isolate-host.ts',
+      'test/support/config/bundle-program.ts',
+    ],
     provide: { needsSources, isQuick },
     sequence: { sequencer: LongestFirst },
     // The quick tests end before V8's most expensive optimization has paid off.

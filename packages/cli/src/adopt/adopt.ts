@@ -12,7 +12,6 @@ import {
   surveyHost,
 } from '@baton/setup'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
-import { createNodeHost } from '@baton/setup/node'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -39,7 +38,7 @@ const AFTER_UNDO =
 export async function runAdopt(given: Invocation<Options>): Promise<number> {
   const { io, args, options } = given
   if (options.probe) return (await import('./probe.ts')).runProbe(given)
-  const host = createNodeHost()
+  const host = await io.host()
   const cluster = openCluster(io, host)
   try {
     if (args.length > 0) return await change(given, host, cluster)

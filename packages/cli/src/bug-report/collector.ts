@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { constants, open, readdir } from 'node:fs/promises'
 import { messageOf, within, type Clock } from '@baton/runtime'
 import { childDirectory } from '@baton/runtime/node'
+import { hostCommand } from '@baton/runtime/node/host-root'
 import { execa } from 'execa'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { ParsedFile } from './file-formats.ts'
@@ -66,7 +67,7 @@ export class Collector {
     { name, source }: Pick<Part, 'name' | 'source'>,
     command: readonly string[],
   ): Promise<void> {
-    const [program = '', ...args] = command
+    const [program = '', ...args] = hostCommand(command, this.#env)
     await this.attempt(source, async () => {
       const ended = await execa(program, args, {
         cwd: childDirectory(),

@@ -1,6 +1,7 @@
 /** Collects the daemons' logs for a bug report, from systemd's journal and from files. */
 import { lstat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
+import { hostPath } from '@baton/runtime/node/host-root'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { readLog, type Collector } from './collector.ts'
 
@@ -59,7 +60,7 @@ export function usualLogDirectories(
     env['HADOOP_HOME'] && join(env['HADOOP_HOME'], 'logs'),
     // Apache's tarball has `logs` beside `etc/hadoop`, and the playground beside `conf`.
     conf && join(conf, basename(conf) === 'hadoop' ? '../../logs' : '../logs'),
-    ...BELOW_VAR_LOG.map(name => join('/var/log', name)),
+    ...BELOW_VAR_LOG.map(name => hostPath(join('/var/log', name))),
   ].flatMap(path => path || [])
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { afterAll, expect, test } from 'vitest'
 import { KDC_RULES, applyRules } from '@baton/diagnosis/check'
+import { emptyHost } from '../../test/test-io.ts'
 import { readKdcFiles } from './kdc-wait.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-krb5-'))
@@ -13,7 +14,7 @@ const TWO = 'kdc = a\n kdc = b'
 async function check(file, script = '') {
   writeFileSync(join(root, 'hadoop-env.sh'), script)
   const conf = Configuration.fromEntries([['hadoop.security.authentication', 'kerberos']])
-  const io = { env: { KRB5_CONFIG: file }, localAddresses: () => [] }
+  const io = { env: { KRB5_CONFIG: file }, localAddresses: () => [], host: emptyHost }
   return applyRules(KDC_RULES, await readKdcFiles({ conf, directory: root }, io))
 }
 

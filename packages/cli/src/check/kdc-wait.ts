@@ -18,7 +18,7 @@ export async function readKdcFiles(
   if (!isKerberosOn(conf)) return {}
   const ofHost = await readKdcWait(conf, io.env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf')
   if (!(await mayRunNameNode(io, conf))) return { ofHost }
-  const file = await findNameNodeKrb5File(directory)
+  const file = await findNameNodeKrb5File(io, directory)
   if (file === undefined || file === ofHost?.file) return { ofHost, ofNameNode: ofHost }
   const isUnreadable = await stat(file).then(
     ({ uid, gid, mode }) => uid === 0 && (mode & (gid === 0 ? 0o004 : 0o044)) === 0,

@@ -40,21 +40,21 @@ test.each([
   ],
   ['an init script', 1, 'hdfs.service', 'MainPID=0\nRestart=no', true],
   ['a unit that restarts it', 1, 'hdfs.service', 'MainPID=7\nRestart=always', false],
+  ['a unit that misses exit code 1', 1, 'hdfs.service', 'MainPID=7\nRestart=on-abnormal', true],
   ['a supervisor', 5, 'supervisor.service', 'MainPID=5\nRestart=no', false],
 ])(
   'baton check knows whether anything restarts a NameNode from %s',
   async (_, parent, group, stdout, isWarned) => {
-    const proc = join(root, 'proc')
-    writeFiles(proc, {
-      '1/comm': 'systemd\n',
-      '7/cmdline': 'java\0-Dproc_namenode\0',
-      '7/status': `PPid:\t${parent}\nNSpid:\t7\n`,
-      '7/cgroup': `0::/system.slice/${group}\n`,
-    })
-    const io = { env: {}, runtime: async () => ({ exec: { run: async () => ({ stdout }) } }) }
+    const args = ['java', '-Dproc_namenode']
+    const nameNode = { pid: 7, parentPid: parent, args, cgroup: `/system.slice/${group}` }
+    const io = {
+      env: {},
+      host: async () => ({ processes: async () => [nameNode], read: async () => 'systemd\n' }),
+      runtime: async () => ({ exec: { run: async () => ({ stdout }) } }),
+    }
     const found = applyRules(UNIT_RULES, {
       units: [],
-      processes: await findDetachedNameNodes(io, proc),
+      processes: await findDetachedNameNodes(io),
     })
     expect(found.map(({ rule }) => rule)).toEqual(isWarned ? ['namenode-not-supervised'] : [])
   },

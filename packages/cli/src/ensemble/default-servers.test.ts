@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { NetworkError } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
+import { emptyHost } from '../../test/test-io.ts'
 import { findDefaultServers } from './default-servers.ts'
 
 test('a local server comes after named site files, and before those of the installed Hadoop', async () => {
@@ -17,7 +18,7 @@ test('a local server comes after named site files, and before those of the insta
   )
   const find = (connect, conf) => {
     const runtime = async () => ({ ...createNodeRuntime(), network: { connect } })
-    const io = { env: { HADOOP_HOME: home }, defaultConfDirectory: home, runtime }
+    const io = { env: { HADOOP_HOME: home }, defaultConfDirectory: home, runtime, host: emptyHost }
     return findDefaultServers(io, { conf, overrides: [] })
   }
   const accept = async () => ({ destroy() {} })

@@ -83,12 +83,27 @@ test.each([
   expect(await fenceTest(args, changes)).toEqual({ rc, text: expect.stringContaining(text) })
 })
 
+const JAVA = 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController'
+
 test.each([
-  ['a key that it cannot read fails', 'pkcs8', 1, /FAILED.*cannot use[^]*ssh-keygen -t ecdsa/],
-  ['a usable key is no proof', 'sec1', 3, /Only a real failover proves/],
-])("beside Hadoop's controller, %s", async (_name, type, rc, text) => {
+  [
+    "Hadoop's, a key that it cannot read fails",
+    JAVA,
+    'pkcs8',
+    1,
+    /FAILED.*cannot use[^]*ssh-keygen -t ecdsa/,
+  ],
+  ["Hadoop's, a usable key is no proof", JAVA, 'sec1', 3, /Only a real failover proves/],
+  [
+    "Baton's and has a setting with the Java name, that key is accepted",
+    `monitored.as=${JAVA}`,
+    'pkcs8',
+    3,
+    /^(?![^]*(?:FAILED|Hadoop's))/,
+  ],
+])('if the controller is %s', async (_name, word, type, rc, text) => {
   const listen = 'net.createServer().listen(0, function () { console.log(this.address().port) })'
-  const controller = execa(process.execPath, ['-e', listen, 'DFSZKFailoverController'], {
+  const controller = execa(process.execPath, ['-e', listen, word], {
     reject: false,
     env: { FORCE_COLOR: '0' },
   })

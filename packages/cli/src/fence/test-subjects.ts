@@ -9,6 +9,7 @@ import {
   type Address,
   type Runtime,
 } from '@baton/runtime'
+import { javaKindOf } from '@baton/setup/daemons'
 import {
   BadFencingConfigurationError,
   createTarget,
@@ -20,8 +21,6 @@ import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { InputError, UsageError } from '../shared/command-line/errors.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { read } from '../shared/io/readable-files.ts'
-
-const JAVA_MAIN = 'DFSZKFailoverController'
 
 export interface TestSite {
   readonly io: CliIo
@@ -91,7 +90,8 @@ async function prepare(
   const target = { ...ref, addressText: javaAddressText(ref.host, ip, ref.port) }
   const controller = from && (await createProcLocalProcesses().listener([from.zkfcAddress.port]))
   const inherited = controller && (await readControllerEnvironment(controller.pid))
-  const isJava = controller && (await read(`/proc/${controller.pid}/cmdline`)).includes(JAVA_MAIN)
+  const line = controller ? await read(`/proc/${controller.pid}/cmdline`) : ''
+  const isJava = javaKindOf(line.split('\0')) === 'zkfc'
   const hadoop = isJava ? { keyFault: await readHadoopKeyFault(runtime, conf, io.env) } : undefined
   const surroundings = { environment: inherited ?? io.env }
   try {

@@ -55,7 +55,7 @@ async function step({ io, runtime, args, options }: Invocation<Options>): Promis
     interrupt.abort()
   })
   const print = (text: string, stream?: 'stderr') => (stream ? io.stderr(text) : io.stdout(text))
-  const { host } = createNodeMachine(runtime)
+  const host = await io.host()
   const around = { host, runtime, env: io.env, print, interrupted: interrupt.signal }
   const request = { directory: resolve(directory), name, allowsDifferences: allowDifferences }
   return (await runStep(around, request).finally(cancel)) ? EXIT.ok : EXIT.problem
@@ -66,7 +66,7 @@ async function init(typed: Invocation<Options>): Promise<number> {
   // Messages advise adding these two options, so they also work at the end of the line.
   const { overrides } = parseGenericOptions((options.D ?? []).flatMap(pair => ['-D', pair]))
   const directory = resolve(options.out)
-  const machine = createNodeMachine(runtime)
+  const machine = createNodeMachine(runtime, await io.host())
   const installation = await findInstallation(machine, {
     conf: options.conf ?? typed.conf,
     user: options.user,

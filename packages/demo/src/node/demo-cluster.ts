@@ -22,6 +22,7 @@ import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { STATE_DIRECTORY, ZKFC_KEYS } from '@baton/zkfc/settings'
 import { formatAddress, RunFailure, type Address, type Runtime } from '@baton/runtime'
+import { clusterVariablesIn, HOST_ROOT } from '@baton/runtime/node/host-root'
 import { OwnProcesses, signalProcess, type OwnProcess } from '@baton/runtime/node/own-processes'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { writeMissing } from '../ensemble/ensemble-files.ts'
@@ -124,6 +125,8 @@ export class DemoCluster {
     this.#network = new DemoNetwork(this.directory)
     this.#processes = new OwnProcesses({
       ...process.env,
+      ...Object.fromEntries(clusterVariablesIn(process.env).map(name => [name, undefined])),
+      [HOST_ROOT]: this.directory,
       HADOOP_CONF_DIR: this.configuration,
       NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${this.#network.nodeOptions}`,
       // Loading extra certificates slows down every start of Node, and the demo does not use TLS.

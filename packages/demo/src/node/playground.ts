@@ -1,18 +1,21 @@
 /** Tells the user how to work with a demo cluster that stays up. */
 import { shellWord } from '@baton/runtime'
+import { clusterVariablesIn, HOST_ROOT } from '@baton/runtime/node/host-root'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DemoCluster } from './demo-cluster.ts'
 
 /**
  * Writes the file that prepares a shell for the playground, and returns the commands to try. The
- * file names the configuration, so that no command reaches a real cluster of this machine.
+ * file names the configuration and hides the host, so that no command finds a real cluster there.
  */
 export function openPlayground(cluster: DemoCluster, program: readonly string[]): string {
   const file = join(cluster.directory, 'env.sh')
   writeFileSync(
     file,
-    `export PLAYGROUND=${shellWord(cluster.directory)}
+    `unset ${['HADOOP_CONF_DIR', ...clusterVariablesIn(process.env)].map(shellWord).join(' ')}
+export PLAYGROUND=${shellWord(cluster.directory)}
+export ${HOST_ROOT}=${shellWord(cluster.directory)}
 export HADOOP_CONF_DIR=${shellWord(cluster.configuration)}
 export SERVERS=${cluster.connectString}
 unalias baton 2>/dev/null || true

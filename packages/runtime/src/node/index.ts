@@ -1,5 +1,6 @@
 import { silentLogger, type Logger } from '../logger.ts'
 import type { Runtime } from '../runtime.ts'
+import { hostDisk } from './host-root.ts'
 import { nodeClock } from './node-clock.ts'
 import { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
 import { loadExec, NodeExec } from './node-exec.ts'
@@ -27,7 +28,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions = {}): Runtime {
     clock: nodeClock,
     random: nodeRandom,
     network: new NodeNetwork(options),
-    disk: new NodeDisk(options),
+    disk: hostDisk(new NodeDisk(options)),
     exec: new NodeExec(),
     logger: options.logger ?? silentLogger,
   }

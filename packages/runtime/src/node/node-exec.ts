@@ -1,6 +1,7 @@
 import { constants } from 'node:os'
 import type { Exec, ExecOptions, ExecResult } from '../exec.ts'
 import { childDirectory } from './child-directory.ts'
+import { hostCommand } from './host-root.ts'
 import { OutputCapture } from './output-capture.ts'
 
 /**
@@ -31,7 +32,7 @@ export async function loadExec(): Promise<void> {
 /** Runs child processes with execa, which is loaded lazily because most commands never need it. */
 export class NodeExec implements Exec {
   async run(command: readonly string[], options: ExecOptions): Promise<ExecResult> {
-    const [program, ...rest] = command
+    const [program, ...rest] = hostCommand(command, options.env)
     if (program === undefined || program === '') return notStarted('ENOENT', 'an empty command')
     if (options.signal?.aborted === true) {
       return { exitCode: EXIT_KILLED, stdout: '', stderr: '', timedOut: false }

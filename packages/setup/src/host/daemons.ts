@@ -1,4 +1,7 @@
-/** Finds the daemons of a host. The running process is the truth about a daemon, and no file is. */
+/**
+ * Finds the daemons of a host, for all commands. The running process is the truth about a daemon,
+ * and no file is.
+ */
 import { basename, dirname, resolve } from 'node:path'
 import type { Host, HostProcess } from './host.ts'
 import { findStarter, type DaemonKind, type Starter } from './starter.ts'
@@ -71,9 +74,31 @@ export async function processesOf(host: Host, kind: DaemonKind): Promise<readonl
   return recognizeAll(await host.processes()).filter(one => one.kind === kind)
 }
 
+/**
+ * Lists the processes that Hadoop's scripts have started as one of these daemons. The scripts mark
+ * them with a flag, whatever program and main class the site has put in Hadoop's place.
+ */
+export async function hadoopProcessesOf(
+  host: Host,
+  kinds: readonly DaemonKind[],
+): Promise<readonly HostProcess[]> {
+  const isMarked = (args: readonly string[]) => kinds.some(kind => args.includes(`-Dproc_${kind}`))
+  return (await host.processes(isMarked)).filter(one => isOfThisHost(one) && isMarked(one.args))
+}
+
+/** Returns the daemon whose Java main class is a word of this command line. */
+export function javaKindOf(args: readonly string[]): DaemonKind | undefined {
+  return KINDS.get(args.find(arg => KINDS.has(arg)) ?? '')
+}
+
+/** The addresses of a daemon in another network namespace mean something else here. */
+function isOfThisHost({ isInOtherNetwork }: HostProcess): boolean {
+  return isInOtherNetwork !== true
+}
+
 /** A JVM that starts a program has a child with the same command line for a moment. jsvc keeps one. */
 function recognizeAll(processes: readonly HostProcess[]): readonly Recognized[] {
-  const all = processes.flatMap(one => recognize(one) ?? [])
+  const all = processes.filter(isOfThisHost).flatMap(one => recognize(one) ?? [])
   return all.filter(
     one =>
       !all.some(({ kind, process }) => kind === one.kind && process.pid === one.process.parentPid),

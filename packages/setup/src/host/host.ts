@@ -17,6 +17,8 @@ export interface HostProcess extends Account {
   /** The control group that systemd has given to the process, such as `/system.slice/ssh.service`. */
   readonly cgroup: string
   readonly startedAtMs: number
+  /** True if it is seen to be in another network namespace, which other users cannot see. */
+  readonly isInOtherNetwork?: boolean
 }
 
 export interface FileFacts extends Account {
@@ -64,8 +66,11 @@ export interface Ran {
 
 export interface Host {
   readonly name: string
-  /** Lists the processes of this host, without those of its containers. */
-  processes(): Promise<readonly HostProcess[]>
+  /**
+   * Lists the processes of this host, without those of its containers. It may leave out those whose
+   * command line is not wanted, which saves time.
+   */
+  processes(isWanted?: (args: readonly string[]) => boolean): Promise<readonly HostProcess[]>
   /** Returns undefined for a file that is missing, or that this user may not read. */
   read(path: string): Promise<string | undefined>
   /** Returns the names in a directory, or none if it is missing. */

@@ -1,5 +1,6 @@
 export { findInstallation } from './installation.ts'
 export { createNodeMachine } from './node-machine.ts'
 export { writeDirectory, type Owner } from './write-directory.ts'
+export { hostBelow } from './host-below.ts'
 export { createNodeHost } from './node-host.ts'
 export { openDialog, type Dialog } from './programs.ts'

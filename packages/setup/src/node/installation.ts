@@ -2,6 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findLogin } from '../host/accounts.ts'
+import { hadoopProcessesOf } from '../host/daemons.ts'
 import type { Host } from '../host/host.ts'
 import type { Installation, Machine, RunningNameNode, Variables } from '../init/plan/machine.ts'
 import { SetupError } from '../host/setup-error.ts'
@@ -75,7 +76,7 @@ function isSameFile(one: string, other: string): boolean {
 }
 
 async function runningNameNodes(host: Host): Promise<readonly RunningNameNode[]> {
-  const all = (await host.processes()).filter(({ args }) => args.includes('-Dproc_namenode'))
+  const all = await hadoopProcessesOf(host, ['namenode'])
   return all.map(({ uid, env, args, cgroup }) => ({
     uid: String(uid),
     // Hadoop 2 exports its home only under the older name.

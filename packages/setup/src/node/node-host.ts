@@ -1,6 +1,6 @@
 /** The host that this program runs on. */
 import { randomUUID } from 'node:crypto'
-import { constants, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
+import { constants, existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import {
   mkdir,
   open,
@@ -26,7 +26,7 @@ const SETUID_OR_SETGID = 0o6000
 export function createNodeHost(): Host {
   return {
     name: hostname(),
-    processes: async () => listProcesses(),
+    processes: async isWanted => listProcesses(isWanted),
     read: path => readFile(path, 'utf8').catch(unlessUnreadable),
     list: async directory => (await readdir(directory).catch(unlessUnreadable)) ?? [],
     readLink: path => readlink(path).catch(unlessUnreadable),
@@ -50,9 +50,11 @@ function unlessUnreadable(error: unknown): undefined {
 }
 
 /** Reads synchronously, because the thread pool takes much longer for a host's many processes. */
-function listProcesses(): readonly HostProcess[] {
+function listProcesses(isWanted = (_: readonly string[]) => true): readonly HostProcess[] {
+  if (!existsSync('/proc/self/ns')) return []
   const bootedAtMs = Date.now() - uptime() * 1000
   const ownRoot = readlinkSync('/proc/self/ns/pid')
+  const ownNetwork = readlinkSync('/proc/self/ns/net')
   const pids = readdirSync('/proc').filter(name => /^\d+$/.test(name))
   return pids.flatMap(pid => {
     const read = (name: string, how = (path: string) => readFileSync(path, 'utf8')): string => {
@@ -62,7 +64,9 @@ function listProcesses(): readonly HostProcess[] {
         return unlessUnreadable(error) ?? ''
       }
     }
-    const [cmdline, status] = [read('cmdline'), read('status')]
+    const cmdline = read('cmdline')
+    if (!isWanted(cmdline.split('\0'))) return []
+    const status = read('status')
     const id = (name: string): number =>
       Number(new RegExp(`^${name}:\t(\\d+)`, 'm').exec(status)?.[1])
     const namespace = read('ns/pid', readlinkSync)
@@ -84,6 +88,7 @@ function listProcesses(): readonly HostProcess[] {
       cwd: read('cwd', readlinkSync),
       cgroup: systemdGroupIn(read('cgroup')),
       startedAtMs: bootedAtMs + Number(startTicks) * TICK_MS,
+      isInOtherNetwork: ![ownNetwork, ''].includes(read('ns/net', readlinkSync)),
     }
   })
 }

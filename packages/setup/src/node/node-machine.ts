@@ -2,17 +2,17 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Runtime } from '@baton/runtime'
+import type { Host } from '../host/host.ts'
 import type { Machine } from '../init/plan/machine.ts'
-import { createNodeHost } from './node-host.ts'
 import { createSshKey } from './ssh-key.ts'
 
 const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ESRCH', 'EACCES', 'EPERM']
 
-export function createNodeMachine(runtime: Runtime): Machine {
+export function createNodeMachine(runtime: Runtime, host: Host): Machine {
   const modeOf = (path: string): number => statSync(path).mode & 0o777
   return {
     runtime,
-    host: createNodeHost(),
+    host,
     exists: existsSync,
     modeOf,
     readText,

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { delimiter, isAbsolute, join } from 'node:path'
 import { readFile, type Disk } from '@baton/runtime'
+import { isOnHost } from '@baton/runtime/node/host-root'
 import type { CliIo } from '../io/cli-io.ts'
 import { notReadable, read } from '../io/readable-files.ts'
 import { showUnit } from '../processes/show-unit.ts'
@@ -43,7 +44,8 @@ export async function findInstalledAccount(disk: Disk): Promise<string | undefin
 export async function findHadoopHome(env: CliIo['env']): Promise<string | undefined> {
   const named = env['HADOOP_HOME'] || env['HADOOP_PREFIX']
   if (named) return named
-  for (const directory of (env['PATH'] ?? '').split(delimiter).filter(isAbsolute)) {
+  const folders = (env['PATH'] ?? '').split(delimiter)
+  for (const directory of folders.filter(one => isAbsolute(one) && isOnHost(one))) {
     const hdfs = await realpath(join(directory, 'hdfs')).catch(notReadable)
     if (hdfs !== undefined) return join(hdfs, '../..')
   }

@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -15,39 +15,35 @@ for (const name of ['a', 'b', 'home/etc/hadoop']) write(`${name}/hdfs-site.xml`,
 
 const NAME_NODE = ['java', '-Dproc_namenode', `-Dhadoop.home.dir=${root}/home`]
 const withClassPath = name => ({
-  environ: `HADOOP_CONF_DIR=${root}/b\0CLASSPATH=${root}/${name}:/x`,
+  env: { HADOOP_CONF_DIR: `${root}/b`, CLASSPATH: `${root}/${name}:/x` },
 })
-const io = { runtime: async () => ({ exec: { run: async () => ({ stdout: 'alice\n' }) } }) }
 
-function writeProcesses(proc, processes) {
-  for (const [at, files] of processes.entries()) {
-    for (const [name, text] of Object.entries({ cmdline: NAME_NODE.join('\0'), ...files }))
-      write(`${proc}/${at + 1}/${name}`, text)
-  }
-  return join(root, proc)
+function find(processes, program = { mode: 0o755 }) {
+  const usual = { pid: 7, uid: process.getuid(), args: NAME_NODE, env: {} }
+  return findRunningConfiguration({
+    host: async () => ({
+      processes: async () => processes.map(one => ({ ...usual, ...one })),
+      stat: async () => program,
+    }),
+    runtime: async () => ({ exec: { run: async () => ({ stdout: 'alice\n' }) } }),
+  })
 }
 
 test.each([
   ['its class path', [withClassPath('a')], 'a'],
   ['its command line, if its environment is hidden', [{}], 'home/etc/hadoop'],
-  ['its controller', [{ ...withClassPath('a'), cmdline: 'java\0-Dproc_zkfc' }], 'a'],
+  ['its controller', [{ ...withClassPath('a'), args: ['java', '-Dproc_zkfc'] }], 'a'],
   ['nothing, if two NameNodes differ', ['a', 'b'].map(withClassPath), undefined],
-  ['nothing, if it runs in a container', [{ status: 'NSpid:\t9\t1\n' }], undefined],
-])('the files of a running NameNode are found by %s', async (name, processes, directory) => {
-  const found = await findRunningConfiguration(io, writeProcesses(name, processes))
-  expect(found?.directory).toBe(directory && join(root, directory))
+  ['nothing, if it is in another network namespace', [{ isInOtherNetwork: true }], undefined],
+])('the files of a running NameNode are found by %s', async (_, processes, directory) => {
+  expect((await find(processes))?.directory).toBe(directory && join(root, directory))
 })
 
 test("the files of another user's process are not trusted", async () => {
-  const proc = writeProcesses('other', [{}])
-  const isRoot = process.getuid() === 0
-  if (isRoot) chownSync(join(proc, '1'), 4_711, 4_711)
-  expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: !isRoot })
+  expect(await find([{ uid: process.getuid() + 1 }])).toMatchObject({ isTrusted: false })
 })
 
 test('the files are not trusted if the process runs a set-user-ID program', async () => {
-  const proc = writeProcesses('set-uid', [{ exe: '' }])
-  expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: true })
-  chmodSync(join(proc, '1/exe'), 0o4600)
-  expect(await findRunningConfiguration(io, proc)).toMatchObject({ isTrusted: false })
+  expect(await find([{}])).toMatchObject({ isTrusted: true })
+  expect(await find([{}], { mode: 0o4755 })).toMatchObject({ isTrusted: false })
 })

@@ -1,4 +1,5 @@
 import type { Cancel, Logger, Runtime } from '@baton/runtime'
+import type { Host } from '@baton/setup'
 
 export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
@@ -50,6 +51,8 @@ export interface CliIo {
   readonly defaultConfDirectory: string
   /** The zoo.cfg that `baton check` includes in its comparison if the file exists. */
   readonly defaultZooCfg: string
+  /** Loads and returns the `Host`, through which commands find this host's daemons and units. */
+  readonly host: () => Promise<Host>
   /** The executable and leading arguments that start another `baton` process. */
   readonly program: readonly string[]
   readonly process: ProcessInfo

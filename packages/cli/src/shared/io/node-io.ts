@@ -2,6 +2,7 @@ import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
 import type { Runtime } from '@baton/runtime'
+import { hostPath, hostRoot } from '@baton/runtime/node/host-root'
 import { journalPriorities, writeReadyFile } from '@baton/runtime/systemd'
 import type { CliIo, Signal } from './cli-io.ts'
 import { openShellHistory, type ShellHistory } from './line-memory.ts'
@@ -63,8 +64,13 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
         ? terminalShell(process.stdin, promptStream(), options, openHistory(options.name))
         : { ask: () => readLine(), aside: print => print(), close() {} },
     processUser: nameOfUser(),
-    defaultConfDirectory: DEFAULT_CONF_DIRECTORY,
-    defaultZooCfg: DEFAULT_ZOO_CFG,
+    defaultConfDirectory: hostPath(DEFAULT_CONF_DIRECTORY),
+    defaultZooCfg: hostPath(DEFAULT_ZOO_CFG),
+    host: async () => {
+      const { createNodeHost, hostBelow } = await import('@baton/setup/node')
+      const root = hostRoot()
+      return root === undefined ? createNodeHost() : hostBelow(createNodeHost(), root)
+    },
     program: [process.execPath, process.argv[1] ?? 'baton'],
     process: { id: process.pid, host: hostname(), isRunning },
     localAddresses: () =>

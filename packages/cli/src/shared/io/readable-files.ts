@@ -1,12 +1,13 @@
 /** Reads files of the system. A file or directory that this user cannot read counts as empty. */
 import { readdir, readFile } from 'node:fs/promises'
+import { hostPath } from '@baton/runtime/node/host-root'
 
 export async function list(path: string): Promise<readonly string[]> {
-  return (await readdir(path).catch(notReadable)) ?? []
+  return (await readdir(hostPath(path)).catch(notReadable)) ?? []
 }
 
 export async function read(path: string): Promise<string> {
-  return (await readFile(path, 'utf8').catch(notReadable)) ?? ''
+  return (await readFile(hostPath(path), 'utf8').catch(notReadable)) ?? ''
 }
 
 /** Ignores errors for files that are missing, unreadable or broken links, or whose process ended. */
