@@ -16,7 +16,7 @@ import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import { INTERRUPTS } from '../shared/io/cli-io.ts'
+import { WAYS_OUT } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { openCluster } from './cluster.ts'
 import { holdHost } from './host-lock.ts'
@@ -114,7 +114,7 @@ async function carryOutToTheEnd(
   plan: AdoptionPlan,
 ): Promise<string | undefined> {
   let isInterrupted = false
-  const cancel = io.onSignal(INTERRUPTS, () => {
+  const cancel = io.onSignal(WAYS_OUT, () => {
     if (!isInterrupted) run.say('The command ends as soon as the old or the new daemon runs.')
     isInterrupted = true
   })

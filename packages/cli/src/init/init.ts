@@ -17,7 +17,7 @@ import { CommandFailure, InputError, UsageError } from '../shared/command-line/e
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { parseGenericOptions } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { WAYS_OUT, type CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { noteLines, reportLines } from './report-text.ts'
 
@@ -50,7 +50,7 @@ async function step({ io, runtime, args, options }: Invocation<Options>): Promis
     throw new UsageError('--step takes one name, and needs --like FOLDER')
   if (io.processUser !== 'root') throw new CommandFailure('run the steps as root')
   const interrupt = new AbortController()
-  const cancel = io.onSignal(INTERRUPTS, () => {
+  const cancel = io.onSignal(WAYS_OUT, () => {
     io.stderr('step: Interrupted. The step ends as soon as that is safe, and cleans up.\n')
     interrupt.abort()
   })

@@ -1,10 +1,16 @@
 import type { Cancel, Logger, Runtime } from '@baton/runtime'
 import type { Host } from '@baton/setup'
 
-export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
+/** `fault` stands for output that cannot be written, and for an error that nothing has caught. */
+export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2' | 'fault'
 
 /** The signals with which a user, a service manager or a closing terminal stops a command. */
 export const INTERRUPTS: readonly Signal[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
+/**
+ * A command that must clean up before it exits handles all of these. After a fault, its exit code
+ * is 1.
+ */
+export const WAYS_OUT: readonly Signal[] = [...INTERRUPTS, 'SIGUSR2', 'fault']
 
 /**
  * Gives a command access to its process: streams, environment and signals. Tests pass a fake
@@ -67,7 +73,10 @@ export interface CliIo {
    * Installs `run` as the handler of the named signals. While the handler is installed, these
    * signals do not terminate the process.
    */
-  readonly onSignal: (names: readonly Signal[], run: (name: Signal) => void) => Cancel
+  readonly onSignal: <Name extends Signal>(
+    names: readonly Name[],
+    run: (name: Name) => void,
+  ) => Cancel
   /**
    * Replaces the default handler of SIGQUIT, which prints a one-line summary of the process. On
    * each SIGQUIT, `report` receives that summary instead. SIGQUIT never ends the process.

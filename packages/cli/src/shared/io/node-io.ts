@@ -1,10 +1,11 @@
 import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
+import { inspect } from 'node:util'
 import type { Runtime } from '@baton/runtime'
 import { hostPath, hostRoot } from '@baton/runtime/node/host-root'
 import { journalPriorities, writeReadyFile } from '@baton/runtime/systemd'
-import type { CliIo, Signal } from './cli-io.ts'
+import type { CliIo } from './cli-io.ts'
 import { openShellHistory, type ShellHistory } from './line-memory.ts'
 import { lineReader } from './line-reader.ts'
 import { Output } from './output.ts'
@@ -86,13 +87,16 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
     },
     onSignal: (names, run) => {
       const handled = names.filter(name => canHangUp || name !== 'SIGHUP')
-      const handle = (name: Signal): void => {
+      const handle = (name: (typeof names)[number]): void => {
         onStopSignal()
         run(name)
       }
+      const onUncaught = (error: Error): void => endAfterFault(inspect(error))
       for (const name of handled) process.on(name, handle)
+      if (names.some(name => name === 'fault')) process.on('uncaughtException', onUncaught)
       return () => {
         for (const name of handled) process.off(name, handle)
+        process.off('uncaughtException', onUncaught)
       }
     },
     onQuit: report => void (reportState = report),
@@ -152,8 +156,15 @@ function hasTerminal(): boolean {
  */
 function onOutputError({ code, message }: NodeJS.ErrnoException): void {
   if (code === 'EPIPE' || (code === 'EIO' && process.stdout.isTTY)) return
-  process.stderr.write(`standard output cannot be written: ${message}\n`)
-  process.exit(1)
+  endAfterFault(`standard output cannot be written: ${message}`)
+}
+
+/** Exits with code 1: at once, or when a command that handles `fault` has cleaned up. */
+function endAfterFault(text: string): void {
+  process.stderr.write(`${text}\n`)
+  process.once('exit', () => (process.exitCode = 1))
+  const events: NodeJS.EventEmitter = process
+  if (!events.emit('fault', 'fault')) process.exit(1)
 }
 
 function isRunning(id: number): boolean {
