@@ -3,7 +3,7 @@
  * state is plain data in public fields, so that a test can copy a host.
  */
 import { dirname } from 'node:path'
-import type { Account, Host, HostProcess, Ran, RunOptions } from '../src/host/host.ts'
+import type { Account, Attributes, Host, HostProcess, Ran, RunOptions } from '../src/host/host.ts'
 
 export const MAIN_CLASSES = {
   journalnode: 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',
@@ -106,6 +106,23 @@ export class FakeHost implements Host {
 
   async readLink(path: string) {
     return this.links.get(path)
+  }
+
+  async linkOwner(_path: string) {
+    return 0
+  }
+
+  async readBytes(path: string) {
+    const text = await this.read(path)
+    return text === undefined ? undefined : Buffer.from(text)
+  }
+
+  async attributes(_pid: number): Promise<Attributes> {
+    return {}
+  }
+
+  async tryAttributes(_account: Account, attributes: Attributes) {
+    return attributes
   }
 
   now() {

@@ -4,7 +4,7 @@ import type { Variables } from './host.ts'
 export const ATTACH_FLAG = '-XX:+StartAttachListener'
 
 /** Java adds the flags in these variables to those of its command line. */
-const FLAG_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
+export const FLAG_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
 /** These flags depend on how a script is called, and mean nothing to a daemon of HDFS. */
 const IGNORED = /^-(?:Dproc_|Dyarn\.|(?:cp|classpath|outfile|errfile|pidfile|nodetach|user)$)/
 const DATE = /(?<=^-D.*)(?:20\d\d-?[01]\d-?[0-3]\d[\d_:T-]*|\b[12]\d{9}\b)/g

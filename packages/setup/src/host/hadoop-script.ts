@@ -4,10 +4,13 @@
  * variables. The run is harmless beside a running daemon.
  */
 import { fail, succeed, type Result } from '@baton/runtime'
+import { isBuiltVariable, isSessionVariable } from './attributes.ts'
 import { propertyOf, type Daemon } from './daemons.ts'
 import { allFlags, compareFlags, lackedFlags, type Jvm } from './flags.ts'
 import type { Account, Host, Variables } from './host.ts'
 import { missingInRun, type StartRecord } from './start-record.ts'
+
+export { isSessionVariable }
 
 const MARK = 'BATON_STAND_IN'
 
@@ -30,11 +33,6 @@ readonly -f hadoop_daemon_handler hadoop_secure_daemon_handler`
 const WITH_STAND_IN = /* bash */ `file=$(mktemp -p /tmp) || exit; trap 'rm -f "$file"' EXIT
 printf '%s\\n' "$0" >"$file"; BASH_ENV=$file "$@"`
 
-/** A login, systemd or the shell sets these variables for one session or one start. */
-const SESSION_VARIABLE =
-  /^(?:_|SHLVL|SHELLOPTS|(?:OLD)?PWD|MAIL|HOSTNAME|DISPLAY|EDITOR|PAGER|STY|KRB5CCNAME|PS\d|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|[A-Z]+_DIRECTORY)$|^(?:SSH_|XDG_|SUDO_|DBUS_|LS_|LESS|HIST|MOTD_|TMUX|(?:COLOR)?TERM|BASH|SELINUX_|SYSTEMD_|MEMORY_PRESSURE_|which_)|\W/
-/** Hadoop's scripts build these variables. Given to them again, the results would be wrong. */
-const BUILT_VARIABLE = /^(?:CLASSPATH|\w+_ENV_PROCESSED|(?:HADOOP|HDFS|YARN|MAPRED)_\w*OPTS)$/
 const LOGIN_VARIABLES = ['PATH', 'HOME', 'USER', 'LOGNAME', 'JAVA_HOME']
 
 export interface Launch {
@@ -55,10 +53,6 @@ export interface Script {
   readonly differences: readonly string[]
   /** The JVM that the script would start, unless the script fails. */
   readonly jvm: Jvm | undefined
-}
-
-export function isSessionVariable(name: string): boolean {
-  return SESSION_VARIABLE.test(name)
 }
 
 /** Returns the JVM that the script would start. */
@@ -220,7 +214,7 @@ async function plainVariables(
     ([name, value]) =>
       value &&
       !isSessionVariable(name) &&
-      !BUILT_VARIABLE.test(name) &&
+      !isBuiltVariable(name) &&
       !(scripted.ok && scripted.value.env[name] === value),
   )
   return { ...Object.fromEntries(lacking), ...least }

@@ -1,4 +1,7 @@
-/** Everything that the operations in this folder need from a host. `node/node-host.ts` is the real one. */
+/**
+ * Everything that the operations in this folder need from a host. `node/node-host.ts` is the real one.
+ * In all texts, a byte that is not part of UTF-8 is a lone surrogate, from U+DC80 to U+DCFF.
+ */
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
@@ -21,8 +24,37 @@ export interface HostProcess extends Account {
   readonly isInOtherNetwork?: boolean
 }
 
+/** A number, or `unlimited`. */
+export type Limit = Readonly<Record<'soft' | 'hard', string>>
+
+/**
+ * What a process inherits from whatever starts it. An absent field is unknown. This is stored as
+ * JSON, and later releases must read it.
+ */
+export interface Attributes {
+  /** All groups, with the primary one, in ascending order. */
+  readonly groups?: readonly number[]
+  /** The names of those groups that a login of the account would not get. */
+  readonly extraGroups?: readonly string[]
+  /** By the names of `prlimit` and limits.conf, such as `memlock`. */
+  readonly limits?: Readonly<Record<string, Limit>>
+  readonly umask?: string
+  readonly nice?: number
+  /** `other`, `batch` or `idle`, or `fifo` or `rr` with a priority, as in `rr:10`. */
+  readonly scheduler?: string
+  /** `none` or `idle`, or `best-effort` or `realtime` with a priority, as in `best-effort:7`. */
+  readonly ioPriority?: string
+  readonly oomScoreAdjust?: number
+  /** A list such as `0-3,8`, or `all`, which also covers processors that are added later. */
+  readonly processors?: string
+  /** As in /proc/PID/numa_maps: `default`, or a policy with its nodes, as in `interleave:0-1`. */
+  readonly numaPolicy?: string
+}
+
 export interface FileFacts extends Account {
+  readonly type: 'file' | 'directory' | 'other'
   readonly mode: number
+  readonly sizeBytes: number
   readonly modifiedAtMs: number
 }
 
@@ -52,8 +84,8 @@ export interface RunOptions {
   /** The whole environment. It may be secret, and it reaches no process of another account. */
   readonly env?: Variables
   readonly cwd?: string
-  /** The limit of open files for a command that runs `as` another account. */
-  readonly openFilesMax?: number
+  /** The command gets as many of these as the host allows, and otherwise those of this program. */
+  readonly attributes?: Attributes
   /** The default is five minutes, and 0 means no limit. */
   readonly timeoutMs?: number
 }
@@ -71,15 +103,28 @@ export interface Host {
    * command line is not wanted, which saves time.
    */
   processes(isWanted?: (args: readonly string[]) => boolean): Promise<readonly HostProcess[]>
-  /** Returns undefined for a file that is missing, or that this user may not read. */
-  read(path: string): Promise<string | undefined>
+  /** Returns those attributes of a process that this user may read. */
+  attributes(pid: number): Promise<Attributes>
+  /** Starts a harmless process with these attributes, and returns those that it has got. */
+  tryAttributes(account: Account, attributes: Attributes): Promise<Attributes>
+  /**
+   * Returns undefined for a file that is missing, or that may not be read. If an account's process
+   * or files name the path, `as` must be that account, here and in the other functions.
+   */
+  read(path: string, as?: Account): Promise<string | undefined>
+  readBytes(path: string, as?: Account): Promise<Uint8Array | undefined>
   /** Returns the names in a directory, or none if it is missing. */
-  list(directory: string): Promise<readonly string[]>
+  list(directory: string, as?: Account): Promise<readonly string[]>
   /** Returns the target of a symbolic link. */
   readLink(path: string): Promise<string | undefined>
+  /** Returns the uid of a symbolic link itself. */
+  linkOwner(path: string): Promise<number | undefined>
   /** Follows symbolic links. */
-  stat(path: string): Promise<FileFacts | undefined>
-  /** Replaces a file atomically and durably, and creates its directory. */
+  stat(path: string, as?: Account): Promise<FileFacts | undefined>
+  /**
+   * Replaces a file atomically and durably, and creates its directory. Throws `SetupError` if there
+   * is a `writeProblem`.
+   */
   write(file: WrittenFile): Promise<void>
   /** Removes a file or an empty directory, if it exists. */
   remove(path: string): Promise<void>

@@ -1,8 +1,9 @@
 /** Replaces an operator's files so that they can be restored, and deletes nothing. */
 import { dirname } from 'node:path'
-import { SetupError } from './setup-error.ts'
+import { followLinks, writeProblem } from './account-files.ts'
 import { must } from './commands.ts'
 import type { Host, WrittenFile } from './host.ts'
+import { requireNone } from './setup-error.ts'
 
 /** Copies a file over another one atomically, with its owner, mode and time. */
 const RESTORE =
@@ -13,12 +14,10 @@ export async function realPath(host: Host, path: string): Promise<string> {
   return (await must(host, ['readlink', '-m', path])).replace(/\n$/, '')
 }
 
-/** Says why root must not write through a link: the link could lead to another account's file. */
+/** Says why `ReplacedFiles.put` would refuse this path. */
 export async function linkProblem(host: Host, path: string): Promise<string | undefined> {
-  if ((await host.readLink(path)) === undefined) return undefined
-  const owner = Number(await must(host, ['stat', '-c', '%u', path]))
-  if (owner === 0 || owner === (await host.stat(path))?.uid) return undefined
-  return `${path} is a symbolic link whose owner does not own its target. If the target is right, run: chown -h root ${path}`
+  const problem = await writeProblem(host, path, { followsLink: true })
+  return problem && `${problem.text} ${problem.remedy}`
 }
 
 /** The directory `state` has the list `replaced`, the originals below `before`, and `unused`. */
@@ -44,8 +43,7 @@ export class ReplacedFiles {
   async put(file: WrittenFile): Promise<void> {
     const host = this.#host
     const path = await realPath(host, file.path)
-    const problem = await linkProblem(host, file.path)
-    if (problem) throw new SetupError('failure', problem)
+    requireNone([await writeProblem(host, file.path, { followsLink: true })])
     const listed = await this.list()
     if (!listed.includes(path)) {
       await must(host, ['mkdir', '-p', dirname(this.originalOf(path))])
@@ -64,6 +62,7 @@ export class ReplacedFiles {
     const host = this.#host
     for (const path of await this.list()) {
       const original = this.originalOf(path)
+      requireNone([(await followLinks(host, dirname(path))).problem])
       if (await host.stat(original)) await must(host, ['sh', '-ec', RESTORE, 'sh', original, path])
       else await this.setAside(path)
     }
@@ -74,6 +73,7 @@ export class ReplacedFiles {
   /** Moves a file or directory that is no longer used below `unused`. */
   async setAside(path: string): Promise<void> {
     if (!(await this.#host.stat(path))) return
+    requireNone([(await followLinks(this.#host, dirname(path))).problem])
     const target = `${this.#state}/unused${path}`
     await must(this.#host, ['mkdir', '-p', dirname(target)])
     await must(this.#host, ['mv', '-T', '--backup=numbered', path, target], { timeoutMs: 0 })

@@ -3,7 +3,8 @@ import { dirname, resolve } from 'node:path'
 import { must, waitFor } from './commands.ts'
 import { commandLineOf, genericOptionsOf, processesOf, propertyOf } from './daemons.ts'
 import type { Daemon, DaemonKind } from './daemons.ts'
-import type { Account, Host, Variables } from './host.ts'
+import { FLAG_VARIABLES } from './flags.ts'
+import type { Account, Attributes, Host, HostProcess, Variables } from './host.ts'
 import { systemctl, unitOf } from './systemd.ts'
 
 const START_WITHIN_MS = 60_000
@@ -21,6 +22,8 @@ interface Launch {
   readonly command: readonly string[]
   readonly env: Variables
   readonly cwd: string
+  readonly attributes?: Attributes
+  /** Release 0.7.0 has recorded only this limit, and reads only this one. */
   readonly openFilesMax?: number
   /** The directories for the log and the pid file. A reboot removes those below /run. */
   readonly directories: readonly string[]
@@ -34,9 +37,11 @@ interface Script {
 
 /** Detaches the daemon as `hdfs --daemon start` and `zkServer.sh start` do. */
 const DETACH = `output=$1 pid_file=$2; shift 2
-: >>"$output" || output=/dev/null
+true >>"$output" || output=/dev/null
 nohup "$@" </dev/null >>"$output" 2>&1 &
 [ -z "$pid_file" ] || printf %s "$!" >"$pid_file"`
+
+const REDIRECT = 'out=$0; true >>"$out" || out=/dev/null; exec "$@" 2>>"$out"'
 
 /**
  * Prefers the daemon's unit, and then Hadoop's script, because both follow later changes of the
@@ -51,10 +56,9 @@ export async function recordStart(
   if (starter.by === 'unit') return { kind, user, by: 'unit', unit: starter.unit.name }
   const { pid, uid, gid, env, cwd } = process
   const pidFile = await findPidFile(host, daemon)
-  const stdout = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
-  const isFile = stdout.startsWith('/') && !stdout.startsWith('/dev/') && (await host.stat(stdout))
-  const output = isFile ? stdout : '/dev/null'
-  const openFilesMax = await openFilesMaxOf(host, pid)
+  const output = await outputOf(host, process)
+  const attributes = await host.attributes(pid)
+  const openFilesMax = Number(attributes.limits?.['nofile']?.soft)
   const common = {
     kind,
     user,
@@ -63,6 +67,7 @@ export async function recordStart(
     directories: [pidFile, output].flatMap(path =>
       path && path !== '/dev/null' ? dirname(path) : [],
     ),
+    attributes,
     ...(openFilesMax > 0 && { openFilesMax }),
   }
   return script === undefined
@@ -82,6 +87,27 @@ export async function recordStart(
       }
 }
 
+/** Returns the file that receives the standard output of a process, or else /dev/null. */
+async function outputOf(host: Host, { pid }: HostProcess): Promise<string> {
+  const path = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
+  const isFile = path.startsWith('/') && !path.startsWith('/dev/') && (await host.stat(path))
+  return isFile ? path : '/dev/null'
+}
+
+/**
+ * Returns the command for a unit that replaces this process. A JVM prints JAVA_TOOL_OPTIONS and the
+ * like at its start, so their owner's error output goes where its output went before. The account
+ * opens that file, because systemd would open that of `StandardError=` as root.
+ */
+export async function keepOutOfJournal(
+  host: Host,
+  process: HostProcess,
+  command: readonly string[],
+): Promise<readonly string[]> {
+  if (!FLAG_VARIABLES.some(name => process.env[name]?.trim())) return command
+  return ['/bin/sh', '-c', REDIRECT, await outputOf(host, process), ...command]
+}
+
 /** Returns 0 if the limit is unknown. */
 export async function openFilesMaxOf(host: Host, pid: number): Promise<number> {
   const limits = (await host.read(`/proc/${pid}/limits`)) ?? ''
@@ -91,7 +117,7 @@ export async function openFilesMaxOf(host: Host, pid: number): Promise<number> {
 /** The scripts do not tell a daemon where its pid file is, so this looks in their usual places. */
 async function findPidFile(host: Host, daemon: Daemon): Promise<string | undefined> {
   const { pid, env } = daemon.process
-  const zooCfg = daemon.kind === 'server' ? await host.read(daemon.conf) : undefined
+  const zooCfg = daemon.kind === 'server' ? await host.read(daemon.conf, daemon.process) : undefined
   const directories = [
     env['HADOOP_PID_DIR'],
     env['ZOOPIDFILE'] && dirname(env['ZOOPIDFILE']),
@@ -107,7 +133,7 @@ async function findPidFile(host: Host, daemon: Daemon): Promise<string | undefin
     for (const name of (await host.list(base)).filter(one => one.endsWith('.pid'))) {
       const path = `${base}/${name}`
       const isOwn = (await host.stat(path))?.uid === daemon.process.uid
-      if (isOwn && (await host.read(path))?.trim() === String(pid)) return path
+      if (isOwn && (await host.read(path, daemon.process))?.trim() === String(pid)) return path
     }
   }
   return undefined
@@ -146,7 +172,7 @@ export async function startAsRecorded(host: Host, record: StartRecord): Promise<
     // The unit of an init script may count as active without a process.
     await systemctl(host, 'restart', record.unit)
   } else {
-    const { account, env, openFilesMax } = record
+    const { account, env } = record
     for (const directory of record.directories.filter(path => IN_RUN.test(path))) {
       const top = await missingInRun(host, directory)
       if (top)
@@ -159,9 +185,16 @@ export async function startAsRecorded(host: Host, record: StartRecord): Promise<
         ? record.command
         : ['/bin/sh', '-c', DETACH, 'sh', record.output, record.pidFile ?? '', ...record.command]
     const cwd = await workingDirectory(host, record)
-    await must(host, command, { as: account, env, cwd, ...(openFilesMax && { openFilesMax }) })
+    await must(host, command, { as: account, env, cwd, attributes: attributesOf(record) })
   }
   await waitFor(host, START_WITHIN_MS, `The ${record.kind} does not start. See its log.`, runs)
+}
+
+function attributesOf({ attributes, openFilesMax, command }: Launch): Attributes {
+  const most = `${openFilesMax}`
+  if (!attributes) return openFilesMax ? { limits: { nofile: { soft: most, hard: most } } } : {}
+  // Hadoop 2's script adds HADOOP_NICENESS to the niceness of its caller. Hadoop 3's sets it.
+  return command[0]?.endsWith('/hadoop-daemon.sh') ? { ...attributes, nice: 0 } : attributes
 }
 
 /** Returns the directory in /run that leads to `path`, if a reboot has removed that directory. */

@@ -13,6 +13,7 @@ export interface Unit {
   readonly name: string
   /** False if the unit is missing or masked. */
   readonly isLoaded: boolean
+  readonly isMasked: boolean
   /** The file of the unit. It is empty for a temporary unit. */
   readonly file: string
   /** True also while the unit starts or stops, or waits for its restart. */
@@ -51,6 +52,7 @@ export async function unitOf(host: Host, name: string): Promise<Unit> {
   return {
     name: value('Id') || name,
     isLoaded: value('LoadState') === 'loaded',
+    isMasked: value('LoadState') === 'masked',
     file: value('Transient') === 'yes' ? '' : value('FragmentPath'),
     isActive: !['inactive', 'failed'].includes(value('ActiveState')),
     isEnabled: isInitScript ? value('WantedBy') !== '' : value('UnitFileState') === 'enabled',
@@ -96,10 +98,15 @@ export function commandWord(text: string): string {
   return unitWord(text).replaceAll('$', () => '$$')
 }
 
-/** Returns the text of a file for `EnvironmentFile=`. */
+/** systemd ignores a variable with another name, and fails at a value that is not UTF-8. */
+export function fitsUnit(name: string, value: string): boolean {
+  return /^[A-Za-z_]\w*$/.test(name) && !/\p{Surrogate}/u.test(value)
+}
+
+/** Returns the text of a file for `EnvironmentFile=`, with the variables that fit a unit. */
 export function environmentFile(variables: Variables): string {
   return Object.entries(variables)
-    .filter(([name, value]) => value !== undefined && /^[A-Za-z_]\w*$/.test(name))
+    .filter(([name, value]) => value !== undefined && fitsUnit(name, value))
     .map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`)
     .join('')
 }

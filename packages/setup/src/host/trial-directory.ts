@@ -1,4 +1,4 @@
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { must } from './commands.ts'
 import type { Account, Files, Host } from './host.ts'
 
@@ -19,14 +19,16 @@ export async function withTrialDirectory<T>(
   const scratch = (await must(host, ['mktemp', '-d', '-p', '/tmp'])).trim()
   const copy = join(scratch, 'conf')
   try {
-    await must(host, ['mkdir', '-m', '700', copy])
-    // Links keep the rights of the real files. cp fails for a broken link, but copies the rest.
-    await host.run(['cp', '-rsL', `${directory}/.`, copy])
-    for (const [name, { bytes, mode }] of files(copy)) {
-      await host.write({ path: join(copy, name), text: bytes, mode })
-    }
-    await must(host, ['chown', '-hR', `${account.uid}`, copy])
+    await must(host, ['install', '-d', '-m', '700', '-o', `${account.uid}`, copy])
     await must(host, ['chmod', '711', scratch])
+    // Links keep the rights of the real files. cp fails for a broken link, but copies the rest.
+    await host.run(['cp', '-rsL', `${directory}/.`, copy], { as: account })
+    for (const [name, { bytes, mode }] of files(copy)) {
+      const path = join(copy, name)
+      await must(host, ['mkdir', '-p', dirname(path)], { as: account })
+      await host.remove(path)
+      await host.write({ path, text: bytes, mode, owner: account })
+    }
     return await use(copy)
   } finally {
     await must(host, ['rm', '-rf', scratch])

@@ -2,10 +2,14 @@
 import { createInterface } from 'node:readline'
 import { fail, shellWord, succeed, type Result } from '@baton/runtime'
 import { execa } from 'execa'
-import type { Ran, RunOptions } from '../host/host.ts'
+import type { Account, Ran, RunOptions } from '../host/host.ts'
+import { withAttributes } from './give-attributes.ts'
+import { decodeText, encodeText } from './raw-text.ts'
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const RUN_WITHIN_MS = 300_000
+/** A JVM prints the variables with flags at its start, and they may hold a password. */
+const PICKED_UP = /^(?:NOTE: )?Picked up \w*JAVA_\w*OPTIONS: .*\n?/gm
 const APART = { env: { PATH }, extendEnv: false, cwd: '/', detached: true, reject: false } as const
 
 /**
@@ -14,7 +18,7 @@ const APART = { env: { PATH }, extendEnv: false, cwd: '/', detached: true, rejec
  * variables from its standard input, as part of `script`.
  */
 function throughShell(command: readonly string[], options: RunOptions) {
-  const { as, env = { PATH, LC_ALL: 'C' }, cwd = '/', openFilesMax } = options
+  const { as, env = { PATH, LC_ALL: 'C' }, cwd = '/', attributes } = options
   const exports = Object.entries(env)
     .filter(([name, value]) => value !== undefined && /^[A-Za-z_]\w*$/.test(name))
     .map(([name, value = '']) => `export ${name}=${shellWord(value)}`)
@@ -24,28 +28,35 @@ function throughShell(command: readonly string[], options: RunOptions) {
     ...exports.filter(line => !/^export (?:SHELLOPTS|BASHOPTS|E?UID|PPID|PWD)=/.test(line)),
     `exec ${command.map(shellWord).join(' ')}`,
   ].join('\n')
-  const isOther =
-    as !== undefined && (as.uid !== process.getuid?.() || as.gid !== process.getgid?.())
   const [program = '', ...args] = [
-    ...(isOther && openFilesMax
-      ? ['sh', '-c', `ulimit -n ${openFilesMax} 2>/dev/null; exec "$@"`, 'sh']
-      : []),
-    ...(isOther ? ['setpriv', `--reuid=${as.uid}`, `--regid=${as.gid}`, '--init-groups'] : []),
+    ...(attributes ? withAttributes(attributes) : []),
+    ...withAccount(as, attributes?.groups),
     '/bin/sh',
   ]
   return { program, args, script }
+}
+
+function withAccount(as: Account | undefined, groups?: readonly number[]): readonly string[] {
+  if (as === undefined) return []
+  const isOther = as.uid !== process.getuid?.() || as.gid !== process.getgid?.()
+  const setsGroups = groups !== undefined && process.getuid?.() === 0
+  if (!isOther && !setsGroups) return []
+  const option = setsGroups ? `--groups=${groups.join()}` : '--init-groups'
+  return ['setpriv', `--reuid=${as.uid}`, `--regid=${as.gid}`, option]
 }
 
 export async function run(command: readonly string[], options: RunOptions = {}): Promise<Ran> {
   const { program, args, script } = throughShell(command, options)
   const ran = await execa(program, args, {
     ...APART,
-    input: `${script} </dev/null\n`,
+    input: encodeText(`${script} </dev/null\n`),
+    encoding: 'buffer',
     timeout: options.timeoutMs ?? RUN_WITHIN_MS,
     stripFinalNewline: false,
   })
-  const stderr = ran.exitCode === undefined ? `${ran.stderr ?? ''}${ran.shortMessage}` : ran.stderr
-  return { code: ran.exitCode ?? -1, stdout: ran.stdout ?? '', stderr }
+  const [stdout = '', said = ''] = [ran.stdout, ran.stderr].map(bytes => bytes && decodeText(bytes))
+  const stderr = ran.exitCode === undefined ? `${said}${ran.shortMessage}` : said
+  return { code: ran.exitCode ?? -1, stdout, stderr: stderr.replace(PICKED_UP, '') }
 }
 
 /** The shell reads a line if this program has finished, and the end of its input if it was killed. */
@@ -74,7 +85,7 @@ export function openDialog(command: readonly string[], options: RunOptions): Dia
   const start = () => {
     const child = execa(program, args, { ...APART, buffer: { stdout: false } })
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-    child.stdin.write(`${script}\n`)
+    child.stdin.write(encodeText(`${script}\n`))
     return { child, lines, started: lines.next() }
   }
   let running: ReturnType<typeof start> | undefined
