@@ -259,10 +259,15 @@ export class ShellCommandFencer implements FenceMethod {
     if (exitCode === 0) return 'the command ended with exit code 0'
     if (exitCode === 127) return 'exit code 127: bash, or a program it calls, was not found'
     if (exitCode === 126) return 'exit code 126: the program may not be executed'
-    if (exitCode > 128) return `ended by signal ${exitCode - 128} (exit code ${exitCode})`
-    return `the command ended with exit code ${exitCode}`
+    // A shell reports a signal as 128 plus its number, but a command can exit with such a code too.
+    const number = exitCode - 128
+    const hint = number > 0 && number <= SIGNAL_MAX ? `, which usually means signal ${number}` : ''
+    return `the command ended with exit code ${exitCode}${hint}`
   }
 }
+
+/** The highest signal number of Linux. */
+const SIGNAL_MAX = 64
 
 /** A check prints this line if its success does not show that the method would work. */
 const PARTIAL_PROOF = /^BATON_FENCING_PROOF=partly$\r?\n?/m
