@@ -145,6 +145,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       this.lease.deadline(this.#roleFacts),
       this.breadcrumb.deadline,
       this.shutdown.deadline,
+      this.#refusals.deadline,
       this.#surveys.deadline,
     )
   }
@@ -221,6 +222,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     if (this.lease.isFrozen) this.#whileFrozen()
     // A stop waits for the lease and for calls to the NameNode, so it follows both.
     this.shutdown.advance()
+    this.#refusals.advance()
     // The calls above only plan their surveys. This one sends those that are due.
     this.#surveys.advance()
     // The guard may write the breadcrumb, so it runs when the role and the lease are final.

@@ -65,6 +65,18 @@ test('a denial ends with the survey that no longer meets it', () => {
   expect(watch.refusal).toBeUndefined()
 })
 
+test('a denial alone is checked again after a second, without a health check', () => {
+  const { watch, answer, context, asked } = open()
+  answer({ denial: 'not authorized' })
+  watch.advance()
+  expect([watch.deadline, asked.length]).toEqual([1000, 1])
+  context.now = 1000
+  watch.advance()
+  expect(asked[1]).toEqual(['denial'])
+  answer({})
+  expect([watch.objection, watch.deadline]).toEqual([undefined, Infinity])
+})
+
 test('another namespace counts while the active NameNode is silent, but not after its exit', () => {
   const { watch, answer } = open()
   answer({ members: [member('nn2', 'b'), member('nn1', 'a', true)] })

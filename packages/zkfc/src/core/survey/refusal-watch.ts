@@ -26,6 +26,8 @@ import type { Membership, Surveyed } from './facts.ts'
 import type { Surveys } from './surveys.ts'
 
 const EVERY_MS = 10_000
+/** A takeover may be waiting for the repair of the ACL. */
+const DENIED_EVERY_MS = 1_000
 
 interface Known {
   /** A survey from before this time may describe an earlier process. */
@@ -103,6 +105,15 @@ export class RefusalWatch {
     return others.map(other => (own && other ? other === own : undefined))
   }
 
+  get deadline(): number {
+    return this.#known.denial && this.#dueMs > this.#context.now ? this.#dueMs : Infinity
+  }
+
+  /** Is called after every input, so that the check of a denial does not wait for a health check. */
+  advance(): void {
+    if (this.#known.denial) this.#askIfDue()
+  }
+
   begin(): void {
     this.#hasBegun = true
   }
@@ -135,7 +146,8 @@ export class RefusalWatch {
     }
     const known = this.#known
     known.isSurveyed = true
-    this.#dueMs = askedMs + EVERY_MS
+    const wasDenied = (facts.denial ?? known.denial) !== undefined
+    this.#dueMs = askedMs + (wasDenied ? DENIED_EVERY_MS : EVERY_MS)
     known.isManual ??= facts.isManual
     known.denial = facts.denial
     for (const member of facts.members ?? []) known.members.set(member.id, member)
@@ -146,6 +158,8 @@ export class RefusalWatch {
   #askIfDue(): void {
     const isNew = this.#reconnectedMs !== undefined
     if (!this.#hasBegun || !this.#isStandby || (!isNew && this.#context.now < this.#dueMs)) return
+    // The other queries could wait for a silent port, and so delay the end of a denial.
+    if (!isNew && this.#known.denial) return this.#surveys.ask('refusal', { denial: QUERY_MS })
     const hasOurNamespace = !isNew && this.#compareNamespaces().includes(true)
     this.#surveys.ask('refusal', {
       denial: QUERY_MS,
