@@ -45,6 +45,7 @@ export interface SessionDriverOptions {
   /** Starts the SASL login on each new connection. Undefined if the client does not use SASL. */
   readonly beginSaslLogin: BeginSaslLogin | undefined
   readonly onState: (state: SessionState) => void
+  readonly onLoginRefused?: ((reason: string) => void) | undefined
 }
 
 export class SessionDriver {
@@ -53,17 +54,19 @@ export class SessionDriver {
   readonly #run: CoreRunner<Input, Effect>
   readonly #beginSaslLogin: BeginSaslLogin | undefined
   readonly #onState: (state: SessionState) => void
+  readonly #onLoginRefused: SessionDriverOptions['onLoginRefused']
   readonly #calls = new Fifo<CallEffect>()
   #calling = false
   #drainDue = false
   #link: OpenLink | undefined
   #warnedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor({ runtime, core, beginSaslLogin, onState }: SessionDriverOptions) {
+  constructor({ runtime, core, beginSaslLogin, onState, onLoginRefused }: SessionDriverOptions) {
     this.#runtime = runtime
     this.#core = core
     this.#beginSaslLogin = beginSaslLogin
     this.#onState = onState
+    this.#onLoginRefused = onLoginRefused
     this.#run = new CoreRunner({
       core,
       clock: runtime.clock,
@@ -111,6 +114,7 @@ export class SessionDriver {
       case 'reply':
       case 'event':
       case 'state':
+      case 'loginRefused':
         return this.#calls.push(effect)
       default:
         return unreachable(effect)
@@ -141,6 +145,8 @@ export class SessionDriver {
       case 'state':
         this.#log(call.state, call.reason)
         return this.#onState(call.state)
+      case 'loginRefused':
+        return this.#onLoginRefused?.(call.reason)
       default:
         return unreachable(call)
     }

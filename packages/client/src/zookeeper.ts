@@ -120,6 +120,11 @@ export interface ZooKeeperOptions extends SessionOptions {
    * settles one microtask later.
    */
   readonly tracesCallers?: boolean
+  /**
+   * If set, a refused login is reported here and tried again, instead of ending in `authFailed`. If
+   * the refusals last for the session timeout, the state becomes `expired`.
+   */
+  readonly onLoginRefused?: (reason: string) => void
 }
 
 export interface ReadOptions extends CallOptions {
@@ -163,6 +168,7 @@ const ZOOKEEPER_OPTIONS: OptionNames<ZooKeeperOptions> = {
   connectString: true,
   runtime: true,
   tracesCallers: true,
+  onLoginRefused: true,
 }
 
 export const SESSION_TIMEOUT_MS = 10_000
@@ -210,6 +216,7 @@ export class ZooKeeper {
       renewSession: options.renewSession ?? false,
       mayBeReadOnly: options.readOnly ?? false,
       logsIn: options.sasl !== undefined,
+      retriesLogin: options.onLoginRefused !== undefined,
       auth: (options.auth ?? []).map(({ scheme, auth }) => toAuthInfo(scheme, auth)),
       connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs ?? share),
       pingIntervalMs: positive('pingIntervalMs', options.pingIntervalMs ?? PING_MS_MAX),
@@ -225,6 +232,7 @@ export class ZooKeeper {
       core: this.#core,
       beginSaslLogin: options.sasl,
       onState: state => this.#tell(state),
+      onLoginRefused: options.onLoginRefused,
     })
     this.#driver.fromUser({ kind: 'start' })
     lookUpAhead(this.runtime.network, servers)

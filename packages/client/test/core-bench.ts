@@ -163,6 +163,8 @@ export class CoreBench {
         return `event ${this.#names.get(effect.watch)}: ${text(effect.event)}`
       case 'state':
         return `state ${effect.state}`
+      case 'loginRefused':
+        return `refused: ${effect.reason}`
     }
   }
 }

@@ -54,6 +54,30 @@ test.each([
   expect(lines).toContainEqual(expect.stringMatching(reason))
 })
 
+test('a client that retries a refused login keeps its session for one timeout, and no longer', () => {
+  const bench = new CoreBench({ logsIn: true, retriesLogin: true })
+  bench.goLive()
+  const refuse = (): string[] => bench.refuseToLogIn('clock skew')
+  const reconnect = (): void => {
+    bench.tick(bench.core.wakeAt)
+    bench.connected()
+    bench.data(grant())
+  }
+  expect(refuse()).toContain('refused: the login failed: clock skew')
+  reconnect()
+  expect(bench.say(undefined)).toEqual(['state connected'])
+
+  bench.tick(1_500)
+  bench.closed()
+  bench.connected()
+  bench.data(grant())
+  while (bench.now < 1_500 + 6_000) {
+    expect(refuse()).not.toContain('state expired')
+    reconnect()
+  }
+  expect(refuse()).toContain('state expired')
+})
+
 test('the client gives up on a stalled SASL login and disconnects before its session can expire', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()

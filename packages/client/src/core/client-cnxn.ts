@@ -51,6 +51,8 @@ export interface ClientCnxnOptions extends ConversationOptions {
   readonly renewSession: boolean
   /** True if each connection starts with a SASL login. */
   readonly logsIn: boolean
+  /** If true, a refused login costs only the connection, and the client tries again. */
+  readonly retriesLogin?: boolean
 }
 
 type InputOf<K extends Input['kind']> = Extract<Input, { kind: K }>
@@ -100,6 +102,8 @@ export class ClientCnxn implements Core<Input, Effect> {
    * this lasts for a session timeout, the client checks whether the ensemble has lost data.
    */
   #refusedSince: number | undefined
+  /** The time of the first refused login since the client last had a stable connection. */
+  #loginRefusedSince: number | undefined
   /** True if the session was abandoned because the ensemble lost data that the client had seen. */
   hasLostData = false
   /**
@@ -301,7 +305,7 @@ export class ClientCnxn implements Core<Input, Effect> {
       case 'broken':
         return this.#drop(outcome.reason)
       case 'authFailed':
-        return this.#end('authFailed', ErrorCode.authFailed, outcome.reason)
+        return this.#onLoginRefused(outcome.reason)
       case 'sessionClosed':
         this.closeAcknowledged = true
         return this.#end('closed', ErrorCode.sessionExpired, 'the session was closed')
@@ -396,7 +400,23 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   #onSaslFailed({ generation, reason }: InputOf<'saslFailed'>): void {
     if (generation !== this.#generation || this.#phase !== 'login') return
-    this.#end('authFailed', ErrorCode.authFailed, `the login failed: ${reason}`)
+    this.#onLoginRefused(`the login failed: ${reason}`)
+  }
+
+  /**
+   * Each handshake renews the session, even if the login is then refused. So a client that retries
+   * gives the session up after its timeout. Otherwise it would keep a lock that it cannot use.
+   */
+  #onLoginRefused(reason: string): void {
+    if (!this.#options.retriesLogin || this.#closeReplies.length > 0) {
+      return this.#end('authFailed', ErrorCode.authFailed, reason)
+    }
+    this.#effects.emit({ kind: 'loginRefused', reason })
+    this.#drop(reason)
+    this.#loginRefusedSince ??= this.#now
+    if (this.#now - this.#loginRefusedSince < this.#sessionTimeoutMs) return
+    this.#loginRefusedSince = undefined
+    this.#onExpired(`no login has succeeded for a session timeout; last error: ${reason}`)
   }
 
   #onChallenge(payload: Buffer): void {
@@ -452,7 +472,10 @@ export class ClientCnxn implements Core<Input, Effect> {
     if (this.#state === 'connecting') this.stateReason = `${this.#server}: ${reason}`
     const wasLive = this.#phase === 'live'
     const wasGood = wasLive && this.#now - this.#liveAt >= STABLE_MS
-    if (wasGood) this.#hosts.succeeded()
+    if (wasGood) {
+      this.#hosts.succeeded()
+      this.#loginRefusedSince = undefined
+    }
     const pauseMs = wasGood ? undefined : this.#hosts.failed()
     this.conversation.failSent(ErrorCode.connectionLoss, this.#link(), isClosedByServer)
     if (pauseMs === undefined) {

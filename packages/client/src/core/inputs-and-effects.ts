@@ -114,3 +114,4 @@ export type CallEffect =
     }
   | { readonly kind: 'event'; readonly watch: Watch; readonly event: WatchedEvent }
   | { readonly kind: 'state'; readonly state: SessionState; readonly reason: string }
+  | { readonly kind: 'loginRefused'; readonly reason: string }

@@ -117,9 +117,7 @@ export function readZkfcSettings(
     isNewActiveTimeoutSet: conf.sourceOf(KEYS.newActiveTimeoutMs.key) !== 'default',
     isHungLimitSet: conf.getTrimmed(KEYS.hungLimitMs.key) !== undefined,
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
-    stateDirectory: problems.read(() => {
-      return conf.getPath(STATE_DIRECTORY.key) ?? `${temporaryDirectory(conf)}/baton`
-    }, ''),
+    stateDirectory: problems.read(() => readStateDirectory(conf), ''),
     literalStateDirectory:
       conf.getTrimmed(STATE_DIRECTORY.key) ||
       `${conf.getTrimmed('hadoop.tmp.dir') ?? '/tmp'}/baton`,
@@ -196,6 +194,10 @@ function temporaryDirectory(conf: Configuration): string {
     conf.warn('hadoop.tmp.dir', `is not a local directory, ${instead}`)
     return '/tmp'
   }
+}
+
+export function readStateDirectory(conf: Configuration): string {
+  return conf.getPath(STATE_DIRECTORY.key) ?? `${temporaryDirectory(conf)}/baton`
 }
 
 const PERMISSIONS: Readonly<Record<string, number>> = {

@@ -162,7 +162,7 @@ export interface Called {
 export interface SessionChanged {
   readonly kind: 'session'
   readonly handle: number
-  readonly state: 'connected' | 'disconnected' | 'expired' | 'authFailed' | 'closed'
+  readonly state: 'connected' | 'disconnected' | 'expired' | 'closed'
   readonly sessionId?: bigint
   readonly timeoutMs?: number
   /** Present if the session ended because ZooKeeper has lost its data. It describes the loss. */
@@ -171,6 +171,8 @@ export interface SessionChanged {
 
 export type ZooKeeperInput =
   | SessionChanged
+  /** The client tries again, and reports `expired` if the refusals last for a session timeout. */
+  | { readonly kind: 'loginRefused'; readonly handle: number; readonly reason: string }
   | {
       readonly kind: 'zkReplied'
       readonly handle: number

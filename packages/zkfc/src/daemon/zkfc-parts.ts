@@ -275,6 +275,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     now: () => clock.now(),
     problems: () =>
       [
+        { kind: 'other', text: owner.core.election.refusal ?? '' } as const,
         { kind: 'other', text: pauses.problem } as const,
         { kind: 'ticketsOverdue', text: start.whyTicketsOverdue() ?? '' } as const,
         ...fencers.problems,

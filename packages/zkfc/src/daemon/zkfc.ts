@@ -1,7 +1,10 @@
+import { ProblemCollector, promoteKeys } from '@baton/hadoop'
 import type { KerberosService } from '@baton/hadoop'
 import type { TicketKeeper } from '@baton/security'
 import { DiskError, formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
+import { readStateDirectory } from '../config/config.ts'
+import { isLeftFrozen } from '../lease/lease-io.ts'
 import { znodeData } from '../core/election/active-breadcrumb.ts'
 import type { LastSeen } from '../core/events.ts'
 import { formatUnattended } from './format-zk.ts'
@@ -26,6 +29,10 @@ export type { ZkfcOptions } from './zkfc-parts.ts'
 export type StopMode = 'keep' | 'handOver' | 'abort'
 
 const STOP_EXTRA_MS = 5000
+/** A failed start keeps the stored session only if the controller was running this recently. */
+const FAILED_STARTS_MS_MAX = 60_000
+/** `RestartPreventExitStatus` of `baton-zkfc.service`. */
+const FINAL_EXIT_CODES: ReadonlySet<number> = new Set([3, 4, 5])
 
 /**
  * Starts and stops the failover controller. `zkfc-parts.ts` creates its components, and the core,
@@ -69,16 +76,50 @@ export class Zkfc {
       })
       await this.#awaitTickets(prepared, this.#controller.parts)
       await this.#enterElection(this.#controller)
-    } catch (error) {
+    } catch (cause) {
       this.#isOver = true
       // If the start fails after the controller has reattached to its earlier ZooKeeper session,
       // leave that session open. Closing it would release the election lock.
       const isResumed = this.#controller?.parts.start.resume !== undefined
+      if (isResumed) await this.#forgetAbandonedSession()
       await this.#close(!isResumed)
       this.#controller?.parts.events.close()
+      const error = await this.#keepRestartingIfFrozen(cause)
       this.#end({ exitCode: error instanceof StartError ? error.exitCode : 1 })
       throw error
     }
+  }
+
+  /**
+   * Each start renews the stored session. A controller whose starts keep failing would so keep the
+   * lock for ever, and no other controller could take over.
+   */
+  async #forgetAbandonedSession(): Promise<void> {
+    const earlier = await this.#controller?.parts.heartbeat.earlier()
+    const downMs = this.#options.runtime.clock.wallTime() - (earlier?.aliveAtMs ?? 0)
+    if (Math.abs(downMs) > FAILED_STARTS_MS_MAX) await this.#store?.clear()
+  }
+
+  /** Replaces an exit code that ends the unit's restarts, if only a restart can thaw the NameNode. */
+  async #keepRestartingIfFrozen(error: unknown): Promise<unknown> {
+    if (!(error instanceof StartError) || !FINAL_EXIT_CODES.has(error.exitCode)) return error
+    const { runtime, conf, identity, localProcesses } = this.#options
+    const { nameserviceId, namenodeId } = identity
+    const own = promoteKeys(conf, nameserviceId, namenodeId)
+    // A state directory that cannot be read as a path holds no lease file.
+    const directory = new ProblemCollector().read(() => readStateDirectory(own), '')
+    const path = this.#statePath(directory)
+    if (!(await isLeftFrozen(runtime.disk, path, localProcesses))) return error
+    const text =
+      `${error.message}\nThe NameNode is frozen, and only a running controller continues it. ` +
+      `So the exit code is 1 instead of ${error.exitCode}, and the controller must be started again.`
+    return new StartError(1, text, error.key)
+  }
+
+  /** Returns the path of the state files, without their extensions. */
+  #statePath(directory: string): string {
+    const { identity, stateDirectory = directory } = this.#options
+    return `${stateDirectory}/zkfc-${identity.nameserviceId}-${identity.namenodeId}`
   }
 
   /** Loads the state of the previous run. */
@@ -88,10 +129,8 @@ export class Zkfc {
     const { kerberos, config: read } = prepared
     const config = withZooKeeperLogin(read, kerberos, runtime)
 
-    const { stateDirectory } = this.#options
-    const name = `zkfc-${nameserviceId}-${namenodeId}`
-    const statePath = `${stateDirectory ?? config.stateDirectory}/${name}`
-    const former = `${stateDirectory ?? config.literalStateDirectory}/${name}.session`
+    const statePath = this.#statePath(config.stateDirectory)
+    const former = `${this.#statePath(config.literalStateDirectory)}.session`
     const store = await SessionStore.open(runtime, `${statePath}.session`, former)
     this.#store = store
     const bootId = await localProcesses.bootId()

@@ -1,7 +1,7 @@
 import { fetchHasUnsyncedEdits, readCallPorts } from '@baton/hadoop'
 import type { CallPorts, IpcClient, WebEndpoint } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile } from '@baton/runtime'
-import type { Cancel, Runtime } from '@baton/runtime'
+import type { Cancel, Disk, Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Targets } from '../config/ha-service-target.ts'
 import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
@@ -152,6 +152,17 @@ export class LeaseIo {
       ...facts,
     })
   }
+}
+
+/** True if the lease file names a process that is stopped. `path` lacks the file's extension. */
+export async function isLeftFrozen(
+  disk: Disk,
+  path: string,
+  processes: LocalProcesses,
+): Promise<boolean> {
+  const bytes = await readFile(disk, `${path}.lease`, FILE_BYTES_MAX).catch(asDiskError)
+  const record = bytes instanceof DiskError ? undefined : decodeRecord(bytes)
+  return record !== undefined && processes.isStopped(record.identity)
 }
 
 function decodeRecord(bytes: Uint8Array | undefined): LeaseRecord | undefined {

@@ -83,6 +83,9 @@ export class ZkSessionIo {
       pingIntervalMs: Math.ceil(this.#config.sessionTimeoutMs / 10),
       ...(session === undefined ? {} : { session }),
       onState: state => this.#onState(handle, client, state),
+      onLoginRefused: reason => {
+        if (handle === this.#handle) this.#step({ kind: 'loginRefused', handle, reason })
+      },
     })
     this.#client = client
     this.#followEnsemble(client)
@@ -178,13 +181,14 @@ export class ZkSessionIo {
 
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
     // Timers would keep the process from exiting, and so delay its restart.
-    if (state === 'closed' && client === this.#client) {
+    if ((state === 'closed' || state === 'authFailed') && client === this.#client) {
       this.#stopFollowing()
       this.owner.follow(undefined)
     }
-    // Two states are not passed on: `close()` reports `closed` itself, and the elector does not
-    // need `connecting`.
-    if (state === 'connecting' || state === 'closed' || handle !== this.#handle) return
+    // The elector does not need `connecting`. Only a client that is being closed can end in
+    // `authFailed`, and `close()` reports the end itself.
+    if (state === 'connecting' || state === 'closed' || state === 'authFailed') return
+    if (handle !== this.#handle) return
     const session = client.session
     if (state === 'connected') {
       this.owner.follow(client)

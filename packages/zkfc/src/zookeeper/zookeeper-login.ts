@@ -147,8 +147,8 @@ export async function keepTickets(
 }
 
 /**
- * A SASL login to ZooKeeper that does not fail on temporary errors. The ZooKeeper client treats a
- * failed login as final, and the controller then exits. So if a ticket is missing or a DNS lookup
+ * A SASL login to ZooKeeper that does not fail on temporary errors. The ZooKeeper client reports a
+ * failed login as a refusal, which ends a start or a format. So if a ticket is missing or a DNS lookup
  * fails, this login neither resolves nor rejects. The client times out and tries the next server,
  * and by then there may be new tickets.
  */

@@ -273,6 +273,11 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     ...(args[0] === 'connected' ? { timeoutMs: 10_000 } : {}),
     ...(args[1] === 'dataLoss' ? { dataLoss: 'the servers have lost data' } : {}),
   }),
+  loginRefused: (core, [reason = '']) => ({
+    kind: 'loginRefused',
+    handle: core.session.state.handle,
+    reason,
+  }),
   zk: (core, args) => ({
     kind: 'zkReplied',
     handle: Number(option(args, 'handle') ?? core.session.state.handle),
@@ -327,6 +332,7 @@ const INPUTS: Readonly<Record<string, MakeInput>> = {
     ok: args[0] === 'ok',
     text: args[1] ?? '',
     ...(args.includes('unresolved') ? { unresolved: true } : {}),
+    ...(args.includes('manual') ? { isManual: true } : {}),
   }),
   recorded: (core, args) => ({
     kind: 'processRecorded',

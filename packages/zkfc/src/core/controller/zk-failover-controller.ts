@@ -263,6 +263,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         this.breadcrumb.onGuardReply(input.id, input.result)
         return this.#onElectionNews(this.election.step(input))
       case 'session':
+      case 'loginRefused':
       case 'watchFired':
         return this.#onElectionNews(this.election.step(input))
       case 'ownerRead':

@@ -6,7 +6,8 @@ import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { nameOf } from './active-breadcrumb.ts'
 import type { Outcome, SessionUser } from './session-user.ts'
-import { ACL_REFUSALS, codeOf, isAbsent } from './zk-results.ts'
+import { ZkRefusal } from './zk-refusal.ts'
+import { aclAdvice, codeOf, isAbsent } from './zk-results.ts'
 import type { ZkSession } from './zk-session.ts'
 
 /*
@@ -115,12 +116,18 @@ export class ActiveStandbyElector implements SessionUser {
   readonly #context: StepContext
   readonly #session: ZkSession
   readonly #nameNode: Parts['nameNode']
+  readonly #refusal: ZkRefusal
+  /** The time of the first refused request in this session, unless the refusals have ended. */
+  #refusedSince: { readonly handle: number; readonly atMs: number } | undefined
+  /** True once this process has won or watched the lock, which proves its configuration. */
+  #wasAdmitted = false
 
   constructor(settings: FailoverSettings, parts: Parts) {
     this.#settings = settings
     this.#context = parts.context
     this.#session = parts.session
     this.#nameNode = parts.nameNode
+    this.#refusal = new ZkRefusal(parts.context)
   }
 
   // Queries
@@ -153,6 +160,10 @@ export class ActiveStandbyElector implements SessionUser {
 
   get mayHaveLostBreadcrumb(): boolean {
     return this.state.mayHaveLostBreadcrumb
+  }
+
+  get refusal(): string | undefined {
+    return this.#refusal.text
   }
 
   // Commands from the election
@@ -205,6 +216,7 @@ export class ActiveStandbyElector implements SessionUser {
   }
 
   holdBack(): void {
+    this.#refusal.clear()
     this.#enter('heldBack')
   }
 
@@ -319,7 +331,7 @@ export class ActiveStandbyElector implements SessionUser {
       s.newElection = 'awaited'
       return this.#enter('awaitParent', this.#context.now + PARENT_EVERY_MS)
     }
-    if (!result.ok) return this.#fatalRead(result)
+    if (!result.ok) return this.#onReadRefused(result)
     s.newElection = 'no'
     return this.#nameNode.isActive ? VACANT : this.contendAfter(HEAD_START_MS)
   }
@@ -336,13 +348,13 @@ export class ActiveStandbyElector implements SessionUser {
     }
     const { lockPath } = this.#settings
     const text = `Received create error from Zookeeper. code:${codeOf(result)} for path ${lockPath}`
-    return this.#fatal(result, text)
+    return this.#onRefused(result, text)
   }
 
   #onReadLock(result: ZkResult): Outcome | undefined {
     if (this.#session.owns(result)) return this.#onWon()
     if (isAbsent(result)) return VACANT
-    return result.ok ? this.#onHeldByOther() : this.#fatalRead(result)
+    return result.ok ? this.#onHeldByOther() : this.#onReadRefused(result)
   }
 
   #onMonitor(result: ZkResult): Outcome | undefined {
@@ -353,7 +365,7 @@ export class ActiveStandbyElector implements SessionUser {
       return this.#onLockReleased()
     }
     if (!result.ok) {
-      return this.#fatal(result, `Received stat error from Zookeeper. code:${codeOf(result)}`)
+      return this.#onRefused(result, `Received stat error from Zookeeper. code:${codeOf(result)}`)
     }
     if (role === 'standby') return this.#keepWatching()
     if (role === 'waiting' && result.owner === waitedOwner) return this.#keepWatching()
@@ -373,10 +385,12 @@ export class ActiveStandbyElector implements SessionUser {
   }
 
   #keepWatching(): undefined {
+    this.#onAdmitted()
     return this.#session.isWatching ? this.interrupt() : this.watchLock()
   }
 
   #onWon(): Outcome {
+    this.#onAdmitted()
     this.state.role = 'neutral'
     this.#session.trust()
     this.#context.event({ kind: 'lockAcquired', sessionTimeoutMs: this.#session.timeoutMs })
@@ -405,7 +419,7 @@ export class ActiveStandbyElector implements SessionUser {
   #onProveLock(result: ZkResult): Outcome | undefined {
     if (this.#session.owns(result)) return this.watchLock()
     if (isAbsent(result) && !this.#session.isSyncing) return VACANT
-    if (!result.ok) return this.#fatalRead(result)
+    if (!result.ok) return this.#onReadRefused(result)
     if (!this.#session.hasOwnData(result)) return this.#becomeStandby(result.data)
     this.state.role = 'waiting'
     this.state.waitedOwner = result.owner ?? 0n
@@ -437,16 +451,39 @@ export class ActiveStandbyElector implements SessionUser {
     this.#session.ask(operation)
   }
 
-  #fatalRead(result: ZkResult): undefined {
+  #onReadRefused(result: ZkResult): Outcome | undefined {
     const { lockPath } = this.#settings
     const text = `Received getData error from Zookeeper. code:${codeOf(result)} for path ${lockPath}`
-    this.#fatal(result, text)
+    return this.#onRefused(result, text)
+  }
+
+  /**
+   * Repeats a request that has failed, because an operator can repair an ACL or a quota at any time.
+   * The session may own the lock, so it is given up if the refusals last for its timeout. An ACL that
+   * has never admitted this controller is a mistake in the configuration, as with Hadoop.
+   */
+  #onRefused(result: ZkResult, text: string): Outcome | undefined {
+    const advice = aclAdvice(result)
+    if (advice !== undefined && !this.#wasAdmitted) return this.#fatal(result, text)
+    this.#refusal.onRefused(advice === undefined ? text : `${text}: ${advice}`)
+    const { now } = this.#context
+    const { handle, timeoutMs } = this.#session
+    if (this.#refusedSince?.handle !== handle) this.#refusedSince = { handle, atMs: now }
+    if (now - this.#refusedSince.atMs < timeoutMs) return void this.#session.retryLater()
+    this.#loseRole('the coordination service refuses the requests of this controller')
+    return { kind: 'release' }
+  }
+
+  #onAdmitted(): void {
+    this.#wasAdmitted = true
+    this.#refusedSince = undefined
+    this.#refusal.clear()
   }
 
   /** Stops the controller because of the error in `result`. `text` is Hadoop's message. */
   #fatal(result: ZkResult, text: string): undefined {
-    const why = result.ok ? undefined : ACL_REFUSALS[result.error]
+    const advice = aclAdvice(result)
     this.interrupt()
-    this.#context.emit({ kind: 'fatal', text: why === undefined ? text : `${text}: ${why}` })
+    this.#context.emit({ kind: 'fatal', text: advice === undefined ? text : `${text}: ${advice}` })
   }
 }

@@ -27,6 +27,7 @@ import type {
   Outcome,
   SessionUser,
 } from './session-user.ts'
+import { ZkRefusal } from './zk-refusal.ts'
 import type { ZkSession } from './zk-session.ts'
 
 /*
@@ -49,7 +50,7 @@ import type { ZkSession } from './zk-session.ts'
  * | connected     | checks the lock; if it is the     | reads back lost writes, then checks    |
  * |               | owner, activates again            | the lock                               |
  * | expired       | rejoins with a new session        | also revokes an unfinished activation  |
- * | auth failed   | exits                             | exits                                  |
+ * | auth failed   | exits                             | tries again, except during its start   |
  *
  * Hadoop's controller exits after three connection losses. This one reconnects without a limit.
  */
@@ -73,6 +74,9 @@ const PHASES: PhaseTable<Phase> = {
   closing: { next: ['electing', 'closing', 'backoff'] },
   backoff: { next: ['electing'] },
 }
+
+const LOGIN_ADVICE =
+  "check its credentials for ZooKeeper and, with Kerberos, that its host's clock agrees with the servers'"
 
 export type ElectionNews =
   | ({ readonly kind: 'attemptEnded' } & AttemptResult)
@@ -113,6 +117,7 @@ export class Election {
   readonly #settings: FailoverSettings
   readonly #parts: Parts
   readonly #backoff: RetryBackoff
+  readonly #loginRefusal: ZkRefusal
   /** The user of the session in the current phase. */
   #user: SessionUser | undefined
   /** Set from a restart until the stored session is proven to hold the lock, or is given up. */
@@ -125,6 +130,7 @@ export class Election {
     this.#settings = settings
     this.#parts = parts
     this.#backoff = backoff
+    this.#loginRefusal = new ZkRefusal(parts.context)
     this.elector = new ActiveStandbyElector(settings, parts)
     this.activation = new Activation(settings, { ...parts, backoff })
     this.paused = new PausedElection(settings, { ...parts, backoff })
@@ -173,6 +179,12 @@ export class Election {
   /** The failed attempt to make our NameNode active, while the controller waits for the next. */
   get failure(): FailedAttempt | null {
     return this.state.failure
+  }
+
+  /** Why the coordination service refuses the controller, while the controller keeps trying. */
+  get refusal(): string | undefined {
+    const { link } = this.#parts.session
+    return link === 'none' ? undefined : (this.#loginRefusal.text ?? this.elector.refusal)
   }
 
   get sharedBreadcrumb(): SharedBreadcrumb | undefined {
@@ -322,8 +334,7 @@ export class Election {
   // Inputs
 
   step(input: ZooKeeperInput): ElectionNews | undefined {
-    const { context, session } = this.#parts
-    const news = session.step(input)
+    const news = this.#parts.session.step(input)
     if (news === undefined) return undefined
     switch (news.kind) {
       case 'replied':
@@ -332,16 +343,18 @@ export class Election {
         if (news.isDataLost) this.elector.onDataLost()
         return this.#onSessionGone(news.cause)
       case 'opened':
+        this.#loginRefusal.clear()
         this.#onOpened()
         return undefined
       case 'reconnected':
+        this.#loginRefusal.clear()
         this.#onReplyLost()
         return undefined
       case 'lockChanged':
         this.#onLockChanged(news.isDeleted)
         return undefined
-      case 'authFailed':
-        context.emit({ kind: 'fatal', text: 'Unexpected Zookeeper watch event state: AuthFailed' })
+      case 'loginRefused':
+        this.#onLoginRefused(news.reason)
         return undefined
       default:
         return unreachable(news)
@@ -528,6 +541,13 @@ export class Election {
     if (!this.state.hasBegun) this.elector.checkParent()
     else if (this.#resumption !== undefined) this.#resume()
     else if (this.#parts.session.isWanted) this.#act(this.elector.contend())
+  }
+
+  /** A login that has never worked is a mistake in the configuration, so it fails the start. */
+  #onLoginRefused(reason: string): void {
+    if (this.state.hasBegun) return this.#loginRefusal.onRefused(`${reason}; ${LOGIN_ADVICE}`)
+    const text = `Unexpected Zookeeper watch event state: AuthFailed: ${reason}; ${LOGIN_ADVICE}`
+    this.#parts.context.emit({ kind: 'fatal', text })
   }
 
   #onReplyLost(): void {

@@ -21,3 +21,8 @@ export const ACL_REFUSALS: Readonly<Record<string, string>> = {
   noAuth:
     'the ACL of the znode does not grant access to this controller; check ha.zookeeper.auth or its login',
 }
+
+/** Explains the error in `result`, if an ACL has caused it. */
+export function aclAdvice(result: ZkResult): string | undefined {
+  return result.ok ? undefined : ACL_REFUSALS[result.error]
+}

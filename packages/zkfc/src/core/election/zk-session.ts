@@ -53,7 +53,7 @@ export type SessionNews =
   /** The same session is connected again. The reply to any pending request is lost. */
   | { readonly kind: 'reconnected' }
   | { readonly kind: 'gone'; readonly cause: string; readonly isDataLost: boolean }
-  | { readonly kind: 'authFailed' }
+  | { readonly kind: 'loginRefused'; readonly reason: string }
   | { readonly kind: 'replied'; readonly result: ZkResult }
   | { readonly kind: 'lockChanged'; readonly isDeleted: boolean }
 
@@ -157,6 +157,8 @@ export class ZkSession {
     switch (input.kind) {
       case 'session':
         return s.link === 'none' ? undefined : this.#onChanged(input)
+      case 'loginRefused':
+        return { kind: 'loginRefused', reason: input.reason }
       case 'zkReplied':
         if (!this.#onReply(input.id, input.result)) return undefined
         if (!s.isSyncing || !input.result.ok) return { kind: 'replied', result: input.result }
@@ -194,8 +196,6 @@ export class ZkSession {
         const cause = state === 'expired' ? 'the session expired' : 'the session was closed'
         return { kind: 'gone', cause, isDataLost: dataLoss !== undefined }
       }
-      case 'authFailed':
-        return { kind: 'authFailed' }
       default:
         return unreachable(state)
     }
@@ -280,6 +280,13 @@ export class ZkSession {
     if (result.error !== 'connectionLoss') s.retryAtMs = this.#context.now + RETRY_MS
     s.suspect = true
     return false
+  }
+
+  /** Plans to repeat a request that ZooKeeper has refused. Such a request has set no watch. */
+  retryLater(): void {
+    this.state.retryAtMs = this.#context.now + RETRY_MS
+    this.state.suspect = true
+    this.state.unwatched = true
   }
 
   /**
