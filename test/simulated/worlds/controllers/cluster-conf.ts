@@ -15,6 +15,7 @@ export const SESSION_TIMEOUT_MS = 4000
 export const HEALTH_TIMEOUT_MS = 4000
 /** How long Hadoop's controller would wait for a thread dump, in the runs with web ports. */
 export const DUMP_TIMEOUT_MS = 5000
+export const ACTIVATION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
 export const JOURNAL_TIMEOUT_MS = 3000
@@ -59,7 +60,7 @@ export function clusterConf(nodes, id, entries = []) {
     ['ha.zookeeper.session-timeout.ms', String(SESSION_TIMEOUT_MS)],
     ['ha.health-monitor.rpc-timeout.ms', String(HEALTH_TIMEOUT_MS)],
     ['ha.failover-controller.graceful-fence.rpc-timeout.ms', '1000'],
-    ['ha.failover-controller.new-active.rpc-timeout.ms', '4000'],
+    ['ha.failover-controller.new-active.rpc-timeout.ms', String(ACTIVATION_TIMEOUT_MS)],
     ['ipc.client.connect.timeout', '2000'],
     ['baton.zkfc.graceful-fence.connect-timeout.ms', '1000'],
     ['baton.zkfc.lease.ms', String(LEASE_MS)],

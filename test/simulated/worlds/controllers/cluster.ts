@@ -402,7 +402,7 @@ export class Cluster {
           if (state === 'active') await tell(id, HAServiceProtocol.transitionToStandby)
         }
         await tell(to, HAServiceProtocol.transitionToActive)
-        this.observe({ kind: 'movedByHand' })
+        this.observe({ kind: 'movedByHand', from, to })
       } finally {
         this.#isMovedByHand = false
       }
@@ -536,6 +536,7 @@ export class Cluster {
    * runs. The controller can then no longer keep its lease for that process.
    */
   forgetLease(id) {
+    this.observe({ kind: 'stateLost', node: id })
     this.#unkept.add(this.nameNodes.get(id)?.process)
   }
   #unkept = new Set()

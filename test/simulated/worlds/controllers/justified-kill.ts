@@ -39,9 +39,12 @@ export class JustifiedKillChecker {
     const process = this.#processes.get(seen.pid)
     switch (seen.kind) {
       case 'nameNodeStarted':
-        return void this.#processes.set(seen.pid, { mayBeActive: false })
+        return void this.#processes.set(seen.pid, { mayBeActive: false, rejectedPorts: new Set() })
       case 'transitionSent':
-        if (seen.call === 'transitionToActive') this.#processOf(seen.to).hasMissedActivation = true
+        if (seen.call === 'transitionToActive') this.#processOf(seen.to).activationPort = seen.port
+        return
+      case 'rejectedAsTooBusy':
+        if (seen.by === seen.node) this.#processOf(seen.node).rejectedPorts?.add(seen.port)
         return
       case 'transitionReceived':
         return this.#onTransition(seen)
@@ -90,7 +93,7 @@ export class JustifiedKillChecker {
    */
   #onTransition({ call, by, node }) {
     const process = this.#processOf(node)
-    process.hasMissedActivation = false
+    process.activationPort = undefined
     if (call !== 'transitionToActive') {
       if (by !== node) process.askedToStepDownBy = by
     } else if (!process.mayBeActive) {
@@ -167,8 +170,10 @@ export class JustifiedKillChecker {
       !process.isKnownStandby || (hasNewEpoch && frozenMs < steppedDownMs + LEASE_MS / 4)
     if (!hasNewEpoch && !this.#namesOnlyOthers(id)) return false
     if (mayBeActive) return true
-    // A full queue has rejected its activation and every later step-down, so Hadoop's would fence it.
-    const isInDoubt = process.hasMissedActivation || (process.wasFrozenInDoubt && isUnrecorded)
+    // Hadoop's controller would fence this NameNode too, because no step-down has reached it since.
+    if (process.rejectedPorts.has(process.activationPort))
+      return this.#cluster.excuse(RISKS.rejectedActivation)
+    const isInDoubt = process.wasFrozenInDoubt && isUnrecorded
     return isInDoubt && this.#cluster.excuse(RISKS.unrecordedStepDown)
   }
 

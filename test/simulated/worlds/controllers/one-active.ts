@@ -45,6 +45,13 @@ export const LIMITS = [
     applies: old => old.isUnrecorded && old.wasCutOff,
     untilMs: old => old.inContactMs + 2 * SESSION_TIMEOUT_MS,
   },
+  {
+    situation:
+      'You change roles by hand in a pause while the coordination service is unreachable, and the ' +
+      'formerly active controller then loses its state directory',
+    applies: old => old.isUnrecorded && old.isForgotten,
+    untilMs: () => Infinity,
+  },
 ]
 
 /**
@@ -95,6 +102,12 @@ export class OneActiveChecker {
           atMs: now,
           couldNotWithdraw: seen.wasStopped && now - this.#hinderedMs.get(seen.node) < WITHDRAW_MS,
         })
+      case 'movedByHand':
+        return this.#onMovedByHand(seen)
+      case 'stateLost':
+        for (const process of this.#active.values())
+          process.isForgotten ||= process.knownOnlyTo === seen.node
+        return
       case 'linkBroken':
         if (seen.target === 'zk') this.#hinderedMs.set(seen.by, now)
         return
@@ -140,6 +153,15 @@ export class OneActiveChecker {
     this.#active.set(pid, { pid, node, isUnrecorded, outOfContactMs: -Infinity })
     for (const other of this.#active.values()) if (other.node !== node) other.replacedBy = node
     this.#judge(node, 'became active')
+  }
+
+  /** Without the coordination service, only the formerly active controller remembers to ask. */
+  #onMovedByHand({ from, to }) {
+    const cluster = this.#cluster
+    const isDown = cluster.server.process?.paused !== false
+    if (!isDown && !cluster.nodes.every(id => cluster.isCutOff(id, 'zk'))) return
+    const process = this.#active.get(cluster.nameNodes.get(to).process?.pid)
+    if (process !== undefined) process.knownOnlyTo = from
   }
 
   #onDeactivated({ pid, node }) {
@@ -212,13 +234,14 @@ export class OneActiveChecker {
     if (newest !== undefined) this.#judge(newest.node, 'stays active')
   }
 
-  #factsOf({ node, takeover, isUnrecorded, outOfContactMs }) {
+  #factsOf({ node, takeover, isUnrecorded, isForgotten, outOfContactMs }) {
     const cluster = this.#cluster
     const { process } = cluster.controllers.get(node)
     const { wasStopped = false, couldNotWithdraw = false } = process ? {} : this.#ends.get(node)
     return {
       ...takeover,
       isUnrecorded,
+      isForgotten,
       /** True if the controller is down after a planned stop. */
       wasStopped,
       couldNotWithdraw,

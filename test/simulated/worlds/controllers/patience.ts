@@ -1,4 +1,4 @@
-import { DUMP_TIMEOUT_MS, HEALTH_TIMEOUT_MS } from './cluster-conf.ts'
+import { ACTIVATION_TIMEOUT_MS, DUMP_TIMEOUT_MS, HEALTH_TIMEOUT_MS } from './cluster-conf.ts'
 
 /** A controller that exits closes its connections too, and is gone after this time. */
 const EXIT_MS = 200
@@ -11,17 +11,13 @@ const EXIT_MS = 200
 export class PatienceChecker {
   #violation
   #cluster
-  /** When each NameNode was last asked to become active. */
-  #activatedMs = new Map()
 
   constructor(violation, cluster) {
     this.#violation = violation
     this.#cluster = cluster
   }
 
-  on({ kind, node, askedMs, wasUnhealthy, call, to }) {
-    if (kind === 'transitionSent' && call === 'transitionToActive')
-      this.#activatedMs.set(to, this.#cluster.sim.now)
+  on({ kind, node, askedMs, wasUnhealthy, unansweredActivationMs }) {
     if (kind !== 'healthCallAbandoned') return
     // Hadoop's controller has already left the election if its NameNode has reported itself unhealthy.
     if (wasUnhealthy) return
@@ -33,10 +29,12 @@ export class PatienceChecker {
     const standsStill = process?.paused && stalledMs.get(node) < askedMs + HEALTH_TIMEOUT_MS / 2
     // After a rejection, the silence began with an earlier call.
     const wasRejected = busy.get(node)?.untilMs > askedMs - limitMs
-    // Hadoop's controller also gives up the lock when an activation times out.
-    if (this.#activatedMs.get(node) >= askedMs) return
     if (!standsStill || wasRejected || this.#cluster.isStopping(controller)) return
     if (waitedMs >= limitMs - EXIT_MS) return this.#cluster.count('gave up no sooner than Hadoop')
+    // Hadoop's controller also gives up the lock when an activation times out.
+    const hasTimedOut = sim.now - unansweredActivationMs >= ACTIVATION_TIMEOUT_MS - EXIT_MS
+    if (hasTimedOut && unansweredActivationMs >= askedMs)
+      return this.#cluster.count('gave up after an activation had timed out')
     sim.schedule(sim.now + EXIT_MS, () => {
       if (!controller.alive || controller.paused) return
       this.#violation(`the controller of ${node} gave up its silent NameNode after ${waitedMs} ms`)

@@ -155,6 +155,8 @@ function controllerTap(cluster, by, clock) {
   /** The connections that await the answer to `monitorHealth`, and what its last answer said. */
   const awaitingHealth = new WeakSet()
   let wasUnhealthy = false
+  /** The last `transitionToActive`, until the NameNode answers it or ends its connection. */
+  let activation
   const sessions = new SessionAnswers((asked, answered) => {
     cluster.sessions.set(answered, cluster.controllers.get(by).process)
     cluster.observe({ kind: 'sessionAnswered', asked, answered })
@@ -163,6 +165,7 @@ function controllerTap(cluster, by, clock) {
     onReceive(bytes, link) {
       sessions.onReceive(bytes, link)
       if (healthCalls.has(link)) healthCalls.set(link, null)
+      if (activation?.link === link) activation = undefined
       if (awaitingHealth.delete(link))
         wasUnhealthy = Buffer.from(bytes).includes('HealthCheckFailedException')
       if (link.local.port !== ZKFC_PORT) return
@@ -179,15 +182,20 @@ function controllerTap(cluster, by, clock) {
       if (calls.includes('monitorHealth') || healthCalls.get(link) === null)
         healthCalls.set(link, sim.now)
       for (const call of calls.filter(isTransition)) {
-        cluster.observe({ kind: 'transitionSent', call, by, to: hostOf(sim, link.remote.host) })
+        if (call === 'transitionToActive') activation = { link, sentMs: sim.now }
+        const to = hostOf(sim, link.remote.host)
+        cluster.observe({ kind: 'transitionSent', call, by, to, port: link.local.port })
       }
     },
     onLeave(link) {
       const askedMs = healthCalls.get(link)
       healthCalls.delete(link)
-      if (askedMs) cluster.observe({ kind: 'healthCallAbandoned', node: by, askedMs, wasUnhealthy })
+      if (!askedMs) return
+      const facts = { askedMs, wasUnhealthy, unansweredActivationMs: activation?.sentMs }
+      cluster.observe({ kind: 'healthCallAbandoned', node: by, ...facts })
     },
     onClose({ kind }, link) {
+      if (kind !== 'local' && activation?.link === link) activation = undefined
       if (kind !== 'reset' || link.local.port === ZKFC_PORT) return
       cluster.observe({ kind: 'linkBroken', by, target: hostOf(sim, link.remote.host) })
     },
@@ -208,8 +216,11 @@ function nameNodeTap(cluster, node, clock) {
     drops(link) {
       const { what, untilMs } = cluster.busy.get(node) ?? {}
       const isFull = what === 'queue' && cluster.sim.now < untilMs && link.local.port === RPC_PORT
-      if (isFull) rejectAsTooBusy(link)
-      return isFull
+      if (!isFull) return false
+      const { host, port } = link.remote
+      cluster.observe({ kind: 'rejectedAsTooBusy', node, by: hostOf(cluster.sim, host), port })
+      rejectAsTooBusy(link)
+      return true
     },
     onReceive(bytes, link) {
       // Ignore the replies from JournalNodes.

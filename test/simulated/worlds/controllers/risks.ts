@@ -8,6 +8,8 @@ export const RISKS = {
     'If the controller loses its state directory meanwhile, you have to restart the NameNode',
   unrecordedStepDown:
     'A NameNode that is frozen just after it has stepped down is killed if no successor recorded that',
+  rejectedActivation:
+    'A standby can be killed if its full call queue has rejected its activation, and no request to step down has reached it since',
   earlyWriteTimeout: 'A restarted controller measures that time by the wall clock',
   failoverInPause: 'A pause stops no running failover',
   shortPause: 'Clock steps and failing state directories can shorten it',

@@ -173,3 +173,13 @@ test('a result that arrives from a canceled fencing attempt is not mistaken for 
   expect(player.play(`fenced ok "exit 0" id=${old}`)).toEqual([])
   expect(player.play('fenced no "refused"').join('\n')).toContain('runFencing')
 })
+
+test.each([
+  ['is spared if ours is a standby', 'standby', false],
+  ['is fenced if ours is active too', 'active', true],
+])('an active NameNode with manual failover %s', (_, ours, isFenced) => {
+  const won = [...STANDBY, `+1000 status ${ours}`, 'healthy', 'watch deleted', 'zk ok']
+  const effects = last([...won, 'zk ok data=nn2 version=3', 'fenced no "it refuses" manual'])
+  expect(effects.includes('runFencing nn2')).toBe(isFenced)
+  expect(effects.includes('closeSession')).toBe(!isFenced)
+})
