@@ -5,6 +5,8 @@ import { commandLineOf, genericOptionsOf, processesOf, propertyOf } from './daem
 import type { Daemon, DaemonKind } from './daemons.ts'
 import { FLAG_VARIABLES } from './flags.ts'
 import type { Account, Attributes, Host, HostProcess, Variables } from './host.ts'
+import { requireNone } from './setup-error.ts'
+import { sideEffectsOf, type NamedUnit } from './side-effects.ts'
 import { systemctl, unitOf } from './systemd.ts'
 
 const START_WITHIN_MS = 60_000
@@ -147,14 +149,7 @@ export function describeStart(record: StartRecord): string {
 
 /** Returns sentences that say why `startAsRecorded` would fail. */
 export async function startProblems(host: Host, record: StartRecord): Promise<readonly string[]> {
-  if (record.by === 'unit') {
-    const { name, isLoaded, file, program } = await unitOf(host, record.unit)
-    if (!isLoaded || file === '' || !(await host.stat(file))) {
-      return [`${name} is masked, temporary or removed.`]
-    }
-    const isMissing = program.startsWith('/') && !(await host.stat(program))
-    return isMissing ? [`${name} runs ${program}, which does not exist.`] : []
-  }
+  if (record.by === 'unit') return unitProblems(host, record)
   const { account, env, command, user } = record
   const [program = ''] = command
   const options = { as: account, env, cwd: await workingDirectory(host, record) }
@@ -163,14 +158,30 @@ export async function startProblems(host: Host, record: StartRecord): Promise<re
   return code === 0 ? [] : [`${user} cannot run ${program}.`]
 }
 
+async function unitProblems(
+  host: Host,
+  record: StartRecord & { readonly by: 'unit' },
+): Promise<readonly string[]> {
+  const { name, isLoaded, canStart, file, program } = await unitOf(host, record.unit)
+  if (!isLoaded || file === '' || !(await host.stat(file))) {
+    return [`${name} is masked, temporary or removed.`]
+  }
+  if (!canStart) return [`${name} has RefuseManualStart=yes.`]
+  if (program.startsWith('/')) {
+    const found = await host.stat(program)
+    if (!found) return [`${name} runs ${program}, which does not exist.`]
+    if (!(found.mode & 0o111)) return [`${name} runs ${program}, which is not executable.`]
+  }
+  const effects = await sideEffectsOf(host, record, 'start')
+  return effects.map(({ text, remedy }) => `${text} ${remedy}`)
+}
+
 /** Starts the daemon unless one of its kind runs, and waits until its process exists. */
 export async function startAsRecorded(host: Host, record: StartRecord): Promise<void> {
   const runs = async (): Promise<boolean> => (await processesOf(host, record.kind)).length > 0
   if (await runs()) return
   if (record.by === 'unit') {
-    await host.run(['systemctl', 'reset-failed', record.unit])
-    // The unit of an init script may count as active without a process.
-    await systemctl(host, 'restart', record.unit)
+    await startUnit(host, record)
   } else {
     const { account, env } = record
     for (const directory of record.directories.filter(path => IN_RUN.test(path))) {
@@ -188,6 +199,19 @@ export async function startAsRecorded(host: Host, record: StartRecord): Promise<
     await must(host, command, { as: account, env, cwd, attributes: attributesOf(record) })
   }
   await waitFor(host, START_WITHIN_MS, `The ${record.kind} does not start. See its log.`, runs)
+}
+
+/**
+ * Starts the unit of a daemon that does not run. The unit of an init script may count as active all
+ * the same. It then needs a restart, which must not reach the units that depend on it.
+ */
+export async function startUnit(host: Host, target: NamedUnit): Promise<void> {
+  const { unit } = target
+  requireNone(await sideEffectsOf(host, target, 'run'))
+  await host.run(['systemctl', 'reset-failed', unit])
+  if ((await unitOf(host, unit)).isActive) {
+    await systemctl(host, 'restart', unit, '--job-mode=ignore-requirements')
+  } else await systemctl(host, 'start', unit)
 }
 
 function attributesOf({ attributes, openFilesMax, command }: Launch): Attributes {

@@ -32,6 +32,14 @@ const UNIT_NAMES: Readonly<Record<DaemonKind, RegExp>> = {
 const LOGINS = /^(?:sshd?(?:@.*)?|(?:serial-|console-|container-)?getty(?:@.*)?|user@.*)\.service$/
 const WRAPPERS = /^-?(?:(?:ba|da|z|k)?sh|su|sudo|runuser|env|nohup)$/
 
+export function isNamedAfter(kind: DaemonKind, unit: string): boolean {
+  return UNIT_NAMES[kind].test(unit)
+}
+
+export function kindOfUnit(unit: string): DaemonKind | undefined {
+  return (Object.keys(UNIT_NAMES) as DaemonKind[]).find(kind => isNamedAfter(kind, unit))
+}
+
 /** Lists the installed units that are named after this kind of daemon. */
 export async function unitsFor(host: Host, kind: DaemonKind): Promise<readonly Unit[]> {
   const names = (await listServices(host)).filter(name => UNIT_NAMES[kind].test(name))

@@ -1,18 +1,23 @@
 import { waitFor } from './commands.ts'
 import type { Daemon } from './daemons.ts'
 import type { Host, HostProcess } from './host.ts'
+import { requireNone } from './setup-error.ts'
+import { sideEffectsOf } from './side-effects.ts'
 
 const STOP_WITHIN_MS = 120_000
 
 /**
  * Stops a daemon through its unit or with SIGTERM, and waits until its process is gone. It sends
- * SIGKILL only if `killAfterMs` is given.
+ * SIGKILL only if `killAfterMs` is given. Throws `SetupError` before it acts if anything else
+ * might stop too.
  */
 export async function stopDaemon(
   host: Host,
-  { kind, process, starter }: Daemon,
+  daemon: Daemon,
   killAfterMs = Infinity,
 ): Promise<void> {
+  const { kind, process, starter } = daemon
+  requireNone(await sideEffectsOf(host, daemon, 'stop'))
   // A unit's command may fail, and the daemon may end by itself, so only the wait below decides.
   if (starter.by === 'unit') {
     await host.run(['systemctl', 'stop', starter.unit.name])

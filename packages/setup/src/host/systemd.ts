@@ -14,6 +14,8 @@ export interface Unit {
   /** False if the unit is missing or masked. */
   readonly isLoaded: boolean
   readonly isMasked: boolean
+  /** False if the unit has `RefuseManualStart=`. */
+  readonly canStart: boolean
   /** The file of the unit. It is empty for a temporary unit. */
   readonly file: string
   /** True also while the unit starts or stops, or waits for its restart. */
@@ -35,7 +37,7 @@ export interface Unit {
 
 const PROPERTIES =
   'Id,LoadState,FragmentPath,Transient,ActiveState,UnitFileState,WantedBy,SourcePath,MainPID,' +
-  'NRestarts,Type,Restart,ExecStart,RequiredBy,BoundBy,ConsistsOf'
+  'CanStart,NRestarts,Type,Restart,ExecStart,RequiredBy,BoundBy,ConsistsOf'
 
 export function systemctl(host: Host, ...words: readonly string[]): Promise<string> {
   return must(host, ['systemctl', ...words])
@@ -53,6 +55,7 @@ export async function unitOf(host: Host, name: string): Promise<Unit> {
     name: value('Id') || name,
     isLoaded: value('LoadState') === 'loaded',
     isMasked: value('LoadState') === 'masked',
+    canStart: value('CanStart') !== 'no',
     file: value('Transient') === 'yes' ? '' : value('FragmentPath'),
     isActive: !['inactive', 'failed'].includes(value('ActiveState')),
     isEnabled: isInitScript ? value('WantedBy') !== '' : value('UnitFileState') === 'enabled',
