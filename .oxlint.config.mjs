@@ -61,7 +61,7 @@ const FOLDERS = {
   setup: 'host adopt init node',
   console: 'web',
   demo: 'ensemble',
-  cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check',
+  cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check adopt',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */

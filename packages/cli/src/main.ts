@@ -8,6 +8,7 @@ const COMMANDS: CommandGroups = {
   'Daily work': {
     status: async () => (await import('./status/command.ts')).statusCommand(),
     switchover: async () => (await import('./switchover/command.ts')).switchoverCommand(),
+    'ok-to-stop': async () => (await import('./ok-to-stop/command.ts')).okToStopCommand(),
     pause: async () => (await import('./pause/command.ts')).pauseCommand(),
     resume: async () => (await import('./resume/command.ts')).resumeCommand(),
     console: async () => (await import('./console/command.ts')).consoleCommand(),

@@ -174,7 +174,9 @@ export function viewHdfs(io: CliIo, conf: Configuration): Promise<View> {
   })
 }
 
-function viewJournalNode(node: NameserviceStatus['journalNodes'][number]): Omit<Member, 'isHere'> {
+export function viewJournalNode(
+  node: NameserviceStatus['journalNodes'][number],
+): Omit<Member, 'isHere'> {
   const {
     address,
     software,
@@ -200,7 +202,7 @@ function viewJournalNode(node: NameserviceStatus['journalNodes'][number]): Omit<
   }
 }
 
-function viewNameNode(node: NameNodeStatus): Omit<NameNodeView, 'isHere' | 'isUpgrading'> {
+export function viewNameNode(node: NameNodeStatus): Omit<NameNodeView, 'isHere' | 'isUpgrading'> {
   const { id, address, state, silence, isInSafeMode, isReady, controller } = node
   const fault =
     state === null
@@ -265,7 +267,7 @@ export function rollEdits(io: CliIo, conf: Configuration): Promise<readonly stri
   })
 }
 
-function hostOf(address: string): string {
+export function hostOf(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 

@@ -25,6 +25,8 @@ export interface Member {
   readonly fault?: string
   /** The member runs, but does not tell this account its state. */
   readonly isRefusing?: boolean
+  /** The fault of this JournalNode should end when the next segment of the edit log begins. */
+  readonly isJoining?: boolean
   readonly lastTxid?: number
 }
 
@@ -36,6 +38,8 @@ export interface NameNodeView {
   readonly state?: string
   /** Why the NameNode could not take over now. Absent if it could, or is active. */
   readonly fault?: string
+  /** Why the NameNode would not serve clients if it is active. Only `baton ok-to-stop` asks that. */
+  readonly whyNotServing?: string
   readonly isInSafeMode: boolean
   readonly isUpgrading: boolean
   /** Its controller has reported that nothing would restart it. */

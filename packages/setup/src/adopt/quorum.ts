@@ -66,22 +66,39 @@ function protectMajority(part: Part, { members }: Group): readonly Refusal[] {
   const others = voters.filter(({ isHere }) => !isHere)
   // HDFS serves without a coordination service, but the active NameNode exits without its journal.
   if (others.length === voters.length || (part === 'server' && others.length === 0)) return []
-  const isMajority = (count: number): boolean => 2 * count > voters.length
-  const out = others.filter(({ fault }) => fault !== undefined)
-  if (isMajority(others.length - out.length)) return []
-  const text = `Without this ${NOUNS[part]}, the others would be no majority of ${voters.length}`
-  if (!isMajority(others.length)) {
-    return [{ text: `${text}.`, remedy: 'Add members until there are three.', kind: 'majority' }]
-  }
-  const faults = `${text}: ${out.map(({ address, fault }) => `${address} ${fault}`).join('; ')}.`
-  if (!isMajority(others.length - out.filter(({ isRefusing }) => !isRefusing).length)) {
-    return [{ text: faults, remedy: SEE_STATUS, kind: 'majority' }]
-  }
-  const remedy = "Check with baton status on a NameNode's host that all of them are healthy."
-  return [{ text: faults, remedy, risk: 'unverified', kind: 'majority' }]
+  return requireMajority(part, members)
 }
 
-function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
+/** Refuses unless the members of other hosts that count are a majority. */
+export function requireMajority(part: Part, members: readonly Member[]): readonly Refusal[] {
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const others = voters.filter(({ isHere }) => !isHere)
+  const out = others.filter(({ fault }) => fault !== undefined)
+  const isMajorityWithout = (lost: readonly Member[]): boolean =>
+    2 * (others.length - lost.length) > voters.length
+  if (isMajorityWithout(out)) return []
+  const kind = 'majority'
+  const text =
+    others.length === voters.length
+      ? `The ${NOUNS[part]}s have no majority of ${voters.length}`
+      : `Without this ${NOUNS[part]}, the others would be no majority of ${voters.length}`
+  if (!isMajorityWithout([])) {
+    return [{ kind, text: `${text}.`, remedy: 'Add members until there are three.' }]
+  }
+  const faults = `${text}: ${out.map(({ address, fault }) => `${address} ${fault}`).join('; ')}.`
+  if (isMajorityWithout(out.filter(({ isJoining }) => !isJoining))) {
+    const remedy =
+      'Wait until the next segment of the edit log begins, normally within two minutes, or add --wait 300. If that does not help, see baton status.'
+    return [{ kind, text: faults, remedy }]
+  }
+  if (!isMajorityWithout(out.filter(({ isRefusing }) => !isRefusing))) {
+    return [{ kind, text: faults, remedy: SEE_STATUS }]
+  }
+  const remedy = "Check with baton status on a NameNode's host that all of them are healthy."
+  return [{ kind, text: faults, remedy, risk: 'unverified' }]
+}
+
+export function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
   return nameNodes.flatMap(({ id, isHere, state, fault, controller }): readonly Refusal[] => {
     if (!isHere) return []
     if (state === 'active' || controller?.holdsLock) {
@@ -108,7 +125,7 @@ function protectRole(part: Part, { nameNodes }: Group): readonly Refusal[] {
   })
 }
 
-function requireCalm({ nameNodes }: Group): readonly Refusal[] {
+export function requireCalm({ nameNodes }: Group): readonly Refusal[] {
   if (nameNodes.length === 0) return []
   const active = nameNodes.filter(({ state }) => state === 'active')
   const reasons: (Refusal | false)[] = [

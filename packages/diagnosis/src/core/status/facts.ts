@@ -371,6 +371,8 @@ export interface JournalFacts {
   readonly faults?: readonly JournalFault[]
   /** The namespaces of all its formatted journals. Empty if it does not report them. */
   readonly namespaces?: readonly Namespace[]
+  /** True if `/jmx` shows that the JournalNode has taken edits since its start. */
+  readonly hasWritten?: boolean
   /** Why `/jmx` could not be read. Most faults cannot be seen without it. */
   readonly unchecked?: string | undefined
   /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */

@@ -142,6 +142,7 @@ export function judgeJournalNodes(
           faults,
           namespaces: namespacesOf(sample),
           unchecked,
+          hasWritten: (jmx?.batchCount ?? 0) > 0,
           ...web,
           ...tickets,
         },

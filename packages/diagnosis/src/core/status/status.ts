@@ -157,6 +157,8 @@ export interface JournalNodeStatus extends Silence {
   readonly isBehind: boolean | null
   /** Why the JournalNode does not count for a majority, although it answers. */
   readonly faults: readonly JournalFault[]
+  /** Present if its metrics show that it has taken edits since its start. */
+  readonly hasWritten?: true
 }
 
 export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
@@ -198,7 +200,17 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     journalNodes: (facts.journalNodes ?? []).map(
       ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
         const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
-        return { address, software, lastTxid, epoch, isBehind, faults, ...silenceField(answer) }
+        const written = valueOf(answer)?.hasWritten === true && { hasWritten: true as const }
+        return {
+          address,
+          software,
+          lastTxid,
+          epoch,
+          isBehind,
+          faults,
+          ...written,
+          ...silenceField(answer),
+        }
       },
     ),
   }

@@ -1,0 +1,23 @@
+import { BatonCommand } from '../shared/command-line/baton-command.ts'
+import { countParser, jsonOption } from '../shared/command-line/common-options.ts'
+
+export function okToStopCommand(): BatonCommand {
+  return new BatonCommand('ok-to-stop')
+    .description('say whether the cluster can do without this host now')
+    .argument('[part...]', 'zkfc, journalnode, server or namenode (default: all of this host)')
+    .option('--wait <seconds>', 'ask again for this long, until it can', countParser('--wait'))
+    .addOption(jsonOption())
+    .examples(
+      ['baton ok-to-stop --wait 300 && sudo reboot', 'one step of a rolling reboot'],
+      ['baton ok-to-stop journalnode', "only this host's JournalNode would stop"],
+    )
+    .notes(`
+In every nameservice, a serving NameNode, a majority of the JournalNodes and a majority of the coordination
+servers must be seen to remain. The command changes and reserves nothing, so ask on one host at a time. It
+does not judge DataNodes. Run it like baton status: as the NameNodes' account, with their site files.
+See "Rolling restart" in deploy/maintenance.md.`)
+    .exitCodes(`
+0 the cluster can do without these parts; 1 it cannot, or that was not seen; 2 for wrong arguments or
+configuration; 130 interrupted.`)
+    .runsLazily(async () => (await import('./ok-to-stop.ts')).runOkToStop)
+}

@@ -1,0 +1,99 @@
+/** `baton ok-to-stop`: asks the cluster as `baton status` does, and judges by the rules of `baton adopt`. */
+import type { NameserviceStatus } from '@baton/diagnosis/status'
+import { commandCompleter, type Configuration } from '@baton/hadoop'
+import { sleep } from '@baton/runtime'
+import { isPart, judgeStop, PARTS, type Part, type StopVerdict } from '@baton/setup'
+import { processesOf } from '@baton/setup/daemons'
+import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { UsageError } from '../shared/command-line/errors.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { linesText, printJson } from '../shared/io/print.ts'
+import { queryStatuses, withWatches } from '../status/watches.ts'
+import { viewNameservice } from './view.ts'
+
+interface Options {
+  readonly wait?: number
+  readonly json?: true
+}
+
+const POLL_INTERVAL_MS = 2_000
+
+export async function runOkToStop(given: Invocation<Options>): Promise<number> {
+  const { io, args, options } = given
+  const named = parseParts(args)
+  const conf = await loadNearest(io, given)
+  const verdict = await awaitVerdict(io, conf, { named, waitMs: (options.wait ?? 0) * 1000 })
+  if (verdict === undefined) return EXIT.interrupted
+  const { host } = io.process
+  const { parts, remaining } = verdict
+  const obstacles = verdict.obstacles.map(({ kind = 'other', nameservice, text, remedy }) => ({
+    kind,
+    nameservice: nameservice ?? null,
+    text,
+    remedy: commandCompleter(conf, nameservice)(remedy),
+  }))
+  const isOk = obstacles.length === 0
+  const subject = parts.length === 0 ? host : `${parts.join(', ')} on ${host}`
+  const reasons = obstacles.flatMap(({ nameservice, text, remedy }) => [
+    `- ${nameservice === null ? '' : `${nameservice}: `}${text}`,
+    `  -> ${remedy}`,
+  ])
+  const head = isOk ? `It is OK to stop ${subject}.` : `Do NOT stop ${subject} now.`
+  if (options.json) printJson(io, { host, parts, isOk, obstacles, remaining })
+  else io.stdout(linesText([head, ...remaining, ...reasons]))
+  return isOk ? EXIT.ok : EXIT.problem
+}
+
+/** Accepts the same words as `baton adopt`. The result is empty for the whole host. */
+function parseParts(args: readonly string[]): readonly Part[] {
+  const words = args.map(word => (word === 'zookeeper' ? 'server' : word))
+  const unknown = words.find(word => word !== 'all' && !isPart(word))
+  if (unknown !== undefined)
+    throw new UsageError(`"${unknown}" is no part: name ${PARTS.join(', ')} or all`)
+  return words.includes('all') ? [] : words.filter(isPart)
+}
+
+/** Returns the first verdict without an obstacle, or the last one. Returns undefined after a signal. */
+async function awaitVerdict(
+  io: CliIo,
+  conf: Configuration,
+  { named, waitMs }: { readonly named: readonly Part[]; readonly waitMs: number },
+): Promise<StopVerdict | undefined> {
+  const { clock } = await io.runtime()
+  const untilMs = clock.now() + waitMs
+  const running = await findRunningParts(io)
+  const over = new AbortController()
+  const cancel = io.onSignal(INTERRUPTS, () => over.abort())
+  let previous: readonly NameserviceStatus[] = []
+  let said: string | undefined
+  try {
+    while (!over.signal.aborted) {
+      // A watch that is kept would put an earlier answer in the place of a slow one.
+      const statuses = await withWatches(io, conf, undefined, watches =>
+        queryStatuses(watches, { isPatient: true, mayDump: false }),
+      )
+      const views = statuses.map((status, at) =>
+        viewNameservice(io, conf, { status, before: previous[at] }),
+      )
+      const verdict = judgeStop(await Promise.all(views), { named, running })
+      const [obstacle] = verdict.obstacles
+      if (over.signal.aborted) break
+      if (obstacle === undefined || clock.now() >= untilMs) return verdict
+      if (obstacle.text !== said) io.stderr(`Waiting: ${obstacle.text}\n`)
+      said = obstacle.text
+      previous = statuses
+      await sleep(clock, POLL_INTERVAL_MS, over.signal)
+    }
+    return undefined
+  } finally {
+    cancel()
+  }
+}
+
+async function findRunningParts(io: CliIo): Promise<readonly Part[]> {
+  const host = await io.host()
+  const found = await Promise.all(PARTS.map(part => processesOf(host, part)))
+  return PARTS.filter((_, at) => found[at]?.length)
+}
