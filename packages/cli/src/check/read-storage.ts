@@ -1,11 +1,12 @@
 /** Finds out which storage directories of this host have data. */
 import { listStorages, nameNodesOf } from '@baton/diagnosis/check'
-import type { Content, StorageFacts } from '@baton/diagnosis/check'
+import type { Content, ForeignEntry, StorageFacts } from '@baton/diagnosis/check'
 import { ConfigurationError, getNameServiceIds } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
 import { DiskError, NetworkError, type Disk } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { list } from '../shared/io/readable-files.ts'
+import { findForeignEntry } from './foreign-entry.ts'
 import { findOwnNameNodes } from './try-daemons.ts'
 
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
@@ -19,7 +20,12 @@ export async function readStorage(io: CliIo, conf: Configuration): Promise<Stora
     for (const path of storages.flatMap(({ used, unused }) => [...used, ...unused])) {
       contents.set(path, await readContent(disk, path))
     }
-    return { conf, storages, contents }
+    const foreign = new Map<string, ForeignEntry>()
+    for (const path of storages.flatMap(({ used }) => used)) {
+      const entry = await findForeignEntry(path, process.getuid?.())
+      if (entry !== undefined) foreign.set(path, entry)
+    }
+    return { conf, storages, contents, foreign }
   } catch (error) {
     // Other rules report an address that is invalid or does not resolve.
     if (!(error instanceof ConfigurationError || error instanceof NetworkError)) throw error

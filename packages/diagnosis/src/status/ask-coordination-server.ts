@@ -23,11 +23,13 @@ export async function askCoordinationServer(
   const { isDiskFull, isDiskHung, isBlank, software } = readSrvr(
     word.kind === 'text' ? word.text : '',
   )
+  const diskWait = word.kind === 'text' ? /^Disk wait: (\d+) ms$/m.exec(word.text)?.[1] : undefined
   return {
     address: formatAddress(address),
     answer: toServerAnswer(word),
     isDiskFull,
     isDiskHung,
+    diskWaitMs: diskWait === undefined ? undefined : Number(diskWait),
     isBlank,
     areTicketsOverdue: word.kind === 'text' && /^Tickets: overdue$/m.test(word.text),
     software,

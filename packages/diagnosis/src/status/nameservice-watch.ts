@@ -378,10 +378,12 @@ export class NameserviceWatch {
     const stalls =
       this.#stalls.get(id) ?? new RemoteStalls({ ...options, ...(report && { mayObserve }) })
     this.#stalls.set(id, stalls)
-    return {
-      ...node,
-      service: await stalls.ask(isActive(node) || (mayCollect && id === holder), isPatient),
-    }
+    const service = await stalls.ask(isActive(node) || (mayCollect && id === holder), isPatient)
+    // Waits that are too short for a stall get a dump too, unless the poll is one of many.
+    const isUnexplained = isBusy(node) && !service.stall && !service.heapWarning
+    const handlers =
+      mayDump && isPatient && isUnexplained ? await stalls.locateHandlers() : undefined
+    return { ...node, service, handlers }
   }
 
   async #askCoordination(): Promise<

@@ -51,6 +51,11 @@ export class RemoteStalls {
     return this.#sampler.report
   }
 
+  /** Takes a thread dump, and says where the NameNode's handlers are. */
+  locateHandlers(): Promise<string | undefined> {
+    return this.#sampler.locateHandlers()
+  }
+
   close(): void {
     // The NameNode may be frozen by now, and an ordinary close would then stay unread.
     if (this.#mayObserve) this.#sampler.suspend()

@@ -238,6 +238,18 @@ test.each([
   expect(judge(evidence, read).cause).toBe(cause)
 })
 
+const syncsIn = place => ({ threads: { syncer: { activity: 'editLog', place } } })
+
+test.each([
+  ['no dump', {}, 'it is unknown at which disk', /^run jstack(?!.*(JournalNodes|edits.dir))/],
+  ['a file', syncsIn('EditLogFileOutputStream.flushAndSync'), 'own host', /^check.*edits.dir/],
+  ['a quorum', syncsIn('QuorumCall.waitFor'), 'at the JournalNodes', /^check.*JournalNodes/],
+])('a slow sync names a suspect only with evidence: %s', (_, evidence, why, advice) => {
+  const stall = judge(evidence, second => ({ txid: 2 + second, confirmedTxid: 1 }))
+  expect(stall.why).toContain(why)
+  expect(stall.advice).toMatch(advice)
+})
+
 test.each([
   'namenode.FSNamesystem.getPermissionChecker',
   'namenode.FSNamesystem.writeUnlock',

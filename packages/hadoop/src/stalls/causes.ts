@@ -2,7 +2,7 @@
 import { ageText, minOf } from '@baton/runtime'
 import { isAdvancing, measureCollections, measureHeap, measureRate, onlySince } from './evidence.ts'
 import { SEEN_STALL_MS, STALL_MS, type Evidence, type Wait } from './evidence.ts'
-import type { Activity, Doing } from './threads.ts'
+import type { Activity, Doing, Threads } from './threads.ts'
 
 export interface Stall {
   readonly cause: StallCause
@@ -62,6 +62,25 @@ const PROCESSOR_ADVICE =
   'check the CPU limit of its unit or container, and run top on its host to see what else uses the processors'
 const OTHER_HOST = "A switchover helps only if the standby's host does not share that fault"
 
+/** Without a dump, any list of suspects would be a guess. */
+const FETCH_DUMP = 'run jstack PID on its host, which shows the place where the calls wait'
+
+const SYNC_PLACES = {
+  local: {
+    text: ' on a disk or mount of its own host',
+    advice: `check the disks of dfs.namenode.edits.dir, and any mount with shared edits. ${OTHER_HOST}`,
+  },
+  journalNodes: {
+    text: ' at the JournalNodes',
+    advice: `check the disks and the network of the JournalNodes. ${OTHER_HOST}`,
+  },
+  unknown: {
+    text: ', and it is unknown at which disk',
+    advice:
+      'run jstack PID on its host. The thread in FSEditLog.logSync shows where the calls wait',
+  },
+} as const
+
 /** The first row that applies is the cause. Every cause fills the queue, so no row relies on that. */
 const CAUSES = {
   swapping: {
@@ -92,7 +111,7 @@ const CAUSES = {
       if (!signs.threads && share >= WORKING_SHARE) return false
       // A thread that waits for a processor while it logs seems to sleep, so that place explains nothing.
       const isExplained =
-        isOutsideHadoop(signs.origin) || signs.sync || signs.collecting || findFlood(signs)
+        isOutsideHadoop(signs.origin) || isSyncSlow(signs) || signs.collecting || findFlood(signs)
       return (!isExplained || share < STARVED_SHARE) && signs.starving
     },
     advice: signs =>
@@ -113,15 +132,17 @@ const CAUSES = {
   logging: {
     find: signs =>
       signs.origin?.activity === 'logging' ||
-      (signs.sync && signs.threads?.syncer?.activity === 'logging' && describeSync(signs)),
+      (isSyncSlow(signs) &&
+        signs.threads?.syncer?.activity === 'logging' &&
+        `a sync of the edit log is slow${describeSyncer(signs)}`),
     advice:
       'repair the disk, pipe or server to which the NameNode writes its audit log and its own log. log4j.properties and dfs.namenode.audit.loggers name them',
   },
   editLogSync: {
-    find: signs => (signs.sync || signs.origin?.activity === 'editLog') && describeSync(signs),
+    find: signs =>
+      (isSyncSlow(signs) || signs.origin?.activity === 'editLog') && describeSync(signs),
     symptom: 'kept writes waiting',
-    advice: signs =>
-      `check the disks of dfs.namenode.edits.dir, and ${isSyncLocal(signs) ? 'any mount with shared edits' : 'above all the disks and the network of the JournalNodes'}. ${OTHER_HOST}`,
+    advice: signs => SYNC_PLACES[locateSync(signs)].advice,
   },
   plugIn: {
     // One look at a lock that keeps changing hands may find its holder in a plug-in by chance.
@@ -137,14 +158,18 @@ const CAUSES = {
   },
   namespaceLock: {
     find: ({ isLocked }) => isLocked,
-    advice:
-      'repair any script, disk or service for which the holder of the lock waits. If the holder runs, the audit log shows who calls its operation. Once the lock is free, search the log of the NameNode for "lock held" to see the whole call. A switchover needs the lock too',
+    advice: ({ threads }) =>
+      threads
+        ? 'repair any script, disk or service for which the holder of the lock waits. If the holder runs, the audit log shows who calls its operation. Once the lock is free, search the log of the NameNode for "lock held" to see the whole call. A switchover needs the lock too'
+        : FETCH_DUMP,
   },
   unknown: {
     find: ({ call }) =>
       `the cause is unknown${call?.isRejected ? '; it rejects calls as too busy' : ''}`,
-    advice:
-      'repair any script, disk or service for which the handlers wait. If they run an operation, the audit log shows who calls it. Otherwise read the log of the NameNode, and check the processors, memory and disks of its host',
+    advice: ({ threads }) =>
+      threads
+        ? 'repair any script, disk or service for which the handlers wait. If they run an operation, the audit log shows who calls it. Otherwise read the log of the NameNode, and check the processors, memory and disks of its host'
+        : FETCH_DUMP,
   },
 } satisfies Record<string, Row>
 
@@ -158,11 +183,15 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
   const short = measureCollections(evidence, { nowMs, spanMs: SHORT_MS })
   const isCallLate =
     call && nowMs - call.sinceMs >= STALL_MS && aliveAtMs > call.sinceMs + STALL_MS / 2
+  // In a paused container, all threads seem to wait for a disk.
+  const disk =
+    evidence.disk && aliveAtMs > evidence.disk.sinceMs + STALL_MS / 2 ? evidence.disk : undefined
   const starts = [
     isCallLate && call,
     fairQueue?.isStall && aliveAtMs > nowMs - 2 * STALL_MS && fairQueue,
     ...findWaitsBesideFreeHandlers(evidence, nowMs, begunMs),
     ifLasting(sync, SEEN_STALL_MS),
+    ifLasting(disk, SEEN_STALL_MS),
     long && long.share >= STALLING_SHARE && long,
     begunMs !== undefined && short && short.share >= COLLECTING_SHARE && short,
   ].flatMap(wait => (wait ? wait.sinceMs : []))
@@ -173,6 +202,7 @@ export function findStall(evidence: Evidence, nowMs: number, begunMs?: number): 
     ...onlySince(evidence, sinceMs, nowMs),
     lock: ifLasting(lock, SHORT_MS),
     sync: ifLasting(sync, SHORT_MS),
+    disk: ifLasting(disk, SHORT_MS),
   }
   const where = followWait(fresh)
   const collecting = share >= COLLECTING_SHARE ? describeCollecting(share) : undefined
@@ -262,6 +292,11 @@ function ifLasting<T extends Wait | undefined>(wait: T, leastMs: number): T | un
   return wait && wait.seenAtMs - wait.sinceMs >= leastMs ? wait : undefined
 }
 
+/** Says where the handlers are in a thread dump, such as "9 of 10 handlers wait for group lookups". */
+export function describeHandlers(threads: Threads): string | undefined {
+  return followWait({ threads }).place
+}
+
 /** Follows a wait to its origin: if the handlers wait for the lock, its holder's activity counts. */
 function followWait({ threads, lock, stuckAtDumpCount = Infinity }: Evidence): Whereabouts {
   const { handlerCount = 0, waiterCount = 0, most, holder, reader } = threads ?? {}
@@ -348,19 +383,29 @@ function findFlood(signs: Signs): string | undefined {
   )
 }
 
-function isSyncLocal({ threads, origin }: Signs): boolean {
-  return [threads?.syncer, origin].some(one => one?.place.startsWith('EditLogFileOutputStream.'))
+const isSyncSlow = ({ sync, disk }: Signs): boolean => Boolean(sync ?? disk)
+
+/**
+ * The JournalNodes lack the last edits in either case, because one thread writes to all journals in
+ * turn. Only the kernel or a dump shows where that thread waits.
+ */
+function locateSync({ threads, origin, disk }: Signs): keyof typeof SYNC_PLACES {
+  const places = [threads?.syncer, origin].map(one => one?.place ?? '')
+  if (disk || places.some(place => place.startsWith('EditLogFileOutputStream.'))) return 'local'
+  const isRemote = places.some(place =>
+    /^(Quorum\w+|AsyncLoggerSet|IPCLoggerChannel)[.$]/.test(place),
+  )
+  return isRemote ? 'journalNodes' : 'unknown'
 }
 
 function describeSync(signs: Signs): string {
-  const { sync, threads } = signs
-  const lag = sync ? ', and no majority of the JournalNodes has its last edits' : ''
+  return `a sync of the edit log is slow${SYNC_PLACES[locateSync(signs)].text}${describeSyncer(signs)}`
+}
+
+function describeSyncer({ threads }: Signs): string {
   const { syncer } = threads ?? {}
-  const place =
-    syncer && syncer.activity !== 'idle'
-      ? `; the thread that syncs ${describeDoing(syncer, 1)}`
-      : ''
-  return `a sync of the edit log is slow${isSyncLocal(signs) ? ' on a disk or mount of its own host' : lag}${place}`
+  if (syncer === undefined || syncer.activity === 'idle') return ''
+  return `; the thread that syncs ${describeDoing(syncer, 1)}`
 }
 
 /** The kernel shows this place even if the JVM gives no dump. */

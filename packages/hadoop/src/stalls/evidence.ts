@@ -16,6 +16,8 @@ export interface Evidence {
   readonly lock?: (EditWait & { readonly waitingCount: number }) | undefined
   /** Present while no majority of the JournalNodes has confirmed the edit `txid`. */
   readonly sync?: EditWait | undefined
+  /** Present while the thread that syncs the edit log stays in the one wait for a disk called `name`. */
+  readonly disk?: (Wait & { readonly name: string }) | undefined
   /** Present while `count` handlers sleep in the middle of a call. */
   readonly handlers?: (Wait & { readonly count: number }) | undefined
   /** When NNTop last showed that a call had completed. */
@@ -144,6 +146,20 @@ export function measureHandlers(
 ): Evidence['handlers'] {
   const [, sinceMs] = startsMs.toSorted((a, b) => a - b)
   return sinceMs === undefined ? undefined : { sinceMs, seenAtMs, count: startsMs.length }
+}
+
+/** The JournalNodes may have confirmed the only waiting edit, so that nothing else shows this wait. */
+export function measureDiskWait(
+  before: Evidence['disk'],
+  {
+    diskWaits = [],
+    requestDiskWaits = [],
+  }: { readonly diskWaits?: readonly string[]; readonly requestDiskWaits?: readonly string[] },
+  seenAtMs: number,
+): Evidence['disk'] {
+  const name = diskWaits.find(wait => !requestDiskWaits.includes(wait))
+  if (name === undefined) return undefined
+  return { name, sinceMs: before?.name === name ? before.sinceMs : seenAtMs, seenAtMs }
 }
 
 export function withFairQueue(

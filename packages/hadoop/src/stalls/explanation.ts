@@ -1,7 +1,7 @@
 /** Follows a stall from sample to sample. All functions here are pure, and none may move a role. */
 import { minOf } from '@baton/runtime'
 import { COLLECTING_SHARE, findHeapWarning, findStall, STALL_CAUSES, type Stall } from './causes.ts'
-import { GAP_MS_MAX, measureCollections, STALL_MS, type Evidence } from './evidence.ts'
+import { GAP_MS_MAX, measureCollections, STALL_MS, type Evidence, type Wait } from './evidence.ts'
 
 export interface Explanation {
   /** `seenAtMs` is the time of the last evidence for its cause. */
@@ -70,12 +70,13 @@ export function isCollecting(evidence: Evidence, nowMs: number, share: number): 
 }
 
 /** Returns when the oldest wait began, or Infinity. Under load, a wait that was seen once means nothing. */
-export function findLastingWait({ call, handlers, lock, sync, fairQueue }: Evidence): number {
+export function findLastingWait(evidence: Evidence): number {
+  const { call, handlers, lock, sync, disk, fairQueue } = evidence
   const waits = [
     call,
     handlers,
     fairQueue?.isStall && fairQueue,
-    ...[lock, sync].filter(isSeenTwice),
+    ...[lock, sync, disk].filter(isSeenTwice),
   ]
   return minOf(waits.map(wait => (wait ? wait.sinceMs : Infinity)))
 }
@@ -86,6 +87,6 @@ export function findPace({ namespace = [], lock, sync }: Evidence): 'waiting' | 
   return (namespace.at(-1)?.txid ?? 0) - (namespace[0]?.txid ?? 0) > 2 ? 'working' : 'idle'
 }
 
-export function isSeenTwice(wait: Evidence['sync']): boolean {
+export function isSeenTwice(wait: Wait | undefined): boolean {
   return wait !== undefined && wait.seenAtMs > wait.sinceMs
 }

@@ -64,6 +64,18 @@ async function start({ isWorkMeasured = false, ...options } = {}) {
   return { node, host, sampler, run, skip }
 }
 
+test('one write that waits for the name disk is a stall, but a series of short waits is none', async () => {
+  const { host, sampler, run } = await start({ mayDump: false })
+  let count = 0
+  host.readProcess = async () => ({ cpuMs: 0, diskWaits: [`7/${count++}`] })
+  expect(await run(30)).toBeUndefined()
+  host.readProcess = async () => ({ cpuMs: 0, diskWaits: ['7/99'] })
+  expect(await run(20)).toBe('editLogSync')
+  expect(sampler.report.stall.why).toContain('on a disk or mount of its own host')
+  host.readProcess = async () => ({ cpuMs: 0, diskWaits: [] })
+  expect(await run(6)).toBeUndefined()
+})
+
 test('each stall gets one dump, but an hour gets only ten', async () => {
   const { node, run, skip } = await start()
   for (let count = 1; count <= 11; count++) {

@@ -15,12 +15,13 @@ import { RemoteException, type IpcClient } from '../ipc/index.ts'
 import { HAServiceProtocol, NamenodeProtocol } from '../protocol/index.ts'
 import { fetchThreadDump, isLockHeld, isWebRefusal, sampleTxid } from '../web/index.ts'
 import { unlessOfPeer, type JmxFailure, type WebEndpoint } from '../web/index.ts'
-import { COLLECTING_SHARE, findStall, measureStuckMs } from './causes.ts'
+import { COLLECTING_SHARE, describeHandlers, findStall, measureStuckMs } from './causes.ts'
 import { AFTER_REFUSAL_MS, ClientProbe } from './client-probe.ts'
 import {
   GAP_MS_MAX,
   isAdvancing,
   measureCollections,
+  measureDiskWait,
   measureHandlers,
   STALL_MS,
 } from './evidence.ts'
@@ -158,7 +159,10 @@ export class NameNodeSampler {
   async #readProcess(host: NameNodeHost, withHandlers = false): Promise<Sample | undefined> {
     const sample = await host.readProcess(withHandlers)
     const nowMs = (this.#lastMs.process = this.#clock.now())
-    this.#add({ handlers: measureHandlers(sample?.stuckSinceMs ?? [], nowMs) })
+    this.#add({
+      handlers: measureHandlers(sample?.stuckSinceMs ?? [], nowMs),
+      disk: measureDiskWait(this.#found.disk, sample ?? {}, nowMs),
+    })
     return sample && { ...sample, cpuMs: this.#cost.subtractFrom(sample.cpuMs, nowMs) }
   }
 
@@ -222,6 +226,14 @@ export class NameNodeSampler {
       this.#add({ threads: undefined, rises: undefined })
   }
 
+  /** Takes a thread dump on a person's request, and says where the handlers are. */
+  async locateHandlers(): Promise<string | undefined> {
+    const nowMs = this.#clock.now()
+    if (isCollecting(this.evidence, nowMs, COLLECTING_SHARE / 2)) return undefined
+    const threads = readThreads((await fetchThreadDump(this.#web, DUMP_LIMITS)) ?? '', this.#port)
+    return threads && describeHandlers(threads)
+  }
+
   /** Leaves no trace at the clients' port, and measures all waits anew. It does not end a stall. */
   suspend(): void {
     const { stall } = this.#explanation
@@ -241,7 +253,12 @@ export class NameNodeSampler {
     this.#probe.reset('close')
     this.#isEditLogAsync = undefined
     this.#add({ lock: undefined, sync: undefined, handlers: undefined, fairQueue: undefined })
-    this.#add({ namespace: [], resources: [], ...(!kept.stall && { threads: undefined }) })
+    this.#add({
+      disk: undefined,
+      namespace: [],
+      resources: [],
+      ...(!kept.stall && { threads: undefined }),
+    })
   }
 
   #beginReadings(

@@ -30,6 +30,8 @@ interface ServerFigures {
   readonly isDiskFull: boolean
   /** True if one of these disks does not answer. */
   readonly isDiskHung: boolean
+  /** The longest recent wait for one of these disks, if that disk is slow. */
+  readonly diskWaitMs?: number | undefined
   /** True if the Kerberos tickets for the other servers have not been renewed in time. */
   readonly areTicketsOverdue: boolean
   readonly tree: DataTree

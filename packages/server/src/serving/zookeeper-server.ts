@@ -103,7 +103,11 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   readonly unsyncedBytes: () => number
   /** Returns the zxid of the last txn that is synced to disk. */
   readonly syncedZxid: () => number
-  readonly diskWatch: { readonly isHung: boolean; readonly isFull: boolean }
+  readonly diskWatch: {
+    readonly isHung: boolean
+    readonly isFull: boolean
+    readonly slowWaitMs?: number | undefined
+  }
   /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
   readonly isBlank?: () => boolean
   /** Returns the host timeout that is in force, or 0 for none. */
@@ -396,6 +400,7 @@ export class ZooKeeperServer implements Deliveries {
       isBlank: this.#options.isBlank?.() ?? false,
       areTicketsOverdue: this.#options.areTicketsOverdue?.() ?? false,
       isDiskHung: this.#options.diskWatch.isHung,
+      diskWaitMs: this.#options.diskWatch.slowWaitMs,
       isDiskFull: this.#options.diskWatch.isFull,
       tree: this.tree,
       metrics: this.metrics,

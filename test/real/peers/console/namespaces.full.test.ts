@@ -1,8 +1,9 @@
-import { mkdirSync, readdirSync, renameSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { HadoopCluster } from '../../../support/hadoop-cluster.ts'
+import { ROOT } from '../../../support/paths.ts'
 import { follow } from '../../situations/hadoop-operator.ts'
 
 /* Formats real NameNodes by mistake, and follows the printed advice. The tests continue one another. */
@@ -42,14 +43,14 @@ test('the advice gives a standby the namespace of the active NameNode after a fo
   expect((await cluster.baton('check', [])).text).toContain('nn2: it has another namespace')
   expect((await cluster.baton('switchover', [])).exitCode).toBe(1)
 
-  expect(advice).toMatch(
-    /stop namenode, move the contents of .* -bootstrapStandby .* start namenode/,
-  )
+  expect(advice).toContain('"Two namespaces" in deploy/runbook.md, in which nn1 is')
+  const runbook = readFileSync(join(ROOT, 'deploy/runbook.md'), 'utf8')
+  const [steps] = /^## Two namespaces$.*?^## /ms.exec(runbook)
   await cluster.nameNodes.get('nn2').stop()
   const [directory, saved] = ['data/nn2', 'saved'].map(name => join(cluster.directory, name))
   mkdirSync(saved)
   for (const name of readdirSync(directory)) renameSync(join(directory, name), join(saved, name))
-  await follow(cluster, advice, 'nn2')
+  await follow(cluster, steps, 'nn2')
   await cluster.startNameNode('nn2')
   await vi.waitFor(async () => {
     const { exitCode, text } = await cluster.baton('switchover', [])

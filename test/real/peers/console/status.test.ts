@@ -42,7 +42,8 @@ test("baton status reports the states, txids and epochs of Hadoop's daemons", as
   expect(before).toMatchObject({
     exitCode: 0,
     // Hadoop's controllers have no lease, and the fencing method is shell(/bin/true).
-    rules: ['fences-nothing'],
+    // The cluster has no DataNodes.
+    rules: ['no-datanodes', 'fences-nothing'],
     nameNodes: [
       { id: 'nn1', state: 'active', isHealthy: true, isInSafeMode: false },
       { id: 'nn2', state: 'standby', isHealthy: true, isInSafeMode: false },

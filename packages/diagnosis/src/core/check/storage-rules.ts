@@ -4,6 +4,7 @@
  */
 import { effectiveKey, localPath, suffixed } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
+import { shellWord } from '@baton/runtime'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about, isSet, nameservicesOf } from './name-nodes.ts'
@@ -33,6 +34,15 @@ export interface StorageFacts {
   readonly conf: Configuration
   readonly storages: readonly Storage[]
   readonly contents: ReadonlyMap<string, Content>
+  /** For a used directory, the first of its entries that has another owner and excludes the daemon. */
+  readonly foreign?: ReadonlyMap<string, ForeignEntry>
+}
+
+export interface ForeignEntry {
+  readonly path: string
+  readonly ownerId: number
+  /** True if the user who checks owns the storage directory, and so is probably the daemon's user. */
+  readonly isCertain: boolean
 }
 
 /**
@@ -102,6 +112,25 @@ export const STORAGE_RULES: readonly Rule<StorageFacts>[] = [
     find: facts => findHidden(facts, 'NameNode', 'unknown'),
   },
   {
+    name: 'name-directory-owner',
+    severity: 'error',
+    find: facts =>
+      findForeign(facts, ({ daemon }, { isCertain }) => isCertain && daemon === 'NameNode'),
+  },
+  {
+    name: 'data-directory-owner',
+    severity: 'warning',
+    find: facts =>
+      findForeign(facts, ({ daemon }, { isCertain }) => isCertain && daemon === 'DataNode'),
+  },
+  {
+    name: 'directory-of-root',
+    // The daemon may run as root. The defaults include the directories of all users.
+    severity: 'notice',
+    find: facts =>
+      findForeign(facts, ({ key }, { isCertain }) => !isCertain && isSet(facts.conf, key)),
+  },
+  {
     name: 'name-directory-temporary',
     severity: 'notice',
     find: ({ conf, storages }) =>
@@ -144,6 +173,23 @@ export const JOURNAL_RULES: readonly Rule<Pick<Site, 'conf' | 'directory'>>[] = 
     },
   },
 ]
+
+function findForeign(
+  { conf, storages, foreign }: StorageFacts,
+  applies: (storage: Storage, entry: ForeignEntry) => boolean,
+): readonly Found[] {
+  return storages.flatMap(storage =>
+    storage.used.flatMap(directory => {
+      const entry = foreign?.get(directory)
+      if (entry === undefined || !applies(storage, entry)) return []
+      const { daemon, key } = storage
+      const owner = entry.ownerId === 0 ? 'root' : `the user with the id ${entry.ownerId}`
+      const why = `the owner of ${entry.path} is ${owner}, and its permissions keep other users from writing there. A ${daemon} of another user cannot use it, and may log that it is not formatted`
+      const remedy = `do not format. Unless the ${daemon} runs as ${owner}, give it its files: sudo chown -R USER: ${shellWord(directory)}`
+      return about(conf, key, why, remedy)
+    }),
+  )
+}
 
 /** Finds the daemons whose own directories have no data, while an unused one has `content`. */
 function findHidden(

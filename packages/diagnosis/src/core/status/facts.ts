@@ -227,6 +227,8 @@ export interface NameNodeFacts {
   readonly upgradeSinceMs?: number | undefined
   /** Present only in a status that a person has asked for, so that no automatic action depends on it. */
   readonly service?: ServiceReport | undefined
+  /** Where a thread dump has found the handlers of a NameNode that is busy, but does not stall. */
+  readonly handlers?: string | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
@@ -317,6 +319,8 @@ export interface CoordinationServerFacts {
   readonly software?: Software | undefined
   readonly isDiskFull?: boolean
   readonly isDiskHung?: boolean
+  /** The longest recent wait for its disk, if the server reports that its disk is slow. */
+  readonly diskWaitMs?: number | undefined
   readonly areTicketsOverdue?: boolean
   /** True if the server has neither a leader nor any data. */
   readonly isBlank?: boolean

@@ -80,7 +80,7 @@ test.each([
         ),
       ),
     },
-    /No standby can take over: nn2 has another namespace\nother-namespace: .*safe place.*$/,
+    /No standby can take over: nn2 has another namespace\nother-namespace: .*"Two namespaces".*nn1 is the NameNode that fits$/,
   ],
   [
     'the DataNodes have joined the standby of another namespace',
@@ -99,7 +99,7 @@ test.each([
   [
     'no NameNode is active, and only the second fits the JournalNodes',
     { nameNodes: [nameNode(1, { status: nameNode(2).status, namespace: OTHER }), nameNode(2)] },
-    /other-namespace: .*once nn2 is active.* on h1: /,
+    /other-namespace: .*addresses of nn1.*in which nn2 is the NameNode that fits/,
   ],
   [
     'the JournalNodes do not fit the files of the stopped NameNode of this host',

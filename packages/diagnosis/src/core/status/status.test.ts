@@ -1468,6 +1468,67 @@ test.each([
   },
 )
 
+const JAVA = { implementation: 'java', version: null }
+const besideHadoop = (node: NameNodeFacts) => ({
+  ...node,
+  controller: { address: `${node.host}:8019`, answer: tell(null), software: JAVA },
+})
+const findingOf = (name: string, facts: object) =>
+  buildStatus({ ...well, ...facts }).findings.find(({ rule }) => rule === name)
+
+test.each(['editLogSync', 'namespaceLock', 'unknown'])(
+  "beside Hadoop's controllers, a stall by %s names only the command that takes a dump",
+  cause => {
+    const stall = { cause, durationMs: 12_000, symptom: 'waited', why: 'why', advice: 'suspects' }
+    const nameNodes = [{ ...nn1, service: { stall } }, nn2].map(besideHadoop)
+    expect(findingOf('namenode-stalls', { nameNodes })?.remedy).toMatch(
+      /^run baton status --thread-dump(?!.*suspects)/,
+    )
+    expect(findingOf('namenode-stalls', { nameNodes, mayDump: true })?.remedy).toBe('suspects')
+  },
+)
+
+test('a dump names the place where the calls of a busy NameNode wait', () => {
+  const handlers = 'all 10 handlers wait in ScriptBasedMapping.resolve'
+  const status = tell({ state: 'active', readyToBecomeActive: true, isBusy: true })
+  const nameNodes = [{ ...nn1, status, handlers }, nn2].map(besideHadoop)
+  expect(findingOf('namenode-busy', { nameNodes, mayDump: true })?.why).toContain(handlers)
+})
+
+test.each([
+  ["Hadoop's controllers run", besideHadoop, 'nn2', null],
+  ['the breadcrumb names another', node => ({ ...node, ...noController }), 'nn1', null],
+  ['the breadcrumb agrees', node => ({ ...node, ...noController }), 'nn2', 'nn2'],
+])('the last active NameNode of old event files, if %s', (_, change, namenodeId, shown) => {
+  const { lastActive } = buildStatus({
+    ...well,
+    nameNodes: [nameNode('nn1', 'standby'), { ...nn2, status: NO_ANSWER }].map(change),
+    election: tell({ ...election, lock: undefined, breadcrumb: 'nn2' }),
+    lastActive: { namenodeId, untilMs: SINCE, precision: 'most' },
+  })
+  expect(lastActive?.namenodeId ?? null).toBe(shown)
+})
+
+test.each([
+  [JAVA, 0, ['no-datanodes']],
+  [JAVA, 3, []],
+  [{ implementation: 'baton', version: null }, 0, []],
+])('a new cluster of %j with %i DataNodes has the findings %j', (software, count, rules) => {
+  const dataNodes = { liveCount: count, heardCount: count, blockCount: 0 }
+  const nameNodes = [nn1, nn2].map(node => ({ ...node, software, dataNodes }))
+  const { findings, verdict } = buildStatus({ ...well, nameNodes })
+  expect(findings.map(({ rule }) => rule)).toEqual(rules)
+  expect(verdict.outcome).toBe('ready')
+})
+
+test('slow disks of the coordination servers are named, and are a warning once the lock cannot be read', () => {
+  const coordinationServers = serving.map(one => ({ ...one, diskWaitMs: 7_000 }))
+  expect(findingOf('coordination-disk-slow', { coordinationServers })?.severity).toBe('notice')
+  const facts = { coordinationServers, election: NO_ANSWER }
+  expect(findingOf('coordination-disk-slow', facts)?.severity).toBe('warning')
+  expect(findingOf('coordination-slow', facts)?.remedy).toMatch(/^correct the slow disks/)
+})
+
 const checkWith = (facts: object) => {
   const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
   const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }

@@ -86,6 +86,7 @@ export function buildView(answers: NameserviceFacts): View {
     pauses,
     candidates,
     wrongAddresses,
+    lastActive: isOutdated(facts, election) ? undefined : facts.lastActive,
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
     dueHandover: dueHandover && isUnfit(dueHandover.to) ? undefined : dueHandover,
     electionState: election,
@@ -97,6 +98,17 @@ export function buildView(answers: NameserviceFacts): View {
         ? undefined
         : predictHostLoss(cluster, active, candidates),
   }
+}
+
+/** Hadoop's controllers record no events, so the files that Baton's have left may be out of date. */
+function isOutdated(
+  { nameNodes, lastActive }: NameserviceFacts,
+  election: ElectionFacts | undefined,
+): boolean {
+  if (nameNodes.some(({ controller }) => reportOf(controller))) return false
+  if (nameNodes.some(({ controller }) => controller?.software?.implementation === 'java'))
+    return true
+  return election?.breadcrumb !== undefined && election.breadcrumb !== lastActive?.namenodeId
 }
 
 /** Returns the answers of all NameNodes, controllers, ZooKeeper servers and JournalNodes. */

@@ -5,6 +5,8 @@
  * The disk counts as hung while an operation has been unfinished for most of `syncLimit`. An idle
  * server has no operations, so the watch also makes a small synced write in each data directory.
  *
+ * A disk whose operations end, but take seconds each, is slow. It stays so between two operations.
+ *
  * The watch only reports. The leader decides from the txn logs whether a server must leave
  * (`core/zab/overdue-logs.ts`).
  */
@@ -26,6 +28,10 @@ export interface DiskWatchOptions {
 const CHECKS_PER_LIMIT = 5
 /** A probe begins at most one check after the hang, and has this age by the fourth check after it. */
 const HUNG_SHARE_OF_LIMIT = 0.7
+/** ZooKeeper's default for `fsync.warningthresholdms`. */
+const SLOW_MS = 1_000
+/** A slow disk has recovered once this many checks in a row have found no long wait. */
+const QUIET_CHECKS = 3
 const LOG_INTERVAL_MS = 60_000
 
 export class DiskWatch {
@@ -36,6 +42,8 @@ export class DiskWatch {
   readonly #options: DiskWatchOptions
   #wasWaiting = false
   #hang: { readonly sinceMs: number; loggedMs: number } | undefined
+  /** The recent checks that have found a long wait. */
+  #slow: { count: number; longestMs: number; quietCount: number } | undefined
   #probing: Promise<void> | undefined
   #hasProbeFailed = false
   #cancel: Cancel = () => {}
@@ -47,6 +55,11 @@ export class DiskWatch {
 
   get isHung(): boolean {
     return this.#hang !== undefined
+  }
+
+  /** The longest recent wait, if the disk is slow. One check alone may have met a suspension. */
+  get slowWaitMs(): number | undefined {
+    return this.#slow && this.#slow.count > 1 ? Math.round(this.#slow.longestMs) : undefined
   }
 
   async start(): Promise<void> {
@@ -68,6 +81,7 @@ export class DiskWatch {
     // So one check alone proves nothing.
     const isHung = this.#wasWaiting && ageMs > limitMs * HUNG_SHARE_OF_LIMIT
     this.#wasWaiting = ageMs > limitMs / CHECKS_PER_LIMIT
+    this.#noteWait(ageMs)
     this.#probing ??= this.#probe().finally(() => (this.#probing = undefined))
     if (!isHung) return this.#onAnswering(nowMs)
     const hang = (this.#hang ??= { sinceMs: nowMs - ageMs, loggedMs: -Infinity })
@@ -78,6 +92,13 @@ export class DiskWatch {
       'the disk does not answer, so this server cannot store writes and is not ready. Check the ' +
         'disk, and stop no other server meanwhile',
     )
+  }
+
+  #noteWait(ageMs: number): void {
+    const { count = 0, longestMs = 0 } = this.#slow ?? {}
+    if (ageMs > SLOW_MS) {
+      this.#slow = { count: count + 1, longestMs: Math.max(longestMs, ageMs), quietCount: 0 }
+    } else if (this.#slow && ++this.#slow.quietCount >= QUIET_CHECKS) this.#slow = undefined
   }
 
   #onAnswering(nowMs: number): void {

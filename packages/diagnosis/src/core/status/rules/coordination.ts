@@ -1,5 +1,6 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
+import { durationText } from '@baton/runtime'
 import {
   hasDiskFault,
   isDown,
@@ -96,6 +97,27 @@ function logsOfServers(view: View): string {
   return commandForLog(view, 'server', hosts)
 }
 
+function adviseOnSlowService(view: View): string {
+  if (view.coordinationServers.some(({ diskWaitMs }) => diskWaitMs !== undefined))
+    return 'correct the slow disks of its servers, which are named below'
+  const filter = runsInPods(view) ? 'a NetworkPolicy' : 'a firewall'
+  return `check again. If nothing has changed, the logs of the servers show whether their disks are slow. Otherwise the servers or this host are overloaded, or ${filter} is in the way: ${logsOfServers(view)}`
+}
+
+function explainOtherEnsemble(view: View): Pick<Found, 'why' | 'remedy'> {
+  const host = listParticipants(view)[0]?.host ?? ''
+  const servers = view.coordinationServers.map(({ address }) => address).join(', ')
+  const named = `the configuration of this host names ${servers}`
+  const differ = 'The controllers are working, so they use other settings'
+  const remedy = `do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in core-site.xml of this host: the file of ${host} is correct`
+  if (view.electionState !== undefined)
+    return { why: `${named}, where the controllers' znode does not exist. ${differ}`, remedy }
+  return {
+    why: `${named}, where no server answers. ${differ}, or only this host cannot reach these servers`,
+    remedy: `${remedy}. If the files agree, check ${firewallOf(view, host)}`,
+  }
+}
+
 function adviseOnLostService(view: View): string {
   const { coordinationServers: servers } = view
   const missing = servers.filter(({ answer }) => answer.kind === 'silent')
@@ -167,6 +189,23 @@ export const LOST_COORDINATION_RULES = defineRules([
         })),
   },
   {
+    name: 'coordination-disk-slow',
+    // A snapshot may keep a good disk busy for seconds, which is harmless while the service answers.
+    severity: ({ election }) => (election?.kind === 'silent' ? 'warning' : 'notice'),
+    check: 'notice',
+    stopsSwitchover: false,
+    find: ({ coordinationServers }) =>
+      coordinationServers.flatMap(server => {
+        const { address, diskWaitMs } = server
+        if (diskWaitMs === undefined || hasDiskFault(server)) return []
+        return {
+          about: address,
+          why: `this coordination server has lately waited up to ${durationText(diskWaitMs)} for its disk, and a failover needs several writes`,
+          remedy: `on ${hostOf(address)}: check the disks of dataDir and dataLogDir, and what else uses them (iostat -x 1)`,
+        }
+      }),
+  },
+  {
     name: 'coordination-slow',
     severity: 'unclear',
     check: 'notice',
@@ -174,7 +213,7 @@ export const LOST_COORDINATION_RULES = defineRules([
     find: view => {
       if (!isOnlySlow(view)) return []
       const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
-      const remedy = `check again. If nothing has changed, the servers or this host are overloaded, or ${runsInPods(view) ? 'a NetworkPolicy' : 'a firewall'} is in the way: ${logsOfServers(view)}`
+      const remedy = adviseOnSlowService(view)
       const gist = 'no answer from the coordination service'
       return [{ about: 'coordination service', why, remedy, gist }]
     },
@@ -217,23 +256,10 @@ export const COORDINATION_SERVER_RULES = defineRules([
         : 'ha.zookeeper.quorum',
     }),
     stopsSwitchover: false,
-    find: view => {
-      if (!usesOtherEnsemble(view)) return []
-      const [participant] = listParticipants(view)
-      const servers = view.coordinationServers.map(({ address }) => address).join(', ')
-      const what =
-        view.electionState === undefined
-          ? 'no server answers'
-          : "the controllers' znode does not exist"
-      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, so they use other settings${view.electionState ? '' : ', or only this host cannot reach these servers'}`
-      const remedy =
-        'do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in' +
-        ` core-site.xml of this host: the file of ${participant?.host} is correct` +
-        (view.electionState
-          ? ''
-          : `. If the files agree, check ${firewallOf(view, participant?.host ?? '')}`)
-      return [{ about: 'coordination service', why, remedy }]
-    },
+    find: view =>
+      usesOtherEnsemble(view)
+        ? [{ about: 'coordination service', ...explainOtherEnsemble(view) }]
+        : [],
   },
   {
     name: 'coordination-server-down',

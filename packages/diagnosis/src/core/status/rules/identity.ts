@@ -1,6 +1,6 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
 import { hostOf, reportOf, valueOf } from '../answers.ts'
-import { adviseStatusOn, scriptTo, startCommandFor } from '../commands.ts'
+import { adviseStatusOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { describeNamespace, findCopiedId, findForeignNameNodes } from '../identity.ts'
 import {
@@ -10,7 +10,6 @@ import {
   type ForeignNameNode,
 } from '../identity.ts'
 import { faultsOf, lacksMajority } from '../journal-faults.ts'
-import { podOf } from '../pods.ts'
 import type { View } from '../view.ts'
 import { defineRules, type Found } from './rule.ts'
 
@@ -31,7 +30,7 @@ export const IDENTITY_RULES = defineRules([
     find: view =>
       isJournalForeign(view)
         ? [foreignJournal(view)]
-        : findForeignNameNodes(view).map(found => foreignNameNode(view, found)),
+        : findForeignNameNodes(view).map(foreignNameNode),
   },
   {
     name: 'id-of-other-host',
@@ -114,20 +113,13 @@ function foreignJournal(view: View): Found {
  * A format also replaces the journal, so the NameNode that fits the JournalNodes may be the empty
  * one. Only the operator knows which files are the real ones, so the advice deletes nothing.
  */
-function foreignNameNode(view: View, { node, owner }: ForeignNameNode): Found {
-  const { id, host, namespace } = node
+function foreignNameNode({ node, owner }: ForeignNameNode): Found {
+  const { id } = node
   const ids = [node, owner].map(one => one.namespace && describeNamespace(one.namespace))
-  const stop = view.setup?.units.namenode
-    ? `systemctl stop ${view.setup.units.namenode.name}`
-    : scriptTo(view, 'stop', 'namenode')
-  const replace = podOf(view, host)
-    ? `back up the volume of ${id}, and give its pod an empty one`
-    : `on ${host}: ${namespace?.file ? '' : `${stop}, `}move the contents of dfs.namenode.name.dir and dfs.namenode.edits.dir to a safe place, run hdfs namenode -bootstrapStandby -nonInteractive, then ${startCommandFor(view, node)}`
-  const once = view.active.includes(owner) ? '' : `once ${owner.id} is active, `
   return {
     about: id,
     why: `it has another namespace than ${owner.id}, as after a format of both. It has ${ids[0]}, and ${owner.id} has ${ids[1]}`,
-    remedy: `check the RPC and web addresses of ${id} in the files of this host. If they are right, then ${once}see with hdfs dfs -ls / whether ${owner.id} has your files. If so, ${replace}. Then restart the DataNodes, one at a time. If your files are those of ${id}, follow ${LOST_JOURNALS}`,
+    remedy: `check the RPC and web addresses of ${id} in the files of this host. If they are right, follow "Two namespaces" in deploy/runbook.md, in which ${owner.id} is the NameNode that fits`,
     never: NEVER_FORMAT,
     gist: `${id} has another namespace`,
   }

@@ -15,8 +15,9 @@ import type { NameNodeFacts } from '../facts.ts'
 import { podOf } from '../pods.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
-import { defineRules, errorIfNoCandidate } from './rule.ts'
+import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
+import { ADVICE_TO_DUMP, lacksDump } from './stalls.ts'
 
 const isOnlyBusy = (node: NameNodeFacts): boolean => isBusy(node) && !node.service?.stall
 
@@ -46,15 +47,7 @@ export const NAMENODE_RULES = defineRules([
     },
     check: false,
     stopsSwitchover: 'byOwnCheck',
-    find: ({ nameNodes, active }) =>
-      nameNodes.filter(isOnlyBusy).map(node => ({
-        about: node.id,
-        why: active.includes(node)
-          ? 'it is busy, so calls have to wait'
-          : 'it is busy, as while it loads edits, so calls and a takeover have to wait',
-        remedy: `check again in a minute. If this lasts, look for long locks in the log of ${node.id}`,
-        ...(active.includes(node) && { gist: `${node.id} is busy` }),
-      })),
+    find: view => view.nameNodes.filter(isOnlyBusy).map(node => explainBusy(view, node)),
   },
   {
     name: 'unhealthy',
@@ -83,6 +76,26 @@ export const NAMENODE_RULES = defineRules([
       })),
   },
 ])
+
+function explainBusy(view: View, node: NameNodeFacts): Found {
+  const { id, handlers } = node
+  const wait = 'check again in a minute. If this lasts,'
+  const readLog = `${wait} look for long locks in the log of ${id}`
+  if (!view.active.includes(node)) {
+    const why = 'it is busy, as while it loads edits, so calls and a takeover have to wait'
+    return { about: id, why, remedy: readLog }
+  }
+  const busy = { about: id, why: 'it is busy, so calls have to wait', gist: `${id} is busy` }
+  if (handlers !== undefined) {
+    const remedy = `${wait} repair any script, disk or service for which the handlers wait. If they run an operation, the audit log shows who calls it`
+    return { ...busy, why: `${busy.why}: ${handlers}`, remedy }
+  }
+  if (lacksDump(view, node)) return { ...busy, remedy: `${wait} ${ADVICE_TO_DUMP}` }
+  return {
+    ...busy,
+    remedy: `${wait} run jstack PID on ${node.host}, which shows where the calls wait`,
+  }
+}
 
 function describeState({ setup }: View, node: NameNodeFacts): string {
   if (!isRefused(node.status) || answersItsController(node)) return 'does not answer'

@@ -2,7 +2,7 @@
 import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
-import { reportOf, valueOf } from '../answers.ts'
+import { isBusy, reportOf, valueOf } from '../answers.ts'
 import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
@@ -127,6 +127,25 @@ export const ACTIVE_SERVICE_RULES = defineRules([
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
         const remedy = adviseOnSilentDataNodes(view, node)
         return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
+      }),
+  },
+  {
+    name: 'no-datanodes',
+    severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
+    find: view =>
+      view.active.flatMap(node => {
+        // The stand-in NameNode of the demo needs no DataNodes.
+        if (node.software?.implementation !== 'java' || node.dataNodes?.liveCount !== 0) return []
+        const isExplained = describeLostDataNodes(node, view) ?? view.dueHandover
+        if (isExplained || isBusy(node) || valueOf(node.safeMode) !== '') return []
+        return {
+          about: node.id,
+          why: 'no DataNode has registered with it, so no file can be stored',
+          remedy:
+            'start the DataNodes. If they run or keep exiting, follow "No DataNode registers" in deploy/runbook.md',
+        }
       }),
   },
 ])

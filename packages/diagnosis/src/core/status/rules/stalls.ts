@@ -1,11 +1,18 @@
-import { describeStall, HEAP_ADVICE } from '@baton/hadoop'
+import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
 import { reportOf } from '../answers.ts'
+import type { NameNodeFacts } from '../facts.ts'
+import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
 
-const DUMP_ADVICE =
-  'baton status --thread-dump shows what its threads wait for, and halts it for a moment. Also '
-/** A dump may show a deeper cause behind these. For example, a plug-in may hold the lock. */
-const SHALLOW_CAUSES: ReadonlySet<string> = new Set(['unknown', 'namespaceLock'])
+export const ADVICE_TO_DUMP =
+  'run baton status --thread-dump, which names the place where the calls wait, and halts the NameNode for a moment'
+/** Without a dump, these causes say only that calls wait, and not for what. */
+const SHALLOW_CAUSES: ReadonlySet<StallCause> = new Set(['unknown', 'namespaceLock', 'editLogSync'])
+
+/** True if `--thread-dump` would add evidence. Baton's controller takes its own dumps. */
+export function lacksDump({ mayDump }: View, { controller }: NameNodeFacts): boolean {
+  return !mayDump && reportOf(controller)?.service === undefined
+}
 
 export const STALL_RULES = defineRules([
   {
@@ -14,13 +21,13 @@ export const STALL_RULES = defineRules([
     affectsOnlyClients: true,
     check: 'notice',
     stopsSwitchover: 'byOwnCheck',
-    find: ({ nameNodes, mayDump }) =>
-      nameNodes.flatMap(({ id, service, controller }) => {
-        if (!service?.stall) return []
-        const { cause, advice } = service.stall
-        const isUndumped = !mayDump && reportOf(controller)?.service === undefined
-        const first = isUndumped && SHALLOW_CAUSES.has(cause) ? DUMP_ADVICE : ''
-        return { about: id, why: `it has ${describeStall(service.stall)}`, remedy: first + advice }
+    find: view =>
+      view.nameNodes.flatMap(node => {
+        const stall = node.service?.stall
+        if (!stall) return []
+        const why = `it has ${describeStall(stall)}`
+        const needsDump = SHALLOW_CAUSES.has(stall.cause) && lacksDump(view, node)
+        return { about: node.id, why, remedy: needsDump ? ADVICE_TO_DUMP : stall.advice }
       }),
   },
   {

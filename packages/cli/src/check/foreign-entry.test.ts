@@ -1,0 +1,40 @@
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { applyRules, STORAGE_RULES } from '@baton/diagnosis/check'
+import { Configuration } from '@baton/hadoop'
+import { expect, onTestFinished, test } from 'vitest'
+import { findForeignEntry } from './foreign-entry.ts'
+
+const [ROOT, HDFS, ALICE] = [0, 1001, 1002]
+
+test.runIf(process.getuid() === ROOT).each([
+  [HDFS, ROOT, 0o700, HDFS, ['name-directory-owner']],
+  [HDFS, ROOT, 0o755, HDFS, ['name-directory-owner']],
+  [HDFS, ROOT, 0o700, ROOT, ['directory-of-root']],
+  [ROOT, ROOT, 0o700, HDFS, ['directory-of-root']],
+  [HDFS, ROOT, 0o770, HDFS, []],
+  [HDFS, HDFS, 0o700, ALICE, []],
+  [ROOT, HDFS, 0o700, HDFS, []],
+  [ROOT, ROOT, 0o700, ROOT, []],
+])(
+  'a name directory of user %i, whose current has the owner %i and the mode %i, gives user %i the findings %j',
+  async (owner, ownerOfCurrent, mode, caller, rules) => {
+    const directory = mkdtempSync(`${tmpdir()}/baton-storage-`)
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    mkdirSync(`${directory}/current`)
+    chmodSync(`${directory}/current`, mode)
+    chownSync(`${directory}/current`, ownerOfCurrent, 0)
+    chownSync(directory, owner, 0)
+    // A volume of Kubernetes belongs to root, and lets a group write.
+    if (owner === ROOT && ownerOfCurrent === HDFS) chmodSync(directory, 0o775)
+    const key = 'dfs.namenode.name.dir'
+    const findings = applyRules(STORAGE_RULES, {
+      conf: Configuration.fromEntries([[key, directory]]),
+      storages: [{ daemon: 'NameNode', key, used: [directory], unused: [] }],
+      contents: new Map(),
+      foreign: new Map([[directory, await findForeignEntry(directory, caller)]]),
+    })
+    expect(findings.map(({ rule }) => rule)).toEqual(rules)
+    for (const { why } of findings) expect(why).toMatch(/the owner of \S+ is root/)
+  },
+)

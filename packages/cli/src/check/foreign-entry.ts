@@ -1,0 +1,39 @@
+/** Finds the files that a command of another user, such as a format by root, has left in a storage. */
+import type { Stats } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import type { ForeignEntry } from '@baton/diagnosis/check'
+
+/** A daemon has to write to each of these. */
+const ENTRIES = ['', '/current', '/current/VERSION', '/in_use.lock']
+const WRITABLE_BY_GROUP_OR_OTHERS = 0o022
+
+/**
+ * The daemon's user is unknown, so the owner of `directory` stands for it. If that is root, only
+ * another user gets a result, because root may well run the daemon.
+ */
+export async function findForeignEntry(
+  directory: string,
+  callerId: number | undefined,
+): Promise<ForeignEntry | undefined> {
+  const top = await statIfVisible(directory)
+  if (top === undefined) return undefined
+  const userId = top.uid === 0 ? callerId : top.uid
+  const isCertain = top.uid !== 0 && top.uid === callerId
+  for (const path of ENTRIES.map(entry => directory + entry)) {
+    const found = await statIfVisible(path)
+    if (found === undefined || found.uid === userId) continue
+    const isShared = (found.mode & WRITABLE_BY_GROUP_OR_OTHERS) !== 0
+    if (!isShared && (isCertain || found.uid === 0)) return { path, ownerId: found.uid, isCertain }
+  }
+  return undefined
+}
+
+async function statIfVisible(path: string): Promise<Stats | undefined> {
+  try {
+    return await stat(path)
+  } catch (error) {
+    // Whatever the system refuses to show has no known owner.
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    return undefined
+  }
+}
