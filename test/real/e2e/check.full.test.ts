@@ -49,6 +49,27 @@ test('baton check reports a configuration file that differs from what a running 
   expect(exitCode).toBe(2)
 })
 
+test('baton check names the key if the files point to another parent znode than the controllers use', async () => {
+  const key = 'ha.zookeeper.parent-znode'
+  const { stdout } = await rig.baton(['-D', `${key}=/misspelt`, 'check', '--json'])
+  expect(JSON.parse(stdout).findings).toContainEqual(
+    expect.objectContaining({ rule: 'wrong-coordination', key }),
+  )
+})
+
+test('baton check names a breadcrumb that holds no record of a NameNode', async () => {
+  const znode = '/hadoop-ha/mycluster/ActiveBreadCrumb'
+  const [, quorum] = /ha.zookeeper.quorum<.*?<value>([^<]*)/s.exec(
+    readFileSync(join(rig.conf, 'core-site.xml'), 'utf8'),
+  )
+  await rig.baton(['zkcli', '-server', quorum, 'set', znode, 'nn1'])
+  const { exitCode, findings } = await check(rig.conf)
+  expect(findings).toContainEqual(
+    expect.objectContaining({ rule: 'znode-unreadable', about: znode }),
+  )
+  expect(exitCode).toBe(2)
+})
+
 test('baton check reports that the coordination service does not answer', async () => {
   await rig.server.kill()
   const { findings } = await check(rig.conf)

@@ -68,7 +68,7 @@ async function checkRepeatedly(
       fetchAllEvents(tools),
     ])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
-    const first = preflight(status, to, pauses, overrides.force)
+    const first = preflight(status, to, pauses, overrides)
     const isSaving = 'obstacle' in first ? undefined : await tools.watch.askIsSaving(first.from.id)
     const stepDown = { isSaving, allowsFencing: overrides.allowFencing === true }
     const found =

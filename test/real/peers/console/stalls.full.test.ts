@@ -165,6 +165,15 @@ describe("with Hadoop's controllers and backoff", () => {
     await expect.poll(dumpCount).toBe(before + 1)
   })
 
+  test('a switchover refuses while the edit log stalls, and nobody is fenced', async () => {
+    cause('editLogSync')
+    await expectStall('a sync of the edit log is slow, and it is unknown at which disk')
+    const { exitCode, stdout } = await cluster.baton('switchover', [])
+    expect(stdout).toMatch(/NO {3}step-down of nn1 +not while it stalls[^]*nn2 --allow-fencing/)
+    expect(exitCode).toBe(1)
+    expect(await firstLine()).toContain('nn1 is active')
+  })
+
   test.each([
     ['plugIn', 'for the namespace lock, which an unknown operation holds'],
     ['fullHeap', 'collecting garbage'],

@@ -131,8 +131,8 @@ test('a switchover that would end the protection of safe mode needs --force, whi
     isReady: false,
     findings: [{ why: safeModeRisk.text, remedy: expect.stringContaining('--force') }, ...findings],
   })
-  expect(preflight(found, undefined, [], true).isReady).toBe(true)
-  expect(preflight(found, undefined, [pause], true).isReady).toBe(false)
+  expect(preflight(found, undefined, [], { force: true }).isReady).toBe(true)
+  expect(preflight(found, undefined, [pause], { force: true }).isReady).toBe(false)
 })
 
 test('a failing fencing method does not block the switchover if another one works', () => {
@@ -227,6 +227,12 @@ test.each([
     expect(check(true).needsFencing === true).toBe(isBusy || !isReady)
   },
 )
+
+test('a proven hang of the active NameNode stops a switchover, unless fencing is allowed', () => {
+  const found = status([nn1, nn2], { findings: [{ ...error('nn1'), rule: 'active-hangs' }] })
+  expect(preflight(found, undefined, []).isReady).toBe(false)
+  expect(preflight(found, undefined, [], { allowFencing: true }).isReady).toBe(true)
+})
 
 test('--allow-fencing leaves a healthy NameNode its time to step down, and overrides no other check', () => {
   const facts = { isSaving: false, allowsFencing: true }

@@ -30,18 +30,24 @@ export interface NoSwitchover {
   readonly obstacle: string
 }
 
+interface Permissions {
+  /** The switchover may end the protection of safe mode. */
+  readonly force?: boolean
+  /** The active NameNode may be fenced if it cannot step down. */
+  readonly allowFencing?: boolean
+}
+
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 
 /**
  * Runs the checks before a switchover (a planned failover) to the NameNode `to`. If `to` is
- * undefined, the most suitable standby is the target. With `isForced`, the switchover may end the
- * protection of safe mode.
+ * undefined, the most suitable standby is the target.
  */
 export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
   pauses: readonly Pause[],
-  isForced = false,
+  { force: isForced = false, allowFencing = false }: Permissions = {},
 ): Preflight | NoSwitchover {
   const { nameNodes, findings } = status
   const ids = nameNodes.map(({ id }) => id).join(', ')
@@ -62,7 +68,7 @@ export function preflight(
     ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
   ]
-  const isBlocked = findings.some(stopsSwitchover)
+  const isBlocked = findings.some(one => stopsSwitchover(one, allowFencing))
   return {
     from,
     to: target,
@@ -75,8 +81,9 @@ export function preflight(
   }
 }
 
-function stopsSwitchover(finding: Finding): boolean {
+function stopsSwitchover(finding: Finding, allowsFencing: boolean): boolean {
   const { stopsSwitchover: declared } = ruleOf(finding)
+  if (declared === 'unlessFenced') return !allowsFencing
   return declared === 'ifError' ? BLOCKING.includes(finding.severity) : declared === true
 }
 

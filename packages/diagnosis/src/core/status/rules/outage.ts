@@ -83,7 +83,7 @@ export const OUTAGE_RULES = defineRules([
     severity: 'critical',
     isSolvedByFailover: true,
     check: 'notice',
-    stopsSwitchover: true,
+    stopsSwitchover: 'unlessFenced',
     find: view => hanging(view).map(node => hangs(view, node)),
   },
   {

@@ -78,9 +78,9 @@ export interface RuleProperties {
   /**
    * Whether `baton switchover` refuses. With `ifError`, it does while the finding is critical or an
    * error. With `byOwnCheck`, one of its checks decides from the details, as whether the finding
-   * concerns the target.
+   * concerns the target. With `unlessFenced`, `--allow-fencing` overrides the refusal.
    */
-  readonly stopsSwitchover: boolean | 'ifError' | 'byOwnCheck'
+  readonly stopsSwitchover: boolean | 'ifError' | 'byOwnCheck' | 'unlessFenced'
   /** The problem affects clients, but does not prevent a failover. */
   readonly affectsOnlyClients?: true
   /** The remedy is that a standby takes over. */
