@@ -42,7 +42,7 @@ function hadoop_daemon_handler {
       exit 1
       ;;
     start:*)
-      if other=$(baton_other_release "${unit}"); then
+      if [[ ${daemonname} == namenode ]] && other=$(baton_other_release "${unit}"); then
         if [[ ${state} == activating ]]; then baton_systemctl stop "${unit}"; fi
         hadoop_error "WARNING: ${unit} runs the Hadoop in ${other}, also at a boot. So the" \
           "NameNode starts outside that unit, and nothing restarts it. When no upgrade is in" \
@@ -80,11 +80,16 @@ function baton_unit_of {
 
 # Prints the directory of the Hadoop that a unit runs. Fails if this script belongs to that Hadoop.
 function baton_other_release {
-  local pattern='path=([^;]*)/bin/hdfs ;' home
-  [[ $(systemctl show --value --property=ExecStart "$1") =~ ${pattern} ]] || return 1
-  home=${BASH_REMATCH[1]}
-  # A script such as /usr/bin/hdfs only calls Hadoop's.
-  [[ -e ${home}/libexec/hadoop-functions.sh || ! -e ${home}/bin/hdfs ]] || return 1
+  local pattern='path=([^;]*)/bin/hdfs ;' file=/var/lib/baton-adopt/namenode.home home=
+  if [[ $(systemctl show --value --property=ExecStart "$1") =~ ${pattern} ]]; then
+    home=${BASH_REMATCH[1]}
+  fi
+  # An init script, or a script such as /usr/bin/hdfs, only calls Hadoop's.
+  if [[ -z ${home} || (-e ${home}/bin/hdfs && ! -e ${home}/libexec/hadoop-functions.sh) ]]; then
+    [[ -r ${file} ]] || return 1
+    home=$(<"${file}")
+    [[ ! ${home} -ef ${HADOOP_HOME} ]] || return 1
+  fi
   [[ ! ${home} -ef ${HADOOP_HDFS_HOME} ]] && echo "${home}"
 }
 

@@ -3,9 +3,17 @@ import { carryOut } from '../src/adopt/carry-out.ts'
 import type { Cluster, Identity, Lock, Trial, View } from '../src/adopt/cluster.ts'
 import { PARTS } from '../src/adopt/parts.ts'
 import { planAdoption } from '../src/adopt/plan.ts'
+import { recordPath } from '../src/adopt/records.ts'
 import { surveyHost, type Request } from '../src/adopt/survey.ts'
 import { recognize } from '../src/host/daemons.ts'
 import { FakeHost, javaCommand } from './fake-host.ts'
+import RECORDS_OF_070 from './records-of-0.7.0.json' with { type: 'json' }
+
+/** `runuser` and `su` are init scripts that switch to the daemon's account with that program. */
+export type Layout = 'hand' | 'units' | 'runuser' | 'su'
+
+export const siteUnitOf = (part: string): string =>
+  part === 'server' ? 'zookeeper.service' : `hadoop-hdfs-${part}.service`
 
 export class FakeCluster implements Cluster {
   readonly host = new FakeHost()
@@ -19,15 +27,46 @@ export class FakeCluster implements Cluster {
   #txid = 0
 
   /** Starts the four Java daemons, by hand or in enabled units that do not restart them. */
-  constructor(how: 'hand' | 'units' = 'hand', flags: readonly string[] = []) {
+  constructor(how: Layout = 'hand', flags: readonly string[] = []) {
+    const { host } = this
+    host.variables = { ...host.variables, HADOOP_LIBEXEC_DIR: '/opt/hadoop/libexec' }
+    host.put('/opt/hadoop/libexec/hadoop-functions.sh', '')
+    host.put('/etc/sudoers.d/README', '')
+    host.put('/etc/zk/zoo.cfg', '')
+    host.directories.add('/var').add('/etc/systemd').add('/etc/systemd/system')
     for (const part of PARTS) {
-      const unit = part === 'server' ? 'zookeeper.service' : `hadoop-hdfs-${part}.service`
-      if (how === 'hand') this.host.spawn(javaCommand(part, flags))
-      else {
-        this.host.addUnit(unit, javaCommand(part, flags))
-        for (const verb of ['enable', 'start']) this.host.systemctl(verb, unit)
-      }
+      const [unit, command] = [siteUnitOf(part), javaCommand(part, flags)]
+      if (how === 'hand') host.spawn(command)
+      else if (how === 'units') host.addUnit(unit, command)
+      else host.addInitScript(unit, command, how)
+      if (how !== 'hand') for (const verb of ['enable', 'start']) host.systemctl(verb, unit)
     }
+  }
+
+  /** Returns a healthy cluster whose host is in the state that this one has now. */
+  copy(): FakeCluster {
+    const copy = new FakeCluster()
+    for (const [name, value] of Object.entries(this.host)) {
+      if (typeof value === 'function') continue
+      const isCollection = [Map, Set].some(type => value instanceof type)
+      copy.host[name] = isCollection ? new value.constructor(value) : value
+    }
+    copy.host.running = [...this.host.running]
+    return copy
+  }
+
+  /** Installs what release 0.7.0 has written on such a host, and reboots. */
+  adoptAsRelease070(how: 'units' | 'runuser', parts: readonly string[] = PARTS): this {
+    const { host } = this
+    const { units, runuser } = RECORDS_OF_070
+    const records = { ...units, ...(how === 'runuser' && runuser) }
+    for (const record of parts.map(part => records[part])) {
+      host.put(recordPath(record.part), JSON.stringify(record))
+      for (const { path, text } of record.files) host.put(path, text)
+      host.systemctl('enable', record.unit)
+    }
+    host.reboot()
+    return this
   }
 
   /** Returns words such as `zkfc:baton:baton-zkfc.service`, in the order of the parts. */
@@ -91,7 +130,15 @@ export class FakeCluster implements Cluster {
     afterPlan()
     const isInterrupted = () => this.isInterrupted
     await carryOut(
-      { host: this.host, cluster: this, accepted: [], waitMs: 60_000, say() {}, isInterrupted },
+      {
+        host: this.host,
+        cluster: this,
+        profile: '',
+        accepted: [],
+        waitMs: 60_000,
+        say() {},
+        isInterrupted,
+      },
       plan,
     )
   }

@@ -22,6 +22,12 @@ const GENERATED = '/run/systemd/generator.late'
 const UNIT_DIRECTORIES = ['/etc/systemd/system', '/lib/systemd/system', GENERATED]
 const SESSION = '/user.slice/session-1.scope'
 
+function valuesIn(text: string, key: string): readonly string[] {
+  if (!text.includes(`${key}=`)) return []
+  const lines = text.split('\n').filter(line => line.startsWith(`${key}=`))
+  return lines.map(line => line.slice(key.length + 1))
+}
+
 export class FakeHost implements Host {
   readonly name = 'host1'
   readonly files = new Map<string, string>()
@@ -31,6 +37,8 @@ export class FakeHost implements Host {
   /** The owners and modes of the written files. Everything else belongs to the account 1000. */
   readonly rights = new Map<string, Account & { mode: number }>()
   running: HostProcess[] = []
+  /** Each process gets these variables from its starter. */
+  variables: Record<string, string> = { HADOOP_CONF_DIR: '/etc/hadoop' }
   /** The text of each started unit. It changes only with `daemon-reload`. */
   readonly loaded = new Map<string, string>()
   readonly restarts = new Map<string, number>()
@@ -74,7 +82,7 @@ export class FakeHost implements Host {
   spawn(args: readonly string[], more: Partial<HostProcess> = {}): HostProcess {
     const process = {
       ...{ pid: this.nextPid++, parentPid: 1, uid: 1000, gid: 1000, args, cwd: '/' },
-      ...{ startedAtMs: 0, env: { HADOOP_CONF_DIR: '/etc/hadoop' }, cgroup: SESSION, ...more },
+      ...{ startedAtMs: 0, env: this.variables, cgroup: SESSION, ...more },
     }
     if (!this.crashes?.test(args.join(' '))) this.running.push(process)
     return process
@@ -92,12 +100,13 @@ export class FakeHost implements Host {
   /** Does what the script of `ifKilled` does after the death of the program. */
   rescue(): void {
     if (this.rescueCommand === undefined) return
-    const [pid, , pattern, unit] = this.rescueCommand.slice(3)
+    const [pid, , pattern, unit, oldUnit] = this.rescueCommand.slice(3)
     this.rescueCommand = undefined
     const isThere = one => one.pid === Number(pid) || new RegExp(pattern).test(one.args.join(' '))
     if (this.running.some(isThere)) return
-    this.systemctl('enable', unit)
-    this.systemctl('start', unit)
+    this.systemctl('daemon-reload')
+    if (oldUnit) this.systemctl('restart', oldUnit)
+    if (!oldUnit || !this.isActive(oldUnit)) this.systemctl('start', unit)
   }
 
   async processes() {
@@ -231,7 +240,7 @@ export class FakeHost implements Host {
     if (command === '-/bin/true') return
     const lines = this.files.get(this.value(unit, 'EnvironmentFile')) ?? ''
     const pairs = [...lines.matchAll(/^(\w+)="(.*)"$/gm)].map(match => match.slice(1))
-    const env = { HADOOP_CONF_DIR: '/etc/hadoop', ...Object.fromEntries(pairs) }
+    const env = { ...this.variables, ...Object.fromEntries(pairs) }
     const args = command
       .split(' ')
       .map(word => word.replace(/^\$\{(\w+)\}$/, (_, name) => env[name]))
@@ -265,11 +274,11 @@ export class FakeHost implements Host {
   }
 
   protected values(unit: string, key: string): readonly string[] {
-    const text = (this.isActive(unit) && this.loaded.get(unit)) || this.textOnDisk(unit)
-    return text
-      .split('\n')
-      .filter(line => line.startsWith(`${key}=`))
-      .map(line => line.slice(key.length + 1))
+    return valuesIn(this.textOf(unit), key)
+  }
+
+  protected textOf(unit: string): string {
+    return (this.isActive(unit) && this.loaded.get(unit)) || this.textOnDisk(unit)
   }
 
   protected value(unit: string, key: string): string | undefined {
@@ -289,21 +298,24 @@ export class FakeHost implements Host {
 
   protected show(unit: string): string {
     const [file, isEnabled] = [this.fileOf(unit), this.files.has(`${WANTS}/${unit}`)]
-    const isKnown = this.value(unit, 'GuessMainPID') !== 'no'
-    const stop = this.value(unit, 'ExecStop')
+    const text = this.textOf(unit)
+    const value = (key: string) => valuesIn(text, key).at(-1)
+    const isKnown = value('GuessMainPID') !== 'no'
+    const stop = value('ExecStop')
     return Object.entries({
       LoadState: file ? 'loaded' : 'not-found',
       FragmentPath: file ?? '',
-      SourcePath: this.value(unit, 'SourcePath') ?? '',
+      SourcePath: value('SourcePath') ?? '',
       ActiveState: this.isActive(unit) ? 'active' : 'inactive',
       UnitFileState: isEnabled ? 'enabled' : 'disabled',
       WantedBy: isEnabled ? 'multi-user.target' : '',
       MainPID: (isKnown && this.daemonOf(unit)?.pid) || 0,
       NRestarts: this.restarts.get(unit) ?? 0,
-      Type: this.value(unit, 'Type') ?? 'simple',
-      Restart: this.value(unit, 'Restart') ?? 'no',
+      Type: value('Type') ?? 'simple',
+      Restart: value('Restart') ?? 'no',
+      RestartKillSignal: 15,
       ExecStop: stop ? `{ path=${stop.split(' ')[0]} ; argv[]=${stop} ; }` : '',
-      RequiredBy: [...this.words(unit, 'RequiredBy'), ...this.namersOf(unit, 'Requires')].join(' '),
+      RequiredBy: [...valuesIn(text, 'RequiredBy'), ...this.namersOf(unit, 'Requires')].join(' '),
       ConsistsOf: this.namersOf(unit, 'PartOf').join(' '),
     })
       .map(pair => pair.join('='))

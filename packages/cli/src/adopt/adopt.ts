@@ -32,9 +32,6 @@ interface Options {
   readonly probe?: true
 }
 
-const AFTER_UNDO =
-  "Run the same command on each host that still has Baton's daemons, which baton status lists. The active NameNode's host is last, after baton switchover."
-
 export async function runAdopt(given: Invocation<Options>): Promise<number> {
   const { io, args, options } = given
   if (options.probe) return (await import('./probe.ts')).runProbe(given)
@@ -94,13 +91,12 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
       say('Nothing was changed.')
       return EXIT.problem
     }
-    const failure = await carryOutToTheEnd(given, { host, cluster, accepted, say }, plan)
+    const failure = await carryOutToTheEnd(given, { host, cluster, profile, accepted, say }, plan)
     if (failure !== undefined) {
       io.stderr(`${failure}\n`)
       return end('failed', failure)
     }
-    if (!options.json)
-      say(`\nNext: ${isUndo ? AFTER_UNDO : (await makeOverview(host, cluster, true)).next}`)
+    if (!options.json) say(`\nNext: ${(await makeOverview(host, cluster, true, { isUndo })).next}`)
     return end('done')
   } finally {
     release?.()

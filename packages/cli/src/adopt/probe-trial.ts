@@ -3,7 +3,7 @@ import { realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { applyRules, SITE_RULES, type Refusal } from '@baton/diagnosis/check'
 import { CREATE_KEY_FOR_HADOOP, findHadoopKeyFault } from '@baton/diagnosis/status'
-import { promoteKeys, SSH_KEYS, type Configuration } from '@baton/hadoop'
+import { promoteKeys, secretKeys, SSH_KEYS, type Configuration } from '@baton/hadoop'
 import { isWildcard, secureClientAddress, type ServerConfig } from '@baton/server'
 import { nameDirectoriesOf, type Part, type Trial } from '@baton/setup'
 import { FENCING_METHODS_KEY, needsHost } from '@baton/zkfc'
@@ -22,6 +22,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { notReadable, read } from '../shared/io/readable-files.ts'
 import { readServerConfig } from './probe-view.ts'
 
+const PASS_SECRETS_KEY = 'baton.fencing.shell.pass-secrets'
 const NOTHING: Trial = { problems: [], directories: [], narrowPorts: [], hadoopFencing: [] }
 const NO_FILES = { sites: [], servers: [], problems: [], refusals: [], addresses: new Map() }
 
@@ -91,7 +92,15 @@ async function tryHadoopDaemon(given: Invocation, part: Part, directory: string)
   const problems = [...refusals.filter(({ daemon }) => daemon === name), ...withoutPolicy].map(
     sentence,
   )
-  if (part === 'zkfc') return { ...NOTHING, problems, hadoopFencing: await judgeFencing(io, conf) }
+  if (part === 'zkfc') {
+    const own = await ownView(io, conf)
+    return {
+      ...NOTHING,
+      problems,
+      options: scriptOptions(own),
+      hadoopFencing: await judgeFencing(own),
+    }
+  }
   const { common, own } = readJournalNodeSettings(conf).editsDirectories
   const isUsed = own.size === 0 || conf.sourceOf('dfs.journalnode.edits.dir') !== 'default'
   return {
@@ -107,9 +116,17 @@ async function ownView(io: CliIo, all: Configuration): Promise<Configuration> {
   return own === undefined ? all : promoteKeys(all, own.nameserviceId, own.namenodeId)
 }
 
+/** Hadoop gives a fencing script every key, and the script may need one such as a password. */
+function scriptOptions(conf: Configuration): readonly string[] {
+  const hasScript = /\bshell\s*\(/.test(conf.get(FENCING_METHODS_KEY) ?? '')
+  const isSecret = secretKeys(conf)
+  const hasSecret = [...conf.keys()].some(key => isSecret(key) && conf.sourceOf(key) !== 'default')
+  const isDecided = conf.get(PASS_SECRETS_KEY) !== undefined
+  return hasScript && hasSecret && !isDecided ? ['-D', `${PASS_SECRETS_KEY}=true`] : []
+}
+
 /** Hadoop's controller has no lease, and its ssh client reads fewer kinds of keys. */
-async function judgeFencing(io: CliIo, all: Configuration): Promise<Trial['hadoopFencing']> {
-  const conf = await ownView(io, all)
+async function judgeFencing(conf: Configuration): Promise<Trial['hadoopFencing']> {
   const methods = (conf.get(FENCING_METHODS_KEY) ?? '')
     .split('\n')
     .map(line => line.replace(/#.*/, '').trim())

@@ -3,6 +3,8 @@ import { table } from '../shared/io/print.ts'
 
 export type Result = 'planned' | 'refused' | 'unchanged' | 'done' | 'failed'
 
+const VERBS = { adopt: 'adds', undo: 'removes', update: 'writes', renew: 'replaces' }
+
 export function overviewText({ host, daemons, next }: Overview): string {
   const rows = daemons.map(({ part, software, pid, user, startedBy, isAdopted }) => [
     part,
@@ -15,7 +17,12 @@ export function overviewText({ host, daemons, next }: Overview): string {
   const head = ['PART', 'SOFTWARE', 'PID', 'ACCOUNT', 'STARTED BY', 'ADOPTED']
   const listing =
     rows.length === 0 ? `No part of an HA cluster runs on ${host}.\n` : table([head, ...rows])
-  return `${listing}\nNext: ${next}\n`
+  const notes = daemons
+    .filter(({ outdated }) => outdated.length > 0)
+    .map(
+      ({ part, outdated }) => `The adoption of ${part} is outdated: ${outdated.join(', and ')}.\n`,
+    )
+  return `${listing}${notes.length > 0 ? `\n${notes.join('')}` : ''}\nNext: ${next}\n`
 }
 
 export function planLines(
@@ -31,9 +38,10 @@ export function planLines(
   }
   const notes = warnings.map(text => `WARNING ${text}`)
   if (steps.length === 0) return [`Nothing to ${isUndo ? 'undo' : 'adopt'} on ${host}.`, ...notes]
-  const numbered = steps.flatMap(({ text, adoption }, at) => [
+  const numbered = steps.flatMap(({ action, text, adoption }, at) => [
     `${at + 1}. ${text}`,
-    ...adoption.files.map(({ path }) => `     ${isUndo ? 'removes' : 'adds'} ${path}`),
+    ...adoption.files.map(({ path }) => `     ${VERBS[action]} ${path}`),
+    ...(action === 'undo' ? [] : (adoption.obsolete ?? [])).map(path => `     removes ${path}`),
   ])
   return [...notes, ...(notes.length > 0 ? [''] : []), `The plan for ${host}:`, ...numbered, '']
 }

@@ -1,13 +1,17 @@
 /** The files that an adoption adds to a host. It edits none, so the way back only removes them. */
+import { attributeLines } from '../host/attributes.ts'
 import type { Daemon } from '../host/daemons.ts'
 import type { Host, HostFile } from '../host/host.ts'
-import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY } from '../host/systemd.ts'
+import { commandWord, dropInPath, environmentFile } from '../host/systemd.ts'
 import { unitWord, workingDirectoryLine } from '../host/systemd.ts'
 import type { Identity } from './cluster.ts'
 import type { Part } from './parts.ts'
 import { RECORD_DIRECTORY } from './records.ts'
 
 export const DROP_IN = '10-baton-adopt'
+/** This file tells Hadoop's scripts which Hadoop the NameNode's unit starts. */
+export const HOME_FILE = `${RECORD_DIRECTORY}/namenode.home`
+const PROFILE = 'shellprofile.d/baton-units.sh'
 const HEAD = '# Written by baton adopt. baton adopt --undo removes this file.'
 /** baton-zkfc.service and baton-journalnode.service run these commands too. */
 const COMMANDS: Readonly<Record<string, string>> = {
@@ -15,69 +19,95 @@ const COMMANDS: Readonly<Record<string, string>> = {
   journalnode: 'journalnode',
 }
 
-function textFile(path: string, lines: readonly (string | false)[], mode = 0o644): HostFile {
+export function textFile(path: string, lines: readonly (string | false)[], mode = 0o644): HostFile {
   return { path, text: `${[HEAD, ...lines.filter(line => line !== false)].join('\n')}\n`, mode }
+}
+
+export function variablesPath(part: Part): string {
+  return `/etc/baton/adopted-${part}.env`
+}
+
+export function isProfile({ path }: HostFile): boolean {
+  return path.endsWith(`/${PROFILE}`)
+}
+
+export function homeFile(hadoopHome: string): HostFile {
+  return { path: HOME_FILE, text: `${hadoopHome}\n`, mode: 0o644 }
+}
+
+/** Returns the lines that replace the command of Baton's unit, if it needs another one. */
+export function commandLines({ part, conf, options }: Identity): readonly string[] {
+  if (part !== 'server' && options.length === 0) return []
+  const command = COMMANDS[part] ?? `server ${commandWord(conf)}`
+  return [
+    'ExecStart=',
+    ['ExecStart=/usr/bin/env baton', ...options.map(commandWord), command].join(' '),
+  ]
+}
+
+/**
+ * Returns the lines that give a controller's scripts the rights that they had under Hadoop's. The
+ * unit gets the NameNode's group, so the controller's own becomes a further one.
+ */
+export function scriptLines({ account }: Identity): readonly string[] {
+  return ['PrivateTmp=no', 'ProtectSystem=no', `SupplementaryGroups=${account.gid}`]
+}
+
+/** Returns the lines that give Baton's daemon what the Java daemon has inherited from its starter. */
+export async function inheritedLines(
+  host: Host,
+  { kind, process }: Daemon,
+): Promise<readonly string[]> {
+  const attributes = await host.attributes(process.pid)
+  const status = kind === 'zkfc' ? await host.read(`/proc/${process.pid}/status`) : undefined
+  const mask = BigInt(`0x${/^CapAmb:\t(\w+)$/m.exec(status ?? '')?.[1] ?? 0}`)
+  const capabilities = [...Array(64).keys()].filter(bit => (mask >> BigInt(bit)) & 1n)
+  return [
+    // Baton's units have better values for these two.
+    ...attributeLines(attributes).filter(line => !/^(?:OOMScoreAdjust|LimitNOFILE)=/.test(line)),
+    ...(capabilities.length > 0 ? [`AmbientCapabilities=${capabilities.join(' ')}`] : []),
+  ]
 }
 
 interface Settings {
   readonly identity: Identity
   readonly group: string
+  readonly inherited: readonly string[]
   readonly directories: readonly string[]
   readonly nameNodeUnit: string | undefined
 }
 
 /** Gives Baton's unit the account, files and environment of the Java daemon. */
-export function batonUnitFiles({
-  identity,
-  group,
-  directories,
-  nameNodeUnit,
-}: Settings): readonly HostFile[] {
-  const { part, user, conf, cwd, options, env } = identity
-  const variables = `/etc/baton/adopted-${part}.env`
-  const command = COMMANDS[part] ?? `server ${commandWord(conf)}`
-  const paths = directories.map(unitWord).join(' ')
+export function batonUnitFiles(settings: Settings): readonly HostFile[] {
+  const { identity, group, inherited, directories, nameNodeUnit } = settings
+  const { part, user, conf, cwd, env } = identity
   const account = [`User=${user}`, `Group=${group}`]
   // Commands find the site files through this line.
   const site = `Environment=${unitWord(`HADOOP_CONF_DIR=${conf}`)}`
+  const hasData = directories.length > 0
   const unit = textFile(dropInPath(`baton-${part}.service`, DROP_IN), [
     '[Unit]',
-    paths !== '' && `RequiresMountsFor=${paths}`,
+    hasData && `RequiresMountsFor=${directories.map(unitWord).join(' ')}`,
     part === 'zkfc' && nameNodeUnit !== undefined && `After=${nameNodeUnit}`,
     '[Service]',
     ...account,
     part !== 'server' && site,
-    `EnvironmentFile=${variables}`,
+    `EnvironmentFile=${variablesPath(part)}`,
     workingDirectoryLine(cwd),
-    paths !== '' && `ReadWritePaths=${paths}`,
+    // As Java's does, the daemon creates a missing directory.
+    hasData && `ReadWritePaths=${directories.map(path => unitWord(`-${path}`)).join(' ')}`,
     part === 'server' && 'StateDirectory=',
-    ...(part === 'server' || options.length > 0
-      ? [
-          'ExecStart=',
-          ['ExecStart=/usr/bin/env baton', ...options.map(commandWord), command].join(' '),
-        ]
-      : []),
+    ...commandLines(identity),
+    ...(part === 'zkfc' ? scriptLines(identity) : []),
+    ...inherited,
   ])
   const page = textFile(dropInPath('baton-console.service', DROP_IN), [
     '[Service]',
     ...account,
     site,
   ])
-  const secrets = textFile(variables, [environmentFile(env).trimEnd()], 0o600)
+  const secrets = textFile(variablesPath(part), [environmentFile(env).trimEnd()], 0o600)
   return part === 'zkfc' ? [unit, secrets, page] : [unit, secrets]
-}
-
-/**
- * Keeps an old unit from starting while the new one is enabled. So one link decides which of the two
- * starts at a boot, also after a power loss, or if another unit wants the old one.
- */
-export function holdBack(oldUnit: string, newUnit: string): HostFile {
-  const link = `${UNIT_DIRECTORY}/multi-user.target.wants/${newUnit}`
-  return textFile(dropInPath(oldUnit, DROP_IN), [
-    '[Unit]',
-    `Description=Replaced by ${newUnit}`,
-    `AssertPathIsSymbolicLink=!${link}`,
-  ])
 }
 
 interface Habits {
@@ -89,13 +119,12 @@ interface Habits {
 export async function keepHabits(
   host: Host,
   { part, unit, profile }: { readonly part: Part; readonly unit: string; readonly profile: string },
-  { hadoopHome, conf, user, process }: Daemon,
+  { hadoopHome, conf, user, process, starter }: Daemon,
 ): Promise<Habits> {
   if (part === 'server') {
-    return {
-      files: [],
-      warning: `From now on, start and stop ${unit} with systemctl, not with zkServer.sh.`,
-    }
+    if (starter.by === 'unit') return { files: [] }
+    const warning = `From now on, start and stop ${unit} with systemctl, not with zkServer.sh.`
+    return { files: [], warning }
   }
   const libexec = process.env['HADOOP_LIBEXEC_DIR'] ?? `${hadoopHome}/libexec`
   if (!(await host.stat(`${libexec}/hadoop-functions.sh`))) {
@@ -107,12 +136,13 @@ export async function keepHabits(
   }
   const files = [
     {
-      path: `${conf}/shellprofile.d/baton-units.sh`,
+      path: `${conf}/${PROFILE}`,
       text: profile,
       mode: 0o644,
       refusesLink: true,
     },
     { path: `${RECORD_DIRECTORY}/${part}.unit`, text: `${unit}\n`, mode: 0o644 },
+    ...(part === 'namenode' && hadoopHome !== undefined ? [homeFile(hadoopHome)] : []),
   ]
   if (process.uid === 0) return { files }
   const program = (await host.stat('/usr/bin/systemctl')) ? '/usr/bin/systemctl' : '/bin/systemctl'

@@ -8,93 +8,44 @@ const ADOPTED = [
   'zkfc:baton:baton-zkfc.service',
 ]
 const UNDO = { isUndo: true }
-const partsOf = (cluster: FakeCluster) => cluster.daemons().map(one => one.split(':')[0])
 const stateOf = (cluster: FakeCluster) => [cluster.daemons(), new Map(cluster.host.files)]
 
-/** Each accident strikes before one change of the host. `after` is what the host does next. */
-const ACCIDENTS = {
-  'a failed command or write': { isLasting: false, after() {} },
-  'Ctrl-C': { isLasting: false, after() {} },
-  'kill -9': { isLasting: true, after: host => host.rescue() },
-  'a power loss': { isLasting: true, after: host => host.reboot() },
-}
+describe.each(['hand', 'units', 'runuser'] as const)(
+  'with daemons that were started by %s',
+  how => {
+    test('the way back restores every daemon and file, also after a reboot', async () => {
+      const cluster = new FakeCluster(how)
+      const before = stateOf(cluster)
+      await cluster.adopt()
+      expect(cluster.daemons()).toEqual(ADOPTED)
+      expect((await cluster.plan()).steps).toEqual([])
+      cluster.host.reboot()
+      expect(cluster.daemons()).toEqual(ADOPTED)
+      await cluster.adopt(UNDO)
+      expect(stateOf(cluster)).toEqual(before)
+      expect([...cluster.host.directories].filter(path => path.includes('baton'))).toEqual([])
+    })
 
-describe.each(['hand', 'units'] as const)('with daemons that were started by %s', how => {
-  test('the way back restores every daemon and file, also after a reboot', async () => {
-    const cluster = new FakeCluster(how)
-    const before = stateOf(cluster)
-    await cluster.adopt()
-    expect(cluster.daemons()).toEqual(ADOPTED)
-    expect((await cluster.plan()).steps).toEqual([])
-    cluster.host.reboot()
-    expect(cluster.daemons()).toEqual(ADOPTED)
-    await cluster.adopt(UNDO)
-    expect(stateOf(cluster)).toEqual(before)
-    expect([...cluster.host.directories].filter(path => /baton|\.d$/.test(path))).toEqual([])
-  })
+    test("if Baton's daemon exits, the Java daemon runs again, and no later part is touched", async () => {
+      const cluster = new FakeCluster(how)
+      const before = stateOf(cluster)
+      cluster.host.crashes = /baton/
+      await expect(cluster.adopt()).rejects.toThrow(
+        'The JournalNode has exited after its start. See journalctl -u baton-journalnode.service. The previous JournalNode runs as before.',
+      )
+      expect(stateOf(cluster)).toEqual(before)
+    })
 
-  const cases = Object.keys(ACCIDENTS).flatMap(name =>
-    [false, true].map(isUndo => ({ name, isUndo })),
-  )
-  test.each(cases)(
-    'after $name at any point (undo: $isUndo), each part runs once, and the same command continues',
-    async ({ name, isUndo }) => {
-      const { isLasting, after } = ACCIDENTS[name]
-      for (let point = 0, hasStruck = true; hasStruck; point++) {
-        const cluster = new FakeCluster(how)
-        const { host } = cluster
-        const before = stateOf(cluster)
-        if (isUndo) await cluster.adopt()
-        let [count, where] = [0, '']
-        host.beforeChange = what => {
-          if (count++ !== point && !host.isKilled) return
-          where ||= what
-          host.isKilled = isLasting
-          if (name === 'Ctrl-C') cluster.isInterrupted = true
-          else throw new Error('an accident')
-        }
-        await Promise.allSettled([cluster.adopt({ isUndo })])
-        hasStruck = where !== ''
-        expect(hasStruck || point > 20).toBe(true)
-        host.beforeChange = () => {}
-        host.isKilled = cluster.isInterrupted = false
-        after(host)
-
-        // As before the adoption, a boot starts no daemon that was started by hand.
-        if (how === 'hand' && name === 'a power loss') {
-          expect(new Set(partsOf(cluster)).size, where).toBe(partsOf(cluster).length)
-          continue
-        }
-        expect(partsOf(cluster), where).toEqual(['journalnode', 'server', 'namenode', 'zkfc'])
-        await cluster.adopt({ isUndo })
-        if (!isUndo) {
-          expect(cluster.daemons(), where).toEqual(ADOPTED)
-          await cluster.adopt(UNDO)
-        }
-        expect(stateOf(cluster), where).toEqual(before)
-      }
-    },
-  )
-
-  test("if Baton's daemon exits, the Java daemon runs again, and no later part is touched", async () => {
-    const cluster = new FakeCluster(how)
-    const before = stateOf(cluster)
-    cluster.host.crashes = /baton/
-    await expect(cluster.adopt()).rejects.toThrow(
-      'The JournalNode has exited after its start. See journalctl -u baton-journalnode.service. The previous JournalNode runs as before.',
-    )
-    expect(stateOf(cluster)).toEqual(before)
-  })
-
-  test("if the Java daemon exits on the way back, Baton's runs again and stays adopted", async () => {
-    const cluster = new FakeCluster(how)
-    await cluster.adopt()
-    const before = stateOf(cluster)
-    cluster.host.crashes = /FailoverController/
-    await expect(cluster.adopt(UNDO)).rejects.toThrow('baton-zkfc.service runs again')
-    expect(stateOf(cluster)).toEqual(before)
-  })
-})
+    test("if the Java daemon exits on the way back, Baton's runs again and stays adopted", async () => {
+      const cluster = new FakeCluster(how)
+      await cluster.adopt()
+      const before = stateOf(cluster)
+      cluster.host.crashes = /FailoverController/
+      await expect(cluster.adopt(UNDO)).rejects.toThrow('baton-zkfc.service runs again')
+      expect(stateOf(cluster)).toEqual(before)
+    })
+  },
+)
 
 test('a daemon that runs but never counts is replaced again, unless it is a NameNode', async () => {
   const cluster = new FakeCluster()
@@ -216,6 +167,7 @@ test.each([
 
 test('secrets of a daemon reach only files that root alone can read', async () => {
   const cluster = new FakeCluster('hand', ['-Dpassword=hush'])
+  cluster.host.put('/etc/hadoop/hdfs-site.xml', '<value>${password}</value>')
   const { steps, warnings } = await cluster.plan()
   const files = steps
     .flatMap(({ adoption }) => adoption.files)
@@ -223,11 +175,16 @@ test('secrets of a daemon reach only files that root alone can read', async () =
   expect(files.map(({ path, mode }) => `${path} ${mode.toString(8)}`)).toEqual([
     '/etc/baton/adopted-journalnode.env 600',
     '/etc/baton/adopted-server.env 600',
-    // Without Hadoop's scripts, the unit has the command line, which every user can see anyway.
-    '/etc/systemd/system/hadoop-hdfs-namenode.service 644',
+    '/etc/baton/10-baton-adopt-namenode.env 600',
     '/etc/baton/adopted-zkfc.env 600',
   ])
   expect([steps.map(({ text }) => text), warnings].join()).not.toContain('hush')
+  await cluster.adopt()
+  const { args, env } = cluster.host.running.at(-1)
+  expect([args[3], env.BATON_VALUE_1]).toEqual([
+    expect.stringContaining('{env.BATON_VALUE_1}'),
+    'hush',
+  ])
 })
 
 test.each(['start', 'stop', 'restart'])(

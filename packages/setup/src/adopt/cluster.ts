@@ -1,5 +1,5 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
-import type { Account, Variables } from '../host/host.ts'
+import type { Account, Host, Variables } from '../host/host.ts'
 import type { Part } from './parts.ts'
 
 /** How to run `baton` with the account, files and settings of a daemon. */
@@ -72,6 +72,8 @@ export interface Trial {
   readonly directories: readonly string[]
   /** The ports that a server would open on only some interfaces, and the keys for their addresses. */
   readonly narrowPorts: readonly { readonly key: string; readonly port: number }[]
+  /** The options with which Baton's daemon does what Java's does with these files. */
+  readonly options?: readonly string[]
   /** What Hadoop's controller could not do with the fencing methods. */
   readonly hadoopFencing: readonly {
     readonly text: string
@@ -99,4 +101,11 @@ export interface Cluster {
   rollEdits(identity: Identity): Promise<unknown>
   /** Reads the lock that lets one host adopt at a time. `take` also takes it, until the command ends. */
   lock(servers: readonly string[], how: 'read' | 'take'): Promise<Lock | Failed>
+}
+
+export interface Surroundings {
+  readonly host: Host
+  readonly cluster: Cluster
+  /** The text of deploy/shellprofile.d/baton-units.sh. */
+  readonly profile: string
 }

@@ -2,19 +2,29 @@
 import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
 import { isSessionVariable } from '../host/hadoop-script.ts'
 import type { Host, Variables } from '../host/host.ts'
+import { mayBeSecret } from '../host/secrets.ts'
 import type { Identity, Trial } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
-/** Baton's units find `baton` and `node` here. Fencing scripts may need the daemon's other folders. */
+/** Baton's units find `baton` and `node` here. The daemon's own folders are added. */
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-const UNCARRIED_VARIABLES = [
-  // systemd or Baton's units set these.
-  /^(?:HOME|USER|LOGNAME|SHELL)$/,
-  /^(?:MALLOC_ARENA_MAX|NODE_OPTIONS|UV_THREADPOOL_SIZE|BATON_READY_FILE|BATON_UNITS)$/,
-  // These were meant for the JVM. A fencing script that runs hdfs must not inherit them.
-  /^(?:CLASSPATH|LD_PRELOAD|LD_LIBRARY_PATH|\w*JVMFLAGS|\w+_(?:OPTS|PROCESSED|LOGGER|LOGFILE))$/,
+/** systemd, a shell or Baton's units set these variables anew for each start. */
+const OF_ONE_START = [
+  /^(?:_|SHLVL|(?:SHELL|BASH)OPTS|(?:OLD)?PWD|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|MAINPID)$/,
+  /^(?:RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY$/,
+  /^(?:SYSTEMD_EXEC_PID$|LISTEN_(?:FDS|FDNAMES|PID)$|WATCHDOG_(?:PID|USEC)$|MEMORY_PRESSURE_)|\W/,
+  /^(?:MALLOC_ARENA_MAX|UV_THREADPOOL_SIZE|BATON_READY_FILE|BATON_UNITS)$/,
+  // A script that runs hdfs must read hadoop-env.sh again, and HADOOP_OPTS gets the daemon's flags.
+  /^(?:\w+_ENV_PROCESSED|(?:HADOOP|HDFS)_(?:ZKFC|JOURNALNODE)_OPTS)$/,
 ]
+
+/** These variables would change Baton's own process, so not even a fencing script gets them. */
+const WITHHELD = ['NODE_OPTIONS', 'LD_PRELOAD']
+
+/** Only a controller runs the operator's programs, so the other parts need none of these. */
+const FOR_SCRIPTS =
+  /^(?:HOME|USER|LOGNAME|SHELL|CLASSPATH|LD_LIBRARY_PATH|\w*JVMFLAGS|\w+_(?:OPTS|PROCESSED|LOGGER|LOGFILE))$/
 
 const UNCARRIED_FLAG =
   /^-D(?:proc_|yarn\.|com\.sun\.management|java\.library\.path|log4j|logback|[\w.]*\.logger=|(?:hadoop|zookeeper)\.(?:log\.|home\.dir|id\.str|jmx\.))/
@@ -28,20 +38,69 @@ const MONITORING = /^-(?:javaagent|agentlib|agentpath|Dcom\.sun\.management\.jmx
 export async function identityOf(host: Host, part: Part, daemon: Daemon): Promise<Identity> {
   const { user, conf, process } = daemon
   const { uid, gid, cwd } = process
-  const carried = Object.entries(process.env).filter(
-    ([name]) =>
-      !isSessionVariable(name) && !UNCARRIED_VARIABLES.some(pattern => pattern.test(name)),
-  )
-  const folders = [...PATH.split(':'), ...(process.env['PATH']?.split(':') ?? [])]
   const krb5File = propertyOf(daemon, 'java.security.krb5.conf')
   const env = {
-    ...Object.fromEntries(carried),
-    PATH: [...new Set(folders.filter(one => one.startsWith('/')))].join(':'),
+    ...(await carriedVariables(host, part, process)),
     ...(krb5File && { KRB5_CONFIG: krb5File }),
     ...flagVariables(part, daemon),
   }
   const options = part === 'server' ? [] : await optionsOf(host, daemon)
-  return { part, user, account: { uid, gid }, conf, env, cwd, options }
+  return hideValues(host, { part, user, account: { uid, gid }, conf, env, cwd, options })
+}
+
+/** Returns the variables of a Java daemon that Baton's daemon gets. */
+export async function carriedVariables(
+  host: Host,
+  part: Part,
+  { env, uid }: { readonly env: Variables; readonly uid: number },
+): Promise<Variables> {
+  // Baton takes HOME for Java's user.home, which is always the account's own.
+  const isForeignHome = (await host.stat(env['HOME'] ?? ''))?.uid !== uid
+  const isCarried = (name: string): boolean => {
+    if (WITHHELD.includes(name) || OF_ONE_START.some(pattern => pattern.test(name))) return false
+    if (part === 'zkfc') return name !== 'HOME' || !isForeignHome
+    return !isSessionVariable(name) && !FOR_SCRIPTS.test(name)
+  }
+  return {
+    ...Object.fromEntries(Object.entries(env).filter(([name]) => isCarried(name))),
+    PATH: await searchPath(host, env['PATH']),
+  }
+}
+
+/** Keeps the daemon's order, unless the unit would then find another `baton` or `node`. */
+async function searchPath(host: Host, path = ''): Promise<string> {
+  const [own, usual] = [path.split(':').filter(one => one.startsWith('/')), PATH.split(':')]
+  const rivals = own
+    .filter(folder => !usual.includes(folder))
+    .flatMap(folder => [host.stat(`${folder}/baton`), host.stat(`${folder}/node`)])
+  const hasRival = (await Promise.all(rivals)).some(Boolean)
+  return [...new Set(hasRival ? [...usual, ...own] : [...own, ...usual])].join(':')
+}
+
+/**
+ * Moves the values of `-D` options into variables, because every account can read a unit and a
+ * command line, and the journal stores the latter.
+ */
+export async function hideValues(host: Host, identity: Identity): Promise<Identity> {
+  if (identity.part === 'server') return identity
+  const env = { ...identity.env }
+  const options: string[] = []
+  for (const [at, word] of identity.options.entries()) {
+    const isKey = word.startsWith('-D') || identity.options[at - 1] === '-D'
+    const [, key, value = ''] = (isKey && /^([^=]+)=(?!\$\{env\.)(.+)$/s.exec(word)) || []
+    if (key === undefined || !(await mayBeSecret(host, value))) {
+      options.push(word)
+      continue
+    }
+    env[`BATON_VALUE_${at}`] = value
+    options.push(`${key}=\${env.BATON_VALUE_${at}}`)
+  }
+  return { ...identity, env, options }
+}
+
+/** Lists the variables that the scripts of the Java controller have, and those of Baton's lack. */
+export function withheldVariables({ process }: Daemon): readonly string[] {
+  return WITHHELD.filter(name => process.env[name])
 }
 
 function flagVariables(part: Part, { flags, software, conf, process: { env } }: Daemon): Variables {
@@ -67,8 +126,12 @@ function flagVariables(part: Part, { flags, software, conf, process: { env } }: 
 
 /** A site file may refer to a system property, as in `${hadoop.log.dir}`. Baton has only keys. */
 async function optionsOf(host: Host, daemon: Daemon): Promise<readonly string[]> {
-  const names = (await host.list(daemon.conf)).filter(name => name.endsWith('-site.xml'))
-  const texts = await Promise.all(names.map(name => host.read(`${daemon.conf}/${name}`)))
+  const names = (await host.list(daemon.conf, daemon.process)).filter(name =>
+    name.endsWith('-site.xml'),
+  )
+  const texts = await Promise.all(
+    names.map(name => host.read(`${daemon.conf}/${name}`, daemon.process)),
+  )
   const used = [
     ...texts
       .join()

@@ -6,8 +6,10 @@ import type { Host } from '../host/host.ts'
 import type { Cluster, View } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { isPart, PARTS, type Part } from './parts.ts'
+import { findOutdated } from './outdated.ts'
 import { restartsByItself } from './plan.ts'
-import { readRecords } from './records.ts'
+import { readRecords, type Adoption, type Adoptions } from './records.ts'
+import { isAdopted } from './survey.ts'
 
 interface ListedDaemon {
   readonly part: Part
@@ -19,8 +21,10 @@ interface ListedDaemon {
   readonly unit: string | null
   /** The directory of the site files, or the path of zoo.cfg. It is empty if it is unknown. */
   readonly conf: string
-  /** True for Baton's daemon in a unit, and for a NameNode with the attach flag that its unit restarts. */
+  /** True for Baton's daemon in a unit, and for an adopted or equally prepared NameNode that its unit restarts. */
   readonly isAdopted: boolean
+  /** What `baton adopt all` would bring up to date. Only root can see that. */
+  readonly outdated: readonly string[]
 }
 
 export interface Overview {
@@ -29,24 +33,35 @@ export interface Overview {
   readonly next: string
 }
 
+/** With `isUndo`, the next step is one of the way back. */
 export async function makeOverview(
   host: Host,
   cluster: Cluster,
   isRoot: boolean,
+  { isUndo = false } = {},
 ): Promise<Overview> {
-  const all = await findDaemons(host)
-  const daemons = PARTS.flatMap(part =>
-    all.filter(({ kind }) => kind === part).map(one => listed(part, one)),
+  const [all, records] = await Promise.all([findDaemons(host), readRecords(host)])
+  const daemons = await Promise.all(
+    PARTS.flatMap(part =>
+      all.filter(({ kind }) => kind === part).map(one => listed(host, part, one, records[part])),
+    ),
   )
   const next = isRoot
-    ? await findNextStep(host, cluster, all, daemons)
+    ? await findNextStep(host, cluster, { all, daemons, records, isUndo })
     : 'Run sudo baton adopt to see the next step.'
   return { host: host.name, daemons, next }
 }
 
-function listed(part: Part, daemon: Daemon): ListedDaemon {
+async function listed(
+  host: Host,
+  part: Part,
+  daemon: Daemon,
+  record?: Adoption,
+): Promise<ListedDaemon> {
   const { software, process, user, starter, flags } = daemon
   const unit = starter.by === 'unit' ? starter.unit.name : null
+  const isRecorded = record !== undefined && isAdopted(daemon, record)
+  const canAttach = allFlags({ flags, env: process.env }).includes(ATTACH_FLAG)
   return {
     part,
     software,
@@ -57,22 +72,30 @@ function listed(part: Part, daemon: Daemon): ListedDaemon {
     conf: daemon.conf,
     isAdopted:
       part === 'namenode'
-        ? restartsByItself(daemon) && allFlags({ flags, env: process.env }).includes(ATTACH_FLAG)
+        ? restartsByItself(daemon) && (isRecorded || canAttach)
         : software === 'baton' && unit !== null,
+    outdated: isRecorded ? await findOutdated(host, record, daemon) : [],
   }
+}
+
+interface Found {
+  readonly all: readonly Daemon[]
+  readonly daemons: readonly ListedDaemon[]
+  readonly records: Adoptions
+  readonly isUndo: boolean
 }
 
 async function findNextStep(
   host: Host,
   cluster: Cluster,
-  all: readonly Daemon[],
-  daemons: readonly ListedDaemon[],
+  { all, daemons, records, isUndo }: Found,
 ): Promise<string> {
-  const records = await readRecords(host)
   const open = Object.values(records).find(({ isFinished }) => !isFinished)
   if (open !== undefined) {
     return `An earlier command has not finished. Run baton adopt ${open.part}, or add --undo to go back.`
   }
+  const isOutdated = daemons.some(({ outdated }) => outdated.length > 0)
+  if (isOutdated && !isUndo) return 'To bring this host up to date, run as root: baton adopt all'
   const own = PARTS.flatMap(part => all.filter(({ kind, conf }) => kind === part && conf !== ''))
   if (own.some(({ starter }) => starter.by === 'manager')) {
     return 'A manager runs daemons of this host. Follow "By hand" in deploy/migrate.md.'
@@ -89,25 +112,34 @@ async function findNextStep(
   if ('failure' in view) return `The state of the cluster is unknown: ${view.failure}`
   // A ZooKeeper that the view lacks belongs to another application.
   const isNamed = view.servers.some(({ isHere }) => isHere)
-  const hasWorkHere = daemons.some(one => !one.isAdopted && (one.part !== 'server' || isNamed))
-  return nextStep(view, asker, hasWorkHere)
+  const hasWorkHere = isUndo
+    ? Object.keys(records).length > 0
+    : daemons.some(one => !one.isAdopted && (one.part !== 'server' || isNamed))
+  return nextStep(view, asker, { hasWorkHere, isUndo })
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */
-function nextStep({ groups, servers }: View, { user, conf }: Daemon, hasWorkHere: boolean): string {
+function nextStep(
+  { groups, servers }: View,
+  { user, conf }: Daemon,
+  { hasWorkHere, isUndo }: Readonly<Record<'hasWorkHere' | 'isUndo', boolean>>,
+): string {
   const nameNodes = groups.flatMap(group => group.nameNodes)
+  const members = [...groups.flatMap(group => group.members), ...servers]
   const hostOf = ({ address }: { readonly address: string }): string => address.replace(/:\d+$/, '')
   const left = [
     ...nameNodes.filter(
-      ({ controller, isUnsupervised }) => controller?.isBaton === false || isUnsupervised,
+      ({ controller, isUnsupervised }) =>
+        controller?.isBaton === isUndo || (isUnsupervised && !isUndo),
     ),
-    ...[...groups.flatMap(({ members }) => members), ...servers].filter(({ isBaton }) => !isBaton),
+    ...members.filter(({ isBaton }) => isBaton === isUndo),
   ]
   const hosts = [...new Set(left.filter(({ isHere }) => !isHere).map(hostOf))]
   const active = nameNodes.filter(({ state }) => state === 'active')
   const free = hosts.filter(name => !active.some(one => hostOf(one) === name))
-  const isWorkHere = hasWorkHere || left.some(({ isHere }) => isHere)
-  const command = 'run as root: baton adopt all'
+  // An undo leaves a daemon alone that Baton has not adopted.
+  const isWorkHere = hasWorkHere || (!isUndo && left.some(({ isHere }) => isHere))
+  const command = `run as root: baton adopt all${isUndo ? ' --undo' : ''}`
   if (isWorkHere && !active.some(({ isHere }) => isHere)) return `On this host, ${command}`
   if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
   if (isWorkHere || hosts.length > 0) {
@@ -115,7 +147,15 @@ function nextStep({ groups, servers }: View, { user, conf }: Daemon, hasWorkHere
     const last = isWorkHere ? 'this host' : hosts.join(', then on ')
     return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
   }
+  const parts = 'controllers, JournalNodes and coordination servers'
+  if (!isUndo) {
+    return nameNodes.length === 0
+      ? "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
+      : `Nothing is left to adopt: all ${parts} are Baton's.`
+  }
+  if (left.length > 0)
+    return 'Baton\'s remaining daemons were not adopted. Follow "By hand" in deploy/migrate.md.'
   return nameNodes.length === 0
-    ? "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
-    : "Nothing is left to adopt: all controllers, JournalNodes and coordination servers are Baton's."
+    ? "No coordination server that answers is Baton's. For HDFS, run baton status on the host of a NameNode."
+    : `Nothing is left to undo: all ${parts} that answer are Java's.`
 }

@@ -24,6 +24,8 @@ export type RefusalKind =
   | 'unseen'
   /** `adopt` cannot handle this daemon, but its stop would harm no other daemon. */
   | 'unsupported'
+  /** systemd would stop a running service together with the daemon. */
+  | 'dependent'
 
 export interface Refusal {
   readonly kind?: RefusalKind

@@ -132,6 +132,44 @@ test('a daemon is not stopped if systemd would stop a running service with it', 
   expect(await reasons(cluster)).toEqual([expect.stringContaining('would stop kafka.service')])
 })
 
+test.each([
+  ['runs the daemon', 'units'],
+  ['is only named after the daemon', 'hand'],
+] as const)('a unit that %s is refused if its stop would stop all of HDFS', async (_, how) => {
+  const cluster = new FakeCluster(how)
+  const stop = 'ExecStop=/opt/hadoop/sbin/stop-dfs.sh'
+  cluster.host.addUnit('hadoop-hdfs-namenode.service', javaCommand('namenode'), stop)
+  expect(await reasons(cluster)).toEqual([expect.stringContaining('stop-dfs.sh')])
+})
+
+test("a fencing script keeps the variables, folders and rights that Hadoop's controller gave it", async () => {
+  const cluster = new FakeCluster()
+  const { host } = cluster
+  const kept = { IPMI_OPTS: '-I lan', SSH_AUTH_SOCK: '/run/agent', CLASSPATH: '/fence.jar' }
+  const PATH = '/opt/site/bin:/usr/bin'
+  host.running.pop()
+  const env = { ...host.variables, ...kept, PATH, LD_PRELOAD: 'libjsig.so' }
+  host.spawn(javaCommand('zkfc'), { env, gid: 77 })
+  host.attributes = async () => ({ extraGroups: ['ipmi'], umask: '0027', nice: 3 })
+  expect((await cluster.plan()).warnings.join()).toContain('does not keep the variable LD_PRELOAD')
+  await cluster.adopt()
+  expect(host.running.at(-1).env).toMatchObject({
+    ...kept,
+    PATH: expect.stringMatching(`^${PATH}:`),
+  })
+  const linesOf = (path: string) => host.files.get(`/etc/systemd/system/${path}`).split('\n')
+  const inherited = ['SupplementaryGroups=ipmi', 'UMask=0027', 'Nice=3']
+  expect(linesOf('baton-zkfc.service.d/10-baton-adopt.conf')).toEqual(
+    expect.arrayContaining([
+      ...inherited,
+      'SupplementaryGroups=77',
+      'PrivateTmp=no',
+      'ProtectSystem=no',
+    ]),
+  )
+  expect(linesOf('hadoop-hdfs-namenode.service')).toEqual(expect.arrayContaining(inherited))
+})
+
 test('a server listens on every interface with the ports on which ZooKeeper does', async () => {
   const cluster = new FakeCluster()
   const row = (address: string, inode: number) =>

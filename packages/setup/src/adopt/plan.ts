@@ -1,16 +1,23 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
+import { restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '../host/daemons.ts'
-import { describeStart } from '../host/start-record.ts'
+import type { SideEffect } from '../host/side-effects.ts'
+import { describeStart, type StartRecord } from '../host/start-record.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
+import type { Proposal } from './proposal.ts'
 import { reasonsToKeep, UPGRADING } from './quorum.ts'
 import { keepsUnit, recordPath, type Adoption } from './records.ts'
-import { isAdopted, type PartFacts, type Proposal, type Request, type Survey } from './survey.ts'
+import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
 
 export interface Step {
+  /** `update` only writes files. `renew` undoes the adoption of a NameNode, and adopts it anew. */
+  readonly action: 'adopt' | 'undo' | 'update' | 'renew'
   readonly adoption: Adoption
   /** The process that the step stops. */
   readonly stops?: Daemon
+  /** How the NameNode starts again if its return to its unit fails. */
+  readonly outside?: StartRecord
   readonly text: string
 }
 
@@ -82,13 +89,8 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
   }
   if (record !== undefined && isUndo) return planUndo(facts, record)
   if (daemon !== undefined && !isAdopted(daemon, record)) return planReplacement(facts, daemon)
-  if (record !== undefined && !record.isFinished) {
-    const text = `Continue the adoption of the ${noun}: start ${record.unit}, and wait until it is ready.`
-    return [{ adoption: record, text }]
-  }
+  if (record !== undefined) return planAdopted(facts, record)
   if (daemon !== undefined) return []
-  if (record !== undefined)
-    return [`The ${noun} is adopted, but stopped: systemctl start ${record.unit}`]
   return isAll
     ? []
     : [
@@ -98,6 +100,48 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
           kind: 'unsupported',
         },
       ]
+}
+
+/** Plans what is left to do for a daemon that has a record, and runs in its unit or not at all. */
+function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
+  const {
+    part,
+    daemons: [daemon],
+    update,
+  } = facts
+  const { unit, isFinished } = record
+  const noun = NOUNS[part]
+  if (update?.returnsTo !== undefined && daemon !== undefined) {
+    const text = `Move the standby NameNode from ${unit} back to ${update.returnsTo}, and adopt it there. It restarts twice, and cannot take over meanwhile.`
+    return [
+      { action: 'renew', adoption: record, stops: daemon, text },
+      ...protectCluster(facts, false),
+    ]
+  }
+  const entries: Entry[] = []
+  if (!isFinished) {
+    const text = `Continue the adoption of the ${noun}: start ${unit}, and wait until it is ready.`
+    entries.push({ action: 'adopt', adoption: record, text })
+  } else if (daemon === undefined) {
+    entries.push(`The ${noun} is adopted, but stopped: systemctl enable --now ${unit}`)
+  }
+  if (update === undefined) return entries
+  const adoption = { ...update.adoption, isFinished: true }
+  const effect = restartsInUpdate(record)
+    ? 'The controller restarts, and an active NameNode stays active.'
+    : 'It needs no restart.'
+  const text = `Update the adoption of the ${noun}, because ${update.outdated.join(', and ')}. ${effect}`
+  if (update.whyDisplaced !== undefined) {
+    entries.push(
+      `The NameNode stays in ${unit}, because ${update.whyDisplaced}. To move it to the site's unit, undo the adoption of namenode and zkfc, and repeat it.`,
+    )
+  }
+  return [...entries, { action: 'update', adoption, text }, ...protectCluster(facts, false)]
+}
+
+/** The scripts of a controller that release 0.7.0 has adopted get their rights only with a restart. */
+export function restartsInUpdate({ part, format, isUpdating }: Adoption): boolean {
+  return part === 'zkfc' && (format === 1 || isUpdating === true)
 }
 
 function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
@@ -122,22 +166,32 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
       },
     ]
   }
-  const { adoption } = proposal
-  const program = /^ExecStart=(\S+)/m.exec(adoption.files.map(file => file.text).join('\n'))?.[1]
+  const { adoption, program, outside, losses } = proposal
   const old = `process ${process.pid} of ${user}, with ${conf}`
   const text =
     part === 'namenode'
       ? `Restart the standby NameNode (${old}) in ${adoption.unit}, which ${program ? `runs ${program} and ` : ''}restarts it after a kill. Meanwhile, it cannot take over.`
       : `Stop the ${noun} (${old}), and start Baton's in ${adoption.unit}.`
+  const variables = adoption.files.find(({ path }) => path.endsWith('.env'))?.path
+  const { record } = facts
   const entries: (Entry | false | undefined)[] = [
-    { adoption, stops: daemon, text },
+    // An undo has got as far as the site's unit.
+    record !== undefined && record.unit !== adoption.unit
+      ? { action: 'renew', adoption: record, stops: daemon, text }
+      : { action: 'adopt', adoption, stops: daemon, text, ...(outside && { outside }) },
     ...protectCluster(facts, false),
     ...protectDaemon(facts, proposal),
     ...(part === 'namenode' ? [] : lostProtections(part, daemon)),
     part !== 'namenode' &&
       hasMonitoring(daemon) &&
       "Baton's daemons have no JMX port and load no Java agent. See deploy/monitoring.md.",
+    losses.length > 0 && `In its new unit, the ${noun} does not keep ${losses.join(', or ')}.`,
+    program !== undefined &&
+      `${starter.by === 'unit' ? `${starter.unit.name} cannot restart the NameNode, so it will act on ${adoption.unit}. ` : ''}The NameNode's variables that hadoop-env.sh does not set are copied to ${variables}. From now on, change them there.`,
+    proposal.missesBoot &&
+      `${adoption.unit} does not start at a boot. To change that: systemctl enable ${adoption.unit}`,
     starter.by === 'hand' &&
+      record === undefined &&
       (starter.inside === undefined
         ? 'If a boot script such as /etc/rc.local starts these daemons, remove those lines.'
         : `${starter.inside} has started the ${noun}. Make sure that it does not start Java's again.`),
@@ -152,7 +206,9 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
 
 /** The reasons that apply in both directions. */
 function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
-  const { part, view, dependents = [], startProblems = [] } = facts
+  const { part, view, obstacles = [], startProblems = [] } = facts
+  const named = [...obstacles, ...(facts.proposal?.obstacles ?? [])]
+  const isNamed = (problem: string): boolean => named.some(({ text }) => problem.includes(text))
   const isSingle =
     part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
   return [
@@ -160,22 +216,25 @@ function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
     ...(isSingle
       ? ['This is the only coordination server, so no failover is possible while it restarts.']
       : []),
-    ...dependents.map(unit => ({
-      text: `systemd would stop ${unit} together with the ${NOUNS[part]}.`,
-      remedy: `In ${unit}, replace Requires=, BindsTo= or PartOf= with Wants=, and run systemctl daemon-reload.`,
-    })),
-    ...startProblems.map(problem => ({
-      text: `The ${NOUNS[part]} could not be started as before: ${problem}`,
-      remedy: isUndo
-        ? `Repair that, or correct "start" in ${recordPath(part)}.`
-        : 'Repair that first.',
-    })),
+    ...obstacles.map(refusalOf),
+    ...startProblems
+      .filter(problem => !isNamed(problem))
+      .map(problem => ({
+        text: `The ${NOUNS[part]} could not be started as before: ${problem}`,
+        remedy: isUndo
+          ? `Repair that, or correct "start" in ${recordPath(part)}.`
+          : 'Repair that first.',
+      })),
   ]
+}
+
+function refusalOf({ text, remedy, isDependent }: SideEffect): Refusal {
+  return { text, remedy, ...(isDependent && { kind: 'dependent' }) }
 }
 
 /** The reasons why the new daemon would fail, or would differ from the old one. */
 function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly Entry[] {
-  const { adoption, differences, obstacles, openDirectories } = proposal
+  const { adoption, differences, occupied, openDirectories } = proposal
   const noun = NOUNS[part]
   const problems = problemsOf(trial)
   const directories = trial !== undefined && 'directories' in trial ? trial.directories : []
@@ -186,7 +245,12 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
       text: `${adoption.unit} is missing or masked.`,
       remedy: "Install Baton's package, which has the units: see deploy/install.md.",
     },
+    ...proposal.obstacles.map(refusalOf),
     proposal.isUpgrading && UPGRADING,
+    proposal.mayChangeHadoop && {
+      text: `${adoption.unit} may start another Hadoop than the one that the NameNode runs now.`,
+      remedy: `Make that unit start this Hadoop. Then stop the standby NameNode, and run: systemctl start ${adoption.unit}`,
+    },
     differences.length > 0 && {
       text: `In its new unit, the NameNode would differ: ${differences.join('; ')}.`,
       remedy: 'If hadoop-env.sh has changed since its start, restart the NameNode as usual first.',
@@ -217,7 +281,7 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
       text: `${path} would override the account or the command of the running ${noun}.`,
       remedy: 'Remove User=, Group= and ExecStart= from that file.',
     })),
-    ...obstacles.map(path => ({ text: `${path} exists already.`, remedy: 'Move that file away.' })),
+    ...occupied.map(path => ({ text: `${path} exists already.`, remedy: 'Move that file away.' })),
   ]
   return reasons.filter(reason => reason !== false)
 }
@@ -236,7 +300,11 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
   const noun = NOUNS[part]
   if (keepsUnit(adoption) || (daemon !== undefined && !isAdopted(daemon, adoption))) {
     return [
-      { adoption, text: `Remove the files that were added for the ${noun}. It needs no restart.` },
+      {
+        action: 'undo',
+        adoption,
+        text: `Remove the files that were added for the ${noun}. It needs no restart.`,
+      },
     ]
   }
   const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`
@@ -247,7 +315,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
       isFatal ? { text, remedy, risk: 'no-fencing' } : `${text} ${remedy}`,
     ),
     ...unknown.map(why => `It is unknown whether Hadoop's controller could fence: ${why}`),
-    { adoption, text, ...(daemon && { stops: daemon }) },
+    { action: 'undo', adoption, text, ...(daemon && { stops: daemon }) },
     ...protectCluster(facts, true),
   ]
 }
@@ -258,7 +326,8 @@ function requireRestart(
   steps: readonly Step[],
   isUndo: boolean,
 ): readonly Refusal[] {
-  const has = (part: Part): boolean => steps.some(({ adoption }) => adoption.part === part)
+  const has = (part: Part): boolean =>
+    steps.some(({ action, adoption }) => action !== 'update' && adoption.part === part)
   const text =
     "Baton's controller may kill the NameNode of this host, and nothing would restart it."
   if (isUndo) {
@@ -279,7 +348,7 @@ function requireRestart(
 /** True if systemd restarts the daemon after it was killed, and after it has exited with an error. */
 export function restartsByItself({ starter }: Daemon): boolean {
   if (starter.by !== 'unit') return false
-  return starter.unit.mainPid !== 0 && ['always', 'on-failure'].includes(starter.unit.restart)
+  return starter.unit.mainPid !== 0 && restartsAfterFailure(starter.unit.restart)
 }
 
 function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean): readonly Entry[] {
@@ -290,7 +359,7 @@ function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean):
   }
   if (lock.holder !== undefined) return [heldBy(lock.holder)]
   const others = lock.znodes.filter(name => !OWN_ZNODES.includes(name)).map(name => `/${name}`)
-  if (isUndo || others.length === 0 || !steps.some(({ adoption }) => adoption.part === 'server'))
+  if (isUndo || others.length === 0 || !steps.some(({ stops }) => stops?.kind === 'server'))
     return []
   return [
     `This ZooKeeper has the znodes ${others.slice(0, 5).join(', ')}. If other programs than HDFS use them, see "Other programs" in deploy/limits.md.`,

@@ -9,19 +9,24 @@ export const RECORD_DIRECTORY = '/var/lib/baton-adopt'
 
 /** This is stored as JSON, and later releases must read it. It may contain secrets. */
 export interface Adoption {
-  readonly format: 1
+  /** Release 0.7.0 has written format 1, and could not undo the forwarding of format 2. */
+  readonly format: 1 | 2
   readonly part: Part
   /** False until the new daemon has counted for the first time, and again during an undo. */
   readonly isFinished: boolean
+  /** True until an update has written all files. */
+  readonly isUpdating?: boolean
   /** The unit that runs the daemon after the adoption. */
   readonly unit: string
-  /** True if that unit was enabled before the adoption. */
+  /** True if that unit was enabled before, or is that of an init script, whose links are the site's. */
   readonly wasEnabled: boolean
   readonly identity: Identity
   /** The process that was adopted, and how it was started. */
   readonly pid: number
   readonly start: StartRecord
   readonly files: readonly HostFile[]
+  /** The paths of the files that an earlier release had added, and that `files` replace. */
+  readonly obsolete?: readonly string[]
   /** The directories that were created for the files, the deepest first. */
   readonly directories: readonly string[]
 }
@@ -44,7 +49,7 @@ export async function readRecords(host: Host): Promise<Adoptions> {
 function parseRecord(path: string, text: string): Adoption {
   try {
     const record = JSON.parse(text) as Adoption | null
-    if (record?.format === 1) return record
+    if (record?.format === 1 || record?.format === 2) return record
   } catch (error) {
     // The parser's message may quote a secret.
     if (!(error instanceof SyntaxError)) throw error

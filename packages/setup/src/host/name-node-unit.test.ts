@@ -62,15 +62,25 @@ test.each(['/run/systemd/system/a.service.d', '/run/hadoop/../../etc/a.d', '/run
 
 test("the unit and the way back keep Hadoop's generic options", async () => {
   const daemon = { ...(await installHadoop({}).start()), options: ['-D', 'a=b', '-upgrade'] }
-  expect((await plan(daemon)).service.text).toContain('/bin/hdfs namenode -D a=b\n')
+  const { service, env } = await plan(daemon)
+  expect(service.text).toContain('/bin/hdfs namenode -D ${BATON_WORD_2}\n')
+  expect(env).toContain('BATON_WORD_2="a=b"')
   const { command } = await recordStart(host, daemon, await scriptFor(host, daemon))
   expect(command.slice(-4)).toEqual(['start', 'namenode', '-D', 'a=b'])
 })
 
-test('a native unit does not double an agent that hadoop-env.sh adds to JAVA_TOOL_OPTIONS', async () => {
+test("a native unit gets no copy of the site's JAVA_TOOL_OPTIONS", async () => {
   const script = 'export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -javaagent:/a.jar"'
   const daemon = await installHadoop({ 'hadoop-env.sh': script }).start()
   const unit = { name: 'own.service', mainPid: daemon.process.pid, restart: 'no' }
   const { env } = await plan({ ...daemon, starter: { by: 'unit', unit } })
-  expect(env).toBe('JAVA_TOOL_OPTIONS="-XX:+StartAttachListener"\n')
+  expect(env).toBe('_JAVA_OPTIONS="-XX:+StartAttachListener"\n')
+})
+
+test('a unit whose main process is a wrapper restarts the NameNode whatever the wrapper returns', async () => {
+  const daemon = await installHadoop({}).start()
+  const unit = { name: 'own.service', mainPid: 7, restart: 'on-failure' }
+  const process = { ...daemon.process, parentPid: 7 }
+  const { service } = await plan({ ...daemon, process, starter: { by: 'unit', unit } })
+  expect(service.text).toMatch(/^RestartPreventExitStatus=143.*\nRestart=always$/m)
 })

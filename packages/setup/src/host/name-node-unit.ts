@@ -1,16 +1,25 @@
 /** Plans the files that put a NameNode into a unit which restarts it. Nothing here changes the host. */
+import { attributeLines } from './attributes.ts'
 import { commandLineOf, genericOptionsOf, type Daemon } from './daemons.ts'
 import { allFlags, ATTACH_FLAG, type Jvm } from './flags.ts'
 import { isSessionVariable, scriptFor } from './hadoop-script.ts'
 import type { Host, HostFile, Variables } from './host.ts'
-import { openFilesMaxOf } from './start-record.ts'
+import { mayBeSecret } from './secrets.ts'
+import { keepOutOfJournal } from './start-record.ts'
 import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY, unitWord } from './systemd.ts'
-import { workingDirectoryLine } from './systemd.ts'
+import { systemctl, workingDirectoryLine } from './systemd.ts'
 
 export const NAME_NODE_UNIT = 'hadoop-hdfs-namenode.service'
 /** A NameNode that was fenced or killed returns as a standby. */
 export const RESTART_LINES = ['Restart=on-failure', 'RestartSec=5s']
+/**
+ * A JVM exits with 143 after SIGTERM, as from `hdfs --daemon stop`. Without the second line, a stop
+ * command of the unit that fails because the daemon is gone would cause a restart too.
+ */
+export const CLEAN_STOP_LINES = ['SuccessExitStatus=143', 'RestartPreventExitStatus=143 SIGTERM']
 const OPEN_FILES_MIN = 65_536
+/** systemd replaces such a word of a command with the variable's value. */
+const HIDDEN_WORD = /^\$\{BATON_WORD_\d+\}$/
 
 interface Service {
   readonly user: string
@@ -25,6 +34,8 @@ export interface PlannedUnit {
   readonly files: readonly HostFile[]
   /** How the unit's JVM would differ from the running one. Stop no NameNode unless this is empty. */
   readonly differences: readonly string[]
+  /** The program that starts the NameNode, if the unit is new. */
+  readonly program?: string
 }
 
 /** Returns a unit like the sample in deploy/init, which explains the settings. */
@@ -38,7 +49,7 @@ StartLimitIntervalSec=0
 
 [Service]
 User=${user}
-ExecStart=${command.map(commandWord).join(' ')}
+ExecStart=${command.map(word => (HIDDEN_WORD.test(word) ? word : commandWord(word))).join(' ')}
 SyslogIdentifier=namenode
 SuccessExitStatus=143
 ${[...RESTART_LINES, `LimitNOFILE=${OPEN_FILES_MIN}`, ...lines].join('\n')}
@@ -82,22 +93,69 @@ function attachVariable(jvm: Jvm): Variables {
 }
 
 /** Returns the settings that the process has inherited from whatever started it. */
-async function inheritedLines(host: Host, { process, group }: Daemon): Promise<readonly string[]> {
-  const openFiles = await openFilesMaxOf(host, process.pid)
-  const status = (await host.read(`/proc/${process.pid}/status`)) ?? ''
-  const [, umask] = /^Umask:\t(\d+)/m.exec(status) ?? []
+export async function inheritedLines(
+  host: Host,
+  { process, group }: Daemon,
+): Promise<readonly string[]> {
+  const attributes = await host.attributes(process.pid)
+  const { nofile, ...others } = attributes.limits ?? {}
+  const isHigher = nofile !== undefined && !(Number(nofile.soft) <= OPEN_FILES_MIN)
   return [
     `Group=${group}`,
     workingDirectoryLine(process.cwd),
-    ...(openFiles > OPEN_FILES_MIN ? [`LimitNOFILE=${openFiles}`] : []),
-    ...(umask ? [`UMask=${umask}`] : []),
+    ...attributeLines({ ...attributes, limits: { ...others, ...(isHigher && { nofile }) } }),
   ]
 }
 
+/** Returns the lines with which the site's unit restarts its NameNode, if it can do that. */
+async function restartLines(
+  host: Host,
+  { process, starter }: Daemon,
+): Promise<readonly string[] | undefined> {
+  if (starter.by !== 'unit') return undefined
+  const { name, mainPid, restart, type } = starter.unit
+  if (mainPid !== 0) {
+    const isWrapped = mainPid !== process.pid && process.parentPid !== 1
+    if (type === 'oneshot' || (mainPid !== process.pid && !isWrapped)) return undefined
+    if (restart === 'always' || (restart === 'on-failure' && !isWrapped)) return []
+    // A wrapper may exit with 0 after its JVM was killed.
+    return [...RESTART_LINES, ...CLEAN_STOP_LINES, ...(isWrapped ? ['Restart=always'] : [])]
+  }
+  // systemd finds the daemon without a pid file, if no other process of the unit has detached. With
+  // su, the daemon leaves the unit for a session.
+  const detached = (await host.processes()).filter(
+    ({ cgroup, parentPid }) => cgroup.endsWith(`/${name}`) && parentPid === 1,
+  )
+  const commands = await systemctl(host, 'show', '--property=ExecStart', '--', name)
+  const hasSeveralCommands = commands.split('{ path=').length > 2
+  if (detached.length !== 1 || detached[0]?.pid !== process.pid || hasSeveralCommands)
+    return undefined
+  return [
+    ...(type === 'forking' ? [] : ['Type=forking', 'TimeoutStartSec=infinity']),
+    ...['GuessMainPID=yes', 'RemainAfterExit=no', ...RESTART_LINES, ...CLEAN_STOP_LINES],
+  ]
+}
+
+/** Moves the words that may hold a secret into variables, because every account can read a unit. */
+async function hideWords(
+  host: Host,
+  words: readonly string[],
+): Promise<{ readonly command: readonly string[]; readonly hidden: Variables }> {
+  const command = [...words]
+  const hidden: Record<string, string> = {}
+  for (const [at, word] of words.entries()) {
+    const [, value = ''] = /^(?!-X|--|\/)[^=]+=(.*)$/s.exec(word) ?? []
+    if (!(await mayBeSecret(host, value))) continue
+    hidden[`BATON_WORD_${at}`] = word
+    command[at] = `\${BATON_WORD_${at}}`
+  }
+  return { command, hidden }
+}
+
 /**
- * Plans the unit of a running NameNode, with its account, flags, variables and log file, and with
- * the attach flag. The main process of a native unit keeps that unit, and gets a drop-in. Any other
- * NameNode gets the new unit `unit`. The further files are called `name`.
+ * Plans the unit of a running NameNode, with the attach flag. The site's unit only gets a drop-in,
+ * if that can make it restart the NameNode. Otherwise the new unit `unit` gets the account, flags,
+ * variables and log file of the process. The further files are called `name`.
  */
 export async function nameNodeUnit(
   host: Host,
@@ -114,27 +172,35 @@ export async function nameNodeUnit(
     { path, text: environmentFile(variables), mode: 0o600 },
     { path: `/etc/tmpfiles.d/${name}.conf`, text, mode: 0o644 },
   ]
-  if (starter.by === 'unit' && !starter.unit.isInitScript && starter.unit.mainPid === process.pid) {
+  const restart = await restartLines(host, daemon)
+  if (starter.by === 'unit' && restart !== undefined) {
     const own = starter.unit.name
-    const restart = ['always', 'on-failure'].includes(starter.unit.restart) ? [] : RESTART_LINES
     const lines = ['# Written by Baton.', '[Service]', `EnvironmentFile=${path}`, ...restart, '']
     const dropIn = { path: dropInPath(own, name), text: lines.join('\n'), mode: 0o644 }
-    // The scripts will add their own flags to the variable again.
-    const attach = attachVariable({ ...running, env: script?.variables ?? running.env })
+    // A copy of the site's own variable would hide later changes of it.
+    const unused = ['JAVA_TOOL_OPTIONS', '_JAVA_OPTIONS'].find(one => !process.env[one])
+    const attach =
+      unused !== undefined && !allFlags(running).includes(ATTACH_FLAG)
+        ? { [unused]: ATTACH_FLAG }
+        : attachVariable({ ...running, env: script?.variables ?? running.env })
     return { unit: own, files: [...filesWith(attach), dropIn], differences }
   }
   const variables =
     script?.variables ??
     Object.fromEntries(Object.entries(process.env).filter(([one]) => !isSessionVariable(one)))
   const java = (await host.readLink(`/proc/${process.pid}/exe`)) ?? 'java'
-  const [program = '', ...args] = commandLineOf(daemon)
+  const [first = '', ...args] = commandLineOf(daemon)
+  const program = script?.hdfs ?? (first.startsWith('/') ? first : java)
+  const { command, hidden } = await hideWords(
+    host,
+    script ? ['namenode', ...genericOptionsOf(daemon)] : args,
+  )
   const service = serviceFile(unit, {
     user,
-    command: script
-      ? [script.hdfs, 'namenode', ...genericOptionsOf(daemon)]
-      : [program.startsWith('/') ? program : java, ...args],
+    command: await keepOutOfJournal(host, process, [program, ...command]),
     lines: [`EnvironmentFile=${path}`, ...(await inheritedLines(host, daemon))],
   })
   const attach = attachVariable({ flags: (script?.jvm ?? running).flags, env: variables })
-  return { unit, files: [...filesWith({ ...variables, ...attach }), service], differences }
+  const files = [...filesWith({ ...variables, ...hidden, ...attach }), service]
+  return { unit, files, differences, program }
 }

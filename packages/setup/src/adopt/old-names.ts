@@ -1,0 +1,104 @@
+/**
+ * Makes the unit of a replaced daemon act on the new unit, because packages, dependent units and
+ * people keep using the old name. An old unit has either its own commands or this drop-in, so it
+ * starts exactly one of the two daemons.
+ */
+import { basename, dirname } from 'node:path'
+import type { Host, HostFile } from '../host/host.ts'
+import { sideEffectsOf, type SideEffect } from '../host/side-effects.ts'
+import { dropInPath, unitOf } from '../host/systemd.ts'
+import { textFile } from './added-files.ts'
+import type { Adoption } from './records.ts'
+
+/** systemd reads drop-ins in the order of their names, and none may bring a command back. */
+const FORWARD = 'zz-baton-adopt'
+const NAMES = '20-baton-adopt-names'
+const COMMANDS = ['Condition', 'StartPre', 'Start', 'StartPost', 'Reload', 'Stop', 'StopPost']
+
+/**
+ * `PartOf=` only queues the daemon's stop, so this script runs that job and waits for it. A restart
+ * has another job, which lets a controller keep the active role. A shutdown keeps its own order.
+ */
+function awaitStop(unit: string): string {
+  const state = `$$(systemctl is-system-running) $$(systemctl list-jobs --no-legend ${unit})`
+  const stop = `systemctl stop --job-mode=ignore-dependencies ${unit}`
+  return `case "${state}" in stopping*) exit ;; *" stop "*) ;; *) exit ;; esac; ${stop}`
+}
+
+function forwardFile(oldUnit: string, unit: string): HostFile {
+  return textFile(dropInPath(oldUnit, FORWARD), [
+    '[Unit]',
+    `Description=Starts and stops ${unit}`,
+    `Wants=${unit}`,
+    // Baton's controller starts after the NameNode, which may start after the old controller.
+    unit !== 'baton-zkfc.service' && `After=${unit}`,
+    // User= stays, because systemd would otherwise give the unit's StateDirectory= to root.
+    '[Service]',
+    'Type=oneshot',
+    'RemainAfterExit=yes',
+    'Restart=no',
+    'PIDFile=',
+    'EnvironmentFile=',
+    ...COMMANDS.map(name => `Exec${name}=`),
+    'ExecStart=-/bin/true',
+    `ExecStop=-+/bin/sh -c '${awaitStop(unit)}'`,
+  ])
+}
+
+/**
+ * Returns the files that forward `oldUnits` to `unit`. The last file makes `unit` start the unit
+ * that has run the daemon, so it must be written after the others, and removed before them.
+ */
+export function forwardingFiles(
+  { unit, start }: Pick<Adoption, 'unit' | 'start'>,
+  oldUnits: readonly string[],
+): readonly HostFile[] {
+  if (oldUnits.length === 0) return []
+  const names = textFile(dropInPath(unit, NAMES), [
+    '[Unit]',
+    `PartOf=${oldUnits.join(' ')}`,
+    start.by === 'unit' && oldUnits.includes(start.unit) && `Wants=${start.unit}`,
+  ])
+  return [...oldUnits.map(name => forwardFile(name, unit)), names]
+}
+
+export function isForwarding({ path }: HostFile): boolean {
+  return [FORWARD, NAMES].includes(basename(path, '.conf'))
+}
+
+/** Release 0.7.0 has kept an old unit from starting with such a drop-in. */
+export function isBlocking({ text }: HostFile): boolean {
+  return /^AssertPathIsSymbolicLink=/m.test(text)
+}
+
+/** Says what else the old units of an adoption would start or stop. A masked one does nothing. */
+export async function sideEffectsOfOldUnits(
+  host: Host,
+  adoption: Adoption,
+): Promise<readonly SideEffect[]> {
+  const units = await Promise.all(oldUnitsOf(adoption).map(name => unitOf(host, name)))
+  const effects = units
+    .filter(({ isLoaded }) => isLoaded)
+    .map(({ name }) => sideEffectsOf(host, { kind: adoption.part, unit: name }))
+  return (await Promise.all(effects)).flat()
+}
+
+/** Returns the program of an old unit, which systemd does not show while the unit forwards. */
+export async function ownProgramOf(host: Host, unit: string): Promise<string | undefined> {
+  const forward = dropInPath(unit, FORWARD)
+  const dropIns = (await host.list(dirname(forward))).map(name => `${dirname(forward)}/${name}`)
+  const paths = [
+    (await unitOf(host, unit)).file,
+    ...dropIns.sort().filter(path => path !== forward),
+  ]
+  const text = (await Promise.all(paths.map(path => host.read(path)))).join('\n')
+  const command = [...text.matchAll(/^ExecStart=(.*)/gm)].at(-1)?.[1] ?? ''
+  return /^[-+@!]*(\/[^\s%$\\]+)(?!\S)/.exec(command)?.[1]
+}
+
+/** Lists the units that an adoption forwards or blocks. */
+export function oldUnitsOf({ files }: Pick<Adoption, 'files'>): readonly string[] {
+  return files
+    .filter(file => basename(file.path, '.conf') === FORWARD || isBlocking(file))
+    .map(({ path }) => basename(dirname(path), '.d'))
+}

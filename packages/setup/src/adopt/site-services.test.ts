@@ -1,0 +1,162 @@
+/** What the site's own services do on an adopted host, and on one that release 0.7.0 has adopted. */
+import { describe, expect, test } from 'vitest'
+import { FakeCluster, siteUnitOf } from '../../test/fake-cluster.ts'
+import { javaCommand } from '../../test/fake-host.ts'
+import { makeOverview } from './overview.ts'
+import { PARTS } from './parts.ts'
+
+const NAME_NODE = siteUnitOf('namenode')
+const IN_SITE_UNIT = `namenode:java:${NAME_NODE}`
+const IN_OWN_UNIT = 'namenode:java:baton-namenode.service'
+const dropInOf = ({ host }: FakeCluster, unit: string) =>
+  host.files.get(`/etc/systemd/system/${unit}.d/10-baton-adopt.conf`)
+const overviewOf = (cluster: FakeCluster, options = {}) =>
+  makeOverview(cluster.host, cluster, true, options)
+
+test.each(['units', 'runuser', 'su'] as const)(
+  'each old name stops and starts the adopted daemon (%s)',
+  async how => {
+    const cluster = new FakeCluster(how)
+    await cluster.adopt()
+    const adopted = cluster.daemons()
+    for (const part of PARTS) {
+      cluster.host.systemctl('stop', siteUnitOf(part))
+      expect(cluster.daemons()).toEqual(adopted.filter(one => !one.startsWith(part)))
+      cluster.host.systemctl('start', siteUnitOf(part))
+      expect(cluster.daemons()).toEqual(adopted)
+    }
+  },
+)
+
+test('a service that requires ZooKeeper starts after the adoption, and keeps the undo from stopping it', async () => {
+  const cluster = new FakeCluster('units')
+  cluster.host.addUnit('kafka.service', ['kafka'], 'Requires=zookeeper.service')
+  await cluster.adopt()
+  const adopted = cluster.daemons()
+  cluster.host.systemctl('start', 'kafka.service')
+  expect([cluster.host.isActive('kafka.service'), cluster.daemons()]).toEqual([true, adopted])
+  await expect(cluster.adopt({ isUndo: true })).rejects.toThrow(/^refused: .*kafka/)
+})
+
+test('the undo refuses if the program of a forwarding unit is gone', async () => {
+  const cluster = new FakeCluster('units')
+  await cluster.adopt()
+  cluster.host.files.delete('/usr/bin/java')
+  await expect(cluster.adopt({ isUndo: true })).rejects.toThrow(
+    '/usr/bin/java, which does not exist',
+  )
+})
+
+test('the NameNode of an init script keeps that unit, unless su takes it out of the unit', async () => {
+  const [kept, moved] = [new FakeCluster('runuser'), new FakeCluster('su')]
+  await kept.adopt()
+  expect(kept.daemons()).toContain(IN_SITE_UNIT)
+  expect(dropInOf(kept, NAME_NODE)).toMatch(/^Restart=on-failure$[^]*^SuccessExitStatus=143$/m)
+  expect((await moved.plan()).warnings.join()).toContain('/etc/baton/10-baton-adopt-namenode.env')
+  await moved.adopt()
+  expect(moved.daemons()).toContain(IN_OWN_UNIT)
+})
+
+describe('a NameNode that was started outside its unit for an upgrade', () => {
+  async function upgraded(flags: readonly string[] = []) {
+    const cluster = new FakeCluster('units')
+    await cluster.adopt()
+    cluster.host.systemctl('stop', NAME_NODE)
+    cluster.host.spawn([...javaCommand('namenode', flags), '-rollingUpgrade', 'started'])
+    return cluster
+  }
+
+  test("returns to the site's unit, with the same files", async () => {
+    const cluster = await upgraded()
+    const filesOf = () => [...cluster.host.files].filter(([path]) => !path.endsWith('.json'))
+    const before = filesOf()
+    await cluster.adopt()
+    expect([cluster.daemons()[2], filesOf()]).toEqual([IN_SITE_UNIT, before])
+  })
+
+  test('stays outside if the unit may start another Hadoop', async () => {
+    const cluster = await upgraded(['-Dhadoop.home.dir=/opt/new'])
+    await expect(cluster.adopt()).rejects.toThrow('may start another Hadoop')
+  })
+
+  test('starts outside again if the unit fails, and stays adopted', async () => {
+    const cluster = await upgraded(['-Dnew'])
+    cluster.host.crashes = /java org\S+NameNode/
+    await expect(cluster.adopt()).rejects.toThrow('The previous NameNode runs as before')
+    expect(cluster.host.running.at(-1).args).toContain('-Dnew')
+    expect(dropInOf(cluster, NAME_NODE)).toContain('Restart=on-failure')
+  })
+})
+
+test('a lost shell profile is named and written again, without a restart', async () => {
+  const cluster = new FakeCluster('units')
+  await cluster.adopt()
+  const [profile, running] = [
+    '/etc/hadoop/shellprofile.d/baton-units.sh',
+    [...cluster.host.running],
+  ]
+  cluster.host.files.delete(profile)
+  expect((await overviewOf(cluster)).daemons[0].outdated).toEqual([`${profile} is missing`])
+  await cluster.adopt()
+  expect([cluster.host.files.has(profile), cluster.host.running]).toEqual([true, running])
+})
+
+describe('on a host that release 0.7.0 has adopted', () => {
+  test('an update restarts only the controller, also beside the active NameNode', async () => {
+    const cluster = new FakeCluster('units').adoptAsRelease070('units')
+    const { host } = cluster
+    Object.assign(cluster.changes, { nn1: { state: 'active' }, nn2: { state: 'standby' } })
+    const { daemons, next } = await overviewOf(cluster)
+    expect(daemons[1].outdated).toContain('zookeeper.service does not act on baton-server.service')
+    expect(next).toBe('To bring this host up to date, run as root: baton adopt all')
+    const before = [...host.running]
+    await cluster.adopt()
+    expect(before.filter(one => !host.running.includes(one)).map(one => one.args.join())).toEqual([
+      expect.stringContaining('zkfc'),
+    ])
+    expect((await overviewOf(cluster)).daemons.flatMap(({ outdated }) => outdated)).toEqual([])
+    expect(dropInOf(cluster, 'baton-zkfc.service')).toContain('PrivateTmp=no\nProtectSystem=no')
+    expect(dropInOf(cluster, 'baton-server.service')).toContain('ReadWritePaths=-/data/zk\n')
+    expect(dropInOf(cluster, NAME_NODE)).toContain('SuccessExitStatus=143')
+    const exposed = [...host.files].filter(
+      ([path, text]) => text.includes('hush') && path.endsWith('.conf'),
+    )
+    expect(exposed).toEqual([])
+    host.systemctl('stop', 'zookeeper.service')
+    expect(host.isActive('baton-server.service')).toBe(false)
+  })
+
+  test("an update keeps the operator's edits", async () => {
+    const cluster = new FakeCluster('runuser').adoptAsRelease070('runuser')
+    const paths = ['/etc/baton/adopted-zkfc.env', '/etc/baton/10-baton-adopt-namenode.env']
+    const { files } = cluster.host
+    for (const path of paths) files.set(path, `${files.get(path)}MINE="1"\n`)
+    expect((await cluster.plan()).warnings.join()).toContain(`${paths[1]} has been edited`)
+    await cluster.adopt()
+    for (const path of paths) expect(files.get(path)).toContain('MINE="1"\n')
+    expect(cluster.daemons()).toContain(IN_OWN_UNIT)
+  })
+
+  test("an update returns a standby NameNode to the site's init script", async () => {
+    const cluster = new FakeCluster('runuser').adoptAsRelease070('runuser')
+    expect(cluster.daemons()).toContain(IN_OWN_UNIT)
+    cluster.changes.nn1 = { state: 'active' }
+    await expect(cluster.adopt()).rejects.toThrow('is the active NameNode')
+    cluster.changes.nn1 = {}
+    await cluster.adopt()
+    expect(cluster.daemons()).toContain(IN_SITE_UNIT)
+    expect((await overviewOf(cluster)).daemons[2]).toMatchObject({ isAdopted: true, outdated: [] })
+  })
+})
+
+test("the next step of the way back takes the active NameNode's host last, and then ends", async () => {
+  const cluster = new FakeCluster()
+  const next = async () => (await overviewOf(cluster, { isUndo: true })).next
+  const isBaton = true
+  Object.assign(cluster.changes, { jn3: { isBaton }, nn2: { controller: { isBaton } } })
+  expect(await next()).toBe('On host3, run as root: baton adopt all --undo')
+  cluster.changes.jn3 = {}
+  expect(await next()).toMatch(/switchover"\. Then, on host2, run as root: baton adopt all --undo$/)
+  cluster.changes.nn2 = {}
+  expect(await next()).toMatch(/^Nothing is left to undo/)
+})

@@ -1,0 +1,130 @@
+/** The two waits of a step: until the cluster can do without a daemon, and until a daemon counts. */
+import { openFilesOf, processesOf } from '../host/daemons.ts'
+import type { Host, HostProcess } from '../host/host.ts'
+import { SetupError } from '../host/setup-error.ts'
+import { unitOf } from '../host/systemd.ts'
+import type { Surroundings, View } from './cluster.ts'
+import { NOUNS, type Refusal, type Risk } from './parts.ts'
+import { heldBy, type Plan } from './plan.ts'
+import { hasAnswered, reasonsToKeep, whyNotCounting } from './quorum.ts'
+import type { Adoption } from './records.ts'
+import { askerOf } from './survey.ts'
+
+export interface Run extends Surroundings {
+  readonly accepted: readonly Risk[]
+  /** How long each daemon may take until it counts again. */
+  readonly waitMs: number
+  readonly say: (text: string) => void
+  readonly isInterrupted: () => boolean
+}
+
+const POLL_MS = 1_000
+const REPEAT_MS = 15_000
+/** A JournalNode may miss the first roll after its start. Each further pause is twice as long. */
+const ROLL_AGAIN_MS = 2_000
+/** How long a cluster may need to recover from the previous step, such as an election. */
+export const SETTLE_MS = 30_000
+/** A unit's script needs some time until it runs Java. */
+const APPEAR_MS = 60_000
+export const CONTINUE = 'Run the same command again to continue.'
+
+/** The operator has interrupted the command at a moment when a daemon runs. */
+export class Interruption extends SetupError {
+  constructor() {
+    super('failure', `Interrupted. ${CONTINUE}`)
+  }
+}
+
+/** The plan may be minutes old, so the cluster and the lock are checked again before each stop. */
+export async function awaitConsent(
+  run: Run,
+  plan: Plan,
+  { part, identity }: Adoption,
+): Promise<void> {
+  const { host, cluster } = run
+  const untilMs = host.now() + SETTLE_MS
+  const asker = await askerOf(host, identity)
+  // Without /jmx, an idle JournalNode does not show that a restart has left it out of the segment.
+  let needsRoll = part === 'journalnode'
+  for (;;) {
+    const lock =
+      plan.lockServers.length === 0 ? undefined : await cluster.lock(plan.lockServers, 'take')
+    const reasons: readonly Refusal[] = [
+      ...(lock && 'failure' in lock
+        ? [{ text: `The lock is lost: ${lock.failure}`, remedy: CONTINUE }]
+        : []),
+      ...(lock && 'holder' in lock && lock.holder ? [heldBy(lock.holder)] : []),
+      ...reasonsToKeep(part, await cluster.view(asker), plan.isUndo),
+    ]
+    const reason = reasons.find(({ risk }) => risk === undefined || !run.accepted.includes(risk))
+    if (run.isInterrupted()) throw new Interruption()
+    if (reason === undefined) {
+      if (!needsRoll) return
+      await cluster.rollEdits(asker)
+      needsRoll = false
+      continue
+    }
+    if (host.now() >= untilMs) {
+      throw new SetupError(
+        'failure',
+        `The ${NOUNS[part]} was not stopped. ${reason.text} ${reason.remedy}`,
+      )
+    }
+    await host.sleep(POLL_MS)
+  }
+}
+
+/**
+ * Waits until the daemon counts, and returns undefined. At the limit, it returns what is missing.
+ * It throws if the daemon exits, which systemd may hide by restarting `unit`.
+ */
+export async function awaitCounting(
+  run: Run,
+  { part, identity }: Adoption,
+  unit?: string,
+): Promise<string | undefined> {
+  const { host, cluster, say } = run
+  const asker = await askerOf(host, identity)
+  const beganMs = host.now()
+  const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
+  let [saidMs, rollAtMs, rollCount] = [-Infinity, 0, 0]
+  let pid: number | undefined
+  let first: View | undefined
+  for (;;) {
+    const view = await cluster.view(asker)
+    const [running] = await processesOf(host, part)
+    const segmentCount = running && first ? await countSegments(host, running.process, beganMs) : 0
+    const why = whyNotCounting(part, view, { first, segmentCount })
+    const now = unit === undefined ? undefined : await unitOf(host, unit)
+    pid ??= running?.process.pid
+    const isLate = pid === undefined && host.now() - beganMs > APPEAR_MS
+    if (
+      pid !== running?.process.pid ||
+      isLate ||
+      (now && (!now.isActive || now.restarts > restarts))
+    ) {
+      throw new SetupError('failure', `The ${NOUNS[part]} has exited after its start.`)
+    }
+    if (why === undefined && pid !== undefined) return undefined
+    if (run.isInterrupted()) throw new Interruption()
+    if (host.now() - beganMs >= run.waitMs) return why ?? 'it has no process'
+    if (why !== undefined && host.now() - saidMs >= REPEAT_MS) {
+      say(`Waiting until the ${NOUNS[part]} is ready: ${why}`)
+      saidMs = host.now()
+    }
+    if (part === 'journalnode' && hasAnswered(view)) first ??= view
+    // A restarted JournalNode takes no edit until the next segment begins.
+    if (first !== undefined && host.now() >= rollAtMs) {
+      await cluster.rollEdits(asker)
+      rollAtMs = host.now() + ROLL_AGAIN_MS * 2 ** rollCount++
+    } else await host.sleep(POLL_MS)
+  }
+}
+
+/** Counts the segments of edit logs that a process has open, and has written to after `sinceMs`. */
+async function countSegments(host: Host, process: HostProcess, sinceMs: number): Promise<number> {
+  const open = new Set(await openFilesOf(host, process))
+  const segments = [...open].filter(path => /\/edits_inprogress_\d+$/.test(path))
+  const files = await Promise.all(segments.map(path => host.stat(path)))
+  return files.filter(file => file !== undefined && file.modifiedAtMs > sinceMs).length
+}
