@@ -61,7 +61,7 @@ const FOLDERS = {
   setup: 'host adopt init node',
   console: 'web',
   demo: 'ensemble',
-  cli: 'shared client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check adopt',
+  cli: 'shared bug-report logs client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check adopt',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
@@ -160,6 +160,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
   'packages/cli/src/bug-report/{collector,secret-patterns,secrets}.ts',
+  'packages/cli/src/logs/log-entries.ts',
   'packages/cli/src/fence/agent{,-process}.ts',
   'packages/zkfc/src/fencing/{shell-argument,ssh-retries}.ts',
   'packages/cli/src/shared/command-line/help-format.ts',

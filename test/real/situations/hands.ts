@@ -84,7 +84,7 @@ export function actionsFor(advice: string, hosts: Hosts, operatorHost: Host): re
   const text = advice.replaceAll(FOR_OTHERS, '')
   const myId = { name: 'write myid', run: async () => operatorHost.writeFiles() }
   return [
-    ...(/correct this: .*myid/.test(text) ? [myId] : []),
+    ...(/in its log.*myid/.test(text) ? [myId] : []),
     ...correctionsIn(text, hosts, operatorHost),
     ...commandsIn(text, hosts, operatorHost),
   ]

@@ -166,7 +166,13 @@ export class Host extends StandInHost<Hosts> {
       ...installed.map(name => `Id=${name}.service\nLoadState=loaded\nActiveState=inactive`),
       ...(unit ? [`Id=${unit.name}.service\nLoadState=loaded\nSubState=auto-restart`] : []),
     ]
-    const outputs = { systemctl: units.join('\n\n'), journalctl: unit?.journal ?? '' }
+    const entry = {
+      MESSAGE: unit?.journal,
+      PRIORITY: '3',
+      __REALTIME_TIMESTAMP: `${Date.now()}000`,
+    }
+    const journal = unit?.journal ? JSON.stringify(entry) : ''
+    const outputs = { systemctl: units.join('\n\n'), journalctl: journal }
     for (const [name, output] of Object.entries(outputs)) {
       const script = `#!/bin/sh\ncat <<'END'\n${output}\nEND\n`
       writeFileSync(join(this.directory, 'bin', name), script, { mode: 0o755 })

@@ -129,7 +129,11 @@ export class Stage {
 
   async readStatus(): Promise<Shown> {
     const { exitCode, text } = await this.operatorHost.baton('status')
-    const advice = [...text.matchAll(/^ {2}-> (.*)$/gm)].map(([, line = '']) => line)
+    // Advice that refers to a log is read together with the last line that is quoted under it.
+    const advice = [...text.matchAll(/^ {2}-> (.*)(?:\n {2}.*)*/gm)].map(([block, line = '']) => {
+      const quoted = [...block.matchAll(/^ {2}\| .* ERROR (.*)$/gm)].at(-1)?.[1]
+      return quoted !== undefined && line.includes('error in its log') ? `${line}: ${quoted}` : line
+    })
     return { exitCode, text, advice, isHealthy: exitCode === 0 && advice.length === 0 }
   }
 

@@ -57,6 +57,7 @@ export function usualLogDirectories(
   return [
     env['HADOOP_LOG_DIR'],
     valueOf('HADOOP_LOG_DIR')?.replace(/\$\{?(\w+)\}?/g, expand),
+    env['ZOO_LOG_DIR'] ?? valueOf('ZOO_LOG_DIR'),
     env['HADOOP_HOME'] && join(env['HADOOP_HOME'], 'logs'),
     // Apache's tarball has `logs` beside `etc/hadoop`, and the playground beside `conf`.
     conf && join(conf, basename(conf) === 'hadoop' ? '../../logs' : '../logs'),

@@ -7,6 +7,7 @@ import { isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
+import { LogQuoter } from '../logs/log-quoter.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { read } from '../shared/io/readable-files.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
@@ -34,9 +35,10 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
   const [statuses, running, clocks, nameservices] = await Promise.all([
-    withWatches(io, conf, undefined, watches =>
-      queryStatuses(watches, { isPatient: true, mayDump: false }),
-    ),
+    withWatches(io, conf, undefined, async watches => {
+      const found = await queryStatuses(watches, { isPatient: true, mayDump: false })
+      return new LogQuoter(io, conf).quoteAll(watches, found)
+    }),
     Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
     askClocks(runtime, conf),
     config && listNameservices(runtime, isKerberosOn(conf) ? withTicketLogin(config) : config),

@@ -3,6 +3,7 @@
  * files that it concerns and with advice.
  */
 import { listCauses } from '@baton/diagnosis/findings'
+import { renderLogs } from '../logs/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
@@ -67,7 +68,8 @@ function renderFinding(finding: Finding, page: Page): readonly string[] {
   const head = `${severity.toUpperCase()} ${key === '' ? '' : `${key}: `}${why}`
   const where = files.length === 0 ? [] : [`in ${files.join(', ')}`]
   const warning = never === undefined ? [] : [`never: ${never}`]
-  return findingLines(head, COLOURS[severity], [...where, `-> ${remedy}`, ...warning], page)
+  const lines = findingLines(head, COLOURS[severity], [...where, `-> ${remedy}`, ...warning], page)
+  return [...lines, ...renderLogs(finding, page)]
 }
 
 function countBySeverity(findings: readonly Finding[]): string {

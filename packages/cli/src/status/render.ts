@@ -13,6 +13,7 @@ import {
 } from '@baton/diagnosis/status'
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
+import { renderLogs } from '../logs/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import {
   findingLines,
@@ -92,13 +93,12 @@ function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly st
   return ['', 'recent automatic actions (the commands history and explain say more):', ...lines]
 }
 
-export function renderFinding(
-  { severity, about, why, remedy, never }: Finding,
-  page: Page,
-): readonly string[] {
+export function renderFinding(finding: Finding, page: Page): readonly string[] {
+  const { severity, about, why, remedy, never } = finding
   const head = `${severity.toUpperCase()} ${about}: ${why}`
   const warning = never === undefined ? [] : [`never: ${never}`]
-  return findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
+  const lines = findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
+  return [...lines, ...renderLogs(finding, page)]
 }
 
 interface Column {

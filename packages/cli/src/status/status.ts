@@ -1,13 +1,14 @@
 /**
  * `baton status`: shows the active NameNode, whether a failover would work, and what to do if not.
  */
-import { EXIT_CODES, type NameserviceStatus, type NameserviceWatch } from '@baton/diagnosis/status'
+import { EXIT_CODES, type NameserviceStatus, type StallQuery } from '@baton/diagnosis/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
+import { LogQuoter } from '../logs/log-quoter.ts'
 import { LiveScreen } from './live-screen.ts'
 import { queryStatuses, withWatches } from './watches.ts'
 import { render } from './render.ts'
@@ -28,11 +29,20 @@ interface Options {
   readonly threadDump?: boolean
 }
 
+type Query = (stalls: StallQuery) => Promise<readonly NameserviceStatus[]>
+
 export async function runStatus({ io, options, ...generic }: Invocation<Options>): Promise<number> {
   const conf = await loadNearest(io, generic)
   requireOffered(conf, ['rpc'])
   const show = options.watch ? watch : once
-  return withWatches(io, conf, options.ns, watches => show(io, watches, options))
+  const quoter = new LogQuoter(io, conf)
+  return withWatches(io, conf, options.ns, watches =>
+    show(
+      io,
+      async stalls => quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
+      options,
+    ),
+  )
 }
 
 function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
@@ -42,10 +52,10 @@ function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
 
 async function once(
   io: CliIo,
-  watches: readonly NameserviceWatch[],
+  query: Query,
   { json, threadDump: mayDump = false }: Options,
 ): Promise<number> {
-  const nameservices = await queryStatuses(watches, { isPatient: true, mayDump })
+  const nameservices = await query({ isPatient: true, mayDump })
   if (json) printJson(io, { nameservices })
   else io.stdout(formatStatuses(io, nameservices))
   return exitCodeOf(nameservices)
@@ -61,7 +71,7 @@ function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): stri
  */
 async function watch(
   io: CliIo,
-  watches: readonly NameserviceWatch[],
+  query: Query,
   { json, threadDump: mayDump = false }: Options,
 ): Promise<number> {
   const { clock } = await io.runtime()
@@ -76,7 +86,7 @@ async function watch(
   try {
     screen?.show(() => ['querying …'])
     while (!over.signal.aborted) {
-      const asked = queryStatuses(watches, { isPatient: false, mayDump })
+      const asked = query({ isPatient: false, mayDump })
       const found = await Promise.race([asked, isOver])
       if (found === undefined) break
       last = found
@@ -101,10 +111,11 @@ async function watch(
 /**
  * Returns a string that is used to detect changes of the cluster's status. If its output goes to a
  * pipe, `baton status --watch` prints the status again only when this string changes. The string
- * covers the overall results and the problems found, but no txids, which change all the time.
+ * covers the overall results and the problems found, but no txids or logs, which change all the time.
  */
 function fingerprint(statuses: readonly NameserviceStatus[]): string {
-  return JSON.stringify(statuses.map(({ verdict, findings }) => [verdict, findings]))
+  const results = statuses.map(({ verdict, findings }) => [verdict, findings])
+  return JSON.stringify(results, (key, value: unknown) => (key === 'logs' ? undefined : value))
 }
 
 function footer([first]: readonly NameserviceStatus[]): string {

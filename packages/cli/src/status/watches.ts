@@ -16,6 +16,7 @@ import {
 } from '@baton/hadoop'
 import { limitLookups } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
+import { LogQuoter } from '../logs/log-quoter.ts'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 
@@ -64,7 +65,7 @@ export function queryStatuses(
 }
 
 /**
- * Queries the cluster's status once. Returns an empty list if the configuration is incomplete or
+ * Queries the cluster's status once. The findings quote this host's logs. Returns an empty list if the configuration is incomplete or
  * the user has no Kerberos ticket.
  */
 export async function queryStatusOnce(
@@ -74,7 +75,9 @@ export async function queryStatusOnce(
   stalls?: StallQuery,
 ): Promise<readonly NameserviceStatus[]> {
   try {
-    return await withWatches(io, conf, named, watches => queryStatuses(watches, stalls))
+    return await withWatches(io, conf, named, async watches =>
+      new LogQuoter(io, conf).quoteAll(watches, await queryStatuses(watches, stalls)),
+    )
   } catch (error) {
     if (error instanceof ConfigurationError || error instanceof GssError) return []
     throw error

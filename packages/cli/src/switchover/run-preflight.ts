@@ -13,6 +13,7 @@ import {
   type NoSwitchover,
   type Preflight,
 } from '@baton/diagnosis/switchover'
+import { LogQuoter } from '../logs/log-quoter.ts'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
 /**
@@ -87,13 +88,27 @@ async function checkRepeatedly(
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || attempt === ATTEMPTS_MAX) {
       tools.watch.stopSampling()
-      return { status, plan: withCompleteCommands(tools, plan), events }
+      return withLogs(tools, { status, plan: withCompleteCommands(tools, plan), events })
     }
     const needed = 'obstacle' in plan ? [] : listNeeded(plan)
     const busy = needed.filter(node => node.isBusy && !isHeldUpByStall(node))
     if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
     await sleep(PAUSE_MS)
   }
+}
+
+/** Quotes the logs for the findings that a refusal shows. */
+async function withLogs(
+  { io, conf, watch }: Tools,
+  result: PreflightResult,
+): Promise<PreflightResult> {
+  const { status, plan } = result
+  if ('isReady' in plan && plan.isReady) return result
+  const shown = 'obstacle' in plan ? status : plan
+  const findings = await new LogQuoter(io, conf).quote(watch, shown.findings)
+  return 'obstacle' in plan
+    ? { ...result, status: { ...status, findings } }
+    : { ...result, plan: { ...plan, findings } }
 }
 
 function withCompleteCommands(

@@ -27,6 +27,35 @@ export interface Found {
   readonly never?: string
   /** Set if this finding is a consequence of another one, which is no consequence itself. */
   readonly causedBy?: Cause
+  /** The logs of the affected daemons on this host. Only a command adds them, never a rule. */
+  readonly logs?: readonly DaemonLog[]
+  /** The other hosts that have the log of an affected daemon. */
+  readonly logHosts?: readonly string[]
+}
+
+export interface DaemonLog {
+  readonly daemon: string
+  /** The id or address by which findings name the daemon. */
+  readonly about: string
+  /** The recent warnings and errors, the oldest first. */
+  readonly quotes: readonly LogQuote[]
+  /** The files and journals that were read. */
+  readonly read: readonly string[]
+  readonly unread: readonly { readonly place: string; readonly why: string }[]
+}
+
+export interface LogQuote {
+  /** The path of the file, or the command that shows the journal. */
+  readonly place: string
+  /** The time as the log has it. If the line has none, `by` and the latest possible time. */
+  readonly time: string
+  readonly level: 'error' | 'warning' | null
+  readonly source: string | null
+  readonly message: string
+  readonly exception: string | null
+  readonly rootCause: string | null
+  /** The number of recent entries that differ from this one only in their numbers. */
+  readonly count: number
 }
 
 export type Finding<
@@ -70,7 +99,8 @@ export function findCause<F extends Finding>(
 
 /**
  * Returns the findings that a screen shows: one for each cause. A cause takes over the highest
- * severity and the warnings of its consequences, so that hiding them hides no danger.
+ * severity and the warnings of its consequences, so that hiding them hides no danger. It also takes
+ * over their logs, unless an earlier finding already shows them.
  */
 export function listCauses<F extends Finding>(findings: readonly F[]): readonly F[] {
   const groups = new Map<F, F[]>()
@@ -78,7 +108,13 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
     const cause = findCause(findings, finding) ?? finding
     groups.set(cause, [...(groups.get(cause) ?? []), finding])
   }
-  return [...groups].map(([cause, group]) => {
+  const shown = new Set<string>()
+  const isNew = (name: string): boolean => !shown.has(name) && shown.add(name).has(name)
+  return [...groups].map(([first, group]) => {
+    const logs = group.flatMap(one => one.logs ?? []).filter(({ daemon }) => isNew(daemon))
+    const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew(`on ${host}`))
+    const hasLogs = group.some(one => one.logs ?? one.logHosts)
+    const cause = hasLogs ? { ...first, logs, logHosts } : first
     if (group.length === 1) return cause
     const [{ severity } = cause] = sortBySeverity(group)
     const warnings = new Set([cause, ...group].flatMap(({ never }) => never ?? []))

@@ -8,7 +8,6 @@ const unit = (name, more = '') =>
   `Id=${name}.service\nLoadState=loaded\n${more.replaceAll(' ', '\n')}`
 const STOPPED = 'ActiveState=inactive SubState=dead NRestarts=0'
 const LOOPS = 'ActiveState=activating SubState=auto-restart NRestarts=9'
-const LOG = '{"level":"error","msg":"cannot start","error":"no myid"}\n{"level":"info","msg":"bye"}'
 
 test.each([
   ['has no systemd', 'namenode', [], 'hdfs --daemon start namenode'],
@@ -53,16 +52,16 @@ test.each([
     'restarts it in a loop',
     'server',
     [unit('baton-server', LOOPS)],
-    /^systemd is restarting .* correct this: cannot start: no myid$/,
+    /^systemd is restarting .* correct the error in its log, which baton status quotes on here$/,
   ],
   [
     'has given up',
     'server',
     [unit('baton-server', 'ActiveState=failed')],
-    /\(cannot start: no myid\), then systemctl start baton-server$/,
+    /^baton-server has failed.* Then on here: systemctl start baton-server$/,
   ],
 ])('the advice fits a host that %s', async (_, daemon, units, advice) => {
-  const run = async ([program]) => ({ stdout: program === 'systemctl' ? units.join('\n\n') : LOG })
+  const run = async () => ({ stdout: units.join('\n\n') })
   const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
   const refused = REFUSED
   expect(
@@ -78,4 +77,14 @@ test("a NameNode's host without a coordination server names Baton's unit first",
   expect(commandTo({ setup }, 'start', 'server')).toMatch(
     /^systemctl start baton-server .*zkServer/,
   )
+})
+
+test('a unit says where its daemon logs, and an old unit that only forwards does not count', async () => {
+  const units = [
+    `${unit('hdfs-namenode', 'ActiveState=active')}\nExecStart={ path=/bin/true ; argv[]=/bin/true }`,
+    `${unit('namenode', LOOPS)}\nEnvironment=HDFS_COMMAND=/opt/h/bin/hdfs HADOOP_LOG_DIR=/srv/log`,
+  ]
+  const run = async () => ({ stdout: units.join('\n\n') })
+  const { namenode } = (await readHostSetup({ run }, {}, { namenode: 'here' })).units
+  expect(namenode).toMatchObject({ name: 'namenode', logDirectories: ['/srv/log', '/opt/h/logs'] })
 })

@@ -1,9 +1,9 @@
-/** Asks systemd how this host runs the daemons, and why a unit has exited. */
+/** Asks systemd how this host runs the daemons. */
 import { isLoopbackOrAny, type Configuration } from '@baton/hadoop'
-import { visibleText, type Exec, type Runtime } from '@baton/runtime'
+import { type Exec, type Runtime } from '@baton/runtime'
 import { hostOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
-import type { Daemon, HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
+import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
 import { atMostEvery } from './at-most-every.ts'
 
 export interface HostSetupOptions {
@@ -14,28 +14,35 @@ export interface HostSetupOptions {
   readonly localAddresses: readonly string[]
 }
 
+type UnitKind = keyof HostSetup['units']
 type Members = Pick<NameserviceFacts, 'nameNodes' | 'coordinationServers' | 'journalNodes'>
 /** For each daemon that runs on this host, the name of the host in its address. */
-type LocalHosts = Readonly<Partial<Record<Daemon, string>>>
+type LocalHosts = Readonly<Partial<Record<UnitKind, string>>>
 
 const ASKED_EVERY_MS = 2_000
 /** The names of Baton's units, and of those that distributions give the Java daemons. */
-const UNIT_NAMES: Readonly<Record<Daemon, RegExp>> = {
+const UNIT_NAMES: Readonly<Record<UnitKind, RegExp>> = {
   server: /^(?:baton-server|zookeeper)/,
   journalnode: /journalnode/,
   namenode: /(?:^|[^a-z])namenode/,
   zkfc: /zkfc/,
+  datanode: /datanode/,
 }
 /** A pattern finds only units in use. Baton's are named, so that they are found in any case. */
 const SHOW = [
   'systemctl',
   'show',
   '--all',
-  '--property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,RemainAfterExit',
+  '--property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,RemainAfterExit,Environment,ExecStart',
   ...['baton-server', 'baton-journalnode', 'baton-zkfc'].map(name => `${name}.service`),
-  ...['*namenode*', '*journalnode*', '*zkfc*', 'zookeeper*'].map(name => `${name}.service`),
+  ...['*namenode*', '*datanode*', '*journalnode*', '*zkfc*', 'zookeeper*'].map(
+    name => `${name}.service`,
+  ),
 ]
-const ERROR_CHARS_MAX = 300
+const LOG_DIRECTORY = /(?:(?:HADOOP|ZOO)_LOG_DIR|-D(?:hadoop|zookeeper)\.log\.dir)=(\/[^\s"']+)/g
+const INSTALLATION = /[\s=](\/[^\s"'=]+)\/s?bin\/(?:hdfs|hadoop-daemon\.sh|zkServer\.sh)\b/g
+/** After `baton adopt`, the old unit runs only this program, and passes commands on to the new one. */
+const FORWARDER = /\bpath=\/bin\/true\s/
 
 type Properties = Readonly<Record<string, string | undefined>>
 
@@ -90,29 +97,24 @@ export async function readHostSetup(
   hosts: LocalHosts,
 ): Promise<HostSetup | undefined> {
   const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
-  const run = (command: readonly string[]): ReturnType<Exec['run']> =>
-    exec.run(command, { env, timeoutMs: ANSWER_WITHIN_MS })
-  const { stdout, timedOut } = await run(SHOW)
+  const { stdout, timedOut } = await exec.run(SHOW, { env, timeoutMs: ANSWER_WITHIN_MS })
   if (timedOut) return undefined
   const loaded = stdout
     .split('\n\n')
-    .map((block): Properties => Object.fromEntries(block.split('\n').map(line => line.split('='))))
-    .filter(({ LoadState }) => LoadState === 'loaded')
+    .map((block): Properties =>
+      Object.fromEntries(block.split('\n').map(line => line.split(/=(.*)/))),
+    )
+    .filter(({ LoadState, ExecStart = '' }) => LoadState === 'loaded' && !FORWARDER.test(ExecStart))
     .sort((a, b) => rankUse(b) - rankUse(a))
-  const isUsed = (daemon: Daemon): boolean =>
+  const isUsed = (daemon: UnitKind): boolean =>
     loaded.some(one => UNIT_NAMES[daemon].test(one['Id'] ?? '') && rankUse(one) > 0)
-  const units: Partial<Record<Daemon, Unit>> = {}
-  for (const daemon of Object.keys(UNIT_NAMES) as Daemon[]) {
+  const units: Partial<Record<UnitKind, Unit>> = {}
+  for (const daemon of Object.keys(UNIT_NAMES) as UnitKind[]) {
     const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
     if (found === undefined) continue
     const { Id = '', RemainAfterExit, UnitFileState } = found
     const state = stateOf(found)
     const name = Id.replace(/\.service$/, '')
-    // These fields leave out systemd's own lines. Of a process that exits at once, journald may know
-    // only the identifier.
-    const matches = [`_SYSTEMD_UNIT=${Id}`, '+', `SYSLOG_IDENTIFIER=${name}`]
-    const journal = ['journalctl', '--since=-10min', '-n', '30', '-qo', 'cat', ...matches]
-    const hasExited = state === 'restarting' || state === 'failed'
     units[daemon] = {
       name,
       host: hosts[daemon],
@@ -123,10 +125,11 @@ export async function readHostSetup(
         state === 'stopped' &&
         !isUsed(daemon) &&
         (UnitFileState === 'disabled' || (daemon === 'server' && isUsed('zkfc'))),
-      lastError: hasExited ? findLastError((await run(journal)).stdout, daemon) : '',
+      logDirectories: findLogDirectories(found),
     }
   }
-  return { units, isWithoutSystemd: loaded.length === 0 && Object.keys(hosts).length > 0 }
+  const hasNone = loaded.every(({ Id = '' }) => UNIT_NAMES.datanode.test(Id))
+  return { units, isWithoutSystemd: hasNone && Object.keys(hosts).length > 0 }
 }
 
 /** If a daemon has both Baton's unit and Java's, the one that runs or is enabled counts. */
@@ -144,28 +147,11 @@ function stateOf({ ActiveState, SubState = '', NRestarts = '0' }: Properties): U
   return NRestarts === '0' ? 'starting' : 'restarting'
 }
 
-/**
- * Finds the last error in a unit's output. Baton's daemons log JSON, and print an error that ends
- * their start as plain text. Of a NameNode's lines, only those that name an error count.
- */
-function findLastError(output: string, daemon: Daemon): string {
-  // An indented line continues the message before it.
-  const lines = output.replaceAll(/\n[ \t]+/g, ' ').split('\n')
-  const errors = lines.flatMap(line => {
-    if (line.startsWith('{')) return errorInJson(line)
-    const isError = daemon === 'namenode' ? /ERROR|FATAL|Exception/.test(line) : line !== ''
-    return isError && !/ (?:INFO|WARN) /.test(line) ? line : []
-  })
-  return visibleText(errors.at(-1) ?? '').slice(0, ERROR_CHARS_MAX)
-}
-
-function errorInJson(line: string): readonly string[] {
-  try {
-    const { level, msg, error } = JSON.parse(line) as Readonly<Record<string, unknown>>
-    if (level !== 'error' && level !== 'fatal') return []
-    return [[msg, error].filter(part => typeof part === 'string').join(': ')]
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
-    return [] // The journal splits a very long line.
-  }
+/** Hadoop and ZooKeeper log into `logs` beside their `bin`, unless a variable names another place. */
+function findLogDirectories({ Environment = '', ExecStart = '' }: Properties): readonly string[] {
+  const text = `${Environment} ${ExecStart}`
+  const found = (pattern: RegExp): readonly string[] =>
+    [...text.matchAll(pattern)].map(([, path = '']) => path)
+  const homes = found(INSTALLATION).filter(home => !['/usr', '/usr/local'].includes(home))
+  return [...new Set([...found(LOG_DIRECTORY), ...homes.map(home => `${home}/logs`)])]
 }

@@ -59,6 +59,8 @@ import type {
   NameserviceFacts,
 } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
+import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
+import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
@@ -139,6 +141,8 @@ export class NameserviceWatch {
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
   readonly #namespaces: readonly NamespaceReader[]
+  /** The facts of the latest poll that has found a problem. */
+  #troubled: NameserviceFacts | undefined
   #setup: ReturnType<typeof hostSetupReader> | undefined
   readonly #lastActive: ReturnType<typeof lastActiveReader>
 
@@ -300,7 +304,13 @@ export class NameserviceWatch {
     const status = buildStatus(facts)
     if (status.findings.every(({ severity }) => severity === 'notice')) return status
     this.#setup ??= hostSetupReader(this.#options, facts)
-    return buildStatus({ ...facts, setup: await this.#setup() })
+    this.#troubled = { ...facts, setup: await this.#setup() }
+    return buildStatus(this.#troubled)
+  }
+
+  /** Lists the daemons whose logs belong to a finding of the latest poll. */
+  logSubjectsOf(finding: Finding): readonly LogSubject[] {
+    return this.#troubled === undefined ? [] : findLogSubjects(this.#troubled, finding)
   }
 
   get nameNodeIds(): readonly string[] {

@@ -74,6 +74,12 @@ export async function processesOf(host: Host, kind: DaemonKind): Promise<readonl
   return recognizeAll(await host.processes()).filter(one => one.kind === kind)
 }
 
+/** Lists the running daemons of all kinds, and reads nothing about other programs. */
+export async function listRunning(host: Host): Promise<readonly Recognized[]> {
+  const mayBeDaemon = ([program = '']: readonly string[]) => /java|jsvc|node|baton/.test(program)
+  return recognizeAll(await host.processes(mayBeDaemon))
+}
+
 /**
  * Lists the processes that Hadoop's scripts have started as one of these daemons. The scripts mark
  * them with a flag, whatever program and main class the site has put in Hadoop's place.

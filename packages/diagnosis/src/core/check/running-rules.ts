@@ -345,8 +345,20 @@ function findSilentDaemons(running: Running): readonly Found[] {
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy =
       'check this address. If it is right, baton status says how to tell a stopped daemon from a firewall'
-    return [{ ...about(running.site.conf, key, why, remedy), ...blameHost(findings, daemon) }]
+    const found = about(running.site.conf, key, why, remedy)
+    return [{ ...found, ...blameHost(findings, daemon), ...logsOf(findings, daemon) }]
   })
+}
+
+/** Repeats what the findings of the status say about the daemon's log. */
+function logsOf(
+  findings: readonly StatusFinding[],
+  { part, address }: Daemon,
+): Pick<Found, 'logs' | 'logHosts'> {
+  const log = findings.flatMap(({ logs = [] }) => logs).find(one => one.about === part)
+  if (log !== undefined) return { logs: [log] }
+  const host = hostOf(address)
+  return findings.some(({ logHosts }) => logHosts?.includes(host)) ? { logHosts: [host] } : {}
 }
 
 /** Names the finding about the daemon's host as the cause, if there is one. */

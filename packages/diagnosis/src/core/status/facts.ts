@@ -152,7 +152,7 @@ export interface Listener {
 export type Daemon = 'server' | 'journalnode' | 'namenode' | 'zkfc'
 
 export interface HostSetup {
-  readonly units: Readonly<Partial<Record<Daemon, Unit>>>
+  readonly units: Readonly<Partial<Record<Daemon | 'datanode', Unit>>>
   /** True if this host belongs to the cluster, and has no unit for any of the daemons. */
   readonly isWithoutSystemd: boolean
 }
@@ -168,8 +168,8 @@ export interface Unit {
   readonly staysActive: boolean
   /** True if Baton's package has installed the unit, but the site does not seem to use it. */
   readonly isUnused?: boolean
-  /** The last error in the unit's journal. Empty if there is none, or this user may not read it. */
-  readonly lastError: string
+  /** The directories of logs that the unit's variables and programs suggest. */
+  readonly logDirectories: readonly string[]
 }
 
 export interface LastActive {

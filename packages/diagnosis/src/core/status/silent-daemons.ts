@@ -1,6 +1,6 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
 import { evidenceOf, hostOf, isDown, isLate, isRefused, portOf } from './answers.ts'
-import { commandForLog, commandOn, commandTo, logCommand, type Setup } from './commands.ts'
+import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
 import { CLOSED, type Answer, type Daemon } from './facts.ts'
 import { adviseOnSilentPod, podOf } from './pods.ts'
 
@@ -82,7 +82,7 @@ function adviseOnConnection(
   return `if this lasts, run sudo ss -ltnp on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(view, daemon, [host])}`
 }
 
-/** Advises on a daemon of this host if systemd is starting it, or knows why it has exited. */
+/** Advises on a daemon of this host if systemd is starting it, or has seen it fail. */
 function adviseOnUnit(
   view: Setup,
   daemon: Daemon,
@@ -91,15 +91,15 @@ function adviseOnUnit(
 ): string | undefined {
   const unit = view.setup?.units[daemon]
   if (unit?.host !== host || !isRefused(answer)) return undefined
-  const { name, state, lastError } = unit
+  const { name, state } = unit
   const log = `sudo ${logCommand(name)}`
   if (state === 'starting') {
     return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
   }
+  const correct = `correct the error in its log, which baton status quotes on ${host}`
   if (state === 'restarting') {
-    const cause = lastError === '' ? `find the reason with ${log}` : `correct this: ${lastError}`
-    return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${cause}`
+    return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }
-  if (state !== 'failed' || lastError === '') return undefined
-  return `on ${host}: correct the error with which ${name} has exited (${lastError}), then ${commandTo(view, 'start', daemon, host)}`
+  if (state !== 'failed') return undefined
+  return `${name} has failed. If it has exited by itself, ${correct}. Then ${commandOn(view, 'start', daemon, host)}`
 }

@@ -133,6 +133,7 @@ export const CONTROLLER_RULES = defineRules([
     severity: 'warning',
     check: 'notice',
     stopsSwitchover: false,
+    logs: 'none',
     find: ({ nameNodes }) =>
       nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)

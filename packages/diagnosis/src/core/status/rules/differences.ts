@@ -9,6 +9,7 @@ export const DIFFERENCE_RULE = defineRule({
   severity: 'warning',
   check: 'error',
   stopsSwitchover: 'byOwnCheck',
+  logs: 'none',
   find: ({ active, others }) =>
     others.flatMap(node => {
       const refresh = [...active, node].map(one => dfsadminOn(one, '-refreshNodes')).join(' and ')

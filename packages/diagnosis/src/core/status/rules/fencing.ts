@@ -91,6 +91,7 @@ export const FENCING_RULES = defineRules([
     fencingSummary: FENCES_NOTHING,
     check: { severity: 'warning', key },
     stopsSwitchover: 'ifError',
+    logs: 'none',
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
   {
@@ -99,6 +100,7 @@ export const FENCING_RULES = defineRules([
     fencingSummary: 'left to a person',
     check: METHOD_FAILS,
     stopsSwitchover: false,
+    logs: 'none',
     find: view =>
       view.active.flatMap(({ id, ...node }) => {
         const method = listMethods(view, { id, ...node }).find(requiresOperator)
@@ -128,6 +130,7 @@ export const FENCING_RULES = defineRules([
     severity: 'warning',
     check: METHOD_FAILS,
     stopsSwitchover: false,
+    logs: 'none',
     find: ({ hostLoss, active }) =>
       hostLoss?.outcome !== 'nobody'
         ? []

@@ -76,6 +76,7 @@ export const OUTAGE_RULES = defineRules([
     severity: 'critical',
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view => transitionsIn(view).map(found => inTransition(view, found)),
   },
   {
@@ -105,6 +106,7 @@ export const OUTAGE_RULES = defineRules([
     severity: 'critical',
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view =>
       frozen(view).map(node => ({
         about: node.id,
@@ -121,6 +123,7 @@ export const OUTAGE_RULES = defineRules([
     needsOwnElection: true,
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view => {
       const { active, nameNodes, nameservice } = view
       const isNamed =

@@ -10,6 +10,7 @@ export const PAUSE_RULES = defineRules([
     severity: errorIfNoCandidate,
     check: 'notice',
     stopsSwitchover: 'ifError',
+    logs: 'none',
     find: view =>
       view.pauses.map(pause => ({
         about: pause.namenodeId ?? view.nameservice,

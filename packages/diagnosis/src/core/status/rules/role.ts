@@ -11,6 +11,7 @@ export const DANGER_RULES = defineRules([
     severity: 'critical',
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view => {
       const { active, electionState: election, journalNodes } = view
       if (active.length < 2) return []
@@ -72,6 +73,7 @@ export const ROLE_RULES = defineRules([
     severity: 'error',
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view => {
       const { electionState: election, nameNodes } = view
       const [active, second] = view.active
@@ -94,6 +96,7 @@ export const ROLE_RULES = defineRules([
     needsOwnElection: true,
     check: 'notice',
     stopsSwitchover: true,
+    logs: 'controllers',
     find: view => {
       const { electionState: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []

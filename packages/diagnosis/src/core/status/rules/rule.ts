@@ -81,6 +81,11 @@ export interface RuleProperties {
    * concerns the target. With `unlessFenced`, `--allow-fencing` overrides the refusal.
    */
   readonly stopsSwitchover: boolean | 'ifError' | 'byOwnCheck' | 'unlessFenced'
+  /**
+   * A finding quotes the logs of the daemons that its `about` names. With `controllers`, it also
+   * quotes theirs. With `none`, it describes a choice of the operator, which no log explains.
+   */
+  readonly logs?: 'controllers' | 'none'
   /** The problem affects clients, but does not prevent a failover. */
   readonly affectsOnlyClients?: true
   /** The remedy is that a standby takes over. */

@@ -1,0 +1,131 @@
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Configuration } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { emptyHost } from '../../test/test-io.ts'
+import { LogQuoter } from './log-quoter.ts'
+import { renderLogs } from './render-logs.ts'
+
+const LOG = 'hadoop-hdfs-namenode-here.log'
+const NAME_NODE = {
+  daemon: 'namenode',
+  name: 'nn1',
+  about: 'nn1',
+  host: 'here',
+  isLocal: true,
+  isDistinct: true,
+  port: 8020,
+  ips: [],
+}
+const line = text => `2027-03-01 13:00:00,123 ERROR org.apache.NameNode: ${text}\n`
+
+/** Creates an installation of Hadoop, and a link to its site files. */
+function install() {
+  const root = fs.mkdtempSync(join(tmpdir(), 'logs-'))
+  onTestFinished(() => fs.rmSync(root, { recursive: true }))
+  const put = (path, content, mode?) => {
+    fs.mkdirSync(join(root, path, '..'), { recursive: true })
+    fs.writeFileSync(join(root, path), content, { mode })
+    return join(root, path)
+  }
+  const secret = '<property><name>ldap.bind.password</name><value>hunter2hunter2</value></property>'
+  put('etc/hadoop/core-site.xml', `<configuration>${secret}</configuration>`)
+  put('etc/hadoop/hdfs-site.xml', '<configuration/>')
+  fs.symlinkSync(join(root, 'etc/hadoop'), join(root, 'conf'))
+  /** Returns the text under a finding. Unless it `isTimed`, the deadline for logs never passes. */
+  const quote = async ({ subject = {}, processes = [], isTimed = false } = {}) => {
+    const runtime = createNodeRuntime()
+    const still = { now: () => 0, wallTime: Date.now, after: () => () => {} }
+    const host = { ...(await emptyHost()), name: 'here', processes: async () => processes }
+    const io = {
+      env: { PATH: `${root}/bin` },
+      defaultConfDirectory: join(root, 'conf'),
+      defaultZooCfg: '/no/such/file',
+      host: async () => host,
+      runtime: async () => (isTimed ? runtime : { clock: still }),
+    }
+    const watch = { logSubjectsOf: () => [{ ...NAME_NODE, ...subject }] }
+    const [finding] = await new LogQuoter(io, Configuration.fromEntries([])).quote(watch, [{}])
+    return renderLogs(finding, { hasColours: false }).join('\n').replaceAll(root, '')
+  }
+  return { root, put, quote }
+}
+
+test('the log of an exited NameNode is found beside its site files, and quoted as harmless text', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, line('bind with hunter2hunter2 failed \x1b[2J'))
+  put('logs/hadoop-hdfs-secondarynamenode-here.log', line('of another daemon'))
+  put('logs/hadoop-hdfs-namenode-there.log', line('of another host'))
+  const text = await quote()
+  expect(text.split('\n')).toEqual([
+    `  nn1: from /logs/${LOG}`,
+    expect.stringContaining('| 2027-03-01 13:00:00,123 ERROR NameNode: bind with [removed] failed'),
+  ])
+  expect(text).not.toContain('\x1b')
+})
+
+test.each([
+  ['was just rotated', `${LOG}.1`, Buffer.from(line('zurück'))],
+  ['is rotated daily', `${LOG}.2027-03-01`, Buffer.from(line('zurück'))],
+  ['is in Latin-1', LOG, Buffer.from(line('zurück'), 'latin1')],
+  ['is in UTF-16', LOG, Buffer.from(`\ufeff${line('zurück')}`, 'utf16le')],
+  ['has an unknown layout', LOG, Buffer.from('E0301|zurück\r\n')],
+])('a log that %s is quoted', async (_, name, bytes) => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, '')
+  put(`logs/${name}`, bytes)
+  expect(await quote()).toContain('zurück')
+})
+
+test('only the end of a log of 10 GB is read', async () => {
+  const { put, quote } = install()
+  const path = put(`logs/${LOG}`, line('first'))
+  fs.truncateSync(path, 10e9)
+  fs.appendFileSync(path, `\n${line('last')}`)
+  expect((await quote()).match(/first|last/g)).toEqual(['last'])
+})
+
+test('a log that cannot be read is named', async () => {
+  const { root, put, quote } = install()
+  put('logs/other', line('private'))
+  fs.symlinkSync('other', join(root, 'logs', LOG))
+  expect(await quote()).toBe(`  nn1: cannot read /logs/${LOG}: it is a symbolic link`)
+})
+
+test('a read that hangs is given up at the deadline', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, line('unseen'))
+  put('bin/tail', '#!/bin/sh\nexec sleep 600\n', 0o755)
+  expect(await quote({ isTimed: true })).toMatch(
+    /cannot read \/logs.*: it did not answer within 0.8 s/,
+  )
+})
+
+test('a running daemon names its own log, and a unit has the journal', async () => {
+  const { root, put, quote } = install()
+  put(`logs/${LOG}`, line('of an earlier installation'))
+  put('elsewhere/nn.log', line('in the file'))
+  const entry = {
+    MESSAGE: 'in the journal',
+    PRIORITY: '3',
+    __REALTIME_TIMESTAMP: `${Date.now()}000`,
+  }
+  put('bin/journalctl', `#!/bin/sh\necho '${JSON.stringify(entry)}'\n`, 0o755)
+  const flags = [`-Dhadoop.log.dir=${root}/elsewhere`, '-Dhadoop.log.file=nn.log']
+  const args = ['java', ...flags, 'org.apache.hadoop.hdfs.server.namenode.NameNode']
+  const processes = [{ pid: 2 ** 30, args, cwd: '', cgroup: '' }]
+  const text = await quote({ processes, subject: { unit: { name: 'nn', logDirectories: [] } } })
+  expect(text).toMatch(/from \/elsewhere\/nn.log\n.*in the file/)
+  expect(text).toMatch(/from journalctl -u nn\n.*in the journal/)
+  expect(text).not.toContain('earlier')
+})
+
+test('no log is read for a daemon of another host, or for one of several alike', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, line('here'))
+  const remote = await quote({ subject: { isLocal: false, host: 'node2' } })
+  expect(remote).toBe('  for the logs on node2, run baton status there')
+  expect(await quote({ subject: { isDistinct: false } })).toBe('')
+})

@@ -1,0 +1,151 @@
+/**
+ * Adds the last lines of this host's logs to findings. Only the commands that print a diagnosis use
+ * this class. The console and the notifications get the findings of the watch, which have no quotes.
+ */
+import { realpath } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { DaemonLog } from '@baton/diagnosis/findings'
+import type {
+  Finding,
+  LogSubject,
+  NameserviceStatus,
+  NameserviceWatch,
+} from '@baton/diagnosis/status'
+import type { Configuration } from '@baton/hadoop'
+import type { Clock } from '@baton/runtime'
+import { listRunning } from '@baton/setup/daemons'
+import { Collector, unlessAbsent } from '../bug-report/collector.ts'
+import { collectConfiguration } from '../bug-report/configuration-files.ts'
+import { usualLogDirectories } from '../bug-report/logs.ts'
+import { Secrets } from '../bug-report/secrets.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { findLogPlaces, type LogPlaces } from './log-places.ts'
+import { chooseQuotes } from './log-quotes.ts'
+import { LogReader, type ReadLog } from './log-reader.ts'
+
+type Watch = Pick<NameserviceWatch, 'logSubjectsOf'>
+
+interface Settings {
+  readonly secrets: Secrets
+  readonly usualDirectories: readonly string[]
+}
+
+/** `status --watch` reads the logs again after this long, or when other daemons have findings. */
+const REUSED_MS = 5_000
+
+export class LogQuoter {
+  readonly #io: CliIo
+  readonly #conf: Configuration
+  #settings: Promise<Settings> | undefined
+  #reader: LogReader | undefined
+  #last:
+    | { readonly key: string; readonly atMs: number; readonly logs: readonly DaemonLog[] }
+    | undefined
+
+  constructor(io: CliIo, conf: Configuration) {
+    this.#io = io
+    this.#conf = conf
+  }
+
+  /** `statuses` are the latest results of `watches`, in the same order. */
+  async quoteAll(
+    watches: readonly Watch[],
+    statuses: readonly NameserviceStatus[],
+  ): Promise<readonly NameserviceStatus[]> {
+    const subjectsAt = (at: number, finding: Finding) => watches[at]?.logSubjectsOf(finding) ?? []
+    const subjects = statuses.flatMap(({ findings }, at) =>
+      findings.flatMap(one => subjectsAt(at, one)),
+    )
+    const logs = await this.#readAll(subjects)
+    return statuses.map((status, at) => ({
+      ...status,
+      findings: status.findings.map(one => withLogs(one, subjectsAt(at, one), logs)),
+    }))
+  }
+
+  async quote(watch: Watch, findings: readonly Finding[]): Promise<readonly Finding[]> {
+    const logs = await this.#readAll(findings.flatMap(one => watch.logSubjectsOf(one)))
+    return findings.map(one => withLogs(one, watch.logSubjectsOf(one), logs))
+  }
+
+  async #readAll(all: readonly LogSubject[]): Promise<readonly DaemonLog[]> {
+    const subjects = new Map(all.filter(one => one.isLocal).map(one => [one.name, one]))
+    if (subjects.size === 0) return []
+    const { clock } = await this.#io.runtime()
+    const key = [...subjects.keys()].join()
+    if (this.#last?.key !== key || clock.now() - this.#last.atMs >= REUSED_MS) {
+      const logs = await this.#read([...subjects.values()], clock)
+      this.#last = { key, atMs: clock.now(), logs }
+    }
+    return this.#last.logs
+  }
+
+  async #read(subjects: readonly LogSubject[], clock: Clock): Promise<readonly DaemonLog[]> {
+    const host = await this.#io.host()
+    const { secrets, usualDirectories } = await (this.#settings ??= this.#readSettings(clock))
+    const surroundings = { host, running: await listRunning(host), usualDirectories }
+    const found = await Promise.all(subjects.map(one => findLogPlaces(one, surroundings)))
+    const reader = (this.#reader ??= new LogReader(this.#io.env, clock))
+    reader.begin()
+    const read = await Promise.all(found.map(places => (places ? readPlaces(reader, places) : [])))
+    const clean = (text: string): string => secrets.clean(text)
+    return subjects.flatMap(({ daemon, name, about }, at) => {
+      const [places, logs = []] = [found[at], read[at]]
+      const parsed = logs.filter(log => 'entries' in log)
+      const isAbsent = daemon === 'datanode' && !places?.isRunning && parsed.length === 0
+      if (places === undefined || isAbsent) return []
+      const nowMs = places.isRunning ? clock.wallTime() : undefined
+      return {
+        daemon: name,
+        about,
+        quotes: chooseQuotes(parsed, { nowMs, clean }),
+        read: parsed.map(({ place }) => place),
+        unread: logs.filter(log => 'why' in log),
+      }
+    })
+  }
+
+  /** Learns the secrets from the same files and variables as `baton bug-report`. */
+  async #readSettings(clock: Clock): Promise<Settings> {
+    const { env, defaultConfDirectory, defaultZooCfg } = this.#io
+    const conf = this.#conf
+    const { directory = defaultConfDirectory, file } = conf.origin
+    const zooCfg = env['ZOOCFGDIR'] ? join(env['ZOOCFGDIR'], 'zoo.cfg') : defaultZooCfg
+    const collector = new Collector(env, clock)
+    await collectConfiguration(collector, { directory, files: file ? [file] : [], zooCfg })
+    const own = [...conf.keys()].filter(key => conf.sourceOf(key) !== 'default')
+    const settings = [
+      ...own.map(name => ({ name, value: conf.getRaw(name) ?? '' })),
+      ...Object.entries(env).map(([name, value = '']) => ({ name, value })),
+      ...collector.parts.flatMap(part => part.settings),
+    ]
+    // /etc/hadoop/conf is often a link into Hadoop's installation, which also has the logs.
+    const real = await collector.attempt(directory, () => unlessAbsent(realpath(directory)))
+    const usual = usualLogDirectories(collector, env, real)
+    const besideZooCfg = env['ZOOCFGDIR'] ? [join(dirname(zooCfg), '../logs')] : []
+    return { secrets: new Secrets(settings), usualDirectories: [...usual, ...besideZooCfg] }
+  }
+}
+
+async function readPlaces(reader: LogReader, places: LogPlaces): Promise<readonly ReadLog[]> {
+  const { directories, choose, files, journal } = places
+  const parts = await Promise.all([
+    ...directories.map(directory => reader.readDirectory(directory, choose)),
+    ...files.map(file => reader.readFile(file)),
+    ...(journal ? [reader.readJournal(journal.place, journal.matches)] : []),
+  ])
+  const logs = [...new Map(parts.flat().map(log => [log.place, log])).values()]
+  // Once the daemon's files are found, the directories of other daemons do not matter.
+  const hasFile = logs.some(log => directories.includes(dirname(log.place)))
+  return logs.filter(({ place }) => !hasFile || !directories.includes(place))
+}
+
+function withLogs(
+  finding: Finding,
+  subjects: readonly LogSubject[],
+  all: readonly DaemonLog[],
+): Finding {
+  const logs = all.filter(({ daemon }) => subjects.some(one => one.isLocal && one.name === daemon))
+  const logHosts = [...new Set(subjects.filter(one => !one.isLocal).map(one => one.host))]
+  return { ...finding, ...(logs.length > 0 && { logs }), ...(logHosts.length > 0 && { logHosts }) }
+}

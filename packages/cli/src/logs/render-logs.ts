@@ -1,0 +1,40 @@
+/** Formats the lines that a finding quotes from logs. */
+import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
+import { wrap, type Page } from '../shared/io/text-page.ts'
+
+const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
+
+export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
+  const lines = logs.flatMap(log => renderLog(log, page))
+  if (logHosts.length === 0) return lines
+  const advice = `for the logs on ${logHosts.join(', ')}, run baton status there`
+  return [...lines, ...wrap(`  ${advice}`, page, '     ')]
+}
+
+function renderLog({ daemon, quotes, read, unread }: DaemonLog, page: Page): readonly string[] {
+  const say = (text: string): readonly string[] => wrap(`  ${daemon}: ${text}`, page, '     ')
+  const problems = unread.flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
+  if (read.length + unread.length === 0) return say('no log was found on this host')
+  if (read.length > 0 && quotes.length === 0)
+    return [...say(`no recent warning or error at the end of ${read.join(', ')}`), ...problems]
+  const places = [...new Set(quotes.map(({ place }) => place))]
+  const quoted = places.flatMap(place => [
+    ...say(`from ${place}`),
+    ...quotes
+      .filter(quote => quote.place === place)
+      .flatMap(toLines)
+      .flatMap(line => wrap(`  | ${line}`, page, '  |     ')),
+  ])
+  return [...quoted, ...problems]
+}
+
+function toLines(quote: LogQuote): readonly string[] {
+  const { time, level, source, message, exception, rootCause, count } = quote
+  const className = source && `${source.split('.').at(-1)}:`
+  const repeated = count > 1 && `(the last of ${count} like this)`
+  return [
+    [time, level && LEVEL_WORDS[level], className, message, repeated].filter(Boolean).join(' '),
+    ...(exception === null ? [] : [`  ${exception}`]),
+    ...(rootCause === null ? [] : [`  root cause: ${rootCause}`]),
+  ]
+}

@@ -1,0 +1,119 @@
+/** Says whose logs belong to a finding. No rule has to know about logs: its `about` decides. */
+import { controllerName, hostOf, portOf, valueOf } from './answers.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
+import { ruleOf, type Finding } from './rules/index.ts'
+
+export interface LogSubject {
+  readonly daemon: Daemon | 'datanode'
+  /** The daemon in words, such as `controller of nn1`. */
+  readonly name: string
+  /** The `about` of a finding that concerns only this daemon. */
+  readonly about: string
+  readonly host: string
+  readonly isLocal: boolean
+  /** True unless this host has several daemons of this kind, whose files cannot be told apart. */
+  readonly isDistinct: boolean
+  readonly port: number | undefined
+  readonly ips: readonly string[]
+  readonly unit: Unit | undefined
+}
+
+interface Member {
+  readonly daemon: Daemon
+  readonly name: string
+  readonly address: string
+  /** The values of `about` that include this daemon. The first is its own. */
+  readonly abouts: readonly string[]
+}
+
+export function findLogSubjects(facts: NameserviceFacts, finding: Finding): readonly LogSubject[] {
+  const { severity, about, fencingOf } = finding
+  const { logs, isAboutSetup } = ruleOf(finding)
+  const isStanding = severity === 'notice' || logs === 'none' || isAboutSetup
+  // The advice for a pod names `kubectl logs`.
+  if (isStanding || facts.kubernetes !== undefined) return []
+  const abouts = about.split(', ')
+  if (logs === 'controllers') abouts.push('controllers')
+  const fencers = facts.nameNodes.filter(({ id }) => fencingOf !== undefined && id !== fencingOf)
+  for (const { id } of fencers) abouts.push(controllerName(id))
+  const members = listMembers(facts)
+  // This host gets no answers. Its own daemons may have logged why.
+  if (about === 'this host')
+    return members.map(member => toSubject(facts, members, member)).filter(one => one.isLocal)
+  const named = members.filter(member => member.abouts.some(name => abouts.includes(name)))
+  const subjects = named.map(member => toSubject(facts, members, member))
+  const needsDataNodes = facts.nameNodes.some(
+    node => named.some(({ name }) => name === node.id) && lacksDataNodes(facts, node),
+  )
+  return needsDataNodes ? [...subjects, localDataNode(facts)] : subjects
+}
+
+function listMembers(facts: NameserviceFacts): readonly Member[] {
+  const { nameservice, nameNodes, journalNodes = [], coordinationServers } = facts
+  return [
+    ...nameNodes.flatMap(({ id, address, controller }): readonly Member[] => {
+      const abouts = [id, address, 'NameNodes', nameservice]
+      const node = { daemon: 'namenode', name: id, address, abouts } as const
+      if (controller === undefined) return [node]
+      const name = controllerName(id)
+      const names = [name, 'controllers', nameservice]
+      return [node, { daemon: 'zkfc', name, address: controller.address, abouts: names }]
+    }),
+    ...journalNodes.map(({ address }): Member => {
+      const abouts = [address, 'JournalNodes', nameservice]
+      return { daemon: 'journalnode', name: `JournalNode ${address}`, address, abouts }
+    }),
+    ...coordinationServers.map(({ address }): Member => {
+      const abouts = [address, 'coordination service', nameservice]
+      return { daemon: 'server', name: `coordination server ${address}`, address, abouts }
+    }),
+  ]
+}
+
+function toSubject(
+  { hosts = [], setup }: NameserviceFacts,
+  members: readonly Member[],
+  { daemon, name, address, abouts: [about = name] }: Member,
+): LogSubject {
+  const factsOf = (at: string) => hosts.find(({ names }) => names.includes(hostOf(at)))
+  const host = hostOf(address)
+  const { isLocal = false, ips = [] } = factsOf(address) ?? {}
+  const local = members.filter(one => one.daemon === daemon && factsOf(one.address)?.isLocal)
+  const isOnly = (list: readonly Member[]): boolean => list.length === 1
+  const found = setup?.units[daemon]
+  const hasUnit = found?.host === host && isOnly(local.filter(one => hostOf(one.address) === host))
+  const unit = hasUnit && !found.isUnused ? found : undefined
+  const isDistinct = isOnly(local) || unit !== undefined
+  return {
+    daemon,
+    name,
+    about,
+    host,
+    isLocal,
+    isDistinct,
+    port: Number(portOf(address)),
+    ips,
+    unit,
+  }
+}
+
+/** True if a NameNode waits in safe mode, or hears fewer DataNodes than it should. */
+function lacksDataNodes({ nameNodes }: NameserviceFacts, node: NameNodeFacts): boolean {
+  if (valueOf(node.safeMode)) return true
+  if (node.dataNodes === undefined) return false
+  const { heardCount, liveCount } = node.dataNodes
+  const isBehind = nameNodes.some(({ dataNodes }) => (dataNodes?.heardCount ?? 0) > heardCount)
+  return heardCount === 0 || heardCount < liveCount || isBehind
+}
+
+/** The configuration does not say which hosts have a DataNode, so this host may have none. */
+function localDataNode({ setup }: NameserviceFacts): LogSubject {
+  const here = { host: 'this host', isLocal: true, isDistinct: true, port: undefined, ips: [] }
+  return {
+    daemon: 'datanode',
+    name: 'DataNode',
+    about: 'DataNode',
+    ...here,
+    unit: setup?.units.datanode,
+  }
+}
