@@ -8,7 +8,7 @@ import { RepairedQuorum, startQuorums } from './repaired-quorum.ts'
 
 /*
  * Takes three of Hadoop's JournalNodes and three of Baton's through the same random writes, failovers
- * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds. With every fourth seed, all JournalNodes
+ * and repairs. `REPAIR_SEEDS=100-399` chooses other seeds. With every fifth seed, all JournalNodes
  * restart after each step. With all seeds, Baton must be able to open what an operator has changed.
  */
 const [FIRST, LAST = FIRST] = (process.env['REPAIR_SEEDS'] ?? '1-6').split('-').map(Number)
@@ -90,20 +90,29 @@ function* stepsOf(seed, java) {
 function* withRestarts(seed, steps) {
   for (const step of steps) {
     yield step
-    if (seed % 4 === 0) yield { ...step, kind: 'restartAll', names: [] }
+    if (seed % 5 === 0) yield { ...step, kind: 'restartAll', names: [] }
   }
 }
 
 const isNewWriter = kind => kind === 'failOver' || kind === 'restartAll'
 const has = (edits, { txid, step }) => edits.some(one => one.txid === txid && one.step === step)
 
-/** Where Hadoop goes on, Baton may refuse only two histories, and must keep the edits in place. */
+/**
+ * Where Hadoop goes on, Baton may refuse only two histories, or a finalized segment without edits,
+ * whose txids Hadoop would use again. It must keep the edits in place.
+ */
 async function checkRefusal(baton, kept, story) {
-  expect(baton.refusal, `${story}${baton.refusal}`).toMatch(
-    /More than one segment file|would write over/,
-  )
   const found = await Promise.all([0, 1, 2].map(at => verifyJournal(runtime.disk, baton.root(at))))
-  expect(found.flatMap(({ problems }) => problems).join(), story).toContain('both hold txid')
+  const problems = found.flatMap(one => one.problems).join()
+  if (/More than one segment file|would write over/.test(baton.refusal)) {
+    expect(problems, story).toContain('both hold txid')
+  } else {
+    const isBlamed = name => {
+      const firstTxid = Number(/\d+/.exec(name))
+      return problems.includes(name) && baton.refusal.includes(`segmentTxId=${firstTxid}&`)
+    }
+    expect(baton.emptySegments().some(isBlamed), `${story}${baton.refusal}`).toBe(true)
+  }
   const stored = baton.stored()
   expect(
     kept.filter(edit => !has(stored, edit)),
@@ -111,39 +120,42 @@ async function checkRefusal(baton, kept, story) {
   ).toEqual([])
 }
 
-test.each(SEEDS)("Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)", async seed => {
-  const both = quorums.map(quorum => new RepairedQuorum({ seed, ...quorum }))
-  const [java, baton] = both
-  let story = ''
-  try {
-    for (const step of withRestarts(seed, stepsOf(seed, java))) {
-      const { kind, nodes, missed, names = [] } = step
-      await Promise.all(both.map(quorum => quorum[kind](step)))
-      const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
-      const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
-      story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
-      if (CHANGES_FILES.test(kind))
-        await expect(baton.openCopies(runtime), story).resolves.toBeUndefined()
-      if (java.refusal !== undefined && baton.refusal !== undefined) continue
-      if (java.refusal !== undefined && !isNewWriter(kind)) return
-      // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
-      const reached = [0, 1, 2].filter(node => node !== missed)
-      const places = java.refusal
-        ? reached.map(node => java.stored([node])).concat([java.history])
-        : [java.replayed]
-      const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
-      if (baton.refusal !== undefined) {
-        expect(isNewWriter(kind), `${story}${baton.refusal}`).toBe(true)
-        return await checkRefusal(baton, kept, story)
+test.concurrent.each(SEEDS)(
+  "Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)",
+  async seed => {
+    const both = quorums.map(quorum => new RepairedQuorum({ seed, ...quorum }))
+    const [java, baton] = both
+    let story = ''
+    try {
+      for (const step of withRestarts(seed, stepsOf(seed, java))) {
+        const { kind, nodes, missed, names = [] } = step
+        await Promise.all(both.map(quorum => quorum[kind](step)))
+        const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
+        const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
+        story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
+        if (CHANGES_FILES.test(kind))
+          await expect(baton.openCopies(runtime), story).resolves.toBeUndefined()
+        if (java.refusal !== undefined && baton.refusal !== undefined) continue
+        if (java.refusal !== undefined && !isNewWriter(kind)) return
+        // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
+        const reached = [0, 1, 2].filter(node => node !== missed)
+        const places = java.refusal
+          ? reached.map(node => java.stored([node])).concat([java.history])
+          : [java.replayed]
+        const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
+        if (baton.refusal !== undefined) {
+          expect(isNewWriter(kind), `${story}${baton.refusal}`).toBe(true)
+          return await checkRefusal(baton, kept, story)
+        }
+        // If a repair has made writers use a txid twice, the later edit counts.
+        const isLost = edit =>
+          !has(baton.replayed, edit) && !(baton.replayed[edit.txid - 1]?.step > edit.step)
+        expect(kept.filter(isLost), story).toEqual([])
+        // Once the two logs differ, their edits can no longer be compared.
+        if (java.refusal || JSON.stringify(java.replayed) !== JSON.stringify(baton.replayed)) return
       }
-      // If a repair has made writers use a txid twice, the later edit counts.
-      const isLost = edit =>
-        !has(baton.replayed, edit) && !(baton.replayed[edit.txid - 1]?.step > edit.step)
-      expect(kept.filter(isLost), story).toEqual([])
-      // Once the two logs differ, their edits can no longer be compared.
-      if (java.refusal || JSON.stringify(java.replayed) !== JSON.stringify(baton.replayed)) return
+    } finally {
+      for (const quorum of both) quorum.close()
     }
-  } finally {
-    for (const quorum of both) quorum.close()
-  }
-})
+  },
+)

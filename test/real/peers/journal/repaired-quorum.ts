@@ -111,6 +111,14 @@ export class RepairedQuorum {
     )
   }
 
+  /** The names of the finalized segments in which an interrupted copy has left no edit. */
+  emptySegments() {
+    const isEmpty = (node, name) => decode(fs.readFileSync(this.path(node, name)), 8).length === 0
+    return [0, 1, 2].flatMap(node =>
+      this.segments(node).filter(name => !name.includes('inprogress') && isEmpty(node, name)),
+    )
+  }
+
   #connect(missed) {
     const { nodes, refusing } = this.options
     this.#endWriter()
@@ -233,7 +241,7 @@ export class RepairedQuorum {
   /** Loads a copy of each directory as a starting JournalNode of Baton would, and disturbs nothing. */
   async openCopies(runtime) {
     for (const node of [0, 1, 2]) {
-      const directory = `${this.options.nodes[node].edits}-copy`
+      const directory = `${this.options.nodes[node].edits}-copies/${this.#id}`
       copyTree(this.root(node), directory)
       try {
         const storage = await JNStorage.open({ ...runtime, directory, lockText: 'test' })
