@@ -40,17 +40,12 @@ const FILES_MAX = 8
 /** Returns undefined if the daemon's logs cannot be told from those of another daemon. */
 export async function findLogPlaces(
   subject: LogSubject,
-  { host, running, usualDirectories }: Surroundings,
+  surroundings: Surroundings,
 ): Promise<LogPlaces | undefined> {
+  const { host, running } = surroundings
   const own = await findProcess(host, subject, running)
   if (own === undefined && !subject.isDistinct) return undefined
-  const directories = own
-    ? directoriesOf(own)
-    : [
-        ...(subject.unit?.logDirectories ?? []),
-        ...running.flatMap(directoriesOf),
-        ...usualDirectories,
-      ]
+  const directories = own ? directoriesOf(own) : guessDirectories(subject, surroundings)
   const named = own && (propertyOf(own, 'hadoop.log.file') ?? propertyOf(own, 'zookeeper.log.file'))
   return {
     isRunning: own !== undefined,
@@ -89,6 +84,21 @@ async function findListeners(host: Host, { port, ips }: LogSubject): Promise<rea
     const isAt = Number.parseInt(hexPort, 16) === port && ['0.0.0.0', ...ips].includes(ip)
     return isAt ? `socket:[${inode}]` : []
   })
+}
+
+/** Hadoop's daemons share a directory, and a coordination server has its own. */
+function guessDirectories(
+  { daemon, unit }: LogSubject,
+  { running, usualDirectories }: Surroundings,
+): readonly string[] {
+  const isServer = daemon === 'server'
+  const neighbors = running.filter(({ kind }) => (kind === 'server') === isServer)
+  const foreign = isServer ? '/var/log/hadoop' : '/var/log/zookeeper'
+  return [
+    ...(unit?.logDirectories ?? []),
+    ...neighbors.flatMap(directoriesOf),
+    ...usualDirectories.filter(path => !path.includes(foreign)),
+  ]
 }
 
 function directoriesOf(daemon: Recognized): readonly string[] {

@@ -100,7 +100,7 @@ export function findCause<F extends Finding>(
 /**
  * Returns the findings that a screen shows: one for each cause. A cause takes over the highest
  * severity and the warnings of its consequences, so that hiding them hides no danger. It also takes
- * over their logs, unless an earlier finding already shows them.
+ * over their logs, unless another finding on the screen names that daemon or already shows them.
  */
 export function listCauses<F extends Finding>(findings: readonly F[]): readonly F[] {
   const groups = new Map<F, F[]>()
@@ -108,10 +108,16 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
     const cause = findCause(findings, finding) ?? finding
     groups.set(cause, [...(groups.get(cause) ?? []), finding])
   }
+  const hasOwnFinding = (about: string): boolean =>
+    [...groups.keys()].some(
+      one => one.about === about && one.logs?.some(log => log.about === about),
+    )
   const shown = new Set<string>()
   const isNew = (name: string): boolean => !shown.has(name) && shown.add(name).has(name)
   return [...groups].map(([first, group]) => {
-    const logs = group.flatMap(one => one.logs ?? []).filter(({ daemon }) => isNew(daemon))
+    const logs = group
+      .flatMap(one => one.logs ?? [])
+      .filter(({ about }) => (about === first.about || !hasOwnFinding(about)) && isNew(about))
     const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew(`on ${host}`))
     const hasLogs = group.some(one => one.logs ?? one.logHosts)
     const cause = hasLogs ? { ...first, logs, logHosts } : first

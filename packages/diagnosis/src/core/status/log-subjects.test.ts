@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest'
+import { listCauses } from '../findings.ts'
+import { findLogSubjects } from './log-subjects.ts'
+
+const node = (id, host) => ({
+  id,
+  address: `${host}:8020`,
+  controller: { address: `${host}:8019` },
+  safeMode: { kind: 'answered', value: '' },
+  dataNodes: { heardCount: 3, liveCount: 3 },
+})
+const FACTS = {
+  nameservice: 'c',
+  nameNodes: [node('nn1', 'here'), node('nn2', 'there')],
+  journalNodes: [{ address: 'here:8485' }, { address: 'there:8485' }],
+  coordinationServers: [{ address: 'here:2181' }, { address: 'there:2181' }],
+  hosts: [
+    { names: ['here'], isLocal: true },
+    { names: ['there'], isLocal: false },
+  ],
+}
+
+const subjectsOf = (finding, facts = {}) =>
+  findLogSubjects({ ...FACTS, ...facts }, { severity: 'error', ...finding })
+const show = subjects => subjects.map(({ daemon, host }) => `${daemon}@${host}`).join(' ')
+
+test.each([
+  ['namenode-down', 'nn2', 'namenode@there'],
+  ['controller-down', 'controller of nn1', 'zkfc@here'],
+  ['journalnode-down', 'here:8485', 'journalnode@here'],
+  ['coordination-down', 'coordination service', 'server@here server@there'],
+  ['two-active', 'nn1, nn2', 'namenode@here zkfc@here namenode@there zkfc@there'],
+  ['fencing-failed', 'fencing of nn2', 'zkfc@here', 'nn2'],
+  ['nothing-answers', 'this host', 'namenode@here zkfc@here journalnode@here server@here'],
+  ['namenode-not-supervised', 'nn1', ''],
+])('the finding %s about %s has the logs of "%s"', (rule, about, expected, fencingOf) => {
+  expect(show(subjectsOf({ rule, about, fencingOf }))).toBe(expected)
+})
+
+test("a NameNode without DataNodes also has the log of this host's DataNode", () => {
+  const nameNodes = [{ ...node('nn2', 'there'), dataNodes: { heardCount: 0, liveCount: 0 } }]
+  const subjects = subjectsOf({ rule: 'not-ready', about: 'nn2' }, { nameNodes })
+  expect(show(subjects)).toBe('namenode@there datanode@this host')
+})
+
+test('two daemons of one kind on this host are not distinct', () => {
+  const journalNodes = [{ address: 'here:8485' }, { address: 'here:8486' }]
+  const subjects = subjectsOf({ rule: 'journalnode-down', about: 'here:8486' }, { journalNodes })
+  expect(subjects).toMatchObject([{ port: 8486, isLocal: true, isDistinct: false }])
+})
+
+test('a screen shows each log once, also that of a hidden consequence', () => {
+  const logs = [{ about: 'nn1' }]
+  const cause = { rule: 'host-stopped', about: 'here' }
+  const shown = listCauses([
+    { ...cause, severity: 'error' },
+    { rule: 'namenode-down', about: 'nn1', severity: 'error', causedBy: cause, logs },
+    { rule: 'no-active', about: 'c', severity: 'error', logs },
+  ])
+  expect(shown.map(one => one.logs)).toEqual([logs, []])
+  const named = listCauses(['c', 'nn1'].map(about => ({ rule: 'frozen', about, logs })))
+  expect(named.map(one => one.logs)).toEqual([[], logs])
+})
