@@ -78,13 +78,18 @@ const FOR_OTHERS =
 
 /**
  * Returns the actions that a piece of advice asks for. `operatorHost` is the default host for
- * commands.
+ * commands. The operator finds the quotes from logs on `screen`.
  */
-export function actionsFor(advice: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
+export function actionsFor(
+  advice: string,
+  hosts: Hosts,
+  operatorHost: Host,
+  screen = '',
+): readonly Action[] {
   const text = advice.replaceAll(FOR_OTHERS, '')
   const myId = { name: 'write myid', run: async () => operatorHost.writeFiles() }
   return [
-    ...(/in its log.*myid/.test(text) ? [myId] : []),
+    ...(text.includes('error in its log') && /^ {2}\| .*myid/m.test(screen) ? [myId] : []),
     ...correctionsIn(text, hosts, operatorHost),
     ...commandsIn(text, hosts, operatorHost),
   ]

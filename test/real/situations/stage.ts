@@ -129,11 +129,7 @@ export class Stage {
 
   async readStatus(): Promise<Shown> {
     const { exitCode, text } = await this.operatorHost.baton('status')
-    // Advice that refers to a log is read together with the last line that is quoted under it.
-    const advice = [...text.matchAll(/^ {2}-> (.*)(?:\n {2}.*)*/gm)].map(([block, line = '']) => {
-      const quoted = [...block.matchAll(/^ {2}\| .* ERROR (.*)$/gm)].at(-1)?.[1]
-      return quoted !== undefined && line.includes('error in its log') ? `${line}: ${quoted}` : line
-    })
+    const advice = [...text.matchAll(/^ {2}-> (.*)$/gm)].map(([, line = '']) => line)
     return { exitCode, text, advice, isHealthy: exitCode === 0 && advice.length === 0 }
   }
 
@@ -195,7 +191,9 @@ export class Stage {
       serving = now
       const next = last.advice
         .map(line =>
-          actionsFor(line, this.hosts, this.operatorHost).filter(({ name }) => !done.has(name)),
+          actionsFor(line, this.hosts, this.operatorHost, last.text).filter(
+            ({ name }) => !done.has(name),
+          ),
         )
         .find(found => found.length > 0)
       for (const { name, run } of next ?? []) {

@@ -25,6 +25,10 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
+/** The logs grow between two commands. */
+const withoutLogs = text =>
+  text.replace(/\n {2}(?:\| |.*: (?:from |no recent |cannot read )).*/g, '')
+
 /** Checks that `explain --why-not`, `history` and the web page agree with the status. */
 async function onShown({ text, advice }: Shown): Promise<void> {
   await expectSameAdvice({ text, advice })
@@ -36,7 +40,9 @@ async function onShown({ text, advice }: Shown): Promise<void> {
     async () => {
       const judgement = (await stage.readStatus()).text.split(/\n\nNAMENODE/)[0] ?? ''
       const whyNot = await stage.operatorHost.baton('explain --why-not')
-      expect(withoutTimes(whyNot.stdout)).toContain(withoutTimes(judgement))
+      expect(withoutTimes(withoutLogs(whyNot.stdout))).toContain(
+        withoutTimes(withoutLogs(judgement)),
+      )
     },
     { timeout: 60_000 },
   )

@@ -1,6 +1,7 @@
 /** Says whose logs belong to a finding. No rule has to know about logs: its `about` decides. */
 import { controllerName, hostOf, portOf, valueOf } from './answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
+import { CUT_OFF } from './findings.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 
 export interface LogSubject {
@@ -38,7 +39,7 @@ export function findLogSubjects(facts: NameserviceFacts, finding: Finding): read
   for (const { id } of fencers) abouts.push(controllerName(id))
   const members = listMembers(facts)
   // This host gets no answers. Its own daemons may have logged why.
-  if (about === 'this host')
+  if (about === CUT_OFF.about)
     return members.map(member => toSubject(facts, members, member)).filter(one => one.isLocal)
   const named = members.filter(member => member.abouts.some(name => abouts.includes(name)))
   const subjects = named.map(member => toSubject(facts, members, member))
