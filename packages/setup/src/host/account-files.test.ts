@@ -28,6 +28,7 @@ test('neither a pipe, nor a link, nor the target of a masked unit is replaced', 
     await expect(new ReplacedFiles(host, state).put(file)).rejects.toThrow('is not a regular file')
   }
   expect([lstatSync(`${conf}/pipe`).isFIFO(), readdirSync(state)]).toEqual([true, []])
+  expect(await host.read(`${conf}/link`)).toBeUndefined()
   const { remedy } = await writeProblem(host, `${conf}/a.service`, { followsLink: true })
   expect(remedy).toContain('systemctl unmask a.service')
 })

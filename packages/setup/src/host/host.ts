@@ -108,7 +108,7 @@ export interface Host {
   /** Starts a harmless process with these attributes, and returns those that it has got. */
   tryAttributes(account: Account, attributes: Attributes): Promise<Attributes>
   /**
-   * Returns undefined for a file that is missing, or that may not be read. If an account's process
+   * Returns undefined for a file that is missing, not regular, or unreadable. If an account's process
    * or files name the path, `as` must be that account, here and in the other functions.
    */
   read(path: string, as?: Account): Promise<string | undefined>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { FakeHost, javaCommand } from '../../test/fake-host.ts'
-import { startAsRecorded } from './start-record.ts'
+import { recordStart, startAsRecorded } from './start-record.ts'
 
 test('after a reboot, root creates only the directory in /run, and the account those below it', async () => {
   const host = new FakeHost()
@@ -24,4 +24,17 @@ test('after a reboot, root creates only the directory in /run, and the account t
     '7: mkdir -p /var/run/hadoop/hdfs',
     '7: hdfs',
   ])
+})
+
+test("only the directory of the account's own output is recorded for root to create", async () => {
+  const host = new FakeHost()
+  const process = host.spawn(javaCommand('journalnode'))
+  const daemon = { kind: 'journalnode', starter: { by: 'hand' }, process, flags: [], options: [] }
+  host.links.set(`/proc/${process.pid}/fd/1`, '/run/service/out')
+  const directoriesIfOwnedBy = async (uid: number) => {
+    await host.write({ path: '/run/service/out', text: '', mode: 0o644, owner: { uid, gid: 0 } })
+    return (await recordStart(host, daemon)).directories
+  }
+  expect(await directoriesIfOwnedBy(process.uid)).toEqual(['/run/service'])
+  expect(await directoriesIfOwnedBy(0)).toEqual([])
 })

@@ -61,12 +61,14 @@ export async function recordStart(
   const output = await outputOf(host, process)
   const attributes = await host.attributes(pid)
   const openFilesMax = Number(attributes.limits?.['nofile']?.soft)
+  // Root may create this directory for the account, and a process can open any file as its output.
+  const ownOutput = (await host.stat(output))?.uid === uid ? output : undefined
   const common = {
     kind,
     user,
     account: { uid, gid },
     cwd,
-    directories: [pidFile, output].flatMap(path =>
+    directories: [pidFile, ownOutput].flatMap(path =>
       path && path !== '/dev/null' ? dirname(path) : [],
     ),
     attributes,
@@ -90,7 +92,7 @@ export async function recordStart(
 }
 
 /** Returns the file that receives the standard output of a process, or else /dev/null. */
-async function outputOf(host: Host, { pid }: HostProcess): Promise<string> {
+async function outputOf(host: Host, { pid }: Pick<HostProcess, 'pid'>): Promise<string> {
   const path = (await host.readLink(`/proc/${pid}/fd/1`)) ?? ''
   const isFile = path.startsWith('/') && !path.startsWith('/dev/') && (await host.stat(path))
   return isFile ? path : '/dev/null'
@@ -103,7 +105,7 @@ async function outputOf(host: Host, { pid }: HostProcess): Promise<string> {
  */
 export async function keepOutOfJournal(
   host: Host,
-  process: HostProcess,
+  process: Pick<HostProcess, 'pid' | 'env'>,
   command: readonly string[],
 ): Promise<readonly string[]> {
   if (!FLAG_VARIABLES.some(name => process.env[name]?.trim())) return command

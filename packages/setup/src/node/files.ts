@@ -8,8 +8,18 @@ import { requireNone } from '../host/setup-error.ts'
 import { run } from './programs.ts'
 import { decodeText, encodeText } from './raw-text.ts'
 
-const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ESRCH', 'EACCES', 'EPERM', 'EINVAL']
-const { O_DIRECTORY, O_NOFOLLOW, S_IFDIR, S_IFMT, S_IFREG } = fs.constants
+const UNREADABLE = [
+  'ENOENT',
+  'ENOTDIR',
+  'EISDIR',
+  'ELOOP',
+  'ESRCH',
+  'EACCES',
+  'EPERM',
+  'EINVAL',
+  'ENXIO',
+]
+const { O_DIRECTORY, O_NOCTTY, O_NOFOLLOW, O_NONBLOCK, S_IFDIR, S_IFMT, S_IFREG } = fs.constants
 
 export function unlessUnreadable(error: unknown): undefined {
   if (UNREADABLE.includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
@@ -29,7 +39,14 @@ async function outputAs(as: Account, script: string, path: string): Promise<stri
 
 export async function read(path: string, as?: Account): Promise<string | undefined> {
   if (isLesser(as)) return outputAs(as, 'test -f "$0" && exec cat -- "$0"', path)
-  return fs.readFile(encodeText(path)).then(decodeText, unlessUnreadable)
+  // An account may have put a pipe or a link to a device there, which would never end.
+  const file = await fs.open(encodeText(path), O_NONBLOCK | O_NOCTTY).catch(unlessUnreadable)
+  try {
+    if (!(await file?.stat())?.isFile()) return undefined
+    return await file?.readFile().then(decodeText, unlessUnreadable)
+  } finally {
+    await file?.close()
+  }
 }
 
 export async function readBytes(path: string, as?: Account): Promise<Uint8Array | undefined> {

@@ -10,6 +10,8 @@ export function hostBelow(host: Host, root: string): Host {
     read: (path, ...rest) => host.read(at(path), ...rest),
     list: (path, ...rest) => host.list(at(path), ...rest),
     readLink: path => host.readLink(at(path)),
+    readBytes: (path, ...rest) => host.readBytes(at(path), ...rest),
+    linkOwner: path => host.linkOwner(at(path)),
     stat: (path, ...rest) => host.stat(at(path), ...rest),
     write: file => host.write({ ...file, path: at(file.path) }),
     remove: path => host.remove(at(path)),
