@@ -62,13 +62,20 @@ const UNCAUGHT = /^(?:Exception in thread |Error(?::| occurred ))/
 const ROUTINE = /^(?:ulimit -a |[\w -]+ \((?:\w+(?: \w+)?, )?-\w\) |(?:NOTE: )?Picked up |SLF4J\b)/
 /** A message keeps this many lines. A message of Hadoop's can list every DataNode. */
 const LINES_MAX = 8
+/** Only this many lines are parsed, so that a flood of short ones takes no longer than a usual log. */
+const PARSED_LINES_MAX = 5_000
 
 /**
  * Parses the end of a log file that was last written at `changedMs`. log4j writes no time zone, so
  * the times are counted back from the last one in the file.
  */
 export function parseLogFile(text: string, changedMs: number): readonly LogEntry[] {
-  const entries = toEntries(text.split('\n').map(line => ({ text: line, atMs: changedMs })))
+  const entries = toEntries(
+    text
+      .split('\n')
+      .slice(-PARSED_LINES_MAX)
+      .map(line => ({ text: line, atMs: changedMs })),
+  )
   let lastMs: number | undefined
   let atMs = changedMs
   const dated = entries.toReversed().map(entry => {
@@ -92,7 +99,7 @@ export function parseJournal(output: string): readonly LogEntry[] {
     if (typeof text !== 'string' || Number.isNaN(atMs)) return []
     return text.split('\n').map(one => ({ text: one, atMs, level: PRIORITIES[Number(PRIORITY)] }))
   })
-  return toEntries(lines)
+  return toEntries(lines.slice(-PARSED_LINES_MAX))
 }
 
 function toEntries(lines: readonly Line[]): readonly LogEntry[] {
@@ -159,7 +166,7 @@ function parseJsonHead(line: string): Head | undefined {
 }
 
 function parseObject(line: string): Readonly<Record<string, unknown>> | undefined {
-  if (!line.startsWith('{')) return undefined
+  if (!line.startsWith('{"') && !line.startsWith('{ "')) return undefined
   try {
     return JSON.parse(line) as Record<string, unknown>
   } catch (error) {
