@@ -53,18 +53,35 @@ export function scriptLines({ account }: Identity): readonly string[] {
   return ['PrivateTmp=no', 'ProtectSystem=no', `SupplementaryGroups=${account.gid}`]
 }
 
-/** Returns the lines that give Baton's daemon what the Java daemon has inherited from its starter. */
-export async function inheritedLines(
+/** Returns the numbers of the capabilities that a controller passes on to its scripts. */
+export async function capabilitiesOf(
   host: Host,
   { kind, process }: Daemon,
-): Promise<readonly string[]> {
-  const attributes = await host.attributes(process.pid)
-  const status = kind === 'zkfc' ? await host.read(`/proc/${process.pid}/status`) : undefined
-  const mask = BigInt(`0x${/^CapAmb:\t(\w+)$/m.exec(status ?? '')?.[1] ?? 0}`)
-  const capabilities = [...Array(64).keys()].filter(bit => (mask >> BigInt(bit)) & 1n)
+): Promise<readonly number[]> {
+  // Any account has all capabilities in a user namespace of its own, but none on the host.
+  const [own, hosts] = await Promise.all(
+    [process.pid, 1].map(pid => host.readLink(`/proc/${pid}/ns/user`)),
+  )
+  if (kind !== 'zkfc' || own === undefined || own !== hosts) return []
+  const status = (await host.read(`/proc/${process.pid}/status`)) ?? ''
+  const mask = BigInt(`0x${/^CapAmb:\t(\w+)$/m.exec(status)?.[1] ?? 0}`)
+  return [...Array(64).keys()].filter(bit => (mask >> BigInt(bit)) & 1n)
+}
+
+/** Returns the lines that give Baton's daemon what the Java daemon has inherited from its starter. */
+export async function inheritedLines(host: Host, daemon: Daemon): Promise<readonly string[]> {
+  const { oomScoreAdjust = 0, limits = {}, ...rest } = await host.attributes(daemon.process.pid)
+  const { nofile, ...others } = limits
+  // Baton's units have these values, which only better ones replace.
+  const [unitScore, unitFiles] = [-900, daemon.kind === 'zkfc' ? 16_384 : 65_536]
+  const hasMoreFiles = nofile !== undefined && !(Number(nofile.soft) <= unitFiles)
+  const capabilities = await capabilitiesOf(host, daemon)
   return [
-    // Baton's units have better values for these two.
-    ...attributeLines(attributes).filter(line => !/^(?:OOMScoreAdjust|LimitNOFILE)=/.test(line)),
+    ...attributeLines({
+      ...rest,
+      ...(oomScoreAdjust < unitScore && { oomScoreAdjust }),
+      limits: { ...others, ...(hasMoreFiles && { nofile }) },
+    }),
     ...(capabilities.length > 0 ? [`AmbientCapabilities=${capabilities.join(' ')}`] : []),
   ]
 }

@@ -4,9 +4,9 @@
  * and removed last, so the same command can continue after a kill or a power loss.
  */
 import { messageOf } from '@baton/runtime'
-import { compareProcesses } from '../host/attributes.ts'
+import { compareProcesses, type Compared } from '../host/attributes.ts'
 import { waitFor } from '../host/commands.ts'
-import { findDaemons, processesOf, type Daemon } from '../host/daemons.ts'
+import { findDaemons, processesOf, type Daemon, type Recognized } from '../host/daemons.ts'
 import type { Host } from '../host/host.ts'
 import { SetupError } from '../host/setup-error.ts'
 import { startAsRecorded, type StartRecord } from '../host/start-record.ts'
@@ -85,13 +85,19 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   say(`The ${NOUNS[part]} is adopted.`)
   const [now] = part === 'namenode' ? await findDaemons(host, part) : []
   if (old === undefined || attributes === undefined || now === undefined) return
-  const lost = compareProcesses(
-    { attributes, env: old.process.env },
-    { attributes: await host.attributes(now.process.pid), env: now.process.env },
-  )
-  if (lost.length > 0) say(`WARNING The NameNode has not kept ${lost.join(', or ')}.`)
+  await reportLosses(run, { attributes, env: old.process.env }, now)
   if (!restartsByItself(now))
     say(`WARNING ${unit} would not restart the NameNode: see systemctl cat ${unit}.`)
+}
+
+async function reportLosses(
+  { host, say }: Run,
+  old: Compared,
+  { kind, process }: Recognized,
+): Promise<void> {
+  const now = { attributes: await host.attributes(process.pid), env: process.env }
+  const lost = compareProcesses(old, now)
+  if (lost.length > 0) say(`WARNING The ${kind} has not kept ${lost.join(', or ')}.`)
 }
 
 /** Writes the current files of an adoption. No daemon stops, so the cluster is not asked. */
@@ -233,6 +239,10 @@ async function undo(run: Run, plan: Plan, { adoption }: Step): Promise<void> {
   }
   await forget(host, adoption)
   say(why === undefined ? `The Java ${noun} runs as before.` : late)
+  const { start } = adoption
+  const [now] = await processesOf(host, adoption.part)
+  if (now !== undefined && start.by !== 'unit' && start.attributes !== undefined)
+    await reportLosses(run, { attributes: start.attributes }, now)
 }
 
 /** Starts the adoption's unit again after a failed undo, and then throws. */

@@ -170,6 +170,24 @@ test("a fencing script keeps the variables, folders and rights that Hadoop's con
   expect(linesOf('hadoop-hdfs-namenode.service')).toEqual(expect.arrayContaining(inherited))
 })
 
+test.each([
+  ['user:[1]', true],
+  ['user:[2]', false],
+])(
+  "a controller in %s keeps its capabilities if that is the host's namespace",
+  async (namespace, isKept) => {
+    const cluster = new FakeCluster()
+    const { host } = cluster
+    const read = host.read.bind(host)
+    host.read = async path =>
+      path === '/proc/103/status' ? 'CapAmb:\t0000000000003000' : read(path)
+    host.links.set('/proc/1/ns/user', 'user:[1]').set('/proc/103/ns/user', namespace)
+    const { steps, warnings } = await cluster.plan()
+    const texts = [steps.at(-1).adoption.files[0].text, warnings.join()]
+    expect(texts.map(text => text.includes('AmbientCapabilities=12 13'))).toEqual([isKept, isKept])
+  },
+)
+
 test('a server listens on every interface with the ports on which ZooKeeper does', async () => {
   const cluster = new FakeCluster()
   const row = (address: string, inode: number) =>

@@ -188,6 +188,8 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
     losses.length > 0 && `In its new unit, the ${noun} does not keep ${losses.join(', or ')}.`,
     program !== undefined &&
       `${starter.by === 'unit' ? `${starter.unit.name} cannot restart the NameNode, so it will act on ${adoption.unit}. ` : ''}The NameNode's variables that hadoop-env.sh does not set are copied to ${variables}. From now on, change them there.`,
+    proposal.capabilities.length > 0 &&
+      `Like the Java ${noun}, Baton's gets AmbientCapabilities=${proposal.capabilities.join(' ')}.`,
     proposal.missesBoot &&
       `${adoption.unit} does not start at a boot. To change that: systemctl enable ${adoption.unit}`,
     starter.by === 'hand' &&

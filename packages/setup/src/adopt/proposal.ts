@@ -11,7 +11,13 @@ import { sideEffectsOf } from '../host/side-effects.ts'
 import { recordStart, type StartRecord } from '../host/start-record.ts'
 import { unitsFor } from '../host/starter.ts'
 import { dropInPath, unitOf } from '../host/systemd.ts'
-import { batonUnitFiles, DROP_IN, inheritedLines, keepHabits } from './added-files.ts'
+import {
+  batonUnitFiles,
+  capabilitiesOf,
+  DROP_IN,
+  inheritedLines,
+  keepHabits,
+} from './added-files.ts'
 import type { Identity, Surroundings, Trial } from './cluster.ts'
 import { withheldVariables } from './identity.ts'
 import {
@@ -37,6 +43,8 @@ export interface Proposal {
   readonly obstacles: readonly Obstacle[]
   /** What the new process would lack, as in "the variable LD_PRELOAD". */
   readonly losses: readonly string[]
+  /** The numbers of the capabilities that the new unit grants. */
+  readonly capabilities: readonly number[]
   /** How the NameNode was started outside the unit that it returns to. */
   readonly outside: StartRecord | undefined
   /** True if the site's unit may start another Hadoop than the one that runs outside it. */
@@ -114,6 +122,7 @@ export async function propose(around: Surroundings, subject: Subject): Promise<P
     program: own.program,
     obstacles: await obstaclesTo(host, daemon, adoption),
     losses: await lossesOf(host, daemon, adoption),
+    capabilities: await capabilitiesOf(host, daemon),
     outside: isReturn && (record.isFinished || isKept) ? current : undefined,
     mayChangeHadoop:
       isReturn && isKept && !(await startsSameHadoop(host, own.unit, daemon, earlierHadoop)),
