@@ -390,7 +390,7 @@ export class NameserviceWatch {
     this.#stalls.set(id, stalls)
     const service = await stalls.ask(isActive(node) || (mayCollect && id === holder), isPatient)
     // Waits that are too short for a stall get a dump too, unless the poll is one of many.
-    const isUnexplained = isBusy(node) && !service.stall && !service.heapWarning
+    const isUnexplained = isActive(node) && isBusy(node) && !service.stall && !service.heapWarning
     const handlers =
       mayDump && isPatient && isUnexplained ? await stalls.locateHandlers() : undefined
     return { ...node, service, handlers }

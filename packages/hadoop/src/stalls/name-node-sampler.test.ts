@@ -76,6 +76,16 @@ test('one write that waits for the name disk is a stall, but a series of short w
   expect(await run(6)).toBeUndefined()
 })
 
+test('a dump on request names the place of the handlers without a stall, but not during a collection', async () => {
+  const { node, sampler, run } = await start()
+  await run(4)
+  expect(await sampler.locateHandlers()).toMatch(/^all 10 handlers wait for logging in /)
+  node.collectingShare = 0.4
+  await run(8)
+  expect(await sampler.locateHandlers()).toBeUndefined()
+  expect(node.dumpCount).toBe(1)
+})
+
 test('each stall gets one dump, but an hour gets only ten', async () => {
   const { node, run, skip } = await start()
   for (let count = 1; count <= 11; count++) {
