@@ -12,6 +12,8 @@ import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import {
   applyRules,
+  BOOT_RULES,
+  forecastBoot,
   differences,
   IDENTITY_RULES,
   joinFindings,
@@ -35,6 +37,7 @@ import {
   type Severity,
 } from '@baton/diagnosis/check'
 import { groupByHost } from '@baton/diagnosis/status'
+import { readBoot } from './boot/read-boot.ts'
 import { clientFindings, clientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
 import { findDetachedNameNodes } from './name-node-processes.ts'
@@ -46,6 +49,7 @@ import { JOURNAL_NODE, tryClientAgent, tryDaemons, type Tried } from './try-daem
 import { nameNodeUnits } from './units.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }
+const SERVER_UNIT = 'baton-server.service'
 
 interface Options {
   readonly conf?: readonly string[]
@@ -74,7 +78,12 @@ export async function runCheck({
   const named = await readFiles(io, own, paths)
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
-  if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
+  const isAboutThisHost = paths.length === 0 || files.sites.some(({ isHere }) => isHere)
+  const atBoot = isAboutThisHost && !client ? await readBoot(io) : []
+  // The host of an adopted coordination server may have no other files than those of its unit.
+  if (isEmpty(files) && !(atBoot.length > 0 && atBoot.every(({ unit }) => unit === SERVER_UNIT))) {
+    throw new InputError((await missingConfigurationHint(io, own)).trim())
+  }
   const identity = client ? [] : await checkIdentity(io, files)
   // A daemon with the id of another host would only advise a way to start under that id.
   const meant = identity.some(({ rule }) => rule === 'id-of-other-host') ? withoutId(files) : files
@@ -90,15 +99,17 @@ export async function runCheck({
   const findings = merged([
     ...(await clientFindings(files, client)),
     ...applyRules(START_RULES, refusals),
+    ...atBoot.flatMap(facts => applyRules(BOOT_RULES, facts)),
     ...joinFindings(found, asked),
   ]).map(one => completeFields(complete, one, ['remedy']))
   const clients = await clientWaits(files)
+  const boot = atBoot.map(forecastBoot)
   const page = detectPage(io)
-  if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients })
+  if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients, boot })
   else {
     // With --client, the advice on clients is what the user has asked for.
     const isBrief = page.columns !== undefined && !options.verbose && !client
-    io.stdout(render({ ...files, ...tried, findings, clients }, page, isBrief))
+    io.stdout(render({ ...files, ...tried, findings, clients, boot }, page, isBrief))
   }
   return Math.max(0, maxOf(findings.map(({ severity }) => EXIT[severity])))
 }

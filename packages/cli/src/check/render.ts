@@ -7,7 +7,14 @@ import { renderLogs } from '../logs/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
-import { SEVERITIES, type Files, type Finding, type Severity } from '@baton/diagnosis/check'
+import {
+  describeForecast,
+  SEVERITIES,
+  type BootForecast,
+  type Files,
+  type Finding,
+  type Severity,
+} from '@baton/diagnosis/check'
 import { renderClientWaits, type ClientAdvice } from './client-advice.ts'
 import type { Tried } from './try-daemons.ts'
 
@@ -20,11 +27,12 @@ const COLOURS: Readonly<Record<Severity, Colour>> = {
 interface Report extends Pick<Files, 'sites' | 'servers'>, Pick<Tried, 'daemons'> {
   readonly findings: readonly Finding[]
   readonly clients: readonly ClientAdvice[]
+  readonly boot: readonly BootForecast[]
 }
 
 /** With `isBrief`, one line stands for the advice that a healthy cluster gets in every run. */
 export function render(report: Report, page: Page, isBrief: boolean): string {
-  const { sites, servers, daemons, findings, clients } = report
+  const { sites, servers, daemons, findings, clients, boot } = report
   const checked = [
     ...sites.map(({ name, directory }) => formatSource(name, directory)),
     ...servers.map(({ name, config }) => formatSource(name, config.file)),
@@ -35,7 +43,9 @@ export function render(report: Report, page: Page, isBrief: boolean): string {
     ...causes.flatMap(finding => [...renderFinding(finding, page), '']),
     ...locateManual(causes.map(({ remedy }) => remedy)).flatMap(line => wrap(line, page, '  ')),
     ...(isBrief ? renderTopics(all, clients, page) : []),
-    ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
+    ...(boot.length === 0 ? [] : ['at the next boot of this host:']),
+    ...boot.flatMap(forecast => wrap(`  ${describeForecast(forecast)}`, page, '    ')),
+    ...(checked.length === 0 ? [] : wrap(`checked: ${checked.join(', ')}`, page, '  ')),
     ...(daemons.length === 0
       ? []
       : wrap(`checked for a start on this host: ${daemons.join(', ')}`, page, '  ')),

@@ -37,6 +37,8 @@ const LOGIN_VARIABLES = ['PATH', 'HOME', 'USER', 'LOGNAME', 'JAVA_HOME']
 
 export interface Launch {
   readonly hdfs: string
+  /** The words before the command, such as `--config DIR`. */
+  readonly options?: readonly string[]
   /** The command of `hdfs`, such as `namenode`. */
   readonly kind: string
   readonly account: Account
@@ -57,10 +59,10 @@ export interface Script {
 
 /** Returns the JVM that the script would start. */
 export async function tryScript(host: Host, launch: Launch): Promise<Result<Jvm>> {
-  const { hdfs, kind, account, variables } = launch
+  const { hdfs, options = [], kind, account, variables } = launch
   // If an unusual script starts the real Java anyway, -help keeps it from becoming a daemon.
   const { stdout, stderr } = await host.run(
-    ['bash', '-c', WITH_STAND_IN, STAND_IN, hdfs, kind, '-help'],
+    ['bash', '-c', WITH_STAND_IN, STAND_IN, hdfs, ...options, kind, '-help'],
     { as: account, env: variables, timeoutMs: 60_000 },
   )
   const [, args, environment] = stdout.split(`\0${MARK}\0`)

@@ -1,3 +1,4 @@
+export * from './boot-rules.ts'
 export * from './client-rules.ts'
 export * from './client-wait.ts'
 export * from './difference-rules.ts'

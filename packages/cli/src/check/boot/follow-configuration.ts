@@ -1,0 +1,75 @@
+/** Checks the configuration that a unit's daemon would read, and the directories that it names. */
+import { join } from 'node:path'
+import type { BootDaemon } from '@baton/diagnosis/check'
+import { Configuration, ConfigurationError } from '@baton/hadoop'
+import { DiskError, type Disk } from '@baton/runtime'
+import { ConfigError, readZooCfg } from '@baton/server'
+import { SITE_FILES } from '../../shared/cluster/installed-configuration.ts'
+import type { Launch } from './follow-unit.ts'
+import type { Need, StartTrial } from './start-trial.ts'
+import { CannotFollow } from './unit-files.ts'
+
+const DIRECTORY_KEYS: Readonly<Partial<Record<BootDaemon, readonly [string, Need['use']]>>> = {
+  namenode: ['dfs.namenode.name.dir', 'write'],
+  journalnode: ['dfs.journalnode.edits.dir', 'create'],
+}
+
+interface Trail {
+  readonly trial: StartTrial
+  readonly launch: Launch
+  readonly disk: Disk
+}
+
+export async function followConfiguration(
+  trail: Trail,
+  kind: BootDaemon,
+  path: string,
+): Promise<void> {
+  try {
+    await (kind === 'server' ? followZooCfg(trail, path) : followSite(trail, kind, path))
+  } catch (error) {
+    const isKnown = [DiskError, ConfigError, ConfigurationError].some(one => error instanceof one)
+    if (!isKnown) throw error
+    // The daemon may have further settings, so only its own start could prove a mistake.
+    throw new CannotFollow(`its configuration has a problem, which baton check ${path} shows`)
+  }
+}
+
+async function followZooCfg({ trial, launch, disk }: Trail, path: string): Promise<void> {
+  const isUnsure = !launch.isComplete && !trial.unit.words('ExecStart').includes(path)
+  if (!(await trial.require({ use: 'read', path, what: 'the configuration', isUnsure }))) return
+  const { dataDir, quorum } = await readZooCfg(disk, path, {
+    isCopy: true,
+    environment: launch.env,
+  })
+  if (!dataDir.startsWith('/')) throw new CannotFollow(`dataDir in ${path} is a relative path`)
+  const exists = await trial.require({ use: 'create', path: dataDir, what: 'the dataDir' })
+  if (quorum === undefined || (!exists && trial.failures.length > 0)) return
+  await trial.require({ use: 'read', path: join(dataDir, 'myid'), what: "the server's id" })
+}
+
+async function followSite(trail: Trail, kind: BootDaemon, directory: string): Promise<void> {
+  const { trial, launch, disk } = trail
+  if (directory.endsWith('.xml') || launch.args.includes('-conf')) {
+    throw new CannotFollow('the unit names a single file of settings')
+  }
+  const isUnsure = !launch.isComplete
+  // A site may keep all its keys in core-site.xml.
+  const [core, hdfs] = await Promise.all(
+    SITE_FILES.map(name => trial.site.host.stat(join(directory, name))),
+  )
+  const name = core && !hdfs ? 'core-site.xml' : 'hdfs-site.xml'
+  const site = { path: join(directory, name), what: 'the configuration', isUnsure }
+  if (!(await trial.require({ use: 'read', ...site }))) return
+  const [key, use] = DIRECTORY_KEYS[kind] ?? []
+  if (key === undefined || use === undefined) return
+  const conf = await Configuration.load({ disk, directory, env: launch.env, warn: () => {} })
+  const isOverridden = [...conf.keys(), ...launch.args].some(
+    one => one !== key && one.includes(key),
+  )
+  const paths = (conf.getRaw(key) ?? '').split(',').map(one => one.trim().replace(/^file:\/*/, '/'))
+  if (isOverridden || paths.some(path => !/^\/[^$%]*$/.test(path))) {
+    throw new CannotFollow(`${key} is no plain list of paths`)
+  }
+  for (const path of paths) await trial.require({ use, path, what: `the ${key}`, isUnsure })
+}
