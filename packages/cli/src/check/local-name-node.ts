@@ -1,7 +1,7 @@
 /** Finds out whether this host runs a NameNode. */
 import {
   ConfigurationError,
-  isLoopbackOrAny,
+  hasLocalAddress,
   nameNodeIdentity,
   type Configuration,
 } from '@baton/hadoop'
@@ -18,7 +18,7 @@ export async function mayRunNameNode(io: CliIo, conf: Configuration): Promise<bo
     if (!node.conf.has('dfs.namenode.rpc-address')) return true
     try {
       const ips = await network.resolve(nameNodeIdentity(node.conf).host)
-      return ips.some(ip => own.includes(ip) || isLoopbackOrAny(ip))
+      return hasLocalAddress(ips, own)
     } catch (error) {
       // Other rules report an address that is invalid or does not resolve.
       if (error instanceof NetworkError || error instanceof ConfigurationError) return true

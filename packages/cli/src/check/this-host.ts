@@ -1,7 +1,7 @@
 /** Finds out, without changing anything, what a daemon would meet on this host. */
 import { access, constants, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { isLoopbackOrAny } from '@baton/hadoop'
+import { hasLocalAddress } from '@baton/hadoop'
 import { DiskError, NetworkError, type Address, type Network } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { resolveHosts } from './resolve-hosts.ts'
@@ -13,7 +13,7 @@ export async function locate(
 ): Promise<'here' | 'elsewhere' | 'unknown'> {
   const own = io.localAddresses()
   const all = [...(await resolveHosts(await io.runtime(), hosts)).values()]
-  if (all.flat().some(ip => own.includes(ip) || isLoopbackOrAny(ip))) return 'here'
+  if (hasLocalAddress(all.flat(), own)) return 'here'
   return all.some(ips => ips.length === 0) ? 'unknown' : 'elsewhere'
 }
 

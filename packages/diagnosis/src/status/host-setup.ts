@@ -1,5 +1,5 @@
 /** Asks systemd how this host runs the daemons. */
-import { isLoopbackOrAny, type Configuration } from '@baton/hadoop'
+import { hasLocalAddress, type Configuration } from '@baton/hadoop'
 import { type Exec, type Runtime } from '@baton/runtime'
 import { hostOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
@@ -67,7 +67,7 @@ export function findKubernetes(
 
 export async function isThisHost(options: HostSetupOptions, host: string): Promise<boolean> {
   const ips = await options.runtime.network.resolve(host).catch(() => []) // treated as remote
-  return ips.some(ip => options.localAddresses.includes(ip) || isLoopbackOrAny(ip))
+  return hasLocalAddress(ips, options.localAddresses)
 }
 
 /** If several daemons of one kind are local, the one beside this host's own NameNode counts. */

@@ -1,4 +1,4 @@
-import { isLoopbackOrAny } from '@baton/hadoop'
+import { hasLocalAddress } from '@baton/hadoop'
 import { findAddresses, type Runtime } from '@baton/runtime'
 import type { HostFacts } from '../core/status/facts.ts'
 
@@ -26,6 +26,6 @@ export async function groupByHost(
   return hosts.map(host => ({
     names: host.names,
     ips: [...new Set(host.ips)],
-    isLocal: host.ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip)),
+    isLocal: hasLocalAddress(host.ips, localAddresses),
   }))
 }

@@ -7,7 +7,7 @@
 import {
   CONTROLLER_KEYS,
   getNameNodeIds,
-  isLoopbackOrAny,
+  hasLocalAddress,
   promoteKeys,
   serviceRpcAddress,
   zkfcAddress,
@@ -83,7 +83,7 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
   const nameNode = serviceRpcAddress(conf, nameservice, id)
   const ips = await runtime.network.resolve(nameNode.host).catch(() => [])
   const local = tools.localAddresses()
-  const isHere = ips.some(ip => local.includes(ip) || isLoopbackOrAny(ip))
+  const isHere = hasLocalAddress(ips, local)
   if (!isHere) throw new Refusal(`${id} is active: run this on its host, ${nameNode.host}`)
   const wanted = [
     { port: nameNode.port, what: `the NameNode ${id}` },

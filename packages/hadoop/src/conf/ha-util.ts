@@ -7,7 +7,7 @@ import { formatAddress, nearest, parseAddress, type Address } from '@baton/runti
 import { ConfigurationError } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { COMMON_KEYS } from './hadoop-settings.ts'
-import { isLoopbackOrAny } from './host-names.ts'
+import { hasLocalAddress } from './host-names.ts'
 import { effectiveKey, suffixed } from './promote-keys.ts'
 import { httpPolicy } from './web-tls.ts'
 
@@ -151,7 +151,6 @@ export async function localNameNodes(
   resolve: (host: string) => Promise<readonly string[]>,
 ): Promise<readonly Identity[]> {
   if (isSet(conf, 'dfs.ha.namenode.id') && isNameServiceUnambiguous(conf)) return []
-  const local = new Set(localAddresses)
   const found: Identity[] = []
   for (const nameserviceId of getNameServiceIds(conf)) {
     for (const namenodeId of getNameNodeIds(conf, nameserviceId)) {
@@ -159,7 +158,7 @@ export async function localNameNodes(
       if (address === undefined) continue
       // As in Java, a host that does not resolve is not local.
       const ips = await resolve(address.host).catch(() => [])
-      if (ips.some(ip => local.has(ip) || isLoopbackOrAny(ip))) {
+      if (hasLocalAddress(ips, localAddresses)) {
         found.push({ nameserviceId, namenodeId })
       }
     }

@@ -109,3 +109,11 @@ export function isLoopbackOrAny(ip: string): boolean {
   const literal = fullLiteral(ip)
   return isLoopback(literal) || literal === '0.0.0.0' || literal === '0:0:0:0:0:0:0:0'
 }
+
+/** Returns true if one of the IP addresses reaches this host, whose interfaces have `localAddresses`. */
+export function hasLocalAddress(
+  ips: readonly string[],
+  localAddresses: readonly string[],
+): boolean {
+  return ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip))
+}
