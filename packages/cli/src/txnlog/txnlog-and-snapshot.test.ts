@@ -2,14 +2,12 @@
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 
-const FIXTURES = fileURLToPath(
-  new URL('../../../server/test/fixtures/zookeeper-3.9.5/', import.meta.url),
-)
+/** The path is relative, because that of the checkout may have a space, at which `baton` splits. */
+const FIXTURES = 'packages/server/test/fixtures/zookeeper-3.9.5/'
 let directory = ''
 
 beforeAll(async () => {

@@ -29,6 +29,8 @@ test('neither a pipe, nor a link, nor the target of a masked unit is replaced', 
   }
   expect([lstatSync(`${conf}/pipe`).isFIFO(), readdirSync(state)]).toEqual([true, []])
   expect(await host.read(`${conf}/link`)).toBeUndefined()
+  // Another account's link to /dev/null is refused for a different reason.
+  if (process.getuid() !== 0) return
   const { remedy } = await writeProblem(host, `${conf}/a.service`, { followsLink: true })
   expect(remedy).toContain('systemctl unmask a.service')
 })
