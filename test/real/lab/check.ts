@@ -50,7 +50,7 @@ export const COSTLY_FAILURES = [
     secondsMin: 6,
   },
   {
-    sentence: 'after 45 s (`ha.health-monitor.rpc-timeout.ms`)',
+    sentence: 'after the health timeout, without a fencing method',
     failure: '^(stop|slow|freeze) (nnN|hostN|serverN)',
     secondsMin: 45,
   },
