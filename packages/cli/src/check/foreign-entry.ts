@@ -2,6 +2,7 @@
 import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { ForeignEntry } from '@baton/diagnosis/check'
+import { hostPath } from '@baton/runtime/node/host-root'
 
 /** A daemon has to write to each of these. */
 const ENTRIES = ['', '/current', '/current/VERSION', '/in_use.lock']
@@ -30,7 +31,7 @@ export async function findForeignEntry(
 
 async function statIfVisible(path: string): Promise<Stats | undefined> {
   try {
-    return await stat(path)
+    return await stat(hostPath(path))
   } catch (error) {
     // Whatever the system refuses to show has no known owner.
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error

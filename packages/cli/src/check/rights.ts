@@ -11,6 +11,7 @@ import {
   type SensitiveFile,
   type Site,
 } from '@baton/diagnosis/check'
+import { hostPath } from '@baton/runtime/node/host-root'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 
@@ -52,8 +53,8 @@ export async function findSensitiveFiles(
       .filter(({ path }) => path.startsWith('/'))
       .map(async one => ({
         ...one,
-        mode: await readFileMode(one.path),
-        isReadable: await access(one.path, constants.R_OK).then(
+        mode: await readFileMode(hostPath(one.path)),
+        isReadable: await access(hostPath(one.path), constants.R_OK).then(
           () => true,
           () => false,
         ),

@@ -3,6 +3,7 @@ import { access, constants, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { hasLocalAddress } from '@baton/hadoop'
 import { DiskError, NetworkError, type Address, type Network } from '@baton/runtime'
+import { hostPath } from '@baton/runtime/node/host-root'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { resolveHosts } from './resolve-hosts.ts'
 
@@ -37,9 +38,9 @@ export async function requireWritable(path: string, kind: 'directory' | 'file'):
   const refuse = (code: string): DiskError =>
     new DiskError(code, path, `${path} cannot be written (${code})`)
   try {
-    const isDirectory = (await stat(path)).isDirectory()
+    const isDirectory = (await stat(hostPath(path))).isDirectory()
     if (isDirectory !== (kind === 'directory')) throw refuse(isDirectory ? 'EISDIR' : 'ENOTDIR')
-    await access(path, constants.W_OK)
+    await access(hostPath(path), constants.W_OK)
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
     if (code !== 'ENOENT' || dirname(path) === path) throw refuse(code)
