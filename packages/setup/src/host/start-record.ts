@@ -112,12 +112,6 @@ export async function keepOutOfJournal(
   return ['/bin/sh', '-c', REDIRECT, await outputOf(host, process), ...command]
 }
 
-/** Returns 0 if the limit is unknown. */
-export async function openFilesMaxOf(host: Host, pid: number): Promise<number> {
-  const limits = (await host.read(`/proc/${pid}/limits`)) ?? ''
-  return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? 0)
-}
-
 /** The scripts do not tell a daemon where its pid file is, so this looks in their usual places. */
 async function findPidFile(host: Host, daemon: Daemon): Promise<string | undefined> {
   const { pid, env } = daemon.process
