@@ -450,8 +450,9 @@ export class DemoCluster {
       {
         'dfs.nameservices': NAMESERVICE,
         'dfs.namenode.shared.edits.dir': `qjournal://${journalNodes.join(';')}/${NAMESERVICE}`,
-        // Each JournalNode gets its own directory with -D. Commands see that of the first.
+        // Each JournalNode gets its own directory and ports with -D. Commands see those of the first.
         [JOURNALNODE_KEYS.editsDirectory.key]: join(this.directory, 'journalnode1'),
+        [JOURNALNODE_KEYS.http.key]: this.#addressText('journalnode1', 1),
         [QJOURNAL_KEYS.isTailed.key]: true,
         [`dfs.ha.namenodes.${NAMESERVICE}`]: NAMENODES.join(','),
         [COMMON_KEYS.isAutomatic.key]: true,
