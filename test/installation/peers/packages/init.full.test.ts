@@ -2,13 +2,10 @@
  * Types the commands that `baton init` prints, on hosts with systemd and real Hadoop. They have
  * Hadoop's own scripts if BATON_TEST_HADOOP_HOME names a release, and otherwise a stand-in.
  */
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { Teardown } from '../../../support/child.ts'
+import { expect, test, vi } from 'vitest'
 import { HADOOP_HOME, isHadoop2 } from '../../../support/hadoop-release.ts'
-import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot, type SystemdHost } from '../../systemd/host.ts'
-import { buildDeb } from '../../systemd/packages.ts'
-import { addPrincipal, bootWithPackage, NAMES } from './single-namenode.ts'
+import { addPrincipal, NAMES } from './single-namenode.ts'
 import {
   startFromInitScripts,
   startFromTarball,
@@ -16,9 +13,10 @@ import {
   startWithKerberos,
   type Hadoop,
 } from './single-namenode.ts'
+import { clientOn, describeHosts, hostsWithPackage, init, type } from './typed-steps.ts'
+import { withoutChecks, type Step } from './typed-steps.ts'
 
 const LIMIT_MS = 1_800_000
-const COMMANDS_PER_HOST_MAX = 5
 const PATIENTLY = { timeout: 180_000, interval: 2000 }
 const NO_PERMISSIONS =
   '<property><name>dfs.permissions.enabled</name><value>false</value></property>'
@@ -36,65 +34,12 @@ function interruptedWhen(condition: string, { host, command }: Step): Step {
   return { host, command: script }
 }
 
-const made = temporaryDirectory('deb')
-afterAll(() => made.remove())
-let deb = ''
-beforeAll(async () => {
-  if (canBoot) deb = await buildDeb(made.path)
-})
-
-function boot(count = 3): Promise<SystemdHost[]> {
-  const teardown = new Teardown()
-  onTestFinished(() => teardown.run())
-  const { path, remove } = temporaryDirectory('init')
-  teardown.add(remove)
-  return bootWithPackage(path, teardown, deb, count)
-}
-
-interface Step {
-  readonly host: SystemdHost
-  readonly command: string
-}
-
-/** Runs `baton init`, and reads the steps from its text, as the operator does. */
-async function init(hosts: readonly SystemdHost[], count = 3) {
-  const printed = await hosts[0].mustRun(`cd; baton init ${NAMES.slice(0, count).join(' ')}`)
-  const [steps, wayBack = []] = printed.split('The way back').map(part =>
-    [...part.matchAll(/^ ?\d+\. On (\S+): .*\n +(.*)$/gm)].map(([, name, command]) => ({
-      host: hosts[NAMES.indexOf(name)],
-      command,
-    })),
-  )
-  expect(1 + steps.length).toBeLessThanOrEqual(COMMANDS_PER_HOST_MAX * hosts.length)
-  for (const { command } of steps) expect(command).not.toMatch(/[;&|]/)
-  return { printed, steps, wayBack }
-}
-
-async function type(...steps: readonly Step[]): Promise<void> {
-  for (const { host, command } of steps) await host.mustRun(`cd; ${command}`)
-}
+const boot = hostsWithPackage()
 
 async function expectRefusal({ host, command }: Step, ...reasons: string[]): Promise<void> {
   const { exitCode, text } = await host.run(command)
   for (const reason of reasons) expect(text).toContain(reason)
   expect(exitCode).not.toBe(0)
-}
-
-function withoutChecks(steps: readonly Step[]): Step[] {
-  return steps.filter(({ command }) => !command.endsWith(' check'))
-}
-
-/** Uses HDFS from a host, which keeps a local copy of every file. */
-function clientOn(host: SystemdHost, { asSuperuser }: Hadoop) {
-  return {
-    write: (name: string) =>
-      host.mustRun(`mkdir -p /tmp/written/${name}
-        for n in $(seq 8); do head -c 50000 /dev/urandom >/tmp/written/${name}/$n; done
-        ${asSuperuser} hdfs dfs -put /tmp/written/${name} /`),
-    readAll: () =>
-      host.mustRun(`rm -rf /tmp/read; mkdir -m 777 /tmp/read
-        ${asSuperuser} hdfs dfs -get '/*' /tmp/read; diff -r /tmp/written /tmp/read`),
-  }
 }
 
 async function expectCleanCheck(hosts: readonly SystemdHost[], { asSuperuser }: Hadoop) {
@@ -111,15 +56,6 @@ async function failOver(status: Step, { asSuperuser }: Hadoop): Promise<void> {
     expect(states).toMatch(/nn1\S+ +standby\s+nn2\S+ +active/)
     await type(status)
   }, PATIENTLY)
-}
-
-/** Lists the files and daemons of each host that the way back must restore. */
-function describeHosts(hosts: readonly SystemdHost[], { conf }: Hadoop): Promise<string[]> {
-  const script = `find ${conf} /etc/baton /etc/systemd/system /etc/tmpfiles.d ! -type d -printf '%p %m %u\\n' -type f -exec md5sum {} + | sort
-    ps -eo user,args | sed -n 's/ [^ ]*java -Dproc_\\([a-z]*\\) .*/ \\1/p' | sort
-    find /etc/rc?.d -name 'S*' | sort
-    systemctl list-units --no-legend --state=active 'baton-*'`
-  return Promise.all(hosts.map(host => host.mustRun(script)))
 }
 
 test.runIf(canBoot)(
