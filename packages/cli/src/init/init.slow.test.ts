@@ -1,5 +1,5 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs'
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { NetworkError, wrapNetwork } from '@baton/runtime'
@@ -351,6 +351,42 @@ test('the standby gets any key and file of the first NameNode, and the rest is l
   expect(notes).toMatch(/NOT carried.*: dfs.datanode.hostname, only.here, ssl-server.xml\./)
   expect(notes).toMatch(/only on the first host.*nn.keytab, \S+keys\./)
 })
+
+test.runIf(process.getuid() === 0).each(['nobody', 'ada'])(
+  'root passes on no file that the account %s cannot read',
+  async user => {
+    chmodSync(root, 0o755)
+    write('conf/core-site.xml', site(SINGLE))
+    for (const name of ['conf/public.conf', 'conf/private.conf', 'secret']) write(name, 'text')
+    for (const name of ['conf/private.conf', 'secret']) chmodSync(at(name), 0o600)
+    symlinkSync(at('secret'), at('conf/linked.conf'))
+    await init('--user', user)
+    expect(readdirSync(at('out/h2/files'))).toEqual(['public.conf'])
+    expect(read('out/h2/namenode.json')).toMatch(/linked.conf[^]*private.conf/)
+  },
+)
+
+test.runIf(process.getuid() === 0)(
+  'root lends the account no site file on either host',
+  async () => {
+    chmodSync(root, 0o755)
+    for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
+    await init('--user', 'nobody')
+    write('secret', '')
+    chmodSync(at('secret'), 0o600)
+    for (const [host, words] of [
+      ['conf', HOSTS],
+      ['h2', ['--like', at('out/h2')]],
+    ]) {
+      symlinkSync(at('secret'), at(`${host}/hadoop-env.sh`))
+      const paths = ['--conf', at(host), '--out', at('again')]
+      const { stderr } = await baton('init', '--user', 'nobody', ...paths, ...words)
+      expect(stderr.replaceAll(/\s+/g, ' ')).toContain(
+        `nobody cannot read ${at(host)}/hadoop-env.sh`,
+      )
+    }
+  },
+)
 
 test("the standby gets the first NameNode's flags and variables, each flag once", async () => {
   for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))

@@ -2,10 +2,13 @@
 import { basename, join } from 'node:path'
 import { secretKeys } from '@baton/hadoop'
 import { DiskError, readFile, unlessMissing } from '@baton/runtime'
+import { findLogin } from '../../host/accounts.ts'
+import type { Account } from '../../host/host.ts'
 import { readEnvironment, type Environment } from './environment.ts'
 import type { Machine } from './machine.ts'
 import { SetupError } from '../../host/setup-error.ts'
-import { keysOf, ownValue, textFile, type FileContent, type Files, type Site } from './site.ts'
+import { isPublic, keysOf, ownValue, textFile } from './site.ts'
+import type { FileContent, Files, Site } from './site.ts'
 import { identitiesOf } from './survey.ts'
 
 const INDEX = 'namenode.json'
@@ -48,13 +51,16 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
     (await machine.runtime.disk
       .list(join(installation.confDirectory, folder))
       .catch(unlessMissing)) ?? []
+  const account = await findLogin(machine.host, installation.account)
+  const mayCarry = async (path: string, file: FileContent): Promise<boolean> =>
+    account ? isReadBy(machine, account, path, file) : isPublic(file)
   const profiles = (await list('shellprofile.d')).map(name => `shellprofile.d/${name}`)
   for (const name of [...(await list('.')), ...profiles]) {
     const isUnrelated = UNRELATED_FILE.test(name) && !named.some(path => basename(path) === name)
     if (site.files.has(name) || isUnrelated || name === 'shellprofile.d') continue
     const path = join(installation.confDirectory, name)
     const file = KEY_FILE.test(name) ? undefined : await readSmallFile(machine, path)
-    if (file === undefined || holdsKeys(file)) {
+    if (file === undefined || holdsKeys(file) || !(await mayCarry(path, file))) {
       paths.push(path)
       continue
     }
@@ -67,6 +73,31 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
     paths: [...new Set([...paths, ...named])].filter(path => machine.exists(path)),
   }
   return packed.set(INDEX, textFile(`${JSON.stringify(index, undefined, 2)}\n`, 0o600))
+}
+
+/** The comparison of the bytes also covers a link that was exchanged after root had read it. */
+async function isReadBy(
+  { host }: Machine,
+  account: Account,
+  path: string,
+  { bytes }: FileContent,
+): Promise<boolean> {
+  const read = await host.readBytes(path, account)
+  return read !== undefined && Buffer.compare(read, bytes) === 0
+}
+
+/** The NameNode's account gets copies of the site files, so it must be able to read the originals. */
+export async function requireReadable({ machine, installation, files }: Site): Promise<void> {
+  const account = await findLogin(machine.host, installation.account)
+  if (account === undefined) return
+  for (const [name, file] of files) {
+    const path = join(installation.confDirectory, name)
+    if (await isReadBy(machine, account, path, file)) continue
+    throw new SetupError(
+      'input',
+      `${account.name} cannot read ${path}, which its NameNode needs: make the file readable, or name the right account with --user`,
+    )
+  }
 }
 
 function holdsKeys({ bytes }: FileContent): boolean {

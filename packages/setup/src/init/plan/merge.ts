@@ -7,7 +7,12 @@ import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
 import { carryEnvironment, PRIVATE_FILE } from './environment.ts'
-import { incompleteFolder, readInheritance, type Inheritance } from './inheritance.ts'
+import {
+  incompleteFolder,
+  readInheritance,
+  requireReadable,
+  type Inheritance,
+} from './inheritance.ts'
 import { withOpenPolicy } from './kerberos.ts'
 import { hasData, requireValid } from './plan.ts'
 import { Problems } from './problems.ts'
@@ -50,6 +55,7 @@ export async function mergeInto(found: Site, folder: string): Promise<Merged> {
     installation: { ...own.installation, confDirectory: resolve(folder) },
   })
   const isNameNode = role.startsWith('nn')
+  if (isNameNode) await requireReadable(own)
   // The folders of release 0.5.0 have neither HOSTS nor an inheritance.
   const first = isNameNode && plan['HOSTS'] ? await readInheritance(own.machine, folder) : undefined
   const host = { own, model, role, first, isNew: plan['KIND'] === 'new' }

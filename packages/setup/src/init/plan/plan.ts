@@ -11,6 +11,7 @@ import {
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { addressKeys, oldAddressKey } from './addresses.ts'
+import { requireReadable } from './inheritance.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
 import { assignRoles, CLIENT_PORT, type Layout, type LayoutOptions } from './layout.ts'
 import { Problems } from './problems.ts'
@@ -77,6 +78,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
       )
       chosen.delete(key)
     }
+    await problems.attempt(() => requireReadable(old))
     await problems.attempt(() => requireNoZooKeeper(old, layout))
     const addresses = await addressKeys({ ...old, conf: old.conf.with(chosen) }, layout, problems)
     const ofKerberos = isKerberosOn(given) ? kerberosKeys(given, layout, problems) : []
