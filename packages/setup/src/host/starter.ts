@@ -42,9 +42,17 @@ export function kindOfUnit(unit: string): DaemonKind | undefined {
 
 /** Lists the installed units that are named after this kind of daemon. */
 export async function unitsFor(host: Host, kind: DaemonKind): Promise<readonly Unit[]> {
-  const names = (await listServices(host)).filter(name => UNIT_NAMES[kind].test(name))
-  const units = await Promise.all(names.map(name => unitOf(host, name)))
+  const units = await namedAfter(host, kind)
   return [...new Map(units.filter(one => one.isLoaded).map(one => [one.name, one])).values()]
+}
+
+export async function maskedUnitsFor(host: Host, kind: DaemonKind): Promise<readonly string[]> {
+  return (await namedAfter(host, kind)).filter(one => one.isMasked).map(one => one.name)
+}
+
+async function namedAfter(host: Host, kind: DaemonKind): Promise<readonly Unit[]> {
+  const names = (await listServices(host)).filter(name => UNIT_NAMES[kind].test(name))
+  return Promise.all(names.map(name => unitOf(host, name)))
 }
 
 export async function findStarter(

@@ -2,13 +2,18 @@
 import { commaList, parseAddress } from '@baton/runtime'
 import { findLogin } from '../../host/accounts.ts'
 import { must } from '../../host/commands.ts'
-import { linkProblem } from '../../host/replaced-files.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
-import { checkServing, hasZnode, journalExists } from './cluster.ts'
-import { SERVER_DATA } from './install.ts'
+import {
+  checkServing,
+  hasZnode,
+  isJournalOfEarlierAttempt,
+  journalExists,
+  ownsZnode,
+} from './cluster.ts'
+import { checkInstallation, SERVER_DATA } from './install.ts'
 import { checkNameNodeStart, withNewFiles } from './name-node.ts'
 import { checkRestart, find, holds, lockedDirectories } from './restarts.ts'
-import { mergedFiles, mergeSiteFiles } from './site-files.ts'
+import { mergeSiteFiles } from './site-files.ts'
 import { STATE, type Step } from './step.ts'
 
 export async function checkHost(step: Step): Promise<void> {
@@ -34,10 +39,7 @@ export async function checkHost(step: Step): Promise<void> {
   if (isConverting) await checkSingleNameNode(step)
   // The remaining checks need the new files.
   if (!(await mergeSiteFiles(step))) return
-  for (const name of (await mergedFiles(step)).keys()) {
-    const problem = await linkProblem(step.host, `${plan.conf}/${name}`)
-    if (problem) step.refuse(problem)
-  }
+  await checkInstallation(step)
   if (!(await step.isDone('owns-daemons'))) await checkNoDaemonData(step)
   await checkDataNodeStorage(step)
   if (!plan.isNameNode) return
@@ -46,7 +48,7 @@ export async function checkHost(step: Step): Promise<void> {
     if (!isConverting) await checkEmptyNameDirectories(step)
     else if (hasNameNode) await checkNamespace(step, conf)
   })
-  if (plan.role === 'nn1' && plan.serverHosts.length === 0 && !(await step.isDone('znode')))
+  if (plan.role === 'nn1' && plan.serverHosts.length === 0 && !(await ownsZnode(step)))
     await checkZooKeeper(step)
 }
 
@@ -134,7 +136,8 @@ async function checkFencingLogin(step: Step): Promise<void> {
 /** The files may have been edited since the DataNode was started. */
 async function checkDataNodeStorage(step: Step): Promise<void> {
   if ((await find(step, 'datanode'))?.user !== step.plan.account) return
-  const [used, named] = [await lockedDirectories(step, 'datanode'), await step.directories('data')]
+  const used = await lockedDirectories(step, 'datanode')
+  const named = await step.realDirectories('data')
   if (used.every(directory => named.includes(directory))) return
   step.refuse(
     `The DataNode uses ${used.join(' ')}, but its files say ${named.join(' ')}. Set dfs.datanode.data.dir to the directories in use.`,
@@ -163,12 +166,13 @@ async function checkSingleNameNode(step: Step): Promise<void> {
 
 async function checkNamespace(step: Step, conf: string): Promise<void> {
   const { host } = step
-  if (await journalExists(step, { HADOOP_CONF_DIR: conf })) {
+  const more = { HADOOP_CONF_DIR: conf }
+  if ((await journalExists(step, more)) && !(await isJournalOfEarlierAttempt(step, more))) {
     step.refuse(
       'The JournalNodes have edits from an earlier attempt. Run "step undo" on all hosts, and begin again.',
     )
   }
-  const named = await step.directories('name')
+  const named = await step.realDirectories('name')
   if (!(await holds(step, 'namenode', named))) {
     const used = await lockedDirectories(step, 'namenode')
     return step.refuse(
@@ -194,7 +198,8 @@ async function checkNamespace(step: Step, conf: string): Promise<void> {
 export async function checkEmptyNameDirectories(step: Step): Promise<void> {
   const { nameservice, role } = step.plan
   for (const directory of await step.directories('name')) {
-    if ((await step.host.list(directory)).length === 0) continue
+    const { type = 'directory' } = (await step.host.stat(directory)) ?? {}
+    if (type === 'directory' && (await step.host.list(directory)).length === 0) continue
     step.refuse(
       `${directory} is not empty, and may belong to another NameNode. Give baton init an empty directory for this host: -D dfs.namenode.name.dir.${nameservice}.${role}=DIRECTORY`,
     )

@@ -81,12 +81,23 @@ export function standbyMark({ plan }: Step): string {
   return `${plan.znode}/BatonInitStandby`
 }
 
-export async function createZnode(step: Step): Promise<void> {
-  await step.say('Creating the znode for the election')
-  await step.require(
-    baton(step, ['zkfc', '-formatZK', '-nonInteractive']),
-    'If the znode exists and no other cluster uses it, remove it with baton zkcli deleteall.',
-  )
+/** A killed run may have created the znode already. A znode that was there before is never taken over. */
+export function createZnode(step: Step): Promise<void> {
+  return step.once('znode', async () => {
+    if (!(await hasZnode(step, step.plan.znode))) await step.mark('creating-znode')
+    else if (await step.isDone('creating-znode')) return
+    await step.say('Creating the znode for the election')
+    const ran = await baton(step, ['zkfc', '-formatZK', '-nonInteractive'])
+    if (ran.code !== 0) await step.unmark('creating-znode')
+    await step.require(
+      ran,
+      'If the znode exists and no other cluster uses it, remove it with baton zkcli deleteall.',
+    )
+  })
+}
+
+export async function ownsZnode(step: Step): Promise<boolean> {
+  return (await step.isDone('znode')) || step.isDone('creating-znode')
 }
 
 /** The znode would stop a later conversion. HDFS is down now, so a failure must not end the step. */
@@ -105,6 +116,17 @@ export async function writerEpochs(step: Step, more?: Variables): Promise<readon
   type Listed = { readonly journalNodes: readonly { readonly writerEpoch?: number | null }[] }
   const listed = await json<Listed>(baton(step, ['journal', 'ls', '--json'], more))
   return listed?.journalNodes?.flatMap(({ writerEpoch }) => writerEpoch ?? []) ?? []
+}
+
+/** Copying the edits takes the first epoch, and each activation of a NameNode a later one. */
+export function isEpochOfActivation(epoch: number): boolean {
+  return epoch > 1
+}
+
+/** True if the JournalNodes can only have what an unfinished `step convert` of this plan has copied. */
+export async function isJournalOfEarlierAttempt(step: Step, more?: Variables): Promise<boolean> {
+  if ((await step.textOfMark('sharing-edits')) !== step.plan.id) return false
+  return !(await writerEpochs(step, more)).some(isEpochOfActivation)
 }
 
 export async function journalExists(step: Step, more?: Variables): Promise<boolean> {
@@ -172,6 +194,13 @@ export async function awaitBlocks(
   })
 }
 
+export async function awaitService(step: Step): Promise<void> {
+  await step.until(300, 'nn1 does not become active. baton status says why.', () =>
+    isNn1Active(step),
+  )
+  await awaitBlocks(step, `${step.plan.host1}:${step.plan.rpcPort}`)
+}
+
 export async function checkServing(step: Step, address: string): Promise<void> {
   const { code, stdout, text } = await dfsadmin(step, address, '-safemode', 'get')
   if (code !== 0) step.refuse(`The NameNode at ${address} does not answer: ${text}`)
@@ -182,17 +211,25 @@ export async function checkServing(step: Step, address: string): Promise<void> {
   }
 }
 
+/** Returns the NameNode's address if a step has put its present process into safe mode. */
+async function addressInOwnSafeMode(step: Step): Promise<string | undefined> {
+  const [process, address] = (await step.textOfMark('safe-mode'))?.split(' ') ?? []
+  return process === (await step.nameNodeProcess()) ? address : undefined
+}
+
 /** Leaves the NameNode in safe mode, so that nothing changes after the checkpoint. */
 export async function checkpoint(step: Step, address: string): Promise<void> {
   await step.say('Writing a checkpoint')
-  await checkServing(step, address)
+  if (!(await addressInOwnSafeMode(step))) await checkServing(step, address)
   step.endChecks()
-  step.inSafeMode = address
+  await step.mark('safe-mode', `${await step.nameNodeProcess()} ${address}`)
   await step.require(dfsadmin(step, address, '-safemode', 'enter'))
   await step.require(dfsadmin(step, address, '-saveNamespace'))
 }
 
+/** Ends neither the operator's safe mode, nor that of a NameNode which still waits for its blocks. */
 export async function leaveSafeMode(step: Step): Promise<void> {
-  if (step.inSafeMode === undefined || !(await step.runs('namenode'))) return
-  await step.require(dfsadmin(step, step.inSafeMode, '-safemode', 'leave'))
+  const address = await addressInOwnSafeMode(step)
+  if (address) await step.require(dfsadmin(step, address, '-safemode', 'leave'))
+  await step.unmark('safe-mode')
 }

@@ -1,34 +1,23 @@
-/** The steps towards two NameNodes. No step formats a NameNode or deletes any data. */
+/** The steps towards two NameNodes, apart from `convert.ts`. None formats a NameNode or deletes data. */
+import { maskedUnit } from '../../host/account-files.ts'
 import { launcherOf } from '../../host/hadoop-script.ts'
-import { unitsFor } from '../../host/starter.ts'
-import { checkEmptyNameDirectories, checkHost, checkOtherDaemons } from './checks.ts'
-import {
-  awaitBlocks,
-  awaitEqualStandby,
-  baton,
-  checkpoint,
-  createZnode,
-  hasZnode,
-} from './cluster.ts'
-import { hdfsOf, isNn1Active, journalExists, leaveSafeMode, nameNodeTool } from './cluster.ts'
+import { maskedUnitsFor, unitsFor } from '../../host/starter.ts'
+import { checkEmptyNameDirectories, checkHost } from './checks.ts'
+import { awaitBlocks, awaitEqualStandby, awaitService, baton, createZnode } from './cluster.ts'
+import { hasZnode, hdfsOf, isNn1Active, journalExists, nameNodeTool } from './cluster.ts'
 import { standbyMark, zkcli } from './cluster.ts'
-import { createDirectories, installAll, restoreFiles, uninstall } from './install.ts'
-import { setNameDirectoriesAside, startNameNode } from './name-node.ts'
-import {
-  finishStop,
-  holds,
-  recall,
-  remember,
-  restartDataNode,
-  retireSecondary,
-} from './restarts.ts'
-import { startAsBefore, startWithUnit, stop } from './restarts.ts'
-import { failure, STATE, type Step } from './step.ts'
+import { checkDirectories, createDirectories, installAll, uninstall } from './install.ts'
+import { setNameDirectoriesAside, startController, startNameNode } from './name-node.ts'
+import { finishStop, holds, recall, restartDataNode, retireSecondary } from './restarts.ts'
+import { checkUnit, rememberSecondary, startWithUnit, stop } from './restarts.ts'
+import { failure, type Step } from './step.ts'
 
 /** Lists what this host's first step would refuse, while no host has been changed. */
 export async function check(step: Step): Promise<void> {
   if ((await step.isDone('prepare')) || (await step.isDone('edits-shared')))
     return step.say('This host was set up before')
+  if (await step.isDone('converting'))
+    throw failure('"step convert" has not reached its end on this host. Repeat it.')
   await checkHost(step)
   step.endChecks()
   await step.say('Nothing on this host stands in the way')
@@ -38,6 +27,7 @@ export async function check(step: Step): Promise<void> {
 export async function prepare(step: Step): Promise<void> {
   await checkHost(step)
   step.endChecks()
+  await rememberSecondary(step)
   // If this step was killed and the conversion went on, nn1 needs the daemons of this host.
   if (!(await step.isDone('installed')) || !(await journalExists(step)))
     step.onFailure = returnToEarlierFiles
@@ -49,7 +39,7 @@ export async function prepare(step: Step): Promise<void> {
 
 /** Only its restart shows whether a DataNode accepts the new files, such as the keys that nn2 inherits. */
 async function returnToEarlierFiles(step: Step): Promise<void> {
-  await step.host.remove(`${STATE}/done/installed`)
+  await step.unmark('installed')
   await uninstall(step)
   if (!(await recall(step, 'datanode'))) return
   await finishStop(step)
@@ -59,74 +49,8 @@ async function returnToEarlierFiles(step: Step): Promise<void> {
   )
 }
 
-/** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
-export async function convert(step: Step): Promise<void> {
-  const { oldAddress, host2 } = step.plan
-  await step.once('edits-shared', async () => {
-    await checkHost(step)
-    await checkOtherDaemons(step, 'Run "step prepare" there first, and open that port.')
-    step.endChecks()
-    // After a killed run, the files are the new ones, and only the first record fits the old ones.
-    if (!(await step.hasReplacedFiles())) await remember(step, 'namenode')
-    step.onFailure = returnToSingleNameNode
-    await installAll(step)
-    await step.once('znode', createZnode)
-    await step.say('HDFS is unavailable from now until the end of this step')
-    await checkpoint(step, oldAddress)
-    await stop(step, 'namenode')
-    await backUp(step)
-    await step.say('Copying the edits to the JournalNodes')
-    await step.require(nameNodeTool(step, ['-initializeSharedEdits', '-nonInteractive']))
-  })
-  step.defersInterrupt = true
-  step.onFailure = () =>
-    step.say(
-      `HDFS MAY STILL BE DOWN. To return to the single NameNode instead, run "step undo" on ${host2}, and then here.`,
-    )
-  await startNameNode(step)
-  await startController(step)
-  step.defersInterrupt = false
-  await retireSecondary(step)
-  await restartDataNode(step)
-  await awaitService(step)
-  await step.say('HDFS is available again')
-}
-
-async function returnToSingleNameNode(step: Step): Promise<void> {
-  await step.say('Returning to the single NameNode')
-  await restoreFiles(step)
-  await finishStop(step)
-  if (await step.runs('namenode')) await leaveSafeMode(step)
-  else await startAsBefore(step, 'namenode')
-  await uninstall(step)
-  if (step.inSafeMode) await awaitBlocks(step, step.plan.oldAddress)
-}
-
-async function backUp(step: Step): Promise<void> {
-  const backup = `${STATE}/backup-${await step.timeStamp()}`
-  await step.say(`Copying the NameNode's directories to ${backup}`)
-  await step.require(step.run(['mkdir', backup]))
-  for (const directory of await step.directories('name')) {
-    await step.require(step.run(['cp', '-a', '--parents', `${directory}/current`, backup]))
-  }
-  await step.require(step.run(['find', backup, '-exec', 'sync', '{}', '+']))
-}
-
 async function requirePrepared(step: Step): Promise<void> {
   if (!(await step.isDone('prepare'))) throw failure('Run "step prepare" on this host first.')
-}
-
-async function startController(step: Step): Promise<void> {
-  await step.say('Starting the controller')
-  await step.mark('controller')
-  await step.systemctl('enable', '--now', 'baton-zkfc')
-}
-
-async function awaitService(step: Step): Promise<void> {
-  await step.until(300, 'nn1 does not become active. baton status says why.', () =>
-    isNn1Active(step),
-  )
-  await awaitBlocks(step, `${step.plan.host1}:${step.plan.rpcPort}`)
 }
 
 /** Starts nn1 of a new cluster. */
@@ -137,7 +61,7 @@ export async function start(step: Step): Promise<void> {
       `The NameNode is not formatted yet. The command is in ${step.plan.directory}/steps.txt.`,
     )
   }
-  await step.once('znode', createZnode)
+  await createZnode(step)
   await startNameNode(step)
   await startController(step)
   await awaitService(step)
@@ -150,10 +74,12 @@ export async function standby(step: Step): Promise<void> {
   if (!(await isNn1Active(step)))
     throw failure(`nn1 is not active. Finish the steps on ${host1} first.`)
   await step.once('bootstrapped', async () => {
+    await abandonCopy(step)
     await checkEmptyNameDirectories(step)
     step.endChecks()
     await step.say('Copying the namespace from nn1')
-    step.onFailure = setNameDirectoriesAside
+    step.onFailure = abandonCopy
+    await step.mark('bootstrapping')
     await step.require(nameNodeTool(step, ['-bootstrapStandby', '-nonInteractive']))
   })
   step.onFailure = undefined
@@ -176,22 +102,36 @@ export async function standby(step: Step): Promise<void> {
   )
 }
 
+/** Clears away an unfinished copy of the namespace. The tool of a killed run may still be writing it. */
+async function abandonCopy(step: Step): Promise<void> {
+  if (!(await step.isDone('bootstrapping'))) return
+  await stop(step, 'namenode')
+  await setNameDirectoriesAside(step)
+  await step.unmark('bootstrapping')
+}
+
 /** Starts a DataNode of a new cluster. */
 export async function datanode(step: Step): Promise<void> {
   const { host, plan } = step
   await requirePrepared(step)
   if (!(await step.listens(plan.host1, plan.rpcPort)))
     throw failure(`nn1 does not run. Finish the steps on ${plan.host1} first.`)
+  const [unit] = await unitsFor(host, 'datanode')
+  if (unit) await checkUnit(step, 'datanode', unit.name)
+  else if (!(await step.runs('datanode')))
+    step.refuseAll((await maskedUnitsFor(host, 'datanode')).map(maskedUnit))
+  await checkDirectories(step, await step.directories('data'))
+  step.endChecks()
   await createDirectories(step, 'data')
   await step.say('Starting the DataNode')
-  const [unit] = await unitsFor(host, 'datanode')
   if (unit) await startWithUnit(step, 'datanode', unit.name)
   else if (!(await step.runs('datanode'))) {
-    await step.require(
-      step.asAccount([...(await launcherOf(host, hdfsOf(step))), 'start', 'datanode']),
-    )
+    // With runuser, the DataNode gets the limits that limits.conf gives to its account.
+    const asLogin = ['runuser', '-u', plan.account, '--']
+    const command = [...asLogin, ...(await launcherOf(host, hdfsOf(step))), 'start', 'datanode']
+    await step.require(step.run(command, { env: await step.accountVariables() }))
   }
-  const directories = await step.directories('data')
+  const directories = await step.realDirectories('data')
   await step.until(300, 'The DataNode has not opened its directories. See its log.', () =>
     holds(step, 'datanode', directories),
   )

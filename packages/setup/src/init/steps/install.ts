@@ -1,18 +1,68 @@
 /** Installs the files and Baton's daemons on this host, and removes them again. */
+import { createDirectoryFor, creatorOf, directoryObstacle } from '../../host/account-files.ts'
+import { maskedUnit, writeProblem } from '../../host/account-files.ts'
 import { findLogin } from '../../host/accounts.ts'
 import { must } from '../../host/commands.ts'
-import { unitWord } from '../../host/systemd.ts'
+import type { NamedUnit } from '../../host/side-effects.ts'
+import { unitOf, unitWord } from '../../host/systemd.ts'
 import { incompleteFolder } from '../plan/inheritance.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
-import { installNameNodeUnits, putDropIn } from './name-node.ts'
-import { installSiteFiles } from './site-files.ts'
-import { failure, STATE, type Step } from './step.ts'
+import { dropInOf, installNameNodeUnits, nameNodeFiles, putDropIn } from './name-node.ts'
+import { installSiteFiles, mergedFiles } from './site-files.ts'
+import { failure, STATE, type Step, type StorageKind } from './step.ts'
 
 export const SERVER_DATA = '/var/lib/baton-server'
+const FENCING_KEY = '/etc/baton/fencing/id_ecdsa'
 
 /** The account edits its own file, so that root follows no link of another user. */
 const AUTHORIZE = /* sh */ `umask 077; mkdir -p ~/.ssh; cd ~/.ssh || exit
-grep -qsxF "$0" authorized_keys || printf '\\n%s\\n' "$0" >>authorized_keys`
+! grep -qsxF "$0" authorized_keys || exit 0
+[ ! -s authorized_keys ] || [ -z "$(tail -c 1 authorized_keys)" ] || echo >>authorized_keys
+printf '%s\\n' "$0" >>authorized_keys`
+/** If its second argument is `new`, the steps have created the file. */
+const REVOKE = /* sh */ `grep -qs ' baton-init$' "$0" || exit 0
+sed -i --follow-symlinks '/ baton-init$/d' "$0"
+[ "$1" != new ] || [ -s "$0" ] || rm "$0"`
+
+export function batonUnitsOf({ plan }: Step): readonly NamedUnit[] {
+  const isHere = { zkfc: plan.isNameNode, journalnode: plan.hasJournal, server: plan.hasServer }
+  return (['zkfc', 'journalnode', 'server'] as const)
+    .filter(kind => isHere[kind])
+    .map(kind => ({ kind, unit: `baton-${kind}.service` }))
+}
+
+/** Refuses unless `installAll` may write its files, create its directories and start its units. */
+export async function checkInstallation(step: Step): Promise<void> {
+  const { host, plan } = step
+  const { isNameNode, hasJournal, hasServer } = plan
+  const hasKeys = isNameNode && plan.needsSshKeys
+  const paths = [
+    ...[...(await mergedFiles(step)).keys()].map(name => `${plan.conf}/${name}`),
+    ...(isNameNode ? await nameNodeFiles(step) : []),
+    ...(hasKeys ? [FENCING_KEY] : []),
+    ...(hasServer ? serverFileNames(step).map(name => `/etc/baton/${name}`) : []),
+    ...(hasServer ? [`${SERVER_DATA}/myid`] : []),
+    ...(hasJournal ? [dropInOf('baton-journalnode.service')] : []),
+  ]
+  for (const path of paths) step.refuseAll([await writeProblem(host, path, { followsLink: true })])
+  for (const { unit } of batonUnitsOf(step))
+    if ((await unitOf(host, unit)).isMasked) step.refuseAll([maskedUnit(unit)])
+  await checkDirectories(step, [
+    ...(isNameNode ? await step.directories('name') : []),
+    ...(hasJournal ? await step.directories('journal') : []),
+    ...(hasKeys ? [step.given.login.home] : []),
+  ])
+}
+
+/** The account may have chosen these paths, so the operator learns which of them root creates. */
+export async function checkDirectories(step: Step, directories: readonly string[]): Promise<void> {
+  const { login } = step.given
+  for (const directory of directories) {
+    const creator = await creatorOf(step.host, login, directory)
+    if (creator === 'nobody') step.refuseAll([directoryObstacle(directory, login.name)])
+    if (creator === 'root') await step.say(`Root will create ${directory} for ${login.name}`)
+  }
+}
 
 export async function installAll(step: Step): Promise<void> {
   const { host, plan } = step
@@ -40,34 +90,9 @@ export async function installAll(step: Step): Promise<void> {
   if (plan.hasJournal) await startUnit(step, 'baton-journalnode', plan.journalPort)
 }
 
-export async function createDirectories(
-  step: Step,
-  kind: 'name' | 'data' | 'journal',
-): Promise<void> {
-  for (const directory of await step.directories(kind)) {
-    if (await step.exists(directory)) continue
-    // If it can, the account creates the parents too, because it may need them for other files.
-    const { code } = await step.asAccount(['mkdir', '-p', '-m', '700', directory])
-    if (code !== 0) await createForAccount(step, directory, '700')
-  }
-}
-
-async function createForAccount(
-  { host, given: { login } }: Step,
-  directory: string,
-  mode: string,
-): Promise<void> {
-  await must(host, [
-    'install',
-    '-d',
-    '-m',
-    mode,
-    '-o',
-    `${login.uid}`,
-    '-g',
-    `${login.gid}`,
-    directory,
-  ])
+export async function createDirectories(step: Step, kind: StorageKind): Promise<void> {
+  for (const directory of await step.directories(kind))
+    await createDirectoryFor(step.host, step.given.login, directory, '700')
 }
 
 async function startUnit(step: Step, unit: string, port: number): Promise<void> {
@@ -86,9 +111,13 @@ async function ofFolder({ host, plan }: Step, name: string): Promise<string> {
   return text
 }
 
+function serverFileNames({ plan }: Step): readonly string[] {
+  return ['zoo.cfg', ...(plan.hasKerberos ? ['jaas.conf', 'java.env'] : [])]
+}
+
 async function installServerFiles(step: Step): Promise<void> {
-  const { host, plan, files } = step
-  for (const name of ['zoo.cfg', ...(plan.hasKerberos ? ['jaas.conf', 'java.env'] : [])]) {
+  const { host, files } = step
+  for (const name of serverFileNames(step)) {
     await files.put({ path: `/etc/baton/${name}`, text: await ofFolder(step, name), mode: 0o644 })
   }
   const owner = await findLogin(host, 'baton')
@@ -107,7 +136,7 @@ async function installJournalFiles(step: Step): Promise<void> {
   await createDirectories(step, 'journal')
   await putDropIn(step, 'baton-journalnode.service', [
     '[Unit]',
-    `RequiresMountsFor=${(await step.directories('journal')).map(unitWord).join(' ')}`,
+    `RequiresMountsFor=${(await step.realDirectories('journal')).map(unitWord).join(' ')}`,
     '[Service]',
     `User=${account}`,
     `Group=${(await must(step.host, ['id', '-gn', account])).trim()}`,
@@ -115,36 +144,42 @@ async function installJournalFiles(step: Step): Promise<void> {
   ])
 }
 
+function authorizedKeysOf({ given }: Step): string {
+  return `${given.login.home}/.ssh/authorized_keys`
+}
+
 async function installFencingKeys(step: Step): Promise<void> {
   const owner = step.given.login
   await step.say(`Allowing the other NameNode's host to log in as ${owner.name}, for sshfence`)
   await step.files.put({
-    path: '/etc/baton/fencing/id_ecdsa',
+    path: FENCING_KEY,
     text: await ofFolder(step, 'id_ecdsa'),
     mode: 0o600,
     owner,
   })
-  if (!(await step.exists(owner.home))) await createForAccount(step, owner.home, '755')
+  await createDirectoryFor(step.host, owner, owner.home, '755')
   const key = (await ofFolder(step, 'authorized_key')).trim()
+  if (!(await step.exists(authorizedKeysOf(step)))) await step.mark('new-authorized-keys')
   await step.require(step.asAccount(['sh', '-ec', AUTHORIZE, key]))
 }
 
+/** systemd learns of the result only in `uninstall`, whose failure must not keep a NameNode down. */
 export async function restoreFiles(step: Step): Promise<void> {
   if (!(await step.hasReplacedFiles())) return
   await step.say('Restoring the earlier files')
   await step.files.restore()
-  if (step.plan.role !== 'other') await step.systemctl('daemon-reload')
 }
 
 export async function uninstall(step: Step): Promise<void> {
-  const { host, plan } = step
+  const { plan } = step
   if (await step.isDone('owns-daemons')) {
     if (plan.hasJournal) await step.systemctl('disable', '--now', 'baton-journalnode')
     if (plan.hasServer) await step.systemctl('disable', '--now', 'baton-server')
   }
-  const keys = `${step.given.login.home}/.ssh/authorized_keys`
-  if (/\sbaton-init$/m.test((await host.read(keys)) ?? '')) {
-    await step.require(step.asAccount(['sed', '-i', '--follow-symlinks', '/ baton-init$/d', keys]))
+  if (plan.isNameNode && plan.needsSshKeys) {
+    const age = (await step.isDone('new-authorized-keys')) ? 'new' : 'old'
+    await step.require(step.asAccount(['sh', '-ec', REVOKE, authorizedKeysOf(step), age]))
   }
   await restoreFiles(step)
+  if (plan.role !== 'other') await step.systemctl('daemon-reload')
 }

@@ -1,4 +1,5 @@
 /** Gives the NameNode a unit, verifies that the unit would start it as it runs now, and starts it. */
+import { restartsAfterFailure } from '@baton/runtime'
 import {
   isDerivedFlag,
   PRIVATE_FILE,
@@ -6,6 +7,7 @@ import {
   UNIT_LOGGERS,
   UNIT_PATH,
 } from '../plan/environment.ts'
+import { attributeLines, lostAtRestart } from '../../host/attributes.ts'
 import { must } from '../../host/commands.ts'
 import type { Daemon } from '../../host/daemons.ts'
 import { allFlags, compareFlags, type Jvm } from '../../host/flags.ts'
@@ -16,7 +18,6 @@ import {
   serviceFile,
   temporaryFileLines,
 } from '../../host/name-node-unit.ts'
-import { startProblems } from '../../host/start-record.ts'
 import { unitsFor } from '../../host/starter.ts'
 import { dropInPath, systemctl, UNIT_DIRECTORY, unitOf, unitWord } from '../../host/systemd.ts'
 import { withTrialDirectory } from '../../host/trial-directory.ts'
@@ -24,14 +25,20 @@ import type { Variables } from '../plan/machine.ts'
 import { textFile } from '../plan/site.ts'
 import { hdfsOf, nameNodeTool } from './cluster.ts'
 import { mergedFiles } from './site-files.ts'
-import { disableUnit, find, scriptOf, startWithUnit, stop } from './restarts.ts'
+import { checkUnit, compareWithRecord, disableUnit, find, scriptOf } from './restarts.ts'
+import { startWithUnit, stop } from './restarts.ts'
 import { failure, MERGED, STATE, type Step } from './step.ts'
 
-const DROP_IN = '10-baton-init'
+const TEMPORARY_FILES = '/etc/tmpfiles.d/baton-init.conf'
+const NEW_UNIT_FILE = `${UNIT_DIRECTORY}/${NAME_NODE_UNIT}`
+
+export function dropInOf(unit: string): string {
+  return dropInPath(unit, '10-baton-init')
+}
 
 export function putDropIn(step: Step, unit: string, lines: readonly string[]): Promise<void> {
   const text = ['# Written by the steps of baton init.', ...lines, ''].join('\n')
-  return step.files.put({ path: dropInPath(unit, DROP_IN), text, mode: 0o644 })
+  return step.files.put({ path: dropInOf(unit), text, mode: 0o644 })
 }
 
 async function property({ host }: Step, unit: string, name: string): Promise<string> {
@@ -40,7 +47,7 @@ async function property({ host }: Step, unit: string, name: string): Promise<str
 
 /** Returns the operator's own unit of the NameNode, if there is one. */
 async function ownUnit(step: Step, running: Daemon | undefined): Promise<string | undefined> {
-  if ((await step.files.list()).includes(`${UNIT_DIRECTORY}/${NAME_NODE_UNIT}`)) return undefined
+  if ((await step.files.list()).includes(NEW_UNIT_FILE)) return undefined
   if (running?.starter.by === 'unit') return running.starter.unit.name
   return (await unitsFor(step.host, 'namenode'))[0]?.name
 }
@@ -64,6 +71,14 @@ function environmentLines(variables: Variables): readonly string[] {
   return Object.entries(variables).map(
     ([name, value]) => `Environment=${unitWord(`${name}=${value}`).replaceAll('%%H', '%H')}`,
   )
+}
+
+/** The unit's own limit of open files stays, unless the process has a higher one. */
+async function inheritedLines({ host }: Step, { process }: Daemon): Promise<readonly string[]> {
+  const attributes = await host.attributes(process.pid)
+  const { nofile, ...others } = attributes.limits ?? {}
+  const isHigher = nofile !== undefined && !(Number(nofile.soft) <= 65_536)
+  return attributeLines({ ...attributes, limits: { ...others, ...(isHigher && { nofile }) } })
 }
 
 /** Runs Hadoop's script as the unit will. An existing unit sets what the running process shows. */
@@ -112,14 +127,16 @@ export async function checkNameNodeStart(step: Step, conf: string): Promise<void
     if (user && user !== account)
       step.refuse(`${unit} runs as ${user}, but both NameNodes must run as ${account}.`)
     if (running === undefined) {
-      const problems = await startProblems(step.host, { kind: 'namenode', user, by: 'unit', unit })
-      for (const problem of problems)
-        step.refuse(`systemd could not start the namenode. ${problem} Correct that unit.`)
+      await checkUnit(step, 'namenode', unit)
     } else if (running.starter.by !== 'unit') {
       step.refuse(
         `The NameNode runs outside ${unit}, so nothing shows that this unit works. Restart it with that unit, or remove the unit.`,
       )
     }
+  }
+  if (running && unit === undefined) {
+    for (const lost of await lostAtRestart(step.host, running, 'unit'))
+      await step.say(`In its new unit, the NameNode will not keep ${lost}`)
   }
   // Beside a running NameNode, a real JVM with the same flags would compete for its memory and ports.
   if (running) return checkSameFlags(step, { running, conf, hasUnit: unit !== undefined })
@@ -181,6 +198,13 @@ async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
   )
 }
 
+/** Lists the files that `installNameNodeUnits` may write. */
+export async function nameNodeFiles(step: Step): Promise<readonly string[]> {
+  const own = await ownUnit(step, await find(step, 'namenode'))
+  const ofUnit = own === undefined ? NEW_UNIT_FILE : dropInOf(own)
+  return [PRIVATE_FILE, TEMPORARY_FILES, ofUnit, dropInOf('baton-zkfc.service')]
+}
+
 /** Installs what the NameNode and its controller need from systemd. The site files come first. */
 export async function installNameNodeUnits(step: Step): Promise<void> {
   const { host, plan, files } = step
@@ -194,18 +218,22 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
     tried.ok ? tried.value.env : plan.nameNodeVariables,
     account,
   )
-  await files.put({ path: '/etc/tmpfiles.d/baton-init.conf', text, mode: 0o644 })
+  await files.put({ path: TEMPORARY_FILES, text, mode: 0o644 })
 
-  const own = await ownUnit(step, await find(step, 'namenode'))
+  const running = await find(step, 'namenode')
+  const own = await ownUnit(step, running)
   const unit = own ?? NAME_NODE_UNIT
   if (own === undefined) {
-    const lines = environmentLines(await unitVariables(step))
+    const lines = [
+      ...environmentLines(await unitVariables(step)),
+      ...(running ? await inheritedLines(step, running) : []),
+    ]
     await files.put(
       serviceFile(unit, { user: account, command: [hdfsOf(step), 'namenode'], lines }),
     )
   } else {
     const { restart, type } = await unitOf(host, unit)
-    if (!['always', 'on-failure'].includes(restart) && type !== 'oneshot')
+    if (!restartsAfterFailure(restart) && type !== 'oneshot')
       await putDropIn(step, unit, ['[Service]', ...RESTART_LINES])
   }
   await step.systemctl('daemon-reload')
@@ -223,14 +251,14 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
   ])
 }
 
-async function installedUnit({ host }: Step): Promise<string | undefined> {
-  return (await host.read(`${STATE}/namenode-unit`))?.trim()
+export async function nameNodeUnitOf({ host }: Step): Promise<string> {
+  return (await host.read(`${STATE}/namenode-unit`))?.trim() ?? NAME_NODE_UNIT
 }
 
 export async function startNameNode(step: Step): Promise<void> {
   const { host, plan } = step
   const { role } = plan
-  const unit = (await installedUnit(step)) ?? NAME_NODE_UNIT
+  const unit = await nameNodeUnitOf(step)
   await step.say(`Starting ${role} with ${unit}`)
   await startWithUnit(step, 'namenode', unit)
   await step.until(60, `${role} does not start. See journalctl -u ${unit}, and its log.`, () =>
@@ -244,12 +272,19 @@ export async function startNameNode(step: Step): Promise<void> {
     }
     return step.listens(plan.folder, plan.rpcPort)
   })
+  await compareWithRecord(step, 'namenode')
+}
+
+export async function startController(step: Step): Promise<void> {
+  await step.say('Starting the controller')
+  await step.mark('controller')
+  await step.systemctl('enable', '--now', 'baton-zkfc')
 }
 
 export async function disableNameNode(step: Step): Promise<void> {
   await stop(step, 'namenode')
-  const unit = await installedUnit(step)
-  if (unit === undefined || !(await step.hasReplacedFiles())) return
+  if (!(await step.exists(`${STATE}/namenode-unit`)) || !(await step.hasReplacedFiles())) return
+  const unit = await nameNodeUnitOf(step)
   await disableUnit(step, unit)
   await step.systemctl('stop', unit)
 }

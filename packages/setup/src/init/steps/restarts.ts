@@ -1,4 +1,5 @@
 /** Stops Hadoop's daemons and starts them as before, after verifying that this will work. */
+import { compareProcesses, lostAtRestart } from '../../host/attributes.ts'
 import {
   findDaemons,
   lockedBy,
@@ -7,11 +8,14 @@ import {
   type DaemonKind,
 } from '../../host/daemons.ts'
 import { scriptFor, scriptProblems, type Script } from '../../host/hadoop-script.ts'
+import type { Attributes } from '../../host/host.ts'
 import { realPath } from '../../host/replaced-files.ts'
+import { sideEffectsOf } from '../../host/side-effects.ts'
 import {
   recordStart,
   startAsRecorded,
   startProblems,
+  startUnit,
   type StartRecord,
 } from '../../host/start-record.ts'
 import { stopDaemon } from '../../host/stop.ts'
@@ -26,7 +30,14 @@ interface Remembered {
   readonly isEnabled: boolean
   /** The storage directories that the daemon has used. */
   readonly locked: readonly string[]
+  /** Release 0.7.0 has not recorded this. */
+  readonly attributes?: Attributes
 }
+
+/** Prints the names of hadoop-env.sh, hdfs-env.sh, and the scripts that they read. */
+const LIST_SCRIPTS = /* bash */ `exec 4>&1 >&2; trap 'echo "$BASH_SOURCE" >&4' DEBUG
+for file in "$HADOOP_CONF_DIR"/{hadoop,hdfs}-env.sh; do [[ ! -e $file ]] || . "$file"; done`
+const START_TIME_ERROR_MS = 1000
 
 const recordPath = (kind: DaemonKind): string => `${STATE}/${kind}.json`
 
@@ -72,6 +83,7 @@ async function describe(
     hdfs: script?.hdfs,
     isEnabled: starter.by === 'unit' && starter.unit.isEnabled,
     locked: await lockedDirectories(step, daemon.kind),
+    attributes: await step.host.attributes(daemon.process.pid),
   }
 }
 
@@ -79,6 +91,8 @@ export async function remember(step: Step, kind: DaemonKind): Promise<void> {
   const daemon = await find(step, kind)
   if (daemon === undefined) return
   const script = daemon.starter.by === 'unit' ? undefined : await scriptOf(step, daemon)
+  if (script && !script.jvm)
+    throw failure(`The ${kind} could not be started again: ${script.differences.join(', ')}.`)
   const text = `${JSON.stringify(await describe(step, daemon, script), undefined, 2)}\n`
   await step.host.write({ path: recordPath(kind), text, mode: 0o600 })
 }
@@ -91,8 +105,13 @@ export async function recall({ host }: Step, kind: DaemonKind): Promise<Remember
 /** Refuses unless a daemon that runs now could be started again, and would get the same flags. */
 export async function checkRestart(step: Step, kind: DaemonKind): Promise<void> {
   const { host, plan } = step
-  const daemon = await find(step, kind)
+  const [daemon, second] = await findDaemons(host, kind)
   if (daemon === undefined) return
+  if (second !== undefined) {
+    return step.refuse(
+      `Processes ${daemon.process.pid} and ${second.process.pid} are both a ${kind}, but the steps can restart only one. Stop the other one, and start it again after this step.`,
+    )
+  }
   if (daemon.starter.by === 'manager') {
     return step.refuse(
       `The ${kind} belongs to ${daemon.starter.name}, which may start it while this step needs it stopped. Run the ${kind} by hand or in a unit of its own first.`,
@@ -103,13 +122,45 @@ export async function checkRestart(step: Step, kind: DaemonKind): Promise<void> 
       `The ${kind} reads ${daemon.conf}, not ${plan.conf}. Correct CONF in ${plan.directory}/plan.sh.`,
     )
   }
+  step.refuseAll(await sideEffectsOf(host, daemon))
+  if (daemon.starter.by === 'hand') {
+    for (const lost of await lostAtRestart(host, daemon, 'command'))
+      await step.say(`After a restart, the ${kind} will not keep ${lost}`)
+  }
   const script = await scriptOf(step, daemon)
   await checkRecord(step, await describe(step, daemon, script))
+  if (script?.jvm && script.differences.length === 0) return
   // Until they are restored, the new files may rightly give a daemon other flags.
-  if (!script?.jvm || script.differences.length === 0 || (await step.hasReplacedFiles())) return
+  if (!script?.jvm || (await step.hasReplacedFiles())) return checkUneditedScripts(step, daemon)
   step.refuse(
     `Hadoop's scripts would not start the ${kind} as it runs now: ${script.differences.join(', ')}. If ${plan.conf}/hadoop-env.sh or a file that it reads has changed, restart the ${kind} yourself. After a restart of the NameNode, run baton init again.`,
   )
+}
+
+/** If the flags cannot be compared, only unchanged scripts show that the daemon would start again. */
+async function checkUneditedScripts(step: Step, daemon: Daemon): Promise<void> {
+  const { host, plan } = step
+  const { kind, process, hadoopHome } = daemon
+  const env = { ...process.env, HADOOP_HOME: hadoopHome, HADOOP_CONF_DIR: plan.conf }
+  const { stdout } = await host.run(['bash', '-Tc', LIST_SCRIPTS], { as: process, env })
+  const replaced = await step.files.list()
+  for (const path of new Set(stdout.match(/^\/.*/gm))) {
+    const modifiedAtMs = (await host.stat(path))?.modifiedAtMs ?? 0
+    if (modifiedAtMs <= process.startedAtMs + START_TIME_ERROR_MS) continue
+    if (replaced.includes(await realPath(host, path))) continue
+    step.refuse(
+      `${path} has changed since the ${kind} started, so nothing shows that it would start again. Restart the ${kind} yourself. After a restart of the NameNode, run baton init again.`,
+    )
+  }
+}
+
+/** Refuses unless a unit whose daemon does not run would start that daemon, and nothing else. */
+export async function checkUnit(step: Step, kind: DaemonKind, unit: string): Promise<void> {
+  const obstacles = await sideEffectsOf(step.host, { kind, unit })
+  if (obstacles.length > 0) return step.refuseAll(obstacles)
+  const start = { kind, user: step.plan.account, by: 'unit', unit } as const
+  for (const problem of await startProblems(step.host, start))
+    step.refuse(`systemd could not start the ${kind}. ${problem} Correct that unit.`)
 }
 
 /** Refuses unless `startAsBefore` would work. */
@@ -147,45 +198,69 @@ export async function finishStop(step: Step): Promise<void> {
   step.stopping = undefined
 }
 
+/** Nothing here heeds an interrupt, which must not come between a daemon's stop and its start. */
 export async function startAsBefore(step: Step, kind: DaemonKind): Promise<void> {
   const record = await recall(step, kind)
   if (record === undefined) return
-  const { start, isEnabled, locked } = record
-  // Nothing here heeds an interrupt, which must not come between a daemon's stop and its start.
-  if (isEnabled && start.by === 'unit') await systemctl(step.host, 'enable', start.unit)
+  const { start, isEnabled } = record
   if (!(await step.runs(kind))) {
-    step.given.print(`- Starting the ${kind}\n`)
+    await step.tell(`Starting the ${kind}`)
     await startAsRecorded(step.host, start)
+    await compareWithRecord(step, kind)
   }
-  if (kind !== 'datanode' || locked.length === 0) return
-  // A DataNode opens its directories when it has reached a NameNode.
-  await step.until(
-    300,
-    `The DataNode has not opened ${locked.join(' ')} again. See its log.`,
-    async () => {
-      if (!(await step.runs(kind))) throw failure('The DataNode has exited. See its log.')
-      return holds(step, kind, locked)
-    },
-  )
+  if (isEnabled && start.by === 'unit') await systemctl(step.host, 'enable', start.unit)
+}
+
+/** Tells the operator what a restarted daemon has not kept. */
+export async function compareWithRecord(step: Step, kind: DaemonKind): Promise<void> {
+  const { attributes } = (await recall(step, kind)) ?? {}
+  const [running] = await processesOf(step.host, kind)
+  if (attributes === undefined || running === undefined) return
+  const now = await step.host.attributes(running.process.pid)
+  for (const lost of compareProcesses({ attributes }, { attributes: now }))
+    await step.tell(`The ${kind} has not kept ${lost}`)
 }
 
 /** A DataNode reads the list of NameNodes when it starts. */
 export async function restartDataNode(step: Step): Promise<void> {
-  if (!(await recall(step, 'datanode'))) await remember(step, 'datanode')
-  await stop(step, 'datanode')
-  await startAsBefore(step, 'datanode')
-  await step.host.remove(recordPath('datanode'))
+  const kind = 'datanode'
+  if (!(await recall(step, kind))) await remember(step, kind)
+  const { onFailure } = step
+  step.onFailure = async () => {
+    try {
+      await onFailure?.(step)
+    } finally {
+      await finishStop(step)
+      await startAsBefore(step, kind)
+    }
+  }
+  await stop(step, kind)
+  await startAsBefore(step, kind)
+  const locked = (await recall(step, kind))?.locked ?? []
+  // A DataNode opens its directories when it has reached a NameNode.
+  const message = `The DataNode has not opened ${locked.join(' ')} again. See its log.`
+  await step.until(300, message, async () => {
+    if (locked.length === 0) return true
+    if (!(await step.runs(kind))) throw failure('The DataNode has exited. See its log.')
+    return holds(step, kind, locked)
+  })
+  await step.host.remove(recordPath(kind))
+  step.onFailure = onFailure
+}
+
+/** This must come before the new files, with which a SecondaryNameNode does not survive a reboot. */
+export async function rememberSecondary(step: Step): Promise<void> {
+  const kind = 'secondarynamenode'
+  // A repeated step must not record the unit as disabled.
+  if (!(await step.hasReplacedFiles()) || !(await recall(step, kind))) await remember(step, kind)
 }
 
 /** The standby writes the checkpoints, and Hadoop refuses to start a SecondaryNameNode beside it. */
 export async function retireSecondary(step: Step): Promise<void> {
-  const kind = 'secondarynamenode'
-  const daemon = await find(step, kind)
-  if (daemon === undefined) return
-  // A repeated step must not record the unit as disabled.
-  if (!(await recall(step, kind))) await remember(step, kind)
-  if (daemon.starter.by === 'unit') await disableUnit(step, daemon.starter.unit.name)
-  await stop(step, kind)
+  await rememberSecondary(step)
+  const { start } = (await recall(step, 'secondarynamenode')) ?? {}
+  if (start?.by === 'unit') await disableUnit(step, start.unit)
+  await stop(step, 'secondarynamenode')
 }
 
 /** `systemctl disable` would also remove a linked unit itself, and disable the units in its Also=. */
@@ -201,5 +276,6 @@ export async function disableUnit(step: Step, unit: string): Promise<void> {
 /** `enable --now` does not start an init script, whose unit may count as active without a process. */
 export async function startWithUnit(step: Step, kind: DaemonKind, unit: string): Promise<void> {
   await step.systemctl('enable', unit)
-  await step.systemctl((await step.runs(kind)) ? 'start' : 'restart', unit)
+  if (await step.runs(kind)) await step.systemctl('start', unit)
+  else await startUnit(step.host, { kind, unit })
 }

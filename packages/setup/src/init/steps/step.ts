@@ -6,13 +6,15 @@ import { processesOf, type Daemon, type DaemonKind } from '../../host/daemons.ts
 import type { Host, Ran } from '../../host/host.ts'
 import { realPath, ReplacedFiles } from '../../host/replaced-files.ts'
 import type { Variables } from '../plan/machine.ts'
-import { SetupError } from '../../host/setup-error.ts'
+import { SetupError, type Obstacle } from '../../host/setup-error.ts'
 import type { StepPlan } from './step-plan.ts'
 
 export const STATE = '/var/lib/baton-init'
 export const MERGED = `${STATE}/merged`
 export const LOG = '/var/log/baton-init.log'
 const POLL_MS = 800
+
+export type StorageKind = 'name' | 'data' | 'journal'
 
 export interface Surroundings {
   readonly host: Host
@@ -53,8 +55,6 @@ export class Step {
   defersInterrupt = false
   /** The daemon that this run has told to stop, until its process is gone. */
   stopping: Daemon | undefined
-  /** The address of the NameNode that this run has put into safe mode. */
-  inSafeMode: string | undefined
   readonly #obstacles: string[] = []
 
   constructor(given: Given) {
@@ -67,6 +67,11 @@ export class Step {
   /** Announces the next action, unless the operator has interrupted the step. */
   async say(text: string): Promise<void> {
     this.#requireNoInterrupt()
+    await this.tell(text)
+  }
+
+  /** Prints and logs a line, also after an interrupt. */
+  async tell(text: string): Promise<void> {
     this.given.print(`- ${text}\n`)
     await this.given.log(`- ${text}`)
   }
@@ -79,6 +84,10 @@ export class Step {
   /** Notes a reason not to begin. `endChecks` fails with all of them. */
   refuse(text: string): void {
     this.#obstacles.push(text)
+  }
+
+  refuseAll(obstacles: readonly (Obstacle | undefined)[]): void {
+    for (const one of obstacles) if (one) this.refuse(`${one.text} ${one.remedy}`)
   }
 
   endChecks(): void {
@@ -107,7 +116,7 @@ export class Step {
   }
 
   /** Returns the output of a command. If it has failed, shows the end of its output, and throws. */
-  async require(running: Promise<Result>, remedy = ''): Promise<string> {
+  async require(running: Result | Promise<Result>, remedy = ''): Promise<string> {
     const { code, stdout, text, command } = await running
     if (code === 0) return stdout
     const lines = text.split('\n').filter(line => !/^\tat\s/.test(line))
@@ -179,10 +188,15 @@ export class Step {
     }
   }
 
-  /** Returns the storage directories that the new files give to this host. */
-  async directories(kind: 'name' | 'data' | 'journal'): Promise<readonly string[]> {
-    const paths = (await this.host.read(`${MERGED}/${kind}-directories`))?.match(/.+/g) ?? []
-    return [...new Set(await Promise.all(paths.map(path => realPath(this.host, path))))].sort()
+  /** Returns the storage directories that the new files give to this host, as those name them. */
+  async directories(kind: StorageKind): Promise<readonly string[]> {
+    return (await this.host.read(`${MERGED}/${kind}-directories`))?.match(/.+/g) ?? []
+  }
+
+  /** Returns the same directories as the kernel names them. */
+  async realDirectories(kind: StorageKind): Promise<readonly string[]> {
+    const paths = (await this.directories(kind)).map(path => realPath(this.host, path))
+    return [...new Set(await Promise.all(paths))].sort()
   }
 
   /** True from the first replaced file until the files are restored. */
@@ -194,8 +208,23 @@ export class Step {
     return this.exists(`${STATE}/done/${mark}`)
   }
 
-  mark(mark: string): Promise<void> {
-    return this.host.write({ path: `${STATE}/done/${mark}`, text: '', mode: 0o600 })
+  mark(mark: string, text = ''): Promise<void> {
+    return this.host.write({ path: `${STATE}/done/${mark}`, text, mode: 0o600 })
+  }
+
+  textOfMark(mark: string): Promise<string | undefined> {
+    return this.host.read(`${STATE}/done/${mark}`)
+  }
+
+  unmark(mark: string): Promise<void> {
+    return this.host.remove(`${STATE}/done/${mark}`)
+  }
+
+  /** Names the NameNode's process, so that a later run can tell it from a restarted one. */
+  async nameNodeProcess(): Promise<string> {
+    const [running] = await processesOf(this.host, 'namenode')
+    const boot = await this.host.read('/proc/sys/kernel/random/boot_id')
+    return `${boot?.trim()}/${running?.process.pid}`
   }
 
   async once(mark: string, work: (step: Step) => Promise<void>): Promise<void> {

@@ -1,15 +1,17 @@
 /** Returns to a single NameNode, with the present content of HDFS: nn2's host, nn1's, and the others. */
 import { must } from '../../host/commands.ts'
 import { realPath } from '../../host/replaced-files.ts'
+import { sideEffectsOf } from '../../host/side-effects.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
 import { SITE_FILES } from '../plan/site.ts'
 import { checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, baton, checkpoint, dfsadmin, hasZnode, isNn1Active } from './cluster.ts'
 import { isNn1Single, journalExists, leaveSafeMode, removeZnode, standbyMark } from './cluster.ts'
-import { writerEpochs, zkcli } from './cluster.ts'
-import { SERVER_DATA, uninstall } from './install.ts'
-import { disableNameNode, setNameDirectoriesAside } from './name-node.ts'
-import { checkRestart, checkStart, restartDataNode, startAsBefore } from './restarts.ts'
+import { isEpochOfActivation, ownsZnode, writerEpochs, zkcli } from './cluster.ts'
+import { batonUnitsOf, restoreFiles, SERVER_DATA, uninstall } from './install.ts'
+import { disableNameNode, nameNodeUnitOf, setNameDirectoriesAside } from './name-node.ts'
+import { checkRestart, checkStart, find, finishStop } from './restarts.ts'
+import { restartDataNode, startAsBefore } from './restarts.ts'
 import { checkUneditedSiteFiles } from './site-files.ts'
 import { failure, MERGED, STATE, type Step } from './step.ts'
 
@@ -20,15 +22,16 @@ export async function undo(step: Step, allowsDifferences: boolean): Promise<void
   await checkDataNodeKeepsFiles(step)
   if (!(await step.isDone('retired'))) await checkOrder(step)
   if (role === 'nn1') await checkStart(step, 'namenode')
+  await checkStops(step)
   await checkRestart(step, 'datanode')
   await checkStart(step, 'secondarynamenode')
   step.endChecks()
-  if (role === 'nn1') await step.once('retired', retireNn1)
-  if (role === 'nn2') await step.once('retired', () => retireNn2(step, allowsDifferences))
+  if (role === 'nn1') await makeNn1Single(step)
+  else if (role === 'nn2') await step.once('retired', () => retireNn2(step, allowsDifferences))
+  else await step.mark('retired')
   await uninstall(step)
-  if (role === 'nn1') await startAsBefore(step, 'namenode')
-  step.defersInterrupt = false
-  if (role === 'nn2' && (await step.isDone('bootstrapped'))) await setNameDirectoriesAside(step)
+  if ((await step.isDone('bootstrapped')) || (await step.isDone('bootstrapping')))
+    await setNameDirectoriesAside(step)
   if (await step.isDone('owns-daemons')) await setDaemonDataAside(step)
   await restartDataNode(step)
   await startAsBefore(step, 'secondarynamenode')
@@ -62,12 +65,24 @@ async function retireNn2(step: Step, allowsDifferences: boolean): Promise<void> 
     await step.require(dfsadmin(step, `${host1}:${rpcPort}`, '-rollEdits'))
   await step.systemctl('disable', '--now', 'baton-zkfc')
   await disableNameNode(step)
-  if (isBootstrapped && (await hasZnode(step, standbyMark(step))))
-    await step.require(zkcli(step, 'delete', standbyMark(step)))
+  if (!isBootstrapped) return
+  const deleted = await zkcli(step, 'delete', standbyMark(step))
+  if (deleted.code !== 0 && (await hasZnode(step, standbyMark(step)))) await step.require(deleted)
 }
 
-async function retireNn1(step: Step): Promise<void> {
-  // As a standby, nn1 stored no edits. Only a checkpoint makes its own directories complete.
+async function makeNn1Single(step: Step): Promise<void> {
+  if (!(await step.isDone('retired'))) await completeDirectories(step)
+  step.defersInterrupt = true
+  // Without its controller and its standby, nn1 can only serve again as a single NameNode.
+  step.onFailure = () => restartAsSingle(step).finally(() => leaveSafeMode(step))
+  await restartAsSingle(step)
+  await leaveSafeMode(step)
+  step.onFailure = undefined
+  step.defersInterrupt = false
+}
+
+/** As a standby, nn1 stored no edits. Only a checkpoint makes its own directories complete. */
+async function completeDirectories(step: Step): Promise<void> {
   if (await isNn1Active(step)) {
     await step.say('HDFS is unavailable from now until the end of this step')
     step.onFailure = leaveSafeMode
@@ -78,24 +93,28 @@ async function retireNn1(step: Step): Promise<void> {
       'nn1 is not active, so it may lack the latest changes. baton status says what to do.',
     )
   }
-  step.defersInterrupt = true
-  await step.systemctl('disable', '--now', 'baton-zkfc')
-  if ((await step.isDone('edits-shared')) || (await step.hasReplacedFiles()))
-    await disableNameNode(step)
-  step.onFailure = undefined
-  if (await step.isDone('znode')) await removeZnode(step)
 }
 
-/** Copying the edits takes the first epoch, and each activation a later one, at a majority. */
+async function restartAsSingle(step: Step): Promise<void> {
+  await step.once('retired', async () => {
+    await step.systemctl('disable', '--now', 'baton-zkfc')
+    await finishStop(step)
+    if ((await step.isDone('edits-shared')) || (await step.hasReplacedFiles()))
+      await disableNameNode(step)
+    if (await ownsZnode(step)) await removeZnode(step)
+  })
+  await restoreFiles(step)
+  await startAsBefore(step, 'namenode')
+}
+
+/** An activation takes its epoch at a majority of the JournalNodes. */
 async function mayHaveBeenActive(step: Step): Promise<boolean> {
   const isShared =
     (await step.isDone('edits-shared')) ||
     ((await step.hasReplacedFiles()) && (await journalExists(step)))
-  return (
-    isShared &&
-    (await writerEpochs(step)).filter(epoch => epoch <= 1).length <=
-      step.plan.journalHosts.length / 2
-  )
+  if (!isShared) return false
+  const unused = (await writerEpochs(step)).filter(epoch => !isEpochOfActivation(epoch))
+  return unused.length <= step.plan.journalHosts.length / 2
 }
 
 /** A later conversion must not find the edits and the election of this one. */
@@ -107,6 +126,17 @@ async function setDaemonDataAside(step: Step): Promise<void> {
   }
   if (plan.hasServer) await files.setAside(`${SERVER_DATA}/version-2`)
   if (await step.isDone('controller')) await files.setAside('/var/lib/baton-zkfc')
+}
+
+/** Refuses if the stop of the NameNode or of Baton's daemons would also stop something else. */
+async function checkStops(step: Step): Promise<void> {
+  if (!(await step.hasReplacedFiles())) return
+  const nameNode = { kind: 'namenode', unit: await nameNodeUnitOf(step) } as const
+  const targets = [
+    ...(step.plan.isNameNode ? [(await find(step, 'namenode')) ?? nameNode] : []),
+    ...batonUnitsOf(step),
+  ]
+  for (const target of targets) step.refuseAll(await sideEffectsOf(step.host, target, 'stop'))
 }
 
 async function checkDataNodeKeepsFiles(step: Step): Promise<void> {
