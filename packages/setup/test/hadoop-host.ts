@@ -37,6 +37,8 @@ export class HadoopHost extends StepHost {
   declare running: Process[]
   declare name: string
   declare cluster: SimulatedHdfs
+  /** A variable that hadoop-env.sh sets for a NameNode, as NAME=VALUE. */
+  exported = ''
 
   daemon(kind: string): Process | undefined {
     return this.running.find(one => one.kind === kind)
@@ -102,8 +104,9 @@ export class HadoopHost extends StepHost {
       const given = attributes ?? { umask: command[0] === 'runuser' ? '0027' : '0022' }
       return this.spawn([HDFS, words.at(-1)], { env, attributes: given }) !== undefined
     }
+    const exported = first === 'namenode' ? this.exported : ''
     if (command.some(word => word.includes('BASH_ENV')))
-      return ['', 'BATON_STAND_IN', ...java.slice(1), 'BATON_STAND_IN', ''].join('\0')
+      return ['', 'BATON_STAND_IN', ...java.slice(1), 'BATON_STAND_IN', exported].join('\0')
     if (second === '-bootstrapStandby') return this.format(this.cluster.active()?.txid)
     return second === '-help' || this.cluster.shareEdits(this, words.includes('-force'))
   }

@@ -126,9 +126,7 @@ function writeFolder(host: HadoopHost, layout: Layout): void {
 export async function type(cluster: SimulatedHdfs, lines: readonly string[]): Promise<void> {
   for (const line of lines) {
     if (line === 'h1 format')
-      expect(cluster.host('h1').format(0) && cluster.shareEdits(cluster.host('h1'), false)).toBe(
-        true,
-      )
+      assert(cluster.host('h1').format(0) && cluster.shareEdits(cluster.host('h1'), false))
     else if (line === 'h1 failover') assert(cluster.baton(['switchover', 'nn2']))
     else {
       const { isDone, text } = await cluster.run(line)
@@ -144,6 +142,16 @@ export async function before(layout: Layout, line: string): Promise<SimulatedHdf
   const all = [...layout.steps, ...layout.wayBack]
   await type(cluster, all.slice(0, Math.max(0, all.indexOf(line))))
   return cluster
+}
+
+/** Returns a function like `before` that follows each plan only once. */
+export function remembering(): typeof before {
+  const known = new Map<string, Promise<SimulatedHdfs>>()
+  return async (layout, line) => {
+    const key = JSON.stringify([layout, line])
+    if (!known.has(key)) known.set(key, before(layout, line))
+    return (await known.get(key)).copy()
+  }
 }
 
 /** The steps keep their records there, and a killed step leaves its temporary files behind. */

@@ -5,9 +5,9 @@ import type { Account, Ran, RunOptions } from '../src/host/host.ts'
 import { requireNone } from '../src/host/setup-error.ts'
 import { FakeHost } from './fake-host.ts'
 
-export const ROOT = { uid: 0, gid: 0 }
+const ROOT = { uid: 0, gid: 0 }
 export const HDFS_USER = { uid: 1000, gid: 1000 }
-export const WANTS = '/etc/systemd/system/multi-user.target.wants'
+const WANTS = '/etc/systemd/system/multi-user.target.wants'
 const ACCOUNTS = ['root:x:0:0::/root:/bin/sh', 'baton:x:900:900::/:/bin/false']
 
 /** Returns the output of a command, or false if the command fails. */
@@ -180,7 +180,9 @@ export class StepHost extends FakeHost {
     if (verb === 'show') return isMasked ? 'LoadState=masked' : this.show(unit)
     const isUsable = !isMasked && this.fileOf(unit) !== undefined
     if (!isUsable && !['daemon-reload', 'disable'].includes(verb)) return false
-    if (verb === 'enable') this.create(`${WANTS}/${unit}`, '')
+    if (verb === 'add-wants') this.create(`/etc/systemd/system/${rest[0]}.wants/${unit}`, '')
+    else if (verb === 'enable')
+      for (const one of [unit, ...this.words(unit, 'Also')]) this.create(`${WANTS}/${one}`, '')
     else if (verb === 'disable') this.delete(`${WANTS}/${unit}`)
     else this.systemctl(verb, unit)
     if (rest[0] === '--now') this.systemctl(verb === 'enable' ? 'start' : 'stop', unit)

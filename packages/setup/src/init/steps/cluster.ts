@@ -65,11 +65,11 @@ export async function zkcli(step: Step, ...words: readonly string[]): Promise<Re
   const { principal, keytab, quorum } = step.plan
   const path = `${step.given.scratch}/jaas.conf`
   const text = `Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="${keytab}" principal="${principal}"; };\n`
-  if (principal) await step.host.write({ path, text, mode: 0o600 })
-  const CLIENT_JVMFLAGS = principal && `-Djava.security.auth.login.config=${path}`
-  return step.run(['baton', 'zkcli', '-server', quorum, ...words], {
-    env: { ...step.given.env, CLIENT_JVMFLAGS },
-  })
+  const command = ['baton', 'zkcli', '-server', quorum, ...words]
+  if (!principal) return step.run(command, { env: { ...step.given.env, CLIENT_JVMFLAGS: '' } })
+  // The account's files name the keytab, so root must not read it.
+  await step.host.write({ path, text, mode: 0o600, owner: step.given.login })
+  return step.asAccount(command, { CLIENT_JVMFLAGS: `-Djava.security.auth.login.config=${path}` })
 }
 
 export async function hasZnode(step: Step, path: string): Promise<boolean> {

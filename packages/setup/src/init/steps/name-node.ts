@@ -10,7 +10,7 @@ import {
 import { attributeLines, lostAtRestart } from '../../host/attributes.ts'
 import { must } from '../../host/commands.ts'
 import type { Daemon } from '../../host/daemons.ts'
-import { allFlags, compareFlags, type Jvm } from '../../host/flags.ts'
+import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '../../host/flags.ts'
 import { tryScript } from '../../host/hadoop-script.ts'
 import {
   NAME_NODE_UNIT,
@@ -18,6 +18,7 @@ import {
   serviceFile,
   temporaryFileLines,
 } from '../../host/name-node-unit.ts'
+import { keepOutOfJournal } from '../../host/start-record.ts'
 import { unitsFor } from '../../host/starter.ts'
 import { dropInPath, systemctl, UNIT_DIRECTORY, unitOf, unitWord } from '../../host/systemd.ts'
 import { withTrialDirectory } from '../../host/trial-directory.ts'
@@ -186,10 +187,16 @@ async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
   const exported = (await host.read(`${MERGED}/namenode.env`)) ?? ''
   await host.write({ path, text: exported.replace(/^export\s/gm, ''), mode: 0o600 })
   const variables = { ...(await unitVariables(step)), HADOOP_CONF_DIR: conf }
+  const tried = await tryUnit(step, conf)
+  const scripted = tried.ok ? tried.value.env : {}
   const properties = [
     ...environmentLines(variables).filter(line => !line.includes('_LOGGER=')),
     `User=${plan.account}`,
     `EnvironmentFile=${path}`,
+    // Java prints these variables, which may be secret, at its start.
+    ...(FLAG_VARIABLES.some(name => scripted[name] || exported.includes(name))
+      ? ['StandardError=null']
+      : []),
   ].map(line => `--property=${line}`)
   const options = ['--quiet', '--wait', '--collect', `--unit=${unit}`, ...properties]
   if ((await step.run(['systemd-run', ...options, hdfsOf(step), 'version'])).code === 0) return
@@ -228,9 +235,9 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
       ...environmentLines(await unitVariables(step)),
       ...(running ? await inheritedLines(step, running) : []),
     ]
-    await files.put(
-      serviceFile(unit, { user: account, command: [hdfsOf(step), 'namenode'], lines }),
-    )
+    const planned = { pid: running?.process.pid ?? 0, env: tried.ok ? tried.value.env : {} }
+    const command = await keepOutOfJournal(host, planned, [hdfsOf(step), 'namenode'])
+    await files.put(serviceFile(unit, { user: account, command, lines }))
   } else {
     const { restart, type } = await unitOf(host, unit)
     if (!restartsAfterFailure(restart) && type !== 'oneshot')

@@ -1,7 +1,7 @@
 /** What the steps refuse before their first change, and what they only do after a refusal's remedy. */
 import { describe, expect, test } from 'vitest'
 import { CONF, HDFS, JOURNAL, NAME, ZNODE, type HadoopHost } from '../../../test/hadoop-host.ts'
-import { before, BY_HAND, describeHosts, differences } from '../../../test/init-layouts.ts'
+import { BY_HAND, describeHosts, differences, remembering } from '../../../test/init-layouts.ts'
 import {
   IN_UNITS,
   NEW_CLUSTER,
@@ -16,6 +16,7 @@ import { STATE } from './step.ts'
 type Change = (host: HadoopHost, cluster: SimulatedHdfs) => unknown
 type Row = readonly [words: string, layout: Layout, line: string, change: Change]
 
+const before = remembering()
 const UNITS = '/etc/systemd/system'
 const ENV = `${CONF}/hadoop-env.sh`
 const OWN_ZOOKEEPER: Layout = { ...BY_HAND, hasOwnZooKeeper: true }

@@ -30,8 +30,9 @@ interface Remembered {
   readonly isEnabled: boolean
   /** The storage directories that the daemon has used. */
   readonly locked: readonly string[]
-  /** Release 0.7.0 has not recorded this. */
+  /** Release 0.7.0 has recorded neither these, nor the result of `linksOf`. */
   readonly attributes?: Attributes
+  readonly links?: readonly string[]
 }
 
 /** Prints the names of hadoop-env.sh, hdfs-env.sh, and the scripts that they read. */
@@ -83,6 +84,7 @@ async function describe(
     hdfs: script?.hdfs,
     isEnabled: starter.by === 'unit' && starter.unit.isEnabled,
     locked: await lockedDirectories(step, daemon.kind),
+    ...(starter.by === 'unit' && { links: await linksOf(step, starter.unit.name) }),
     attributes: await step.host.attributes(daemon.process.pid),
   }
 }
@@ -202,22 +204,23 @@ export async function finishStop(step: Step): Promise<void> {
 export async function startAsBefore(step: Step, kind: DaemonKind): Promise<void> {
   const record = await recall(step, kind)
   if (record === undefined) return
-  const { start, isEnabled } = record
+  const { start, isEnabled, links } = record
   if (!(await step.runs(kind))) {
     await step.tell(`Starting the ${kind}`)
     await startAsRecorded(step.host, start)
     await compareWithRecord(step, kind)
   }
-  if (isEnabled && start.by === 'unit') await systemctl(step.host, 'enable', start.unit)
+  if (start.by === 'unit' && (isEnabled || links?.length)) await enableUnit(step, start.unit, links)
 }
 
 /** Tells the operator what a restarted daemon has not kept. */
 export async function compareWithRecord(step: Step, kind: DaemonKind): Promise<void> {
-  const { attributes } = (await recall(step, kind)) ?? {}
+  const { attributes, start } = (await recall(step, kind)) ?? {}
   const [running] = await processesOf(step.host, kind)
   if (attributes === undefined || running === undefined) return
-  const now = await step.host.attributes(running.process.pid)
-  for (const lost of compareProcesses({ attributes }, { attributes: now }))
+  const { pid, env } = running.process
+  const old = { attributes, ...(start?.by === 'command' && { env: start.env }) }
+  for (const lost of compareProcesses(old, { attributes: await step.host.attributes(pid), env }))
     await step.tell(`The ${kind} has not kept ${lost}`)
 }
 
@@ -263,19 +266,44 @@ export async function retireSecondary(step: Step): Promise<void> {
   await stop(step, 'secondarynamenode')
 }
 
+/** Lists the directories that enable a unit, such as `multi-user.target.wants`. */
+async function linksOf({ host }: Step, unit: string): Promise<readonly string[]> {
+  const links: string[] = []
+  for (const name of await host.list(UNIT_DIRECTORY)) {
+    if (!/\.(?:wants|requires)$/.test(name)) continue
+    if ((await host.list(`${UNIT_DIRECTORY}/${name}`)).includes(unit)) links.push(name)
+  }
+  return links
+}
+
+/** `systemctl enable` would also enable the units in its Also=. */
+async function enableUnit(
+  step: Step,
+  unit: string,
+  earlier: readonly string[] = [],
+): Promise<void> {
+  const { host } = step
+  if ((await unitOf(host, unit)).isInitScript) return void (await systemctl(host, 'enable', unit))
+  const present = await linksOf(step, unit)
+  const usual = present.length > 0 ? [] : ['multi-user.target.wants']
+  for (const link of earlier.length > 0 ? earlier : usual) {
+    const [, target = '', how] = /^(.*)\.(\w+)$/.exec(link) ?? []
+    if (!present.includes(link)) await systemctl(host, `add-${how}`, target, unit)
+  }
+}
+
 /** `systemctl disable` would also remove a linked unit itself, and disable the units in its Also=. */
 export async function disableUnit(step: Step, unit: string): Promise<void> {
   const { host } = step
   if ((await unitOf(host, unit)).isInitScript) return step.systemctl('disable', unit)
-  for (const name of await host.list(UNIT_DIRECTORY)) {
-    if (/\.(?:wants|requires)$/.test(name)) await host.remove(`${UNIT_DIRECTORY}/${name}/${unit}`)
-  }
+  for (const name of await linksOf(step, unit))
+    await host.remove(`${UNIT_DIRECTORY}/${name}/${unit}`)
   await step.systemctl('daemon-reload')
 }
 
 /** `enable --now` does not start an init script, whose unit may count as active without a process. */
 export async function startWithUnit(step: Step, kind: DaemonKind, unit: string): Promise<void> {
-  await step.systemctl('enable', unit)
+  await enableUnit(step, unit)
   if (await step.runs(kind)) await step.systemctl('start', unit)
   else await startUnit(step.host, { kind, unit })
 }

@@ -1,11 +1,12 @@
 /** What the steps do in situations that a single fault does not cause. */
 import { expect, test } from 'vitest'
 import { CONF, HDFS, JOURNAL, NAME, ZNODE } from '../../../test/hadoop-host.ts'
-import { before, BY_HAND, describeHosts, differences } from '../../../test/init-layouts.ts'
+import { BY_HAND, describeHosts, differences, remembering } from '../../../test/init-layouts.ts'
 import { IN_UNITS, NEW_CLUSTER, setUp, type } from '../../../test/init-layouts.ts'
 import { FOLDER, type Fate } from '../../../test/simulated-hdfs.ts'
 import { STATE } from './step.ts'
 
+const before = remembering()
 const at = (text: string, fate: Fate) => (_: number, what: string) =>
   what.includes(text) ? fate : 'works'
 
@@ -43,6 +44,27 @@ test("a new DataNode gets the limits of its account's login", async () => {
   const cluster = setUp(NEW_CLUSTER)
   await type(cluster, NEW_CLUSTER.steps)
   expect(cluster.host('h9').daemon('datanode').attributes).toEqual({ umask: '0027' })
+})
+
+test("the steps enable no unit in a unit's Also=, and the way back restores its own target", async () => {
+  const cluster = setUp(IN_UNITS)
+  const host = cluster.host('h2')
+  const [units, secondary] = ['/etc/systemd/system', 'hadoop-hdfs-secondarynamenode.service']
+  host.create(`${units}/hadoop-hdfs-namenode.service.d/site.conf`, 'Also=other.service')
+  host.delete(`${units}/multi-user.target.wants/${secondary}`)
+  host.create(`${units}/hadoop.target.wants/${secondary}`, '')
+  const original = describeHosts(cluster)
+  await type(cluster, [...IN_UNITS.steps, ...IN_UNITS.wayBack])
+  expect(differences(original, describeHosts(cluster))).toEqual([])
+})
+
+test("Java's notice about JAVA_TOOL_OPTIONS goes to the journal from no new unit", async () => {
+  const cluster = setUp(BY_HAND)
+  const host = cluster.host('h2')
+  host.exported = 'JAVA_TOOL_OPTIONS=-Dpassword=hush'
+  const { operations } = await cluster.run('h2 prepare')
+  expect(operations.find(one => one.startsWith('systemd-run'))).toContain('StandardError=null')
+  expect(host.text('/etc/systemd/system/hadoop-hdfs-namenode.service')).toMatch(/ExecStart=.*2>>/)
 })
 
 test('the check names the directories that root will create, and no others', async () => {
