@@ -7,12 +7,13 @@ import {
   UNIT_LOGGERS,
   UNIT_PATH,
 } from '../plan/environment.ts'
-import { attributeLines, lostAtRestart } from '../../host/attributes.ts'
+import { lostAtRestart } from '../../host/attributes.ts'
 import { must } from '../../host/commands.ts'
 import type { Daemon } from '../../host/daemons.ts'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '../../host/flags.ts'
 import { tryScript } from '../../host/hadoop-script.ts'
 import {
+  inheritedLines,
   NAME_NODE_UNIT,
   RESTART_LINES,
   serviceFile,
@@ -72,14 +73,6 @@ function environmentLines(variables: Variables): readonly string[] {
   return Object.entries(variables).map(
     ([name, value]) => `Environment=${unitWord(`${name}=${value}`).replaceAll('%%H', '%H')}`,
   )
-}
-
-/** The unit's own limit of open files stays, unless the process has a higher one. */
-async function inheritedLines({ host }: Step, { process }: Daemon): Promise<readonly string[]> {
-  const attributes = await host.attributes(process.pid)
-  const { nofile, ...others } = attributes.limits ?? {}
-  const isHigher = nofile !== undefined && !(Number(nofile.soft) <= 65_536)
-  return attributeLines({ ...attributes, limits: { ...others, ...(isHigher && { nofile }) } })
 }
 
 /** Runs Hadoop's script as the unit will. An existing unit sets what the running process shows. */
@@ -233,7 +226,7 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
   if (own === undefined) {
     const lines = [
       ...environmentLines(await unitVariables(step)),
-      ...(running ? await inheritedLines(step, running) : []),
+      ...(running ? await inheritedLines(host, running) : []),
     ]
     const planned = { pid: running?.process.pid ?? 0, env: tried.ok ? tried.value.env : {} }
     const command = await keepOutOfJournal(host, planned, [hdfsOf(step), 'namenode'])
