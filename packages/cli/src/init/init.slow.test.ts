@@ -352,10 +352,17 @@ test('the standby gets any key and file of the first NameNode, and the rest is l
   expect(notes).toMatch(/only on the first host.*nn.keytab, \S+keys\./)
 })
 
+/** No other account can enter the usual temporary directory of the tests. */
+function makeRootPublic(): void {
+  rmSync(root, { recursive: true })
+  root = mkdtempSync('/tmp/baton-init-')
+  chmodSync(root, 0o755)
+}
+
 test.runIf(process.getuid() === 0).each(['nobody', 'ada'])(
   'root passes on no file that the account %s cannot read',
   async user => {
-    chmodSync(root, 0o755)
+    makeRootPublic()
     write('conf/core-site.xml', site(SINGLE))
     for (const name of ['conf/public.conf', 'conf/private.conf', 'secret']) write(name, 'text')
     for (const name of ['conf/private.conf', 'secret']) chmodSync(at(name), 0o600)
@@ -369,7 +376,7 @@ test.runIf(process.getuid() === 0).each(['nobody', 'ada'])(
 test.runIf(process.getuid() === 0)(
   'root lends the account no site file on either host',
   async () => {
-    chmodSync(root, 0o755)
+    makeRootPublic()
     for (const host of ['conf', 'h2']) write(`${host}/core-site.xml`, site(SINGLE))
     await init('--user', 'nobody')
     write('secret', '')
