@@ -1,4 +1,5 @@
 /** Turns the flags and variables of a Java daemon into the settings of Baton's daemon. */
+import { followLinks } from '../host/account-files.ts'
 import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
 import { isSessionVariable } from '../host/hadoop-script.ts'
 import type { Host, Variables } from '../host/host.ts'
@@ -70,11 +71,16 @@ export async function carriedVariables(
 /** Keeps the daemon's order, unless the unit would then find another `baton` or `node`. */
 async function searchPath(host: Host, path = ''): Promise<string> {
   const [own, usual] = [path.split(':').filter(one => one.startsWith('/')), PATH.split(':')]
-  const rivals = own
-    .filter(folder => !usual.includes(folder))
-    .flatMap(folder => [host.stat(`${folder}/baton`), host.stat(`${folder}/node`)])
-  const hasRival = (await Promise.all(rivals)).some(Boolean)
-  return [...new Set(hasRival ? [...usual, ...own] : [...own, ...usual])].join(':')
+  const find = async (folders: readonly string[], name: string): Promise<string | undefined> => {
+    const files = await Promise.all(folders.map(folder => host.stat(`${folder}/${name}`)))
+    const folder = folders[files.findIndex(Boolean)]
+    return folder && (await followLinks(host, `${folder}/${name}`)).path
+  }
+  const [kept, safe] = [new Set([...own, ...usual]), new Set([...usual, ...own])]
+  for (const name of ['baton', 'node']) {
+    if ((await find([...kept], name)) !== (await find([...safe], name))) return [...safe].join(':')
+  }
+  return [...kept].join(':')
 }
 
 /**

@@ -188,6 +188,14 @@ test.each([
   },
 )
 
+test("an older node in the daemon's PATH does not run Baton", async () => {
+  const cluster = new FakeCluster()
+  for (const folder of ['/usr/bin', '/usr/local/bin']) cluster.host.put(`${folder}/node`, '')
+  restart(cluster, { env: { ...cluster.host.variables, PATH: '/usr/bin' } })
+  const [{ adoption }] = (await cluster.plan()).steps
+  expect(adoption.identity.env.PATH).toMatch(/^\/usr\/local\/sbin:\/usr\/local\/bin:/)
+})
+
 test('a server listens on every interface with the ports on which ZooKeeper does', async () => {
   const cluster = new FakeCluster()
   const row = (address: string, inode: number) =>
