@@ -1,7 +1,7 @@
 /** Turns the flags and variables of a Java daemon into the settings of Baton's daemon. */
 import { followLinks } from '../host/account-files.ts'
 import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
-import { isSessionVariable } from '../host/hadoop-script.ts'
+import { isSessionVariable } from '../host/attributes.ts'
 import type { Host, Variables } from '../host/host.ts'
 import { mayBeSecret } from '../host/secrets.ts'
 import type { Identity, Trial } from './cluster.ts'

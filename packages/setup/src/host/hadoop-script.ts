@@ -10,8 +10,6 @@ import { allFlags, compareFlags, lackedFlags, type Jvm } from './flags.ts'
 import type { Account, Host, Variables } from './host.ts'
 import { missingInRun, type StartRecord } from './start-record.ts'
 
-export { isSessionVariable }
-
 const MARK = 'BATON_STAND_IN'
 
 /**

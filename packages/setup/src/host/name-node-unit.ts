@@ -1,8 +1,8 @@
 /** Plans the files that put a NameNode into a unit which restarts it. Nothing here changes the host. */
-import { attributeLines } from './attributes.ts'
+import { attributeLines, isSessionVariable } from './attributes.ts'
 import { commandLineOf, genericOptionsOf, type Daemon } from './daemons.ts'
 import { allFlags, ATTACH_FLAG, type Jvm } from './flags.ts'
-import { isSessionVariable, scriptFor } from './hadoop-script.ts'
+import { scriptFor } from './hadoop-script.ts'
 import type { Host, HostFile, Variables } from './host.ts'
 import { mayBeSecret } from './secrets.ts'
 import { keepOutOfJournal } from './start-record.ts'

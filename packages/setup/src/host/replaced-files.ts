@@ -14,12 +14,6 @@ export async function realPath(host: Host, path: string): Promise<string> {
   return (await must(host, ['readlink', '-m', path])).replace(/\n$/, '')
 }
 
-/** Says why `ReplacedFiles.put` would refuse this path. */
-export async function linkProblem(host: Host, path: string): Promise<string | undefined> {
-  const problem = await writeProblem(host, path, { followsLink: true })
-  return problem && `${problem.text} ${problem.remedy}`
-}
-
 /** The directory `state` has the list `replaced`, the originals below `before`, and `unused`. */
 export class ReplacedFiles {
   readonly #host: Host
