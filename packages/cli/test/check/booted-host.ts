@@ -26,7 +26,8 @@ const INSTALLED = {
   'jdk/bin/java': DAEMON,
   'conf/hadoop-env.sh': '',
   'conf/hdfs-site.xml':
-    '<configuration><property><name>dfs.namenode.name.dir</name><value>file://ROOT/data</value></property></configuration>',
+    '<configuration><property><name>dfs.namenode.name.dir</name><value>file://ROOT/data</value></property>' +
+    '<property><name>dfs.namenode.name.dir.restore</name><value>true</value></property></configuration>',
   'zk/zoo.cfg':
     'dataDir=ROOT/data\nclientPort=2181\ninitLimit=5\nsyncLimit=5\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2',
   'data/myid': '1',

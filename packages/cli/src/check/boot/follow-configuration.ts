@@ -64,8 +64,9 @@ async function followSite(trail: Trail, kind: BootDaemon, directory: string): Pr
   const [key, use] = DIRECTORY_KEYS[kind] ?? []
   if (key === undefined || use === undefined) return
   const conf = await Configuration.load({ disk, directory, env: launch.env, warn: () => {} })
+  // The key may have the suffix of a nameservice. Those with `.perm` and `.restore` are other keys.
   const isOverridden = [...conf.keys(), ...launch.args].some(
-    one => one !== key && one.includes(key),
+    one => one !== key && one.includes(key) && !/\.(?:perm|restore)$/.test(one),
   )
   const paths = (conf.getRaw(key) ?? '').split(',').map(one => one.trim().replace(/^file:\/*/, '/'))
   if (isOverridden || paths.some(path => !/^\/[^$%]*$/.test(path))) {
