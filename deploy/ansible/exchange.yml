@@ -21,17 +21,6 @@
       failed_when: false
       check_mode: false
 
-    # An upgrade restarts Baton's daemons, so it must not run on all hosts at once.
-    - name: Check that the installed release has baton adopt
-      ansible.builtin.assert:
-        that: baton_help.stdout is search('adopt')
-        fail_msg: >-
-          This host has a release of Baton without the command adopt. Upgrade Baton on one host at a
-          time, as deploy/maintenance.md describes, or use the playbooks of the installed release.
-        quiet: true
-      # The module reports 2 if the program does not exist.
-      when: baton_help.rc != 2
-
 - name: Replace the coordination servers
   ansible.builtin.import_playbook: part.yml
   vars:

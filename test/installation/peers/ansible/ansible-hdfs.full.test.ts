@@ -17,7 +17,11 @@ test.runIf(canBoot)(
     const { hosts } = pair
     const [first, second] = hosts
     const groups = { journalnodes: hosts, namenodes: [first, second] }
-    const ansible = await Ansible.create(folder, groups, {})
+    // With this variable, the other hosts are moved with the units of the inventory.
+    const vars = {
+      baton_hdfs_group: `{{ '' if inventory_hostname == '${first.name}' else 'hadoop' }}`,
+    }
+    const ansible = await Ansible.create(folder, groups, vars)
     const before = await pair.daemons()
     // A NameNode would exit without a majority of the JournalNodes, or if it were fenced.
     const pids = () =>
@@ -32,13 +36,16 @@ test.runIf(canBoot)(
     expect(await pair.daemons()).toEqual(before)
 
     await pair.whileWriting('/ansible', async () => {
-      // The older playbooks carry no flag of the JVM over.
-      await second.mustRun(`sed -i 's,[$]{base},/srv/hadoop,' ${CONF}/hdfs-site.xml`)
-      const older = join(await ansible.olderPlaybooks(), 'from-java.yml')
+      // Only baton adopt carries the flags of the JVM over.
+      for (const host of hosts.slice(1))
+        await host.mustRun(`sed -i 's,[$]{base},/srv/hadoop,' ${CONF}/hdfs-site.xml`)
+      const older = join(await ansible.olderPlaybooks('0.6.0'), 'from-java.yml')
       await ansible.mustPlay(older, '--tags=controllers', `--limit=${second.name}`)
       await ansible.mustPlay('from-java.yml')
       const moved = (await pair.daemons()).filter(line => /(?:journalnode|zkfc) baton/.test(line))
       expect(moved).toHaveLength(5)
+      expect(await hosts[2].property('baton-journalnode', 'Group')).toBe('hadoop')
+      await hosts[2].mustRun('! test -e /var/lib/baton-adopt')
       expect(await activeOf(pair)).toBe(1)
       expect(await first.property('hadoop-hdfs-namenode', 'Restart')).toBe('on-failure')
       expect(await first.property('hadoop-hdfs-namenode', 'NRestarts')).toBe('0')

@@ -106,18 +106,30 @@ describe.runIf(canBoot)('an ensemble of ZooKeeper', () => {
       await hosts[1].mustRun(`rm ${broken}`)
       expect(stopped.exitCode, stopped.text).not.toBe(0)
       expect(stopped.text).toContain('journalctl -u baton-server')
-      expect(await running(), stopped.text).toEqual([ON_BATON[0], ...ON_JAVA.slice(1)])
+      // The third host has been replaced too if the second is the leader.
+      expect((await running()).slice(0, 2), stopped.text).toEqual([ON_BATON[0], ON_JAVA[1]])
 
       expect(await ansible.mustPlay('from-java.yml')).toMatch(/host1 .* changed=0 /)
       expect(await running()).toEqual(ON_BATON)
       await ansible.mustPlay('to-java.yml')
     }))
 
-  test('to-java.yml takes back the servers that the playbooks of release 0.6.0 have moved', () =>
-    expectRoundTrip(async () => {
-      await ansible.mustPlay(join(await ansible.olderPlaybooks(), 'from-java.yml'))
-      await ansible.mustPlay('to-java.yml', '--check')
-      expect(await running()).toEqual(ON_BATON)
-      await ansible.mustPlay('to-java.yml')
-    }))
+  test.each(['0.6.0', '0.7.0'] as const)(
+    'the playbooks accept and take back the servers that those of release %s have moved',
+    release =>
+      expectRoundTrip(async () => {
+        await ansible.mustPlay(join(await ansible.olderPlaybooks(release), 'from-java.yml'))
+        expect(await ansible.mustPlay('from-java.yml')).not.toMatch(/changed=[1-9]/)
+        await ansible.mustPlay('to-java.yml', '--check')
+        expect(await running()).toEqual(ON_BATON)
+        await ansible.mustPlay('to-java.yml')
+      }),
+  )
+
+  test('a stop command does not stop a server that the majority needs', async () => {
+    await hosts[0].mustRun('systemctl stop zookeeper')
+    const { exitCode, text } = await ansible.play('from-java.yml', '--limit=host3')
+    expect([exitCode, text]).toEqual([2, expect.stringContaining('baton adopt refuses')])
+    expect(await running()).toEqual(['', ...ON_JAVA.slice(1)])
+  })
 })

@@ -10,8 +10,8 @@ import { hadoopDebian } from '../../systemd/hadoop-hosts.ts'
 import { createSwitch, SystemdHost } from '../../systemd/host.ts'
 
 const PACKAGE = 'ansible-core==2.19.15'
-/** The playbooks of this commit, release 0.6.0, do not use `baton adopt`. */
-const OLDER_PLAYBOOKS = '69d3011f'
+/** The playbooks of 0.6.0 never use `baton adopt`, and those of 0.7.0 always do. */
+export const RELEASES = { '0.6.0': '69d3011f', '0.7.0': '03b11957' } as const
 
 /** Installs Ansible into the user's cache on first use. Rejects with the reason if that fails. */
 async function install(): Promise<string> {
@@ -90,11 +90,12 @@ export class Ansible {
     return ansible
   }
 
-  /** Unpacks the playbooks of release 0.6.0, and returns their folder. */
-  async olderPlaybooks(): Promise<string> {
-    const unpack = `git -C "$0" archive ${OLDER_PLAYBOOKS} deploy/ansible | tar -x -C "$1"`
-    await mustRun(['sh', '-c', unpack, ROOT, this.#folder])
-    return join(this.#folder, 'deploy/ansible')
+  /** Unpacks the playbooks of an earlier release, and returns their folder. */
+  async olderPlaybooks(release: keyof typeof RELEASES): Promise<string> {
+    const folder = join(this.#folder, release)
+    const unpack = `mkdir -p "$1"; git -C "$0" archive ${RELEASES[release]} deploy/ansible | tar -x -C "$1"`
+    await mustRun(['sh', '-c', unpack, ROOT, folder])
+    return join(folder, 'deploy/ansible')
   }
 
   play(playbook: string, ...options: readonly string[]): Promise<Ended> {

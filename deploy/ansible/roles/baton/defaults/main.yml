@@ -4,13 +4,13 @@
 # Baton, and starts nothing there. Empty: you have installed Baton yourself.
 baton_package: ''
 
-# The site files, for the switchover and the client agent.
+# The site files, for the switchover, the client agent, and hosts that `baton adopt` cannot serve.
 baton_hadoop_conf_dir: /etc/hadoop/conf
 # The account of the NameNodes, which runs the switchover.
 baton_hdfs_user: hdfs
 # With Kerberos, the environment that the switchover needs to log in. README.md has an example.
 baton_hdfs_environment: []
-# With several nameservices, the one of this host's NameNode.
+# With several nameservices, the one to switch over. Empty: the one that is active on this host.
 baton_nameservice: ''
 
 # How long each daemon may take until it is safe to go on with the next. A host whose NameNode
@@ -19,11 +19,16 @@ baton_wait_seconds: 300
 # The risks for `baton adopt --accept`. With no-restart, from-java.yml restarts no NameNode.
 baton_accept: []
 
-# Only to-java.yml reads the remaining variables, on hosts that were moved without `baton adopt`.
+# True: if `baton adopt` cannot serve a host, the run ends, instead of using the variables below.
+baton_adopt_only: false
+
+# The remaining variables are for hosts that `baton adopt` cannot serve, or has not moved.
+# Empty: Baton's units keep their own group. A controller needs the group that its NameNode runs with.
+baton_hdfs_group: ''
 baton_zoo_cfg: /etc/zookeeper/conf/zoo.cfg
 # The systemd units of the Java parts.
 baton_zookeeper_unit: zookeeper
 baton_journalnode_unit: hadoop-hdfs-journalnode
 baton_zkfc_unit: hadoop-hdfs-zkfc
-# For Java parts without a unit: how root starts them. README.md has an example.
+# For Java parts without a unit: how root starts and stops them. README.md has an example.
 baton_java_commands: {}

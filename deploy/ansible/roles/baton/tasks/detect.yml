@@ -5,37 +5,73 @@
       Select one host with --limit, and check baton status on a NameNode's host before each run.
   when: "'unverified' in baton_accept | join and ansible_play_hosts_all | length > 1"
 
-- name: List the daemons of this host
-  ansible.builtin.command: baton adopt --json
-  register: baton_overview
+- name: Find the daemons of this part
+  ansible.builtin.include_tasks: daemons.yml
+
+- name: Read the state of Baton's unit and of the Java part's
+  ansible.builtin.command:
+    argv: "{{ ['systemctl', 'show', '--property=LoadState,ActiveState,ExecStop,ExecStopPost,RequiredBy,BoundBy,ConsistsOf', '--', baton_unit] + [baton_java_unit] | select | list }}"
+  register: baton_units_shown
   changed_when: false
   check_mode: false
 
-- name: Check whether an earlier run has begun to adopt the NameNode
+# Only the records of tasks/record.yml have no files. grep exits with 2 if there is no record.
+- name: Look for a record of this part
+  ansible.builtin.command:
+    argv: [grep, -qsF, '"files": []', '{{ baton_record_file }}']
+  register: baton_record
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Look for the settings from the inventory, and for a record of the NameNode
   ansible.builtin.stat:
-    path: '{{ baton_records }}/namenode.json'
-  register: baton_namenode_record
-  when: baton_part == 'zkfc'
+    path: '{{ item }}'
+  loop: ['{{ baton_drop_in }}', '{{ baton_records }}/namenode.json']
+  register: baton_files
 
-- name: Remember the state of this part
+- name: Remember what earlier runs have left
   ansible.builtin.set_fact:
-    baton_software: "{{ (baton_overview.stdout | from_json).daemons | selectattr('part', 'eq', baton_kind) | map(attribute='software') | list }}"
-    baton_with_namenode: "{{ baton_part == 'zkfc' and baton_namenode_record.stat.exists }}"
+    baton_has_drop_in: '{{ baton_files.results[0].stat.exists }}'
+    baton_with_namenode: "{{ baton_part == 'zkfc' and baton_files.results[1].stat.exists }}"
 
-- name: Prepare the way back for a part that was moved without baton adopt
-  ansible.builtin.include_tasks: record.yml
+- name: Prepare the way back
   when: baton_to == 'java'
+  block:
+    - name: Check that Baton's daemon runs in its unit
+      ansible.builtin.include_tasks: outside.yml
+
+    - name: Record a part that was moved without baton adopt
+      ansible.builtin.include_tasks: record.yml
+      when: baton_has_adopt and baton_was_moved_without_adopt
 
 - name: Check whether the NameNode is active, and whether something would restart it
   ansible.builtin.include_tasks: plan.yml
+  vars:
+    baton_attempts: 1
   when: baton_part == 'zkfc'
 
 - name: Adopt the NameNode too, because Baton's controller may kill it
   ansible.builtin.set_fact:
     baton_with_namenode: true
-  when: baton_part == 'zkfc' and 'no-restart' in (baton_plan.stdout | from_json).refusals | map(attribute='risk', default='')
+  when: baton_part == 'zkfc' and 'no-restart' in baton_refusals | map(attribute='risk', default='')
 
-# Hosts where the part is down come first, because the others may not stop until it runs.
+- name: Check whether this server is the leader
+  ansible.builtin.command:
+    argv: [bash, -s, '{{ baton_zoo_cfg }}']
+    stdin: "{{ lookup('file', 'ensemble.sh') }}"
+  register: baton_ensemble
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: baton_part == 'zookeeper'
+
+# Hosts where the part is down come first, because the others may not stop until it runs. The leader
+# and the active NameNode's controller are last.
 - name: Decide the position of this host in the order of replacement
   ansible.builtin.set_fact:
-    baton_turn: "{{ 0 if not baton_software else 2 if baton_part == 'zkfc' and baton_is_active in baton_plan.stdout else 1 }}"
+    baton_turn: '{{ 0 if not (baton_daemons or baton_runs or baton_java_runs) else 2 if baton_leads else 1 }}'
+  vars:
+    baton_leads:
+      "{{ baton_ensemble.stdout is search('leader, this host') if baton_part == 'zookeeper'
+      else baton_part == 'zkfc' and baton_must_switch }}"

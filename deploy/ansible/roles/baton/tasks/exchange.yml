@@ -1,64 +1,67 @@
-- name: Check the plan, and move the active role away from this host
-  when: ansible_check_mode or baton_turn | int == 2
+- name: Wait until another NameNode could take over
+  ansible.builtin.command:
+    argv: "{{ baton_switchover + ['--dry-run'] }}"
+  register: baton_rehearsal
+  until: baton_rehearsal.rc != 1
+  retries: '{{ baton_wait_seconds | int // 5 }}'
+  delay: 5
+  changed_when: false
+  when: baton_part == 'zkfc' and baton_turn | int == 2 and not ansible_check_mode
+
+- name: Remove the settings of an earlier migration, which would override those of baton adopt
+  ansible.builtin.file:
+    path: '{{ baton_drop_in }}'
+    state: absent
+  when: baton_has_leftover
+
+- name: Make a plan
+  ansible.builtin.include_tasks: plan.yml
+
+- name: Decide how to replace the part
+  ansible.builtin.include_tasks: decide.yml
+
+- name: Move the active role away from this host
+  when: baton_must_switch and not ansible_check_mode
   block:
-    - name: Wait until another NameNode could take over
-      ansible.builtin.command:
-        argv: "{{ baton_switchover + ['--dry-run'] }}"
-      register: baton_rehearsal
-      until: baton_rehearsal.rc != 1
-      retries: '{{ baton_wait_seconds | int // 5 }}'
-      delay: 5
-      changed_when: false
-      when: not ansible_check_mode
-
-    - name: Make a new plan
-      ansible.builtin.include_tasks: plan.yml
-
-    - name: Show the plan, and stop at a refusal that the next tasks would not remove
-      ansible.builtin.debug:
-        msg: '{{ baton_plan.stdout | from_json }}'
-      changed_when: ansible_check_mode and (baton_plan.stdout | from_json).steps | length > 0
-      failed_when: (baton_plan.stdout | from_json).refusals | rejectattr('text', 'contains', baton_is_active) | rejectattr('text', 'contains', baton_old_drop_in) | list | length > 0
+    - name: Check first that the inventory describes the Java part
+      ansible.builtin.include_tasks: inventory/check.yml
+      when: baton_method == 'inventory'
 
     - name: Make another NameNode active
       ansible.builtin.command:
         argv: "{{ baton_switchover + ['--reason', 'Ansible replaces the controller'] }}"
       changed_when: true
-      when: baton_is_active in baton_plan.stdout
 
-- name: Remove the settings of older playbooks, which would override those of baton adopt
-  ansible.builtin.file:
-    path: '{{ baton_old_drop_in }}'
-    state: absent
-  when: baton_to == 'baton' and baton_software == ['java']
+    - name: Make a new plan
+      ansible.builtin.include_tasks: plan.yml
 
-# A refusal changes nothing, and may only mean that an election is still running.
-- name: Run baton adopt
-  ansible.builtin.command:
-    argv: "{{ baton_adopt + ['--yes'] }}"
-  register: baton_adopted
-  until: baton_adopted.stdout == '' or (baton_adopted.stdout | from_json).result != 'refused'
-  retries: 3
-  delay: 5
-  changed_when: baton_adopted.rc == 0 and (baton_adopted.stdout | from_json).result == 'done'
-  when: not ansible_check_mode
+    - name: Decide again
+      ansible.builtin.include_tasks: decide.yml
 
-- name: Show the warnings of baton adopt
-  ansible.builtin.debug:
-    msg: '{{ (baton_adopted.stdout | from_json).warnings }}'
-  when: not ansible_check_mode and (baton_adopted.stdout | from_json).warnings | length > 0
+- name: Replace the part
+  ansible.builtin.include_tasks:
+    file: "{{ 'adopt.yml' if baton_method == 'adopt' else 'inventory/exchange.yml' }}"
 
-- name: Finish the way back of a part that was moved without baton adopt
-  when: baton_to == 'java' and baton_uses_inventory | bool
+- name: Finish the way back
+  when: baton_to == 'java'
   block:
     - name: Enable the unit of the Java part
       ansible.builtin.systemd_service:
         name: '{{ baton_java_unit }}'
         enabled: true
-      when: baton_java_start == ''
+      when: baton_was_moved_without_adopt and baton_java_unit != ''
 
-    # This comes last, because the file tells the next run that the way back is not finished.
-    - name: Remove the settings of older playbooks
+    # The drop-in is last, because it tells the next run that the way back is not finished.
+    - name: Remove the record and the settings from the inventory
       ansible.builtin.file:
-        path: '{{ baton_old_drop_in }}'
+        path: '{{ item }}'
         state: absent
+      loop: ['{{ baton_record_file }}', '{{ baton_drop_in }}']
+      when: baton_was_moved_without_adopt
+
+    # The undo starts a daemon as it ran before the adoption, and that may have been Baton's.
+    - name: Find the daemons of this part again
+      ansible.builtin.include_tasks: daemons.yml
+
+    - name: Check that no daemon of Baton is left
+      ansible.builtin.include_tasks: outside.yml

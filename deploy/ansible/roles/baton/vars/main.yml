@@ -6,20 +6,75 @@ baton_install_commands:
   .rpm: dnf install --assumeyes {{ baton_file }}
   .gz: tar -C /usr/local --strip-components=1 -xzf {{ baton_file }} && /usr/local/lib/baton-ha/setup.sh
 
+# Names and commands.
 baton_kind: "{{ 'server' if baton_part == 'zookeeper' else baton_part }}"
+baton_unit: baton-{{ baton_kind }}.service
 baton_records: /var/lib/baton-adopt
+baton_record_file: '{{ baton_records }}/{{ baton_kind }}.json'
+# The settings of a part that was moved without `baton adopt`.
+baton_drop_in: /etc/systemd/system/{{ baton_unit }}.d/from-java.conf
+baton_java_command: '{{ baton_java_commands[baton_part] | default({}) }}'
+# Empty if baton_java_commands is used instead of a unit.
+baton_java_unit: "{{ '' if baton_java_command else lookup('vars', 'baton_' ~ baton_part ~ '_unit') }}"
 # tasks/detect.yml sets baton_with_namenode.
 baton_limit_seconds: '{{ baton_wait_seconds | int + (3600 if baton_with_namenode | bool else 0) }}'
+# tasks/inventory restarts no NameNode.
+baton_risks: "{{ [baton_accept] | flatten + (['no-restart'] if baton_prefers_inventory else []) }}"
 baton_adopt:
   "{{ ['baton', 'adopt', baton_kind] + (['namenode'] if baton_with_namenode | bool else [])
   + (['--undo'] if baton_to == 'java' else [])
-  + ['--json', '--wait', baton_limit_seconds | string, '--accept', baton_accept | join(',')] }}"
-# The refusal that a switchover removes contains these words.
-baton_is_active: is the active NameNode
+  + ['--json', '--wait', baton_limit_seconds | string, '--accept', baton_risks | join(',')] }}"
 baton_as_hdfs: "{{ ['runuser', '-u', baton_hdfs_user, '--', 'env', 'HADOOP_CONF_DIR=' ~ baton_hadoop_conf_dir] + baton_hdfs_environment }}"
-baton_switchover: "{{ baton_as_hdfs + ['baton', 'switchover'] + (['-ns', baton_nameservice] if baton_nameservice else []) }}"
+baton_own_nameservice: "{{ baton_nameservice or baton_active_in | default([]) | first | default('') }}"
+baton_switchover: "{{ baton_as_hdfs + ['baton', 'switchover'] + (['-ns', baton_own_nameservice] if baton_own_nameservice else []) }}"
 
-# The playbooks of release 0.6.0 wrote this file, and left it behind on their way back.
-baton_old_drop_in: /etc/systemd/system/baton-{{ baton_kind }}.service.d/from-java.conf
-baton_java_unit: "{{ lookup('vars', 'baton_' ~ baton_part ~ '_unit') }}"
-baton_java_start: "{{ baton_java_commands[baton_part].start | default('') }}"
+# The state of this host, from the results of tasks/detect.yml.
+baton_has_adopt: "{{ baton_help.stdout is search('(?m)^ +adopt ') }}"
+baton_listed: '{{ (baton_overview.stdout | from_json).daemons if baton_has_adopt else [] }}'
+baton_software: "{{ baton_daemons | map(attribute='software') | list }}"
+baton_shown: "{{ baton_units_shown.stdout.split('\n\n') | first }}"
+baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
+# A unit that systemd keeps restarting is `activating`.
+baton_running: ActiveState=(active|reloading)
+baton_runs: '{{ baton_shown is search(baton_running) }}'
+# Without a unit and without a list of daemons, the Java part counts as running if Baton's is not.
+baton_java_runs:
+  "{{ (baton_java_shown is search(baton_running) if baton_java_unit else not baton_runs)
+  and ('java' in baton_software or not baton_has_adopt) }}"
+baton_old_runs: "{{ baton_java_runs if baton_to == 'baton' else baton_runs }}"
+baton_is_done: "{{ baton_runs if baton_to == 'baton' else baton_java_runs and not baton_runs }}"
+baton_is_adopted: '{{ baton_record.rc == 1 }}'
+baton_needs_undo: "{{ baton_is_adopted or baton_to == 'java' and baton_with_namenode | bool }}"
+baton_was_moved_without_adopt: '{{ baton_record.rc == 0 or not baton_is_adopted and (baton_has_drop_in | bool or baton_runs) }}'
+baton_has_leftover: "{{ baton_to == 'baton' and baton_has_drop_in | bool and baton_software == ['java'] }}"
+
+# The refusals of the plan, sorted by their kind and risk. Release 0.7.0 gives them no kind.
+baton_refusals: '{{ (baton_plan.stdout | from_json).refusals if baton_has_adopt else [] }}'
+baton_kinds: "{{ baton_refusals | map(attribute='kind', default='unknown') | list }}"
+baton_must_switch:
+  "{{ baton_part == 'zkfc' and ('active' in baton_kinds
+  or baton_active_in | default([]) | length > 0 and (baton_old_runs and not baton_is_done or 'unknown' in baton_kinds and baton_daemons | length > 0)) }}"
+# If the daemon is stopped, is one of several or has a manager, 0.7.0 refuses it only for that reason.
+baton_is_beyond_adopt:
+  "{{ baton_daemons | length != 1 and not baton_is_adopted
+  or baton_daemons | length == 1 and baton_daemons[0].unit is none and baton_daemons[0].startedBy != 'hand' }}"
+# Only these kinds lead to tasks/inventory. A NameNode's host sees the JournalNodes in any case.
+baton_unserved_kinds:
+  "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else [])
+  + (['unknown'] if baton_is_beyond_adopt and baton_kinds == ['unknown'] else []) }}"
+baton_unserved: >-
+  {{ [] if baton_adopt_only | bool else baton_refusals | zip(baton_kinds) | selectattr('1', 'in', baton_unserved_kinds) | map('first') | list
+  + baton_lockless }}
+baton_lockless: "{{ baton_refusals | selectattr('risk', 'defined') | selectattr('risk', 'eq', 'no-lock') | list }}"
+# Every other refusal ends the run, unless a switchover removes it.
+baton_obstacles: "{{ baton_refusals | zip(baton_kinds) | rejectattr('1', 'eq', 'active') | map('first') | reject('in', baton_unserved) | list }}"
+baton_may_change: '{{ baton_obstacles | length > (1 if baton_must_switch and "unknown" in baton_kinds else 0) or baton_lockless | length > 0 }}'
+# `baton adopt` would ignore these settings of the inventory.
+baton_prefers_inventory:
+  "{{ not baton_adopt_only | bool and not baton_needs_undo and (baton_java_command.stop is defined
+  or baton_has_other_server | bool or baton_hdfs_group != '' and baton_part != 'zookeeper') }}"
+
+# The first txid of the newest segment that each JournalNode has.
+baton_segments:
+  "{{ (baton_journal.stdout | from_json).journalNodes | selectattr('segments', 'defined')
+  | map(attribute='segments') | map('last') | map(attribute='startTxId') }}"

@@ -1,0 +1,18 @@
+# Sets baton_method from the plan. vars/main.yml sorts the refusals.
+- name: Stop at a refusal that the next tasks would not remove
+  ansible.builtin.fail:
+    msg: |-
+      baton adopt refuses, so this host keeps its {{ baton_kind }}:
+      {% for refusal in baton_refusals %}
+      - {{ refusal.text }} {{ refusal.remedy }}{{ ' To continue anyway, add ' ~ refusal.risk ~ ' to baton_accept.' if refusal.risk is defined else '' }}
+      {% endfor %}
+  when: baton_obstacles | length > baton_expected_count | int
+  vars:
+    # A real run has removed the drop-in by now. Release 0.7.0 does not mark the active NameNode's refusal.
+    baton_expected_count:
+      "{{ (1 if ansible_check_mode and baton_has_leftover else 0)
+      + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
+
+- name: Choose between baton adopt and the units and commands of the inventory
+  ansible.builtin.set_fact:
+    baton_method: "{{ 'inventory' if not baton_has_adopt or baton_prefers_inventory or baton_unserved | length > 0 else 'adopt' }}"

@@ -1,0 +1,47 @@
+# Replaces the part without `baton adopt`, through the units or commands that the inventory names.
+- name: Prepare the replacement
+  when: not baton_is_done
+  block:
+    - name: Check that the inventory describes the Java part
+      ansible.builtin.include_tasks: check.yml
+
+    - name: Say that baton adopt is not used
+      ansible.builtin.debug:
+        msg: "{{ ['This host is moved with the settings of the inventory, without the flags and variables of its process.'] + baton_unserved | map(attribute='text') | list }}"
+
+- name: Check that the service on this host can be stopped safely
+  when: baton_old_runs and not baton_is_done
+  block:
+    - name: Wait until the cluster can work without this host
+      ansible.builtin.include_tasks: wait-{{ baton_part }}.yml
+
+    - name: Check whether the active role has moved here meanwhile
+      ansible.builtin.include_tasks: ../role.yml
+      when: baton_part == 'zkfc'
+
+    - name: Check that the other members are a majority, and that the NameNode is not active
+      ansible.builtin.fail:
+        msg: "{{ 'This host has the active NameNode.' if baton_part == 'zkfc' else 'The others would be no majority. Add members until there are three.' }}"
+      when: >-
+        baton_must_switch and not ansible_check_mode
+        or baton_part == 'zookeeper' and baton_whole.stdout | regex_findall(' (?:leader|follower)') | length == 2
+        or baton_part == 'journalnode' and (baton_journal.stdout | from_json).journalNodes | length < 3
+  rescue:
+    - name: Report why the replacement did not start
+      ansible.builtin.fail:
+        msg: "{{ lookup('template', 'not-begun.j2') }}"
+
+- name: Replace the service and check that the cluster recovers
+  block:
+    - name: Stop the old service and start the new one
+      ansible.builtin.include_tasks: switch.yml
+      when: not baton_is_done
+
+    # With --check, a daemon that was stopped is still stopped.
+    - name: Wait until the cluster is healthy again
+      ansible.builtin.include_tasks: wait-{{ baton_part }}.yml
+      when: not ansible_check_mode
+  rescue:
+    - name: Report the failed replacement and how to recover
+      ansible.builtin.fail:
+        msg: "{{ lookup('template', 'not-well.j2') }}"

@@ -1,0 +1,63 @@
+- name: Move to Baton
+  when: baton_to == 'baton'
+  block:
+    # `baton check` looks for a coordination server in /etc/baton.
+    - name: Create the directories for the settings
+      ansible.builtin.shell: |
+        set -e
+        mkdir -p {{ baton_drop_in | dirname }}
+        {% if baton_part == 'zookeeper' %}
+        mkdir -p /etc/baton
+        [ -e /etc/baton/zoo.cfg ] || ln -s {{ baton_zoo_cfg | quote }} /etc/baton/zoo.cfg
+        {% endif %}
+
+    - name: Give Baton's unit the account and the files of the Java part
+      ansible.builtin.template:
+        src: from-java.conf.j2
+        dest: '{{ baton_drop_in }}'
+        mode: '0644'
+
+    - name: Stop and disable the unit of the Java part
+      ansible.builtin.systemd_service:
+        name: '{{ baton_java_unit }}'
+        state: stopped
+        enabled: false
+      when: baton_java_unit != ''
+
+    # Without a running daemon the command may fail, but a supervisor must still give up.
+    - name: Stop the Java part with its stop command
+      ansible.builtin.command: '{{ baton_java_command.stop }}'
+      register: baton_stopped
+      changed_when: true
+      failed_when: baton_stopped.rc != 0 and baton_java_runs
+      when: baton_java_command.stop is defined
+
+    - name: Start and enable Baton's unit
+      ansible.builtin.systemd_service:
+        name: '{{ baton_unit }}'
+        state: started
+        enabled: true
+        daemon_reload: true
+
+- name: Move to Java
+  when: baton_to == 'java'
+  block:
+    - name: Stop and disable Baton's unit
+      ansible.builtin.systemd_service:
+        name: '{{ baton_unit }}'
+        state: stopped
+        enabled: false
+
+    # The unit of an init script may count as active without a process.
+    - name: Start and enable the unit of the Java part
+      ansible.builtin.systemd_service:
+        name: '{{ baton_java_unit }}'
+        state: restarted
+        enabled: true
+        daemon_reload: true
+      when: baton_java_unit != ''
+
+    - name: Start the Java part with its start command
+      ansible.builtin.command: '{{ baton_java_command.start }}'
+      changed_when: true
+      when: baton_java_unit == ''

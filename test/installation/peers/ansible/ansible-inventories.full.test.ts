@@ -1,0 +1,153 @@
+/** The playbooks replace a ZooKeeper that `baton adopt` cannot serve, with an inventory of release 0.6.0. */
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { Teardown } from '../../../support/child.ts'
+import { jarsOf } from '../../../support/java.ts'
+import { temporaryDirectory } from '../../../support/paths.ts'
+import { upload } from '../../package-host.ts'
+import { SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
+import { canBoot, type SystemdHost } from '../../systemd/host.ts'
+import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
+import { Ansible, bootHosts, RELEASES } from './ansible.ts'
+
+const javaOn = (port: number): string =>
+  `/usr/bin/java -Xmx128m ${SMALL_JVM} -cp "/opt/zookeeper/*" org.apache.zookeeper.server.quorum.QuorumPeerMain /opt/${port}.cfg`
+/** Restarts ZooKeeper whenever that exits. */
+const KEEPER = `#!/bin/bash
+case $1 in
+  run) echo $$ >/run/keeper.pid; while :; do runuser -u zookeeper -- ${javaOn(2181)}; sleep 1; done ;;
+  start) setsid -f /opt/keeper run </dev/null >/dev/null 2>&1 ;;
+  stop) kill -- -$(</run/keeper.pid) && while pgrep -f '[j]ava .*2181.cfg'; do sleep 0.2; done ;;
+esac
+`
+const COMMANDS = { zookeeper: { start: '/opt/keeper start', stop: '/opt/keeper stop' } }
+const WITH_COMMANDS = `--extra-vars=${JSON.stringify({ baton_java_commands: COMMANDS })}`
+
+const teardown = new Teardown()
+afterAll(() => teardown.run())
+const { path: folder, remove } = temporaryDirectory('ansible')
+teardown.add(remove)
+
+let host: SystemdHost
+let ansible: Ansible
+
+/** Waits until a server answers on the port, and returns the program that listens there. */
+function serving(port = 2181): Promise<string> {
+  const srvr = `bash -c 'exec 3<>/dev/tcp/localhost/${port}; printf srvr >&3; cat <&3'`
+  return host.mustRun(`until ${srvr} 2>&1 | grep -q Mode:; do sleep 1; done
+    pid=$(ss -Hltnp sport ${port} | sed -n '1s/.*pid=\\([0-9]*\\).*/\\1/p')
+    basename "$(readlink /proc/$pid/exe)"`)
+}
+
+async function startUnit(name = 'zookeeper', port = 2181): Promise<void> {
+  onTestFinished(async () => void (await host.mustRun(`systemctl disable --now ${name}`)))
+  await host.mustRun(`systemctl enable --now ${name}`)
+  await serving(port)
+}
+
+async function expectRoundTrip(...options: readonly string[]): Promise<void> {
+  await ansible.mustPlay('from-java.yml', ...options)
+  expect(await serving()).toBe('node')
+  await host.mustRun(`systemctl is-enabled baton-server; baton zkcli stat /kept
+    if pgrep -f '[j]ava .*2181.cfg' || systemctl is-enabled zookeeper; then exit 1; fi`)
+  await ansible.mustPlay('to-java.yml', ...options)
+  expect(await serving()).toBe('java')
+  expect(
+    await host.mustRun("find /etc/systemd/system /var/lib -path '*baton-[sa]*' ! -type d"),
+  ).toBe('')
+}
+
+async function expectRefusal(playbook: string, reason: string): Promise<void> {
+  const listeners = () => host.mustRun('ss -Hltnp sport 2181 | grep -o "pid=[0-9]*"')
+  const before = await listeners()
+  const { exitCode, text } = await ansible.play(playbook)
+  expect([exitCode, text]).toEqual([2, expect.stringContaining(reason)])
+  expect(await listeners()).toBe(before)
+}
+
+async function expectSupervisedRoundTrip(): Promise<void> {
+  onTestFinished(async () => void (await host.run(COMMANDS.zookeeper.stop)))
+  await host.mustRun(COMMANDS.zookeeper.start)
+  await serving()
+  await expectRoundTrip(WITH_COMMANDS)
+  await host.mustRun('kill -0 $(cat /run/keeper.pid)')
+}
+
+describe.runIf(canBoot)('a single ZooKeeper', () => {
+  beforeAll(async () => {
+    ;[host] = (await bootHosts(folder, teardown, [1])).hosts
+    await host.write('/etc/hosts', `127.0.0.1 localhost ${host.name}\n`)
+    await host.copy(jarsOf('zookeeper'), '/opt/zookeeper')
+    await host.write('/opt/keeper', KEEPER, 0o755)
+    for (const [name, port] of Object.entries({ zookeeper: 2181, other: 2182 })) {
+      await host.write(
+        `/opt/${port}.cfg`,
+        `tickTime=2000\ndataDir=/srv/zk/${port}\nclientPort=${port}\nclientPortAddress=0.0.0.0\nadmin.enableServer=false\n`,
+      )
+      await host.write(
+        `/usr/lib/systemd/system/${name}.service`,
+        `[Service]\nUser=zookeeper\nExecStart=${javaOn(port)}\n[Install]\nWantedBy=multi-user.target\n`,
+      )
+    }
+    await host.mustRun(`useradd --system --user-group zookeeper; install -d -o zookeeper /srv/zk
+      dpkg --force-unsafe-io -i ${await upload(host, await buildDeb(folder))}
+      systemctl start zookeeper`)
+    await serving()
+    await host.mustRun('baton zkcli create /kept; systemctl stop zookeeper')
+    ansible = await Ansible.create(
+      folder,
+      { zookeeper: [host] },
+      { baton_zoo_cfg: '/opt/2181.cfg' },
+    )
+  })
+
+  test(
+    'the commands of the inventory stop and start a supervised server',
+    expectSupervisedRoundTrip,
+  )
+
+  test('a stopped server is replaced', async () => {
+    await startUnit()
+    await host.mustRun('systemctl stop zookeeper')
+    await expectRoundTrip()
+  })
+
+  test('baton_zoo_cfg selects one of two servers, and the other keeps running', async () => {
+    await Promise.all([startUnit(), startUnit('other', 2182)])
+    const pid = await host.property('other', 'MainPID')
+    await expectRoundTrip()
+    expect(await host.property('other', 'MainPID')).toBe(pid)
+  })
+
+  test('a unit that would stop the whole cluster is not stopped, also beside a second server', async () => {
+    const dropIn = '/etc/systemd/system/zookeeper.service.d/stop.conf'
+    await host.write('/opt/stop-dfs.sh', '#!/bin/sh\n', 0o755)
+    await host.write(dropIn, '[Service]\nExecStop=/opt/stop-dfs.sh\n')
+    onTestFinished(async () => void (await host.mustRun(`rm ${dropIn}; systemctl daemon-reload`)))
+    await startUnit()
+    await expectRefusal('from-java.yml', 'baton adopt refuses')
+    await startUnit('other', 2182)
+    await expectRefusal('from-java.yml', 'would stop other daemons too')
+  })
+
+  async function expectRefusalOutsideUnit(): Promise<void> {
+    const start = 'runuser -u zookeeper -- setsid -f baton server /opt/2181.cfg >/dev/null 2>&1'
+    onTestFinished(
+      async () => void (await host.run('while pkill -u zookeeper; do sleep 0.2; done')),
+    )
+    await host.mustRun(`cd /; ${start}`)
+    await serving()
+    await expectRefusal('to-java.yml', 'runs outside baton-server.service')
+  }
+
+  test("to-java.yml fails if Baton's server runs outside its unit", expectRefusalOutsideUnit)
+
+  describe.each(['0.7.0', '0.6.0'] as const)('with release %s installed', release => {
+    beforeAll(async () => {
+      const deb = await upload(host, await debOfCommit(RELEASES[release]))
+      await host.mustRun(`dpkg --force-unsafe-io -i ${deb}`)
+    })
+
+    test('a supervised server is replaced, and comes back', expectSupervisedRoundTrip)
+    test('a server outside its unit is noticed', expectRefusalOutsideUnit)
+  })
+})
