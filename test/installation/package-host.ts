@@ -116,6 +116,34 @@ export async function expectRestart(
   expect(await lockZxid(host)).toBe(lock)
 }
 
+interface PackageCommands {
+  /** Each of these installs the same or another version over the installed one. */
+  readonly installs: readonly string[]
+  readonly remove: string
+}
+
+/** Adopts a coordination server, and checks that only a removal without force is refused. */
+export async function expectGuardedRemoval(
+  host: SystemdHost,
+  { installs, remove }: PackageCommands,
+): Promise<void> {
+  await host.write('/opt/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
+  await host.mustRun(`systemctl stop baton-server; install -d -o baton /var/lib/baton-server; cd /
+    runuser -u baton -- setsid -f baton server /opt/zoo.cfg >/dev/null 2>&1
+    until baton zkcli ls /; do sleep 1; done; baton adopt server --yes`)
+  for (const install of installs) await host.mustRun(install)
+
+  const pid = await host.property('baton-server', 'MainPID')
+  const { exitCode, text } = await host.run(remove)
+  expect(exitCode, text).not.toBe(0)
+  expect(text).toMatch(/baton adopt all --undo[^]*BATON_FORCE_REMOVAL=1/)
+  await host.mustRun('systemctl is-enabled baton-server; baton zkcli ls /')
+  expect(await host.property('baton-server', 'MainPID')).toBe(pid)
+
+  await host.mustRun(`BATON_FORCE_REMOVAL=1 ${remove}; ! test -e /usr/bin/baton`)
+  expect(await runningUnits(host)).toEqual([])
+}
+
 /** Returns the names of Baton's units that are running or starting, in alphabetical order. */
 export async function runningUnits(host: SystemdHost): Promise<string[]> {
   const list = "systemctl list-units --plain --no-legend --state=active,activating 'baton-*'"

@@ -8,7 +8,7 @@ import { Namespace, NETWORK } from '../support/namespace.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
 import { canBoot } from './systemd/host.ts'
 import { BUILD_PACKAGES } from './systemd/packages.ts'
-import { bootHost, runningUnits, upload } from './package-host.ts'
+import { bootHost, expectGuardedRemoval, runningUnits, upload } from './package-host.ts'
 import { Image } from './package-image.ts'
 
 /*
@@ -159,6 +159,25 @@ test.runIf(canInstall && canBoot)(
 
     await host.mustRun('rpm --erase baton-ha; ls /var/lib/baton-server/version-2')
     expect(await runningUnits(host)).toEqual([])
+  },
+)
+
+test.runIf(canInstall && canBoot)(
+  'an adopted host refuses the removal of the rpm, but no other version of it',
+  async () => {
+    const host = await bootHost()
+    const newer = await upload(host, await rpmOf(await unpackTar('adopted-tree'), '98.0.0'))
+    const current = await upload(host, rpm)
+    await host.mustRun(`rpm --install --nodeps ${current}`)
+    const installs = [
+      `--upgrade ${newer}`,
+      `--upgrade --oldpackage ${current}`,
+      `--reinstall ${current}`,
+    ]
+    await expectGuardedRemoval(host, {
+      installs: installs.map(options => `rpm --nodeps ${options}`),
+      remove: 'rpm --erase baton-ha',
+    })
   },
 )
 

@@ -6,12 +6,13 @@ import { clientFile, REALM } from '../support/kdc.ts'
 import { temporaryDirectory } from '../support/paths.ts'
 import { canBoot } from './systemd/host.ts'
 import type { SystemdHost } from './systemd/host.ts'
-import { buildDeb, debOfCommit, OLDER_COMMIT } from './systemd/packages.ts'
+import { buildDeb, debOfCommit, OLDER_COMMIT, PREVIOUS_RELEASE } from './systemd/packages.ts'
 import { untilLease } from './systemd/status.ts'
 import {
   bootHost,
   configureHadoop,
   EDITS,
+  expectGuardedRemoval,
   expectRestart,
   LONG_SESSION,
   runningUnits,
@@ -181,6 +182,15 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     const paths = '/etc/baton /var/lib/baton-server /var/lib/baton-zkfc /usr/lib/baton-ha'
     const enabled = '/etc/systemd/system/*.wants/baton-server.service'
     expect((await host.run(`ls -d ${paths} ${enabled} ${EDITS}`)).stdout).toBe(`${EDITS}\n`)
+  })
+
+  test('an adopted host refuses the removal of the package, but no other version of it', async () => {
+    const host = await bootWithBaton()
+    const paths = [await upload(host, await debOfCommit(PREVIOUS_RELEASE)), await upload(host, deb)]
+    await expectGuardedRemoval(host, {
+      installs: [...paths, paths[1]].map(path => `dpkg --force-unsafe-io -i ${path}`),
+      remove: 'apt-get purge --yes baton-ha',
+    })
   })
 
   test('an upgrade and a downgrade restart the daemons without a failover', async () => {

@@ -41,7 +41,7 @@ export const debScripts = version =>
   "$program/setup.sh"
   [ -z "$2" ] || restart_services
 fi`,
-    prerm: '[ "$1" != remove ] || stop_services',
+    prerm: '[ "$1" = remove ] || exit 0\nrefuse_removal\nstop_services',
     postrm: `case "$1" in
   remove) ! has_systemd || systemctl daemon-reload ;;
   purge) purge ;;
@@ -52,7 +52,7 @@ export const rpmScripts = version =>
   withFunctions({
     pre: `refuse_downgrade '${version}'`,
     post: '"$program/setup.sh"\n[ "$1" -lt 2 ] || restart_services',
-    preun: '[ "$1" -gt 0 ] || stop_services',
+    preun: '[ "$1" -eq 0 ] || exit 0\nrefuse_removal\nstop_services',
     postun: '[ "$1" -gt 0 ] || ! has_systemd || systemctl daemon-reload',
   })
 

@@ -16,6 +16,32 @@ refuse_downgrade() { # $1 is the version that is about to be unpacked
   fi
 }
 
+# Prints the command that brings the Java daemons back, if Baton's have replaced them on this host.
+way_back() {
+  for record in /var/lib/baton-adopt/*.json; do
+    [ ! -e "$record" ] || { echo 'baton adopt all --undo' && return; }
+  done
+  for unit in baton-server baton-journalnode baton-zkfc; do
+    [ -e "/etc/systemd/system/$unit.service.d/from-java.conf" ] || continue
+    [ ! -L "/etc/systemd/system/multi-user.target.wants/$unit.service" ] ||
+      { echo 'the Ansible playbook to-java.yml' && return; }
+  done
+}
+
+# After a removal, such a host would start neither Baton's daemons nor the Java ones.
+refuse_removal() {
+  undo=$(way_back)
+  [ -n "$undo" ] || return 0
+  if [ "${BATON_FORCE_REMOVAL-}" = 1 ]; then
+    say "this host loses Baton's daemons, and the Java daemons are not started. To get them back, install the package again and run $undo" >&2
+    return 0
+  fi
+  say "Baton has adopted daemons of this host, and a removal would leave the host without them. Nothing was changed." >&2
+  say "to go back to the Java daemons, first run $undo" >&2
+  say "to remove the package anyway, repeat the command as root with BATON_FORCE_REMOVAL=1 in front of it" >&2
+  exit 1
+}
+
 has_systemd() { [ -d /run/systemd/system ]; }
 
 # Lists the running or starting services that use this package's program or unit files. Services
