@@ -2,6 +2,7 @@
 import { maskedUnit } from '../../host/account-files.ts'
 import { launcherOf } from '../../host/hadoop-script.ts'
 import { maskedUnitsFor, unitsFor } from '../../host/starter.ts'
+import { UNIT_PATH } from '../plan/environment.ts'
 import { checkEmptyNameDirectories, checkHost } from './checks.ts'
 import { awaitBlocks, awaitEqualStandby, awaitService, baton, createZnode } from './cluster.ts'
 import { hasZnode, hdfsOf, isNn1Active, journalExists, nameNodeTool } from './cluster.ts'
@@ -127,9 +128,10 @@ export async function datanode(step: Step): Promise<void> {
   if (unit) await startWithUnit(step, 'datanode', unit.name)
   else if (!(await step.runs('datanode'))) {
     // With runuser, the DataNode gets the limits that limits.conf gives to its account.
-    const asLogin = ['runuser', '-u', plan.account, '--']
+    const env = await step.accountVariables()
+    const asLogin = ['runuser', '-u', plan.account, '--', 'env', `PATH=${env['PATH']}`]
     const command = [...asLogin, ...(await launcherOf(host, hdfsOf(step))), 'start', 'datanode']
-    await step.require(step.run(command, { env: await step.accountVariables() }))
+    await step.require(step.run(command, { env: { ...env, PATH: UNIT_PATH } }))
   }
   const directories = await step.realDirectories('data')
   await step.until(300, 'The DataNode has not opened its directories. See its log.', () =>
