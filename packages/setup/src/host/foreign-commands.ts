@@ -41,6 +41,9 @@ const LIBRARY =
 
 const MESSAGE =
   /\b(?:echo|printf|logger|log_\w+|action)(?: +(?:-\w+|\$?"(?:[^"`$]|\$(?!\())*"|'[^']*'|[\w.,:!]+(?= |$)))+(?!.*\| *\w*sh\b)/g
+/** A unit may wait for another daemon by asking for its state. */
+const QUESTION =
+  /(?:--daemon +status|\bsystemctl(?: +-[\w-]+)* +(?:is-active|status))(?: +-[\w-]+)* +[\w.@-]+(?![\w.@/-])/g
 const CASE_PATTERN = /^\s*[\w"'*-]+(?: *\| *[\w"'*-]+)* *\)/
 const ASSIGNMENT = /(?<=^|[\s;])(\w+)(\+?)=("[^"]*"|'[^']*'|`[^`]*`|\$\(.*\)|\([^)]*\)|[^\s;]*)/g
 const VARIABLE = /\$(?:(\w+)|\{(\w+)(?:\[.\])?(?::?[-=]([^}]*))?\})/g
@@ -132,13 +135,13 @@ async function searchScript(search: Search, path: string): Promise<string | unde
   return searchText(search, text, path)
 }
 
-/** Returns the lines without comments, aliases, messages and the patterns of `case`. */
+/** Returns the lines without comments, aliases, messages, questions and the patterns of `case`. */
 function linesOf(text: string): readonly string[] {
   return text
     .replace(/(?<=^|\s)#.*|^\s*alias .*/gm, '')
     .replace(/\\\r?\n/g, ' ')
     .split(/\r?\n/)
-    .map(line => line.replace(CASE_PATTERN, '').replace(MESSAGE, ''))
+    .map(line => line.replace(CASE_PATTERN, '').replace(MESSAGE, '').replace(QUESTION, ''))
 }
 
 /** Fills in the known variables. It learns the line's assignments, and keeps only their commands. */
