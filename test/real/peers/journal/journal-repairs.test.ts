@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { verifyJournal } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { SimRandom } from '@baton/simulation'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { RepairedQuorum, startQuorums } from './repaired-quorum.ts'
 
@@ -40,15 +40,14 @@ const REPAIRS = [
   ['overwriteDirectory'],
 ]
 
-const teardown = new Teardown()
+/** Each restart leaves a journal open, and Hadoop's JournalNodes have a small heap here. */
+const SEEDS_PER_QUORUM = 20
+const BATCHES = SEEDS.filter((_, at) => at % SEEDS_PER_QUORUM === 0).map(first => ({
+  first,
+  seeds: SEEDS.filter(seed => seed >= first && seed < first + SEEDS_PER_QUORUM),
+}))
+
 const runtime = createNodeRuntime()
-let quorums
-
-beforeAll(async () => {
-  quorums = await startQuorums(teardown)
-})
-
-afterAll(() => teardown.run())
 
 /** Yields the steps of a seed. The operator's saved files are those of Hadoop's JournalNodes. */
 function* stepsOf(seed, java) {
@@ -120,42 +119,56 @@ async function checkRefusal(baton, kept, story) {
   ).toEqual([])
 }
 
-test.concurrent.each(SEEDS)(
-  "Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)",
-  async seed => {
-    const both = quorums.map(quorum => new RepairedQuorum({ seed, ...quorum }))
-    const [java, baton] = both
-    let story = ''
-    try {
-      for (const step of withRestarts(seed, stepsOf(seed, java))) {
-        const { kind, nodes, missed, names = [] } = step
-        await Promise.all(both.map(quorum => quorum[kind](step)))
-        const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
-        const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
-        story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
-        if (CHANGES_FILES.test(kind))
-          await expect(baton.openCopies(runtime), story).resolves.toBeUndefined()
-        if (java.refusal !== undefined && baton.refusal !== undefined) continue
-        if (java.refusal !== undefined && !isNewWriter(kind)) return
-        // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
-        const reached = [0, 1, 2].filter(node => node !== missed)
-        const places = java.refusal
-          ? reached.map(node => java.stored([node])).concat([java.history])
-          : [java.replayed]
-        const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
-        if (baton.refusal !== undefined) {
-          expect(isNewWriter(kind), `${story}${baton.refusal}`).toBe(true)
-          return await checkRefusal(baton, kept, story)
-        }
-        // If a repair has made writers use a txid twice, the later edit counts.
-        const isLost = edit =>
-          !has(baton.replayed, edit) && !(baton.replayed[edit.txid - 1]?.step > edit.step)
-        expect(kept.filter(isLost), story).toEqual([])
-        // Once the two logs differ, their edits can no longer be compared.
-        if (java.refusal || JSON.stringify(java.replayed) !== JSON.stringify(baton.replayed)) return
+async function play(seed, quorums) {
+  const both = quorums.map(quorum => new RepairedQuorum({ seed, ...quorum }))
+  const [java, baton] = both
+  let story = ''
+  try {
+    for (const step of withRestarts(seed, stepsOf(seed, java))) {
+      const { kind, nodes, missed, names = [] } = step
+      await Promise.all(both.map(quorum => quorum[kind](step)))
+      const files = both.map(one => [0, 1, 2].map(node => one.segments(node)).join(' | '))
+      const line = `${step.step} ${kind} ${names} on ${nodes}, without ${missed}: ${files.join(' <> ')}\n`
+      story += line.replaceAll(/edits_0*|(?<=[-_])0+/g, '')
+      // A quorum that has broken down refuses everything, and the sequence would compare nothing.
+      if (step.step <= 3)
+        expect([java.refusal, baton.refusal], story).toEqual([undefined, undefined])
+      if (CHANGES_FILES.test(kind))
+        await expect(baton.openCopies(runtime), story).resolves.toBeUndefined()
+      if (java.refusal !== undefined && baton.refusal !== undefined) continue
+      if (java.refusal !== undefined && !isNewWriter(kind)) return
+      // If Hadoop's refuse the writer, they keep those edits of the log that a majority has in files.
+      const reached = [0, 1, 2].filter(node => node !== missed)
+      const places = java.refusal
+        ? reached.map(node => java.stored([node])).concat([java.history])
+        : [java.replayed]
+      const kept = java.acknowledged.filter(edit => places.every(edits => has(edits, edit)))
+      if (baton.refusal !== undefined) {
+        expect(isNewWriter(kind), `${story}${baton.refusal}`).toBe(true)
+        return await checkRefusal(baton, kept, story)
       }
-    } finally {
-      for (const quorum of both) quorum.close()
+      // If a repair has made writers use a txid twice, the later edit counts.
+      const isLost = edit =>
+        !has(baton.replayed, edit) && !(baton.replayed[edit.txid - 1]?.step > edit.step)
+      expect(kept.filter(isLost), story).toEqual([])
+      // Once the two logs differ, their edits can no longer be compared.
+      if (java.refusal || JSON.stringify(java.replayed) !== JSON.stringify(baton.replayed)) return
     }
-  },
-)
+  } finally {
+    for (const quorum of both) quorum.close()
+  }
+}
+
+describe.each(BATCHES)('from seed $first', ({ seeds }) => {
+  const teardown = new Teardown()
+  let quorums
+  beforeAll(async () => {
+    quorums = await startQuorums(teardown)
+  })
+  afterAll(() => teardown.run())
+
+  test.concurrent.each(seeds)(
+    "Baton's JournalNodes lose no edit that Hadoop's keep (seed %i)",
+    seed => play(seed, quorums),
+  )
+})
