@@ -195,6 +195,7 @@ export class FakeHost implements Host {
     if (script.includes('command -v')) return said('', this.files.has(rest[0]) ? 0 : 1)
     if (script.includes('visudo')) return said()
     this.beforeChange(command.join(' '))
+    if (first === 'start' && this.fileOf(script) === undefined) return said('', 5)
     if (first === 'add-wants') this.systemctl('enable', rest[0])
     else if (program === 'systemctl') this.systemctl(first, script)
     else if (script.startsWith('kill -s')) this.end(one => one.pid === Number(rest[1]))
@@ -314,6 +315,7 @@ export class FakeHost implements Host {
       Type: value('Type') ?? 'simple',
       Restart: value('Restart') ?? 'no',
       RestartKillSignal: 15,
+      BindsTo: value('BindsTo') ?? '',
       ExecStop: stop ? `{ path=${stop.split(' ')[0]} ; argv[]=${stop} ; }` : '',
       RequiredBy: [...valuesIn(text, 'RequiredBy'), ...this.namersOf(unit, 'Requires')].join(' '),
       ConsistsOf: this.namersOf(unit, 'PartOf').join(' '),

@@ -7,14 +7,16 @@ import { messageOf } from '@baton/runtime'
 import { compareProcesses, type Compared } from '../host/attributes.ts'
 import { waitFor } from '../host/commands.ts'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '../host/daemons.ts'
+import { allFlags, ATTACH_FLAG } from '../host/flags.ts'
 import type { Host } from '../host/host.ts'
 import { SetupError } from '../host/setup-error.ts'
 import { startAsRecorded, type StartRecord } from '../host/start-record.ts'
 import { stopDaemon } from '../host/stop.ts'
 import { systemctl } from '../host/systemd.ts'
-import { oldUnitsOf } from './old-names.ts'
+import { coupledUnitOf, oldUnitsOf } from './old-names.ts'
+import { restartsInUpdate } from './outdated.ts'
 import { NOUNS } from './parts.ts'
-import { planAdoption, restartsByItself, restartsInUpdate, type Plan, type Step } from './plan.ts'
+import { planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
 import { mayBeNeeded, reasonsToKeep } from './quorum.ts'
 import { keepsUnit, readRecords, writeRecord, type Adoption } from './records.ts'
 import { askerOf, isAdopted, surveyHost, type Request } from './survey.ts'
@@ -86,6 +88,10 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   const [now] = part === 'namenode' ? await findDaemons(host, part) : []
   if (old === undefined || attributes === undefined || now === undefined) return
   await reportLosses(run, { attributes, env: old.process.env }, now)
+  if (!allFlags({ flags: now.flags, env: now.process.env }).includes(ATTACH_FLAG))
+    say(
+      `WARNING ${unit} does not pass ${ATTACH_FLAG} on. Add it to HDFS_NAMENODE_OPTS in hadoop-env.sh.`,
+    )
   if (!restartsByItself(now))
     say(`WARNING ${unit} would not restart the NameNode: see systemctl cat ${unit}.`)
 }
@@ -103,16 +109,16 @@ async function reportLosses(
 /** Writes the current files of an adoption. No daemon stops, so the cluster is not asked. */
 async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
   const { host, say } = run
-  const { part, start } = adoption
+  const { part } = adoption
   const mustRestart = restartsInUpdate((await readRecords(host))[part] ?? adoption)
   await writeRecord(host, { ...adoption, isUpdating: true })
   await writeFiles(host, adoption)
   await systemctl(host, 'daemon-reload')
   const [daemon] = await findDaemons(host, part)
   if (daemon !== undefined && isAdopted(daemon, adoption)) {
-    // From now on, the old name shows the state of the daemon.
-    if (start.by === 'unit' && oldUnitsOf(adoption).includes(start.unit))
-      await systemctl(host, 'start', start.unit)
+    // The old name then shows the daemon's state. If that unit is masked or removed, nothing is lost.
+    const old = coupledUnitOf(adoption)
+    if (old !== undefined) await host.run(['systemctl', 'start', old])
     if (mustRestart) await restartController(run, adoption, daemon)
   }
   await writeRecord(host, { ...adoption, isUpdating: false })

@@ -5,8 +5,9 @@
  */
 import { basename, dirname } from 'node:path'
 import type { Host, HostFile } from '../host/host.ts'
+import type { Obstacle } from '../host/setup-error.ts'
 import { sideEffectsOf, type SideEffect } from '../host/side-effects.ts'
-import { dropInPath, unitOf } from '../host/systemd.ts'
+import { dropInPath, systemctl, unitOf } from '../host/systemd.ts'
 import { textFile } from './added-files.ts'
 import type { Adoption } from './records.ts'
 
@@ -28,7 +29,7 @@ function awaitStop(unit: string): string {
 function forwardFile(oldUnit: string, unit: string): HostFile {
   return textFile(dropInPath(oldUnit, FORWARD), [
     '[Unit]',
-    `Description=Starts and stops ${unit}`,
+    `Description=Forwards to ${unit}`,
     `Wants=${unit}`,
     // Baton's controller starts after the NameNode, which may start after the old controller.
     unit !== 'baton-zkfc.service' && `After=${unit}`,
@@ -46,20 +47,36 @@ function forwardFile(oldUnit: string, unit: string): HostFile {
 }
 
 /**
- * Returns the files that forward `oldUnits` to `unit`. The last file makes `unit` start the unit
- * that has run the daemon, so it must be written after the others, and removed before them.
+ * Returns the files that forward `oldUnits` to `unit`. Only the unit that has run the daemon also
+ * stops it, because the removal of an unused package stops that package's unit. The last file couples
+ * the two units, so it must be written after the others, and removed before them.
  */
 export function forwardingFiles(
   { unit, start }: Pick<Adoption, 'unit' | 'start'>,
   oldUnits: readonly string[],
 ): readonly HostFile[] {
-  if (oldUnits.length === 0) return []
-  const names = textFile(dropInPath(unit, NAMES), [
-    '[Unit]',
-    `PartOf=${oldUnits.join(' ')}`,
-    start.by === 'unit' && oldUnits.includes(start.unit) && `Wants=${start.unit}`,
-  ])
-  return [...oldUnits.map(name => forwardFile(name, unit)), names]
+  const forwards = oldUnits.map(name => forwardFile(name, unit))
+  if (start.by !== 'unit' || !oldUnits.includes(start.unit)) return forwards
+  const names = ['[Unit]', `PartOf=${start.unit}`, `Wants=${start.unit}`]
+  return [...forwards, textFile(dropInPath(unit, NAMES), names)]
+}
+
+/** Returns the old unit whose stop also stops the new one. */
+export function coupledUnitOf(adoption: Adoption): string | undefined {
+  const { start } = adoption
+  return start.by === 'unit' && oldUnitsOf(adoption).includes(start.unit) ? start.unit : undefined
+}
+
+/** `BindsTo=` would stop Baton's daemon when another one dies, and nothing would start it again. */
+export async function bindingsOf(host: Host, adoption: Adoption): Promise<readonly Obstacle[]> {
+  const old = coupledUnitOf(adoption)
+  if (old === undefined) return []
+  const shown = await systemctl(host, 'show', '--property=BindsTo', '--', old)
+  const services = /^BindsTo=(.*)$/m.exec(shown)?.[1]?.match(/\S+\.service/g) ?? []
+  return services.map(other => ({
+    text: `${old} has BindsTo=${other}, so a crash there would stop ${adoption.unit} for good.`,
+    remedy: `In ${old}, replace BindsTo= with Wants=, and run systemctl daemon-reload.`,
+  }))
 }
 
 export function isForwarding({ path }: HostFile): boolean {

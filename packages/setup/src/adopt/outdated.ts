@@ -44,6 +44,11 @@ export async function findOutdated(
   ]
 }
 
+/** The scripts of a controller that release 0.7.0 has adopted get their rights only with a restart. */
+export function restartsInUpdate({ part, format, isUpdating }: Adoption): boolean {
+  return part === 'zkfc' && (format === 1 || isUpdating === true)
+}
+
 /** Returns the adoption as it is after its update. `daemon` runs in the adoption's unit. */
 export async function updatedAdoption(
   around: Surroundings,
@@ -64,7 +69,12 @@ export async function updatedAdoption(
   const files = [...texts.values()]
   if (record.format !== 1) return { ...record, files }
   const identity = await updatedIdentity(around, record)
-  const edits = editsOf(record, identity, records)
+  const { start } = record
+  const isCopied = record.part === 'zkfc' && start.by === 'unit'
+  const edits = editsOf(record, identity, {
+    records,
+    rights: isCopied ? await rightsOfUnit(host, start.unit) : [],
+  })
   return {
     ...record,
     format: 2,
@@ -81,7 +91,10 @@ export async function updatedAdoption(
 function editsOf(
   record: Adoption,
   identity: Identity,
-  { namenode }: Adoptions,
+  {
+    records: { namenode },
+    rights,
+  }: { readonly records: Adoptions; readonly rights: readonly string[] },
 ): ReadonlyMap<string, (text: string) => string> {
   const { part, unit } = record
   const append = (text: string, lines: readonly string[]): string =>
@@ -100,6 +113,7 @@ function editsOf(
     return append(optional, [
       ...(/^ExecStart=/m.test(rest) ? [] : commandLines(identity)),
       ...(part === 'zkfc' ? scriptLines(identity) : []),
+      ...rights,
       ...(part === 'zkfc' && namenode?.start.by === 'unit'
         ? ['[Unit]', `After=${namenode.start.unit}`]
         : []),
@@ -142,13 +156,22 @@ async function javaVariables(host: Host, { start, identity }: Adoption): Promise
   return jvm.ok ? { ...given, ...jvm.value.env } : given
 }
 
+async function rightsOfUnit(host: Host, unit: string): Promise<readonly string[]> {
+  const properties = '--property=SupplementaryGroups,AmbientCapabilities'
+  const shown = await systemctl(host, 'show', properties, '--', unit)
+  return shown.match(/^(?:SupplementaryGroups|AmbientCapabilities)=(?!0$).+$/gm) ?? []
+}
+
 async function variablesOfUnit(host: Host, unit: string): Promise<Variables> {
-  const shown = await systemctl(host, 'show', '--property=Environment', '--', unit)
+  const shown = await systemctl(host, 'show', '--property=Environment,EnvironmentFiles', '--', unit)
   const words = /^Environment=(.*)$/m.exec(shown)?.[1]?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? []
   const pairs = words
     .map(word => (word.startsWith('"') ? word.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : word))
     .map(word => word.split(/=(.*)/s, 2))
-  return Object.fromEntries(pairs)
+  const paths = [...shown.matchAll(/^EnvironmentFiles=(.*) \(/gm)].map(([, path = '']) => path)
+  const files = (await Promise.all(paths.map(path => host.read(path)))).join('\n')
+  const assigned = [...files.matchAll(/^\s*(\w+)=(["']?)(.*?)\2\s*$/gm)]
+  return Object.fromEntries([...pairs, ...assigned.map(([, name, , value]) => [name, value])])
 }
 
 /** Returns the site's unit, if release 0.7.0 has moved the NameNode from there to one of its own. */

@@ -4,6 +4,8 @@ import type { Daemon } from '../host/daemons.ts'
 import type { SideEffect } from '../host/side-effects.ts'
 import { describeStart, type StartRecord } from '../host/start-record.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
+import { coupledUnitOf } from './old-names.ts'
+import { restartsInUpdate } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
 import { reasonsToKeep, UPGRADING } from './quorum.ts'
@@ -136,12 +138,25 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
       `The NameNode stays in ${unit}, because ${update.whyDisplaced}. To move it to the site's unit, undo the adoption of namenode and zkfc, and repeat it.`,
     )
   }
-  return [...entries, { action: 'update', adoption, text }, ...protectCluster(facts, false)]
+  return [
+    ...entries,
+    { action: 'update', adoption, text },
+    ...(record.format === 1 ? warnOfCoupling(adoption) : []),
+    ...protectCluster(facts, false),
+    ...problemsOf(facts.trial).map(problem => ({
+      text: `The ${noun} would not start again: ${problem}`,
+      remedy: `Correct that. To test it, run baton check as ${adoption.identity.user}.`,
+    })),
+  ]
 }
 
-/** The scripts of a controller that release 0.7.0 has adopted get their rights only with a restart. */
-export function restartsInUpdate({ part, format, isUpdating }: Adoption): boolean {
-  return part === 'zkfc' && (format === 1 || isUpdating === true)
+/** A tool that keeps the old service stopped has done nothing so far, and would now stop the new one. */
+function warnOfCoupling(adoption: Adoption): readonly string[] {
+  const old = coupledUnitOf(adoption)
+  if (old === undefined) return []
+  return [
+    `From now on, a stop of ${old} stops ${adoption.unit}. Make sure that no tool, such as Puppet, keeps ${old} stopped.`,
+  ]
 }
 
 function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
@@ -198,6 +213,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
         ? 'If a boot script such as /etc/rc.local starts these daemons, remove those lines.'
         : `${starter.inside} has started the ${noun}. Make sure that it does not start Java's again.`),
     proposal.warning,
+    ...warnOfCoupling(adoption),
     ...proposal.editedFiles.map(
       path =>
         `${path} has changed since the NameNode's start, and the restart applies that change.`,
@@ -307,6 +323,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
         adoption,
         text: `Remove the files that were added for the ${noun}. It needs no restart.`,
       },
+      ...protectCluster(facts, true),
     ]
   }
   const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`

@@ -21,6 +21,7 @@ import {
 import type { Identity, Surroundings, Trial } from './cluster.ts'
 import { withheldVariables } from './identity.ts'
 import {
+  bindingsOf,
   forwardingFiles,
   isBlocking,
   isForwarding,
@@ -187,6 +188,7 @@ async function obstaclesTo(
     confProblem(host, daemon),
     sideEffectsOf(host, daemon),
     sideEffectsOfOldUnits(host, adoption),
+    bindingsOf(host, adoption),
     keepsUnit(adoption) ? sideEffectsOf(host, { kind: daemon.kind, unit: adoption.unit }) : [],
     ...adoption.files.map(({ path }) => writeProblem(host, path)),
   ])

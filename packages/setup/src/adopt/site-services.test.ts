@@ -38,6 +38,23 @@ test('a service that requires ZooKeeper starts after the adoption, and keeps the
   await expect(cluster.adopt({ isUndo: true })).rejects.toThrow(/^refused: .*kafka/)
 })
 
+test('a unit that has never run the daemon starts no Java, and its stop stops nothing', async () => {
+  const cluster = new FakeCluster('units')
+  cluster.host.addUnit('zookeeper-server.service', javaCommand('server'))
+  await cluster.adopt()
+  const running = [...cluster.host.running]
+  for (const verb of ['start', 'stop']) {
+    cluster.host.systemctl(verb, 'zookeeper-server.service')
+    expect(cluster.host.running).toEqual(running)
+  }
+})
+
+test("a controller's unit that is bound to the NameNode's is not forwarded", async () => {
+  const cluster = new FakeCluster('units')
+  cluster.host.addUnit(siteUnitOf('zkfc'), javaCommand('zkfc'), `BindsTo=${NAME_NODE}`)
+  await expect(cluster.adopt()).rejects.toThrow(/^refused: .* has BindsTo=/)
+})
+
 test('the undo refuses if the program of a forwarding unit is gone', async () => {
   const cluster = new FakeCluster('units')
   await cluster.adopt()
@@ -124,6 +141,22 @@ describe('on a host that release 0.7.0 has adopted', () => {
     expect(exposed).toEqual([])
     host.systemctl('stop', 'zookeeper.service')
     expect(host.isActive('baton-server.service')).toBe(false)
+  })
+
+  test('an update warns of tools that stop an old name, and finishes if that unit is gone', async () => {
+    const cluster = new FakeCluster('units').adoptAsRelease070('units')
+    cluster.host.files.delete('/lib/systemd/system/zookeeper.service')
+    expect((await cluster.plan()).warnings.join()).toContain(
+      'keeps hadoop-hdfs-journalnode.service stopped',
+    )
+    await cluster.adopt()
+    expect((await cluster.plan()).steps).toEqual([])
+  })
+
+  test('an update does not restart a controller that would not start again', async () => {
+    const cluster = new FakeCluster('units').adoptAsRelease070('units')
+    cluster.tried = { problems: ['node lacks a library'] }
+    await expect(cluster.adopt()).rejects.toThrow(/^refused: .*node lacks a library/)
   })
 
   test("an update keeps the operator's edits", async () => {

@@ -1,5 +1,6 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
-import { writeProblem } from '../host/account-files.ts'
+import { dirname } from 'node:path'
+import { followLinks, writeProblem } from '../host/account-files.ts'
 import { findDaemons, type Daemon } from '../host/daemons.ts'
 import { scriptProblems } from '../host/hadoop-script.ts'
 import type { Host } from '../host/host.ts'
@@ -10,8 +11,14 @@ import { hasSystemd } from '../host/systemd.ts'
 import type { Failed, Identity, Lock, Surroundings, Trial, View } from './cluster.ts'
 import { whyForeign } from './foreign-server.ts'
 import { identityOf, withWildcards } from './identity.ts'
-import { ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
-import { displacedUnitOf, findOutdated, updatedAdoption, whyDisplacedForGood } from './outdated.ts'
+import { bindingsOf, ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
+import {
+  displacedUnitOf,
+  findOutdated,
+  restartsInUpdate,
+  updatedAdoption,
+  whyDisplacedForGood,
+} from './outdated.ts'
 import type { Part, Risk } from './parts.ts'
 import { newDirectories, propose, type Proposal } from './proposal.ts'
 import { keepsUnit, readRecords, type Adoption } from './records.ts'
@@ -144,10 +151,15 @@ async function surveyUndo(
   record: Adoption,
   daemon: Daemon | undefined,
 ): Promise<Partial<PartFacts>> {
-  if (keepsUnit(record) || (daemon !== undefined && !isAdopted(daemon, record))) return {}
+  const folders = await Promise.all(
+    record.files.map(({ path }) => followLinks(host, dirname(path))),
+  )
+  const links = folders.flatMap(({ problem }) => problem ?? [])
+  if (keepsUnit(record) || (daemon !== undefined && !isAdopted(daemon, record)))
+    return { obstacles: links }
   return {
     startProblems: await wayBackProblems(host, record),
-    obstacles: await sideEffectsAround(host, record, daemon),
+    obstacles: [...links, ...(await sideEffectsAround(host, record, daemon))],
     ...(record.part === 'zkfc' && { trial: await cluster.trial(record.identity) }),
     ...(daemon && { view: await cluster.view(await askerOf(host, record.identity)) }),
   }
@@ -177,6 +189,7 @@ async function surveyUpdate(
   const found = await Promise.all([
     ...updated.files.map(({ path }) => writeProblem(host, path)),
     record.format === 1 ? sideEffectsOfOldUnits(host, record) : [],
+    record.format === 1 ? bindingsOf(host, updated) : [],
   ])
   return {
     update: {
@@ -185,6 +198,7 @@ async function surveyUpdate(
       ...(whyDisplaced && { whyDisplaced }),
     },
     obstacles: found.flatMap(one => one ?? []),
+    ...(daemon && restartsInUpdate(record) && { trial: await cluster.trial(updated.identity) }),
   }
 }
 

@@ -82,5 +82,5 @@ test('a unit whose main process is a wrapper restarts the NameNode whatever the 
   const unit = { name: 'own.service', mainPid: 7, restart: 'on-failure' }
   const process = { ...daemon.process, parentPid: 7 }
   const { service } = await plan({ ...daemon, process, starter: { by: 'unit', unit } })
-  expect(service.text).toMatch(/^RestartPreventExitStatus=143.*\nRestart=always$/m)
+  expect(service.text).toMatch(/^RestartPreventExitStatus=143[^]*\nRestart=always$/m)
 })

@@ -14,9 +14,14 @@ export const NAME_NODE_UNIT = 'hadoop-hdfs-namenode.service'
 export const RESTART_LINES = ['Restart=on-failure', 'RestartSec=5s']
 /**
  * A JVM exits with 143 after SIGTERM, as from `hdfs --daemon stop`. Without the second line, a stop
- * command of the unit that fails because the daemon is gone would cause a restart too.
+ * command of the unit that fails because the daemon is gone would cause a restart too. Without the
+ * third, the unit would stay active, and a later start would do nothing.
  */
-export const CLEAN_STOP_LINES = ['SuccessExitStatus=143', 'RestartPreventExitStatus=143 SIGTERM']
+export const CLEAN_STOP_LINES = [
+  'SuccessExitStatus=143',
+  'RestartPreventExitStatus=143 SIGTERM',
+  'RemainAfterExit=no',
+]
 const OPEN_FILES_MIN = 65_536
 /** systemd replaces such a word of a command with the variable's value. */
 const HIDDEN_WORD = /^\$\{BATON_WORD_\d+\}$/
@@ -132,7 +137,7 @@ async function restartLines(
     return undefined
   return [
     ...(type === 'forking' ? [] : ['Type=forking', 'TimeoutStartSec=infinity']),
-    ...['GuessMainPID=yes', 'RemainAfterExit=no', ...RESTART_LINES, ...CLEAN_STOP_LINES],
+    ...['GuessMainPID=yes', ...RESTART_LINES, ...CLEAN_STOP_LINES],
   ]
 }
 
