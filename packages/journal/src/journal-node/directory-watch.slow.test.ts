@@ -202,6 +202,17 @@ test('segments that were copied into a newly formatted journal are served after 
   expect((await writer.read(6)).lastTxid).toBe(10)
 })
 
+test('a promised epoch that was copied with the segments is kept', async () => {
+  const cluster = new QuorumCluster({ seed: 1 })
+  const writer = await cluster.writer()
+  await writer.run(journal => journal.format(false))
+  const { disk } = cluster.sim.host('jn1')
+  disk.put(pathOf(SECOND), segment(6, 10))
+  disk.put(pathOf('last-promised-epoch'), new TextEncoder().encode('7\n'))
+  await cluster.sim.runFor(2_000)
+  expect(new TextDecoder().decode(disk.peek(pathOf('last-promised-epoch')))).toBe('7\n')
+})
+
 test('the other JournalNodes fetch the last copy of a segment that lies beside its remnant', async () => {
   const { cluster, sim, writer, put, lose } = await start({ isSynced: true })
   put(inProgressName(6), segment(6, 8))

@@ -425,7 +425,10 @@ export class JNStorage {
   }
 
   async #saveEpoch(name: string, epoch: number): Promise<StorageOutcome> {
-    await this.#directory.replace(this.#directory.path(name), encodeEpoch(epoch))
+    const path = this.#directory.path(name)
+    // Epoch 0 only stands in for a missing file, and an operator may have copied the real one here.
+    if (epoch === 0 && (await this.#directory.exists(path))) return DONE
+    await this.#directory.replace(path, encodeEpoch(epoch))
     return DONE
   }
 
