@@ -1,5 +1,6 @@
 /** Finds out from the old active NameNode itself whether it has stepped down. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import { REFUSED, type NameserviceStatus } from '@baton/diagnosis/status'
+import type { MoveResult } from './move-role.ts'
 import type { Tools } from './tools.ts'
 
 /** A NameNode that has just stepped down may be too busy to answer at once. */
@@ -18,14 +19,18 @@ export interface OldNameNode {
 export async function findSignOfFencing(
   watch: Pick<Tools['watch'], 'poll' | 'askStartTime'>,
   { id, startedAtMs }: OldNameNode,
-  first: NameserviceStatus,
+  { status: first, error }: MoveResult,
 ): Promise<string | undefined> {
   const find = ({ nameNodes }: NameserviceStatus) => nameNodes.find(node => node.id === id)
   let node = find(first)
   for (let count = 1; node?.state === null && count < POLLS_MAX; count++) {
     node = find(await watch.poll())
   }
-  if (node?.state === null) return `it does not report its state (${node.silence})`
+  if (node?.state === null) {
+    // The switchover may have failed because fencing has, so a NameNode that hangs may still be active.
+    const mayBeActive = error !== undefined && node.silence !== REFUSED.why
+    return mayBeActive ? undefined : `it does not report its state (${node.silence})`
+  }
   const nowStartedAtMs = startedAtMs && (await watch.askStartTime(id))
   return nowStartedAtMs && nowStartedAtMs !== startedAtMs ? 'it has been restarted' : undefined
 }

@@ -219,7 +219,7 @@ class Switchover {
       return undefined
     }
     const observe = async (): Promise<Pick<Outcome, 'signOfFencing'>> => {
-      const signOfFencing = await findSignOfFencing(watch, old, status)
+      const signOfFencing = await findSignOfFencing(watch, old, { error, status })
       return signOfFencing === undefined ? {} : { signOfFencing }
     }
     if (error !== undefined) return { isDone: false, error, status, ...(await observe()) }
