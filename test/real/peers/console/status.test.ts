@@ -123,7 +123,7 @@ test('baton status reports a NameNode in safe mode, and a controller that is dow
   await cluster.controllers.get('nn2')?.kill()
   expect(await readStatus()).toMatchObject({
     exitCode: 1,
-    rules: ['controller-down', 'fences-nothing'],
+    rules: ['controller-down', 'no-datanodes', 'fences-nothing'],
   })
 })
 
