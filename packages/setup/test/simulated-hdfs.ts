@@ -14,7 +14,12 @@ const VERSION = `${JOURNAL}/ns/current/VERSION`
 /** What happens to an operation of a step, which is a command or a change of a file. */
 export type Fate = 'works' | 'fails' | 'interrupted' | 'killed'
 
-export interface Outcome {
+/** Gives this fate to every operation with this text. */
+export function at(text: string, fate: Fate) {
+  return (_: number, what: string): Fate => (what.includes(text) ? fate : 'works')
+}
+
+interface Outcome {
   readonly isDone: boolean
   readonly text: string
   readonly operations: readonly string[]
@@ -126,6 +131,7 @@ export class SimulatedHdfs {
       return nameNode.isInSafeMode === true
     }
     if (action === 'enter' || action === 'leave') nameNode.isInSafeMode = action === 'enter'
+    if (option !== '-safemode') return false
     if (action === 'wait') return !nameNode.isInSafeMode
     return `Safe mode is ${nameNode.isInSafeMode ? 'ON' : 'OFF'}\n`
   }
@@ -149,19 +155,21 @@ export class SimulatedHdfs {
         return JSON.stringify({
           journalNodes: this.#journals().map(() => ({ writerEpoch: this.epoch })),
         })
-      default: {
+      case 'status': {
         const findings = nn1?.isHa === false ? [{ rule: 'without-ha' }] : []
         const nameNodes = nn1 && nn2 ? [{ id: 'nn2', differences: [] }] : []
         const json = JSON.stringify({ nameservices: [{ findings, nameNodes }] })
         return words[0] === '--json' ? json : Boolean(canFailOver)
       }
+      default:
+        return false
     }
   }
 
   #zkcli(verb: string, path: string): boolean {
     if (!this.#hasZooKeeper() || this.znodes.has(path) === (verb === 'create')) return false
     if (verb === 'create') this.znodes.add(path)
-    else if (verb !== 'stat')
+    else if (verb.startsWith('delete'))
       for (const one of this.znodes) if (one.startsWith(path)) this.znodes.delete(one)
     return true
   }

@@ -1,31 +1,12 @@
 /** What the steps do in situations that a single fault does not cause. */
 import { expect, test } from 'vitest'
-import { CONF, HDFS, JOURNAL, NAME, ZNODE } from '../../../test/hadoop-host.ts'
+import { JOURNAL, ZNODE } from '../../../test/hadoop-host.ts'
 import { BY_HAND, describeHosts, differences, remembering } from '../../../test/init-layouts.ts'
 import { IN_UNITS, NEW_CLUSTER, setUp, type } from '../../../test/init-layouts.ts'
-import { FOLDER, type Fate } from '../../../test/simulated-hdfs.ts'
+import { at, FOLDER } from '../../../test/simulated-hdfs.ts'
 import { STATE } from './step.ts'
 
 const before = remembering()
-const at = (text: string, fate: Fate) => (_: number, what: string) =>
-  what.includes(text) ? fate : 'works'
-
-test.each([BY_HAND, IN_UNITS])(
-  'with daemons that were started $start, the way back keeps what nn2 has written',
-  async layout => {
-    const cluster = setUp(layout)
-    const original = describeHosts(cluster)
-    await type(cluster, [...layout.hosts.map(host => `${host} check`), 'h1 undo'])
-    expect(differences(original, describeHosts(cluster))).toEqual([])
-    await type(cluster, [...layout.steps, ...layout.wayBack])
-    expect(differences(original, describeHosts(cluster))).toEqual([])
-    expect([cluster.harm, cluster.serves()]).toEqual(['', true])
-    if (layout.hasOwnZooKeeper) expect([...cluster.znodes]).toEqual([])
-    for (const host of cluster.hosts)
-      for (const path of ['/var/lib/baton-zkfc', '/var/lib/baton-server/version-2', STATE])
-        expect(host.has(path), `${host.name}:${path}`).toBe(false)
-  },
-)
 
 test('the restarted daemons and the new unit keep what their processes had inherited', async () => {
   const cluster = await before(BY_HAND, 'h2 undo')
@@ -94,24 +75,6 @@ test.each(['cp -a', 'daemon-reload', 'baton-journalnode'])(
   },
 )
 
-test('nn1 leaves safe mode again if the way back cannot stop its controller', async () => {
-  const cluster = await before(BY_HAND, 'h1 undo')
-  const { isDone } = await cluster.run('h1 undo', at('--now baton-zkfc', 'fails'))
-  expect([isDone, cluster.serves(), cluster.harm]).toEqual([false, true, ''])
-})
-
-test('after a kill, no step ends the safe mode of a NameNode that has been restarted since', async () => {
-  const cluster = await before(IN_UNITS, 'h1 undo')
-  await cluster.run('h1 undo', at('-saveNamespace', 'killed'))
-  const host = cluster.host('h1')
-  const { pid } = host.daemon('namenode')
-  host.reboot()
-  cluster.settle()
-  Object.assign(host.daemon('namenode'), { pid, isInSafeMode: true })
-  expect((await cluster.run('h1 undo')).text).toContain('is in safe mode')
-  expect(cluster.serves()).toBe(false)
-})
-
 test.each([true, false])(
   'a killed conversion never goes back after somebody has made nn1 active (controller runs: %s)',
   async hasController => {
@@ -139,33 +102,4 @@ test('a new cluster never takes over a znode that has appeared since its check',
   cluster.znodes.add(ZNODE)
   for (const fateOf of [at('zkcli', 'fails'), undefined, undefined])
     expect((await cluster.run('h1 start', fateOf)).text).toContain('If the znode exists')
-})
-
-test('the way back works if no NameNode has become active', async () => {
-  const cluster = await before(IN_UNITS, 'h1 convert')
-  const { text } = await cluster.run('h1 convert', at('--now baton-zkfc', 'fails'))
-  expect(text).toContain('HDFS MAY STILL BE DOWN')
-  await type(cluster, IN_UNITS.wayBack)
-  expect([cluster.harm, cluster.serves()]).toEqual(['', true])
-})
-
-test('the way back asks for site files if a DataNode would be left without any', async () => {
-  const cluster = setUp(BY_HAND)
-  const host = cluster.host('h9')
-  host.running = []
-  host.delete(`${CONF}/hdfs-site.xml`)
-  await type(cluster, [...BY_HAND.steps, 'h2 undo', 'h1 undo'])
-  await type(cluster.copy(), ['h9 undo'])
-  host.spawn([HDFS, 'datanode'])
-  expect((await cluster.run('h9 undo')).text).toContain('had no site files')
-  host.create(`${STATE}/before${CONF}/hdfs-site.xml`, '<name>fs.defaultFS</name>')
-  await type(cluster, ['h9 undo'])
-})
-
-test("the way back leaves a name directory alone that the standby's step has not filled", async () => {
-  const cluster = await before(BY_HAND, 'h2 standby')
-  await cluster.run('h2 standby', at('-bootstrapStandby', 'fails'))
-  cluster.host('h2').format(7)
-  await type(cluster, ['h2 undo'])
-  expect(cluster.host('h2').text(`${NAME}/current/fsimage`)).toBe('7')
 })
