@@ -10,6 +10,7 @@ afterAll(remove)
 
 const IN_UNIT = { software: 'java', unit: 'java.service', startedBy: 'java.service' }
 const MANAGED = { software: 'java', unit: null, startedBy: 'Ambari' }
+const SHARED = { ...MANAGED, startedBy: 'hdfs.service, together with other daemons' }
 const STOP = { stop: 'stop it', start: 'start it' }
 const WITH_STOP = { baton_java_commands: { zookeeper: STOP, zkfc: STOP } }
 const [MAJORITY, ACTIVE, UNSEEN, UNSUPPORTED, OTHER] = [
@@ -44,6 +45,7 @@ const CASES = {
   majorityUnder07: ['refused', 'zookeeper', [OF_0_7], WITH_STOP],
   stopsOthers: ['refused', 'zookeeper', [OTHER, UNSUPPORTED], WITH_STOP],
   stopsOthersAndManaged: ['refused', 'zookeeper', [OTHER], { baton_daemons: [MANAGED] }],
+  sharedUnitUnder07: ['refused', 'zookeeper', [OF_0_7], { baton_daemons: [SHARED] }],
   kindOfLaterRelease: ['refused', 'zookeeper', [{ kind: 'new' }]],
   unseenRole: ['refused', 'zkfc', [UNSEEN]],
   adoptOnly: ['refused', 'zookeeper', [UNSUPPORTED], { baton_adopt_only: true }],
@@ -51,6 +53,12 @@ const CASES = {
   active: ['switchover', 'zkfc', [ACTIVE]],
   activeAndUnsupported: ['switchover', 'zkfc', [ACTIVE, UNSUPPORTED], WITH_STOP],
   activeBehindManager: ['switchover', 'zkfc', [UNSUPPORTED], { baton_active_in: ['ns'] }],
+  activeInContainer: [
+    'switchover',
+    'zkfc',
+    [UNSUPPORTED],
+    { baton_active_in: ['ns'], baton_daemons: [] },
+  ],
   activeUnder07: ['switchover', 'zkfc', [OF_0_7], { baton_active_in: ['ns'] }],
   activeAndStopsOthers: ['refused', 'zkfc', [ACTIVE, OTHER]],
   activeAndMoreUnder07: ['refused', 'zkfc', [OF_0_7, OF_0_7], { baton_active_in: ['ns'] }],
@@ -68,6 +76,7 @@ function variablesOf([, part, refusals, differences]) {
     baton_daemons: [IN_UNIT],
     baton_units_shown: { stdout: 'ActiveState=inactive\n\nActiveState=active' },
     baton_record: { rc: 2 },
+    baton_java_processes: { rc: 0 },
     baton_has_drop_in: false,
     baton_has_other_server: false,
     baton_with_namenode: false,

@@ -8,6 +8,15 @@
 - name: Find the daemons of this part
   ansible.builtin.include_tasks: daemons.yml
 
+# baton adopt lists no daemon in a container.
+- name: Look for any process of the Java part
+  ansible.builtin.command:
+    argv: [pgrep, -f, '{{ baton_main_classes[baton_part] }}']
+  register: baton_java_processes
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
 - name: Read the state of Baton's unit and of the Java part's
   ansible.builtin.command:
     argv: "{{ ['systemctl', 'show', '--property=LoadState,ActiveState,ExecStop,ExecStopPost,RequiredBy,BoundBy,ConsistsOf', '--', baton_unit] + [baton_java_unit] | select | list }}"

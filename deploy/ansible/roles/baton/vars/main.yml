@@ -11,6 +11,10 @@ baton_kind: "{{ 'server' if baton_part == 'zookeeper' else baton_part }}"
 baton_unit: baton-{{ baton_kind }}.service
 baton_records: /var/lib/baton-adopt
 baton_record_file: '{{ baton_records }}/{{ baton_kind }}.json'
+baton_main_classes:
+  zookeeper: zookeeper[.]server[.].*Main
+  journalnode: server[.]JournalNode
+  zkfc: tools[.]DFSZKFailoverController
 # The settings of a part that was moved without `baton adopt`.
 baton_drop_in: /etc/systemd/system/{{ baton_unit }}.d/from-java.conf
 baton_java_command: '{{ baton_java_commands[baton_part] | default({}) }}'
@@ -37,10 +41,14 @@ baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
 # A unit that systemd keeps restarting is `activating`.
 baton_running: ActiveState=(active|reloading)
 baton_runs: '{{ baton_shown is search(baton_running) }}'
-# Without a unit and without a list of daemons, the Java part counts as running if Baton's is not.
+# A stopped part is replaced without a wait, so every sign of life counts. pgrep exits with 1 for none.
+baton_java_is_seen:
+  "{{ 'java' in baton_software or baton_java_processes.rc != 1
+  or baton_part == 'zookeeper' and baton_own_server_serves }}"
+baton_own_server_serves: "{{ baton_ensemble.stdout | default('') is search('(?<!does not serve), this host') }}"
 baton_java_runs:
   "{{ (baton_java_shown is search(baton_running) if baton_java_unit else not baton_runs)
-  and ('java' in baton_software or not baton_has_adopt) }}"
+  and baton_java_is_seen }}"
 baton_old_runs: "{{ baton_java_runs if baton_to == 'baton' else baton_runs }}"
 baton_is_done: "{{ baton_runs if baton_to == 'baton' else baton_java_runs and not baton_runs }}"
 baton_is_adopted: '{{ baton_record.rc == 1 }}'
@@ -55,9 +63,11 @@ baton_must_switch:
   "{{ baton_part == 'zkfc' and ('active' in baton_kinds
   or baton_active_in | default([]) | length > 0 and (baton_old_runs and not baton_is_done or 'unknown' in baton_kinds and baton_daemons | length > 0)) }}"
 # If the daemon is stopped, is one of several or has a manager, 0.7.0 refuses it only for that reason.
+# A service that 0.7.0 names as the manager runs other daemons too.
 baton_is_beyond_adopt:
   "{{ baton_daemons | length != 1 and not baton_is_adopted
-  or baton_daemons | length == 1 and baton_daemons[0].unit is none and baton_daemons[0].startedBy != 'hand' }}"
+  or baton_daemons | length == 1 and baton_daemons[0].unit is none and baton_daemons[0].startedBy != 'hand'
+  and baton_daemons[0].startedBy is not match('[^ ]+[.]service') }}"
 # Only these kinds lead to tasks/inventory. A NameNode's host sees the JournalNodes in any case.
 baton_unserved_kinds:
   "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else [])

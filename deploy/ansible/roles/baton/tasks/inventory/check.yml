@@ -6,7 +6,7 @@
   changed_when: false
   failed_when: false
   check_mode: false
-  when: baton_java_unit != '' and baton_java_runs and baton_dependents | length > 0
+  when: baton_java_unit != '' and baton_dependents | length > 0
   vars:
     baton_dependents:
       "{{ (baton_java_shown | regex_findall('(?m)^(?:RequiredBy|BoundBy|ConsistsOf)=(.*)') | join(' ')).split()
@@ -23,7 +23,7 @@
   vars:
     baton_see: See "Hosts that baton adopt cannot serve" in deploy/ansible/README.md.
     baton_stops_cluster: '(?m)^ExecStop.*(stop-(dfs|all)[.]sh|hadoop-daemons[.]sh|--workers)'
-    baton_is_seen: "{{ baton_ensemble.stdout is search('(?<!does not serve), this host') if baton_part == 'zookeeper' else 'java' in baton_software }}"
+    baton_is_seen: "{{ baton_own_server_serves if baton_part == 'zookeeper' else 'java' in baton_software }}"
     baton_checks:
       - fails: '{{ baton_needs_undo }}'
         text: baton adopt has moved this part, so only that command of release 0.7.0 or newer can change it.
