@@ -2,6 +2,7 @@
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'
 import { isJournalOfEarlierAttempt, leaveSafeMode, nameNodeTool } from './cluster.ts'
+import { isEpochOfActivation, journalExists, writerEpochs } from './cluster.ts'
 import { installAll, restoreFiles, uninstall } from './install.ts'
 import { nameNodeUnitOf, startController, startNameNode } from './name-node.ts'
 import { finishStop, remember, restartDataNode, retireSecondary } from './restarts.ts'
@@ -69,11 +70,12 @@ async function recoverFromKilledRun(step: Step): Promise<void> {
 /** Once a NameNode has been active with the JournalNodes, nn1's own directories may lack changes. */
 async function hasGoneOnByHand(step: Step): Promise<boolean> {
   const { id, controllerHost1, controllerPort } = step.plan
-  if ((await step.textOfMark('sharing-edits')) !== id) return false
+  // The operator may also have copied the edits, for example after a kill during the backup.
+  if ((await step.textOfMark('sharing-edits')) !== id && !(await journalExists(step))) return false
   if (await step.listens(controllerHost1, controllerPort)) return true
   await checkOtherDaemons(step, 'Start it, so that this step can see whether nn1 has been active.')
   step.endChecks()
-  return !(await isJournalOfEarlierAttempt(step))
+  return (await writerEpochs(step)).some(isEpochOfActivation)
 }
 
 async function returnToSingleNameNode(step: Step): Promise<void> {

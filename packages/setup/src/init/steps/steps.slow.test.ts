@@ -75,13 +75,19 @@ test.each(['cp -a', 'daemon-reload', 'baton-journalnode'])(
   },
 )
 
-test.each([true, false])(
-  'a killed conversion never goes back after somebody has made nn1 active (controller runs: %s)',
-  async hasController => {
+test.each([
+  ['done/edits-shared', true],
+  ['done/edits-shared', false],
+  ['cp -a --parents', true],
+  ['cp -a --parents', false],
+])(
+  'a conversion that was killed at "%s" never goes back after somebody has made nn1 active (controller runs: %s)',
+  async (operation, hasController) => {
     const cluster = await before(IN_UNITS, 'h1 convert')
-    await cluster.run('h1 convert', at('done/edits-shared', 'killed'))
+    await cluster.run('h1 convert', at(operation, 'killed'))
     expect((await cluster.run('h1 check')).text).toContain('has not reached its end')
     const host = cluster.host('h1')
+    if (!cluster.isJournalFormatted()) cluster.shareEdits(host, false)
     for (const unit of ['hadoop-hdfs-namenode', 'baton-zkfc']) host.tellSystemd(['start', unit])
     cluster.settle()
     await type(cluster, ['h2 standby', 'h1 failover'])
