@@ -75,7 +75,7 @@ export class HadoopHost extends StepHost {
   }
 
   override async list(directory: string) {
-    return directory.startsWith('/proc/') ? ['7'] : super.list(directory)
+    return directory.startsWith('/proc/') ? ['7', '8'] : super.list(directory)
   }
 
   override async readLink(path: string) {

@@ -221,3 +221,27 @@ describe('before its first change,', () => {
     },
   )
 })
+
+test('a DataNode is refused if its files name only some of its directories', async () => {
+  const cluster = await before(BY_HAND, 'h9 prepare')
+  const host = cluster.host('h9')
+  host.links.set(`/proc/${host.daemon('datanode').pid}/fd/8`, '/second/in_use.lock')
+  expect((await cluster.run('h9 check')).text).toContain('The DataNode uses /data/blocks /second')
+})
+
+test("a readable keytab passes, and so does a host without a NameNode whatever its account's shell", async () => {
+  const cluster = await before(IN_UNITS, 'h3 prepare')
+  const host = cluster.host('h3')
+  inPlan('READER=hdfs:/key')(host, cluster)
+  host.create('/key', '', 0o600, HDFS_USER)
+  host.login = host.login.replace('bash', 'nologin')
+  expect(await cluster.run('h3 check')).toMatchObject({ isDone: true })
+})
+
+test.each([
+  ['h1', 'host=h2,addr=192.0.2.2'],
+  ['h2', 'host=h1,addr=192.0.2.1'],
+])("%s asks sshd about a login from the other NameNode's host", async (name, peer) => {
+  const { operations } = await (await before(BY_HAND, 'h2 prepare')).run(`${name} check`)
+  expect(operations).toContain(`sshd -T -C user=hdfs,${peer}`)
+})
