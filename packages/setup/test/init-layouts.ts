@@ -164,7 +164,9 @@ export function describeHosts({ hosts }: SimulatedHdfs): readonly string[] {
       .filter(([path]) => !OF_STEPS.test(path))
       .map(([path, text]) => {
         const { uid, gid, mode } = host.rights.get(path)
-        const content = path.endsWith('/fsimage') ? '' : text
+        // A unit has the number of a group whose name could not be looked up, which means the same.
+        const named = text.replace(`Group=${HDFS_USER.gid}\n`, 'Group=hdfs\n')
+        const content = path.endsWith('/fsimage') ? '' : named
         return `${host.name} ${path} ${uid}:${gid} ${mode.toString(8)} ${content}`
       }),
     ...[...host.links].map(([path, target]) => `${host.name} ${path} -> ${target}`),
