@@ -153,7 +153,9 @@ export class SimulatedHdfs {
         return Boolean(canFailOver)
       case 'journal':
         return JSON.stringify({
-          journalNodes: this.#journals().map(() => ({ writerEpoch: this.epoch })),
+          journalNodes: this.#answering(this.journalHosts, 'journalnode').map(host =>
+            host.has(VERSION) ? { writerEpoch: this.epoch } : { isBlank: true },
+          ),
         })
       case 'status': {
         const findings = nn1?.isHa === false ? [{ rule: 'without-ha' }] : []

@@ -110,7 +110,9 @@ function describeWait({ address, waitsFor }: Waiting): string {
 
 function asData(answer: PeerJournal | SilentPeer): object {
   const address = formatAddress(answer.address)
-  if ('why' in answer) return { address, error: answer.why, waitsFor: answer.waitsFor }
+  if ('why' in answer) {
+    return { address, error: answer.why, isBlank: answer.isBlank, waitsFor: answer.waitsFor }
+  }
   const { logs: segments, info, committedTxid, promisedEpoch, writerEpoch } = answer
   return { address, info, promisedEpoch, writerEpoch, committedTxid, segments }
 }

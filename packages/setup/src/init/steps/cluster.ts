@@ -112,10 +112,18 @@ export async function removeZnode(step: Step): Promise<void> {
 }
 
 /** Returns the epoch of the last writer at each JournalNode that has the journal. */
+interface ListedJournal {
+  readonly writerEpoch?: number | null
+  readonly isBlank?: boolean
+}
+
+async function listJournals(step: Step, more?: Variables): Promise<readonly ListedJournal[]> {
+  type Listed = { readonly journalNodes: readonly ListedJournal[] }
+  return (await json<Listed>(baton(step, ['journal', 'ls', '--json'], more)))?.journalNodes ?? []
+}
+
 export async function writerEpochs(step: Step, more?: Variables): Promise<readonly number[]> {
-  type Listed = { readonly journalNodes: readonly { readonly writerEpoch?: number | null }[] }
-  const listed = await json<Listed>(baton(step, ['journal', 'ls', '--json'], more))
-  return listed?.journalNodes?.flatMap(({ writerEpoch }) => writerEpoch ?? []) ?? []
+  return (await listJournals(step, more)).flatMap(({ writerEpoch }) => writerEpoch ?? [])
 }
 
 /** Copying the edits takes the first epoch, and each activation of a NameNode a later one. */
@@ -123,10 +131,21 @@ export function isEpochOfActivation(epoch: number): boolean {
   return epoch > 1
 }
 
+/**
+ * Says whether a NameNode has been active with these JournalNodes. An activation takes its epoch at a
+ * majority, so the result is undefined if no majority answers.
+ */
+export async function hasBeenActive(step: Step, more?: Variables): Promise<boolean | undefined> {
+  const journals = await listJournals(step, more)
+  const epochs = journals.flatMap(({ writerEpoch, isBlank }) => writerEpoch ?? (isBlank ? 0 : []))
+  if (epochs.some(isEpochOfActivation)) return true
+  return epochs.length > step.plan.journalHosts.length / 2 ? false : undefined
+}
+
 /** True if the JournalNodes can only have what an unfinished `step convert` of this plan has copied. */
 export async function isJournalOfEarlierAttempt(step: Step, more?: Variables): Promise<boolean> {
   if ((await step.textOfMark('sharing-edits')) !== step.plan.id) return false
-  return !(await writerEpochs(step, more)).some(isEpochOfActivation)
+  return (await hasBeenActive(step, more)) === false
 }
 
 export async function journalExists(step: Step, more?: Variables): Promise<boolean> {

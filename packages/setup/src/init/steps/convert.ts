@@ -1,13 +1,12 @@
 /** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'
-import { isJournalOfEarlierAttempt, leaveSafeMode, nameNodeTool } from './cluster.ts'
-import { isEpochOfActivation, journalExists, writerEpochs } from './cluster.ts'
+import { hasBeenActive, isJournalOfEarlierAttempt, leaveSafeMode, nameNodeTool } from './cluster.ts'
 import { installAll, restoreFiles, uninstall } from './install.ts'
 import { nameNodeUnitOf, startController, startNameNode } from './name-node.ts'
 import { finishStop, remember, restartDataNode, retireSecondary } from './restarts.ts'
 import { rememberSecondary, startAsBefore, startWithUnit, stop } from './restarts.ts'
-import { STATE, type Step } from './step.ts'
+import { failure, STATE, type Step } from './step.ts'
 
 export async function convert(step: Step): Promise<void> {
   await recoverFromKilledRun(step)
@@ -69,13 +68,14 @@ async function recoverFromKilledRun(step: Step): Promise<void> {
 
 /** Once a NameNode has been active with the JournalNodes, nn1's own directories may lack changes. */
 async function hasGoneOnByHand(step: Step): Promise<boolean> {
-  const { id, controllerHost1, controllerPort } = step.plan
+  if (await isSameNameNode(step)) return false
   // The operator may also have copied the edits, for example after a kill during the backup.
-  if ((await step.textOfMark('sharing-edits')) !== id && !(await journalExists(step))) return false
-  if (await step.listens(controllerHost1, controllerPort)) return true
-  await checkOtherDaemons(step, 'Start it, so that this step can see whether nn1 has been active.')
-  step.endChecks()
-  return (await writerEpochs(step)).some(isEpochOfActivation)
+  if (await step.listens(step.plan.controllerHost1, step.plan.controllerPort)) return true
+  const wasActive = await hasBeenActive(step)
+  if (wasActive !== undefined) return wasActive
+  throw failure(
+    'No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "baton journal ls" reports.',
+  )
 }
 
 async function returnToSingleNameNode(step: Step): Promise<void> {

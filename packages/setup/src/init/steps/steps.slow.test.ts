@@ -93,9 +93,8 @@ test.each([
     await type(cluster, ['h2 standby', 'h1 failover'])
     if (!hasController) {
       host.tellSystemd(['stop', 'baton-zkfc'])
-      cluster.silent.add('h3')
-      expect((await cluster.run('h1 convert')).text).toContain('whether nn1 has been active')
-      cluster.silent.clear()
+      const unlisted = await cluster.run('h1 convert', at('journal ls', 'fails'))
+      expect(unlisted.text).toContain('whether nn1 has been active')
     }
     const { operations } = await cluster.run('h1 convert')
     expect(operations.join()).not.toContain('-initializeSharedEdits')
