@@ -69,7 +69,9 @@ function baton_unit_of {
   [[ ${BATON_UNITS-} != off && -r ${file} ]] || return 1
   unit=$(<"${file}")
   systemctl -q is-enabled "${unit}" 2>/dev/null || return 1
-  # The unit itself may run "hdfs --daemon".
+  # The unit itself may run "hdfs --daemon". At a shutdown, only the control group shows that,
+  # because systemctl can no longer reach D-Bus. With su, only the ancestors show it.
+  [[ $(<"/proc/${pid}/cgroup")$'\n' != *"/${unit}"$'\n'* ]] || return 1
   own=" $(systemctl show --value --property=MainPID,ControlPID "${unit}" | tr '\n' ' ')"
   while ((pid > 1)); do
     [[ ${own} != *" ${pid} "* ]] || return 1
