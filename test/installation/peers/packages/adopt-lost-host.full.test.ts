@@ -1,0 +1,27 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { temporaryDirectory } from '../../../support/paths.ts'
+import { canBoot } from '../../systemd/host.ts'
+import { buildDeb } from '../../systemd/packages.ts'
+import { activeOf, eachHost, JavaPair } from './java-pair.ts'
+
+test.runIf(canBoot)(
+  'an adopted pair replaces a lost host, and a writing client loses nothing',
+  async () => {
+    const made = temporaryDirectory('deb')
+    onTestFinished(() => made.remove())
+    const pair = await JavaPair.start(await buildDeb(made.path), 'units')
+    await eachHost(pair, 0)
+    expect(await activeOf(pair)).toBe(1)
+    const daemons = await pair.daemons()
+
+    await pair.whileWriting('/files', async () => {
+      await pair.hosts[1].powerOff()
+      await pair.untilStatus(/^mycluster: nn1 is active/)
+      await pair.hosts[1].powerOn()
+      expect(await activeOf(pair)).toBe(0)
+    })
+    // The boot has started Baton's parts, and none of Java's.
+    expect(await pair.daemons()).toEqual(daemons)
+  },
+  1_800_000,
+)
