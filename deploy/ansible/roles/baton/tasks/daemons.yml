@@ -9,7 +9,14 @@
 # The default of baton_zoo_cfg selects nothing, because it may be the unused sample of a package.
 - name: Look for coordination servers with another file than baton_zoo_cfg
   ansible.builtin.command:
-    argv: [sh, -c, '[ -e "$0" ] && [ -e "$1" ] && ! [ "$0" -ef "$1" ]', '{{ item.conf }}', '{{ baton_zoo_cfg }}']
+    argv:
+      [
+        sh,
+        -c,
+        '[ -e "$0" ] && [ -e "$1" ] && ! [ "$0" -ef "$1" ]',
+        '{{ item.conf }}',
+        '{{ baton_zoo_cfg }}',
+      ]
   loop: "{{ baton_listed | selectattr('conf', 'defined') | selectattr('part', 'eq', 'server') | rejectattr('unit', 'eq', baton_unit) | list }}"
   loop_control:
     label: '{{ item.conf }}'

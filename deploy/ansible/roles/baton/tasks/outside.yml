@@ -17,6 +17,5 @@
       "By hand" in deploy/migrate.md describes. Then run the playbook again.
   when: baton_pids | length > 0
   vars:
-    baton_pids:
-      "{{ baton_strays.stdout_lines | default([])
+    baton_pids: "{{ baton_strays.stdout_lines | default([])
       + baton_daemons | selectattr('software', 'eq', 'baton') | rejectattr('unit', 'eq', baton_unit) | map(attribute='pid') | list }}"

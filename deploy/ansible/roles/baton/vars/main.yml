@@ -42,13 +42,12 @@ baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
 baton_running: ActiveState=(active|reloading)
 baton_runs: '{{ baton_shown is search(baton_running) }}'
 # A stopped part is replaced without a wait, so every sign of life counts. pgrep exits with 1 for none.
-baton_java_is_seen:
-  "{{ 'java' in baton_software or baton_java_processes.rc != 1
+baton_java_is_seen: "{{ 'java' in baton_software or baton_java_processes.rc != 1
   or baton_part == 'zookeeper' and baton_own_server_serves }}"
 baton_own_server_serves: "{{ baton_ensemble.stdout | default('') is search('(?<!does not serve), this host') }}"
 baton_java_runs:
-  "{{ (baton_java_shown is search(baton_running) if baton_java_unit else not baton_runs)
-  and baton_java_is_seen }}"
+  '{{ (baton_java_shown is search(baton_running) if baton_java_unit else not baton_runs)
+  and baton_java_is_seen }}'
 baton_old_runs: "{{ baton_java_runs if baton_to == 'baton' else baton_runs }}"
 baton_is_done: "{{ baton_runs if baton_to == 'baton' else baton_java_runs and not baton_runs }}"
 baton_is_adopted: '{{ baton_record.rc == 1 }}'
@@ -59,18 +58,15 @@ baton_has_leftover: "{{ baton_to == 'baton' and baton_has_drop_in | bool and bat
 # The refusals of the plan, sorted by their kind and risk. Release 0.7.0 gives them no kind.
 baton_refusals: '{{ (baton_plan.stdout | from_json).refusals if baton_has_adopt else [] }}'
 baton_kinds: "{{ baton_refusals | map(attribute='kind', default='unknown') | list }}"
-baton_must_switch:
-  "{{ baton_part == 'zkfc' and ('active' in baton_kinds
+baton_must_switch: "{{ baton_part == 'zkfc' and ('active' in baton_kinds
   or baton_active_in | default([]) | length > 0 and (baton_old_runs and not baton_is_done or 'unknown' in baton_kinds and baton_daemons | length > 0)) }}"
 # If the daemon is stopped, is one of several or has a manager, 0.7.0 refuses it only for that reason.
 # A service that 0.7.0 names as the manager runs other daemons too.
-baton_is_beyond_adopt:
-  "{{ baton_daemons | length != 1 and not baton_is_adopted
+baton_is_beyond_adopt: "{{ baton_daemons | length != 1 and not baton_is_adopted
   or baton_daemons | length == 1 and baton_daemons[0].unit is none and baton_daemons[0].startedBy != 'hand'
   and baton_daemons[0].startedBy is not match('[^ ]+[.]service') }}"
 # Only these kinds lead to tasks/inventory. A NameNode's host sees the JournalNodes in any case.
-baton_unserved_kinds:
-  "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else [])
+baton_unserved_kinds: "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else [])
   + (['unknown'] if baton_is_beyond_adopt and baton_kinds == ['unknown'] else []) }}"
 baton_unserved: >-
   {{ [] if baton_adopt_only | bool else baton_refusals | zip(baton_kinds) | selectattr('1', 'in', baton_unserved_kinds) | map('first') | list
