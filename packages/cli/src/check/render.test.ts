@@ -8,7 +8,7 @@ test('the brief form sums up standing advice in one line, and keeps other notice
     { ...notice, rule: 'paused', why: 'it is paused' },
   ]
   const clients = [{ nameservice: 'c', waitMs: 9e5, beforeHadoop34Ms: 9e5, withAgentMs: 2e4 }]
-  const report = { sites: [], servers: [], daemons: [], findings, clients }
+  const report = { sites: [], servers: [], daemons: [], boot: [], findings, clients }
   const page = { columns: 200, hasColours: false }
   const brief = render(report, page, true)
   expect(brief).toContain('--verbose has advice on the request log, and on the wait of clients\n')
