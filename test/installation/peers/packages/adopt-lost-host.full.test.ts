@@ -1,8 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot } from '../../systemd/host.ts'
 import { buildDeb } from '../../systemd/packages.ts'
-import { activeOf, eachHost, JavaPair } from './java-pair.ts'
+import { activeOf, eachHost, JavaPair, PATIENTLY } from './java-pair.ts'
 
 test.runIf(canBoot)(
   'an adopted pair replaces a lost host, and a writing client loses nothing',
@@ -19,6 +19,7 @@ test.runIf(canBoot)(
       await pair.untilStatus(/^mycluster: nn1 is active/)
       await pair.hosts[1].powerOn()
       expect(await activeOf(pair)).toBe(0)
+      await vi.waitFor(() => pair.as(pair.hosts[2], 'hdfs dfs -test -e /files/30'), PATIENTLY)
     })
     // The boot has started Baton's parts, and none of Java's.
     expect(await pair.daemons()).toEqual(daemons)
