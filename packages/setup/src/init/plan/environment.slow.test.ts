@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { installHadoop } from '../../../test/scripted-daemon.ts'
 import { carryEnvironment, readEnvironment, trialFiles } from './environment.ts'
 import { allFlags, compareFlags } from '../../host/flags.ts'
+import { createNodeHost } from '../../node/node-host.ts'
 import { createNodeMachine } from '../../node/node-machine.ts'
 import { flagsVariableOf, readSite, withAttachFlag } from './site.ts'
 
@@ -39,7 +40,8 @@ test.each([
       running: { flags, env: process.env },
       isHadoop2,
     }
-    const site = await readSite({ machine: createNodeMachine(createNodeRuntime()), installation })
+    const machine = createNodeMachine(createNodeRuntime(), createNodeHost())
+    const site = await readSite({ machine, installation })
     const carried = await carryEnvironment(withAttachFlag(site), readEnvironment(site, []), false)
     for (const [name, { bytes }] of trialFiles(carried.site.files, carried.variablesFile, conf))
       hadoop.write(`conf/${name}`, bytes)
