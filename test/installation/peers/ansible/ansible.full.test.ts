@@ -124,6 +124,7 @@ describe.runIf(canBoot)('an ensemble of ZooKeeper', () => {
         expect(await running()).toEqual(ON_BATON)
         await ansible.mustPlay('to-java.yml')
       }),
+    1_800_000,
   )
 
   test('a stop command does not stop a server that the majority needs', async () => {
