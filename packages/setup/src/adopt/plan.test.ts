@@ -314,3 +314,20 @@ test("the plan warns of a site file that has changed since the NameNode's start"
   cluster.host.modifiedAtMs.set('/etc/hadoop/hdfs-site.xml', 1)
   expect((await cluster.plan()).warnings.join()).toContain('hdfs-site.xml has changed')
 })
+
+/** The playbooks stop a daemon without `baton adopt` only after a refusal of the kind "unsupported". */
+test('a supervisor is unsupported, but a service with several daemons is not', async () => {
+  const kinds = async (cluster: FakeCluster) =>
+    (await cluster.plan()).refusals.map(({ kind }) => kind)
+  const supervised = new FakeCluster()
+  restart(supervised, { parentPid: supervised.host.spawn(['/usr/bin/supervisord']).pid })
+  expect(await kinds(supervised)).toEqual(['unsupported'])
+
+  const shared = new FakeCluster()
+  const cgroup = '/system.slice/hadoop.service'
+  shared.host.addUnit('hadoop.service', javaCommand('journalnode'))
+  restart(shared, { cgroup })
+  shared.host.spawn(['java', 'org.apache.hadoop.hdfs.server.datanode.DataNode'], { cgroup })
+  expect(await reasons(shared)).toEqual([expect.stringContaining('together with other daemons')])
+  expect(await kinds(shared)).toEqual([undefined])
+})
