@@ -59,6 +59,8 @@ const ROWS = {
     'kill nn1',
     'variant=million-files',
   ),
+  heap: failure('It is killed, and has a heap of 12 GB', 'kill nn1', 'variant=large-heap'),
+  'huge-pages': failure('The same with transparent huge pages', 'kill nn1', 'variant=huge-pages'),
   switchover: failure('An operator requests a switchover', 'for 0s: switchover nn2'),
   ...secured('off', "the active NameNode's host loses power", 'power-off host1'),
   ...secured('kill', 'the active NameNode is killed', 'kill nn1'),
@@ -69,6 +71,8 @@ export const ROW_NAMES = Object.keys(ROWS)
 export const MAIN_ROWS = ['off', 'cut', 'deadlock', 'hang', 'short-gc', 'gc', 'kill', 'switchover']
 /** No timeout delays these failovers. They depend on the processors, so each has them alone. */
 const QUICK_ROWS = ['kill', 'million', 'switchover', 'secured-kill', 'kdc-kill']
+/** Each of these clusters needs 14 GB, so only one exists at a time. */
+const LARGE_ROWS = ['heap', 'huge-pages']
 
 interface Options {
   readonly runs: number
@@ -92,10 +96,11 @@ export async function benchApplications(options: Options): Promise<string> {
         .filter(run => count >= runsLike(run, campaign.results).length),
     ).flat(),
   )
+  const clusters = missing.some(({ name }) => LARGE_ROWS.includes(name)) ? 1 : options.clusters
   const errors: string[] = []
   while (missing.length > 0) {
     tell(`${missing.length} runs to do. The results go to ${options.results}`)
-    errors.push(...(await runWave(campaign, missing.splice(0, options.clusters))))
+    errors.push(...(await runWave(campaign, missing.splice(0, clusters))))
   }
   await campaign.close()
   const { results } = campaign

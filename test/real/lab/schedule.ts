@@ -54,6 +54,8 @@ export const SETUPS = {
     'benchmark',
     'short-timeouts',
     'million-files',
+    'large-heap',
+    'huge-pages',
   ],
   ...TRAITS,
 } as const

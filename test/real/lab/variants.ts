@@ -3,6 +3,7 @@ import {
   chmodSync,
   copyFileSync,
   mkdirSync,
+  readFileSync,
   realpathSync,
   symlinkSync,
   writeFileSync,
@@ -138,6 +139,19 @@ export const VARIANTS: Readonly<Record<string, (hosts: Hosts) => Special | Promi
     formatClass: 'org.apache.hadoop.hdfs.server.namenode.FormatWithFiles',
     javaFlags: ['-Xms600m', '-Xmx600m'],
   }),
+  'large-heap': () => largeHeap('-XX:-UseTransparentHugePages'),
+  'huge-pages': () => largeHeap('-XX:+UseTransparentHugePages'),
+}
+
+/** Gives nn1 a heap of 12 GB that is all resident. `_JAVA_OPTIONS` overrides the command's flags. */
+function largeHeap(flag: string): Special {
+  // In the other modes, the kernel would give both variants the same pages.
+  const file = '/sys/kernel/mm/transparent_hugepage/enabled'
+  if (!readFileSync(file, 'utf8').includes('[madvise]')) {
+    throw new Error(`The flag ${flag} would have no effect. Run: echo madvise >${file}`)
+  }
+  const options = `_JAVA_OPTIONS=-Xms12g -Xmx12g -XX:+AlwaysPreTouch ${flag}`
+  return { hdfs: WRITE_TIMEOUT, launcher: launchers(['env', options]) }
 }
 
 async function cautious(hosts: Hosts, block: number): Promise<Special> {
