@@ -66,7 +66,7 @@ import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { readListeners } from './local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
-import { needsObserver, RemoteStalls } from './remote-stalls.ts'
+import { isSuperuserAt, needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { reuseInConsole } from './reused-beans.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
@@ -261,7 +261,7 @@ export class NameserviceWatch {
     const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
     const holder = coordination.election && valueOf(coordination.election)?.lock?.namenodeId
     const observed = stalls
-      ? await Promise.all(nameNodes.map(node => this.#withService(node, holder, stalls)))
+      ? await Promise.all(nameNodes.map(node => this.#withService(node, nameNodes, holder, stalls)))
       : nameNodes
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
     const members = [...coordination.coordinationServers, ...(journalNodes ?? [])]
@@ -366,6 +366,7 @@ export class NameserviceWatch {
   /** Adds whether the NameNode serves its clients. `holder` has the lock of the election. */
   async #withService(
     node: NameNodeFacts,
+    all: readonly NameNodeFacts[],
     holder: string | undefined,
     { isPatient, mayDump }: StallQuery,
   ): Promise<NameNodeFacts> {
@@ -390,7 +391,8 @@ export class NameserviceWatch {
     const stalls =
       this.#stalls.get(id) ?? new RemoteStalls({ ...options, ...(report && { mayObserve }) })
     this.#stalls.set(id, stalls)
-    const service = await stalls.ask(isActive(node) || (mayCollect && id === holder), isPatient)
+    const hasRole = isActive(node) || (mayCollect && id === holder)
+    const service = await stalls.ask(hasRole, isPatient, isSuperuserAt(node, all))
     // Waits that are too short for a stall get a dump too, unless the poll is one of many.
     const isUnexplained = isActive(node) && isBusy(node) && !service.stall && !service.heapWarning
     const handlers =

@@ -1,7 +1,7 @@
 import { Configuration, IpcError } from '@baton/hadoop'
 import { NetworkError, sleep, silentLogger as logger } from '@baton/runtime'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { RemoteStalls } from './remote-stalls.ts'
+import { isSuperuserAt, RemoteStalls } from './remote-stalls.ts'
 
 const clock = {
   now: () => Date.now(),
@@ -133,8 +133,26 @@ test.each([1, 400])(
       TopUserOpCounts: '{"windows":[]}',
     }
     const poll = () => sleep(clock, ms).then(() => ({ eventsList: { syncTxid: 7 } }))
-    const asked = observe(rpc(1), web(ms, bean), { poll }).ask(true, true)
+    const asked = observe(rpc(1), web(ms, bean), { poll }).ask(true, true, true)
     await vi.advanceTimersByTimeAsync(30_000)
     expect((await asked).stall?.cause).toBe('editLogSync')
+  },
+)
+
+test.each([
+  ['answered', 'silent', 1],
+  ['silent', 'answered', 1],
+  ['withheld', 'withheld', 0],
+  ['withheld', 'answered', 0],
+  ['silent', 'withheld', 0],
+])(
+  "a NameNode whose health check is %s, while its peer's is %s, gets %i calls that need a superuser",
+  async (own, peer, count) => {
+    const nodes = [own, peer].map(kind => ({ health: { kind } }))
+    const poll = vi.fn(async () => ({ eventsList: { syncTxid: 8 } }))
+    const bean = { ...UNSYNCED, NameJournalStatus: 'Written txid 8' }
+    await observe(rpc(1), web(1, bean), { poll }).ask(true, false, isSuperuserAt(nodes[0], nodes))
+    await vi.advanceTimersByTimeAsync(30_000)
+    expect(poll).toHaveBeenCalledTimes(count)
   },
 )

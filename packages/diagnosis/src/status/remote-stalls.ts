@@ -3,6 +3,7 @@ import { isSuspicious, NameNodeSampler, STALL_SAMPLE_MS } from '@baton/hadoop'
 import type { ServiceReport, SamplerOptions } from '@baton/hadoop'
 import type { ControllerReport } from '@baton/zkfc'
 import { sleep, type Clock } from '@baton/runtime'
+import type { NameNodeFacts } from '../core/status/facts.ts'
 
 /** The second sample comes early, because under load the first one nearly always finds a wait. */
 const SECOND_SAMPLE_MS = 300
@@ -20,6 +21,14 @@ export function needsObserver({ service, lease, transition }: ControllerReport):
   return service === undefined && !lease?.isFrozen && !transition
 }
 
+/**
+ * True if `node` takes this user for a superuser, who alone may call `monitorHealth`. That call can
+ * hang with the name disk, and the answer of another NameNode counts then.
+ */
+export function isSuperuserAt(node: NameNodeFacts, all: readonly NameNodeFacts[]): boolean {
+  return node.health.kind !== 'withheld' && all.some(({ health }) => health.kind === 'answered')
+}
+
 export interface RemoteStallsOptions extends SamplerOptions {
   /** Is asked before each sample but the first. If it says no, the sampling ends. */
   readonly mayObserve?: () => Promise<boolean>
@@ -30,7 +39,7 @@ export class RemoteStalls {
   readonly #clock: Clock
   readonly #mayObserve: RemoteStallsOptions['mayObserve']
   readonly #closed = new AbortController()
-  #asked = { atMs: -Infinity, isActive: false }
+  #asked = { atMs: -Infinity, isActive: false, isSuperuser: false }
   #first: Promise<void> | undefined
   #settled = Promise.resolve()
 
@@ -41,10 +50,10 @@ export class RemoteStalls {
   }
 
   /** Returns what is known. With `isPatient`, it first waits until a suspicion is decided. */
-  async ask(isActive: boolean, isPatient: boolean): Promise<ServiceReport> {
-    this.#asked = { atMs: this.#clock.now(), isActive }
+  async ask(isActive: boolean, isPatient: boolean, isSuperuser: boolean): Promise<ServiceReport> {
+    this.#asked = { atMs: this.#clock.now(), isActive, isSuperuser }
     if (this.#first === undefined) {
-      this.#first = this.#sampler.observe({ isActive, isThorough: true })
+      this.#first = this.#sampler.observe({ isActive, isSuperuser, isThorough: true })
       this.#settled = new Promise(resolve => void this.#follow(resolve))
     }
     if (isPatient) await (isActive ? this.#settled : this.#first)
@@ -81,7 +90,8 @@ export class RemoteStalls {
       await next
       if ((await this.#mayObserve?.()) === false || signal.aborted) break
       next = sleep(clock, STALL_SAMPLE_MS, signal)
-      await sampler.observe({ isActive: this.#asked.isActive, isThorough: !isSettled })
+      const { isActive, isSuperuser } = this.#asked
+      await sampler.observe({ isActive, isSuperuser, isThorough: !isSettled })
     }
     sampler.suspend()
     this.#first = undefined

@@ -80,7 +80,7 @@ test('one write that waits for the name disk is a stall, but a series of short w
 test.each([
   ['is a stall', async () => ({ eventsList: { syncTxid: 6 } }), 'editLogSync'],
   ['has ended if the NameNode has synced it', async () => ({ eventsList: { syncTxid: 7 } })],
-  ['stays unseen without the rights of a superuser', () => Promise.reject(DENIED)],
+  ['stays unseen if the NameNode denies the question', () => Promise.reject(DENIED)],
 ])(
   'from another host, one write that only the JournalNodes confirm %s',
   async (_, answer, cause?) => {
@@ -96,7 +96,7 @@ test.each([
       NameJournalStatus: 'Written txid 7',
     }
     for (let count = 0; count < 7; count++) {
-      await sampler.observe({ isActive: true, isThorough: true })
+      await sampler.observe({ isActive: true, isThorough: true, isSuperuser: true })
       skip(2000)
     }
     expect(sampler.report.stall?.cause).toBe(cause)

@@ -51,6 +51,8 @@ export interface Observing {
   readonly host?: NameNodeHost | undefined
   /** Takes all readings now, even of a NameNode that seems well. */
   readonly isThorough?: boolean
+  /** Allows a call that the NameNode would deny to other users, and note in its audit log. */
+  readonly isSuperuser?: boolean
   /** True while the NameNode's use of the processor decides how long its controller waits for it. */
   readonly isWorkMeasured?: boolean
 }
@@ -382,7 +384,7 @@ export class NameNodeSampler {
     if (share !== undefined) this.#add({ heapShares: [...heapShares.slice(-1), share] })
   }
 
-  async #readNamespace({ isThorough = false }: Observing): Promise<void> {
+  async #readNamespace({ isThorough = false, isSuperuser }: Observing): Promise<void> {
     if (isSeenTwice(this.#found.sync)) {
       this.#isEditLogAsync ??= await beans.fetchIsEditLogAsync(this.#web, this.#options.target.conf)
     }
@@ -404,9 +406,10 @@ export class NameNodeSampler {
     // NNTop is costly. It is needed to find a cause, and to see whether any call completes.
     const top = this.#isLate ? await beans.fetchTop(this.#web) : undefined
     const counts = { callCount: top?.callCount, lockGrantCount: this.#lock.grantCount }
-    const syncedTxid = this.#needsSyncedTxid(reading, isThorough)
-      ? await this.#askSyncedTxid()
-      : undefined
+    const syncedTxid =
+      isSuperuser && this.#needsSyncedTxid(reading, isThorough)
+        ? await this.#askSyncedTxid()
+        : undefined
     const atMs = this.#clock.now()
     this.#add(withNamespace(this.#found, { ...reading, ...counts, syncedTxid, atMs }))
     if (counts.lockGrantCount === 0) void this.#read('lock', 0, () => this.#watchLockQueue())
