@@ -3,20 +3,20 @@ import { tmpdir } from 'node:os'
 import { applyRules, STORAGE_RULES } from '@baton/diagnosis/check'
 import { Configuration } from '@baton/hadoop'
 import { expect, onTestFinished, test } from 'vitest'
-import { findForeignEntry } from './foreign-entry.ts'
+import { findForeignEntry, findUnitUserIds } from './foreign-entry.ts'
 
 const [ROOT, HDFS, ALICE] = [0, 1001, 1002]
 
 test.runIf(process.getuid() === ROOT).each([
-  [HDFS, ROOT, 0o700, HDFS, ['name-directory-owner']],
-  [HDFS, ROOT, 0o755, HDFS, ['name-directory-owner']],
+  [HDFS, ROOT, 0o700, HDFS, ['directory-of-root']],
+  [HDFS, ROOT, 0o755, HDFS, ['directory-of-root']],
   [HDFS, ROOT, 0o700, ROOT, ['directory-of-root']],
   [ROOT, ROOT, 0o700, HDFS, ['directory-of-root']],
   [HDFS, ROOT, 0o770, HDFS, []],
   [HDFS, HDFS, 0o700, ALICE, []],
   [ROOT, HDFS, 0o700, HDFS, []],
   [ROOT, ROOT, 0o700, ROOT, []],
-  // The last column has the users of the running NameNodes.
+  // The last column has the users of the NameNode's processes or units.
   [HDFS, ROOT, 0o700, HDFS, [], [ROOT]],
   [ALICE, HDFS, 0o700, ALICE, [], [HDFS]],
   [HDFS, ROOT, 0o750, HDFS, ['name-directory-owner'], [HDFS]],
@@ -40,5 +40,27 @@ test.runIf(process.getuid() === ROOT).each([
     })
     expect(findings.map(({ rule }) => rule)).toEqual(rules)
     for (const { why } of findings) expect(why).toMatch(/the owner of \S+ is root/)
+  },
+)
+
+test.each([
+  ['enabled', 'hdfs', [HDFS]],
+  ['enabled', 'root', []],
+  ['enabled', '', []],
+  ['disabled', 'hdfs', []],
+])(
+  'a NameNode whose unit is %s and has User=%s is known to run as %j',
+  async (state, user, ids) => {
+    const name = 'hadoop-hdfs-namenode.service'
+    const outputs = {
+      systemctl: `Id=${name}\nLoadState=loaded\nUnitFileState=${state}\nUser=${user}\n`,
+      getent: `${user}:x:${user === 'hdfs' ? HDFS : ROOT}:0`,
+    }
+    const host = {
+      stat: async () => ({}),
+      list: async () => [name],
+      run: async ([program]) => ({ code: 0, stdout: outputs[program], stderr: '' }),
+    }
+    expect(await findUnitUserIds(host, 'namenode')).toEqual(ids)
   },
 )

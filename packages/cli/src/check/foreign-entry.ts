@@ -3,6 +3,8 @@ import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { ForeignEntry } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
+import { findLogin, hasSystemd, SetupError, unitsFor, type Host } from '@baton/setup'
+import { show } from './boot/unit-files.ts'
 
 /** A daemon has to write to each of these. */
 const ENTRIES = ['', '/current', '/current/VERSION', '/in_use.lock']
@@ -10,7 +12,7 @@ const WRITABLE_BY_GROUP_OR_OTHERS = 0o022
 
 /**
  * The owner of `directory` stands for the daemon's user. If that is root, only another user gets a
- * result, because root may well run the daemon. `daemonIds` are the users that run such a daemon now.
+ * result, because root may well run the daemon. `daemonIds` are the users known to run the daemon.
  */
 export async function findForeignEntry(
   directory: string,
@@ -21,14 +23,38 @@ export async function findForeignEntry(
   const top = await statIfVisible(directory)
   if (top === undefined) return undefined
   const userId = top.uid === 0 ? callerId : top.uid
-  const isCertain = top.uid !== 0 && top.uid === callerId
+  const isInOwnDirectory = top.uid !== 0 && top.uid === callerId
+  const isCertain = isInOwnDirectory && daemonIds.includes(top.uid)
   for (const path of ENTRIES.map(entry => directory + entry)) {
     const found = await statIfVisible(path)
     if (found === undefined || found.uid === userId || daemonIds.includes(found.uid)) continue
     const isShared = (found.mode & WRITABLE_BY_GROUP_OR_OTHERS) !== 0
-    if (!isShared && (isCertain || found.uid === 0)) return { path, ownerId: found.uid, isCertain }
+    if (!isShared && (isInOwnDirectory || found.uid === 0))
+      return { path, ownerId: found.uid, isInOwnDirectory, isCertain }
   }
   return undefined
+}
+
+/**
+ * Returns the users as which the enabled units would start a daemon. Root is left out, because the
+ * script of its unit may change to another user.
+ */
+export async function findUnitUserIds(
+  host: Host,
+  kind: 'namenode' | 'datanode',
+): Promise<readonly number[]> {
+  try {
+    const units = (await hasSystemd(host)) ? await unitsFor(host, kind) : []
+    const enabled = units.filter(unit => unit.isEnabled)
+    const shown = await Promise.all(enabled.map(({ name }) => show(host, name, 'User')))
+    const users = shown.flatMap(({ User }) => User || [])
+    const logins = await Promise.all(users.map(user => findLogin(host, user)))
+    return logins.flatMap(login => login?.uid || [])
+  } catch (error) {
+    // The forecast of the next boot reports that systemd does not answer.
+    if (!(error instanceof SetupError)) throw error
+    return []
+  }
 }
 
 async function statIfVisible(path: string): Promise<Stats | undefined> {

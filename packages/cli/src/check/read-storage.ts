@@ -7,7 +7,7 @@ import { DiskError, NetworkError, type Disk } from '@baton/runtime'
 import { listRunning } from '@baton/setup/daemons'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { list } from '../shared/io/readable-files.ts'
-import { findForeignEntry } from './foreign-entry.ts'
+import { findForeignEntry, findUnitUserIds } from './foreign-entry.ts'
 import { findOwnNameNodes } from './try-daemons.ts'
 
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
@@ -22,9 +22,12 @@ export async function readStorage(io: CliIo, conf: Configuration): Promise<Stora
       contents.set(path, await readContent(disk, path))
     }
     const foreign = new Map<string, ForeignEntry>()
-    const running = await listRunning(await io.host())
+    const host = await io.host()
+    const running = await listRunning(host)
     for (const { daemon, used } of storages) {
-      const ids = running.flatMap(one => (one.kind === daemon.toLowerCase() ? one.process.uid : []))
+      const kind = daemon === 'NameNode' ? 'namenode' : 'datanode'
+      const runningIds = running.flatMap(one => (one.kind === kind ? one.process.uid : []))
+      const ids = runningIds.length > 0 ? runningIds : await findUnitUserIds(host, kind)
       for (const path of used) {
         const entry = await findForeignEntry(path, process.getuid?.(), ids)
         if (entry !== undefined) foreign.set(path, entry)

@@ -41,7 +41,9 @@ export interface StorageFacts {
 export interface ForeignEntry {
   readonly path: string
   readonly ownerId: number
-  /** True if the user who checks owns the storage directory, and so is probably the daemon's user. */
+  /** True if the user who checks owns the storage directory. */
+  readonly isInOwnDirectory: boolean
+  /** True if a process or a unit also shows that the daemon runs as that user. */
   readonly isCertain: boolean
 }
 
@@ -128,7 +130,11 @@ export const STORAGE_RULES: readonly Rule<StorageFacts>[] = [
     // The daemon may run as root. The defaults include the directories of all users.
     severity: 'notice',
     find: facts =>
-      findForeign(facts, ({ key }, { isCertain }) => !isCertain && isSet(facts.conf, key)),
+      findForeign(
+        facts,
+        ({ key }, { isCertain, isInOwnDirectory }) =>
+          !isCertain && (isInOwnDirectory || isSet(facts.conf, key)),
+      ),
   },
   {
     name: 'name-directory-temporary',
