@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findSignOfFencing } from './old-name-node.ts'
+import { observeOldNameNode } from './old-name-node.ts'
 
 const statusWith = (state, silence = 'no answer') => ({
   nameNodes: [{ id: 'nn1', state, silence }],
@@ -9,7 +9,6 @@ test.each([
   ['is a standby', ['standby'], 7, undefined],
   ['answers late, as a standby', [null, null, 'standby'], 7, undefined],
   ['is a standby without a web port', ['standby'], undefined, undefined],
-  ['stays silent', [null], undefined, 'it does not report its state (no answer)'],
   ['is a standby in a new process', ['standby'], 8, 'it has been restarted'],
 ])(
   'the sign of fencing if the old NameNode %s',
@@ -19,17 +18,21 @@ test.each([
       askStartTime: async () => startedAtMs,
     }
     expect(
-      await findSignOfFencing(watch, { id: 'nn1', startedAtMs: 7 }, { status: statusWith(first) }),
-    ).toBe(sign)
+      await observeOldNameNode(watch, { id: 'nn1', startedAtMs: 7 }, { status: statusWith(first) }),
+    ).toEqual({ signOfFencing: sign })
   },
 )
 
 test.each([
-  ['no answer in 2 s', undefined],
-  ['it refuses connections', 'it does not report its state (it refuses connections)'],
-])('after a failed switchover, only a closed port is a sign of fencing: %s', async (why, sign) => {
+  ['no answer in 2 s', undefined, undefined, 'silence'],
+  ['no answer in 2 s', true, undefined, 'signOfFencing'],
+  ['no answer in 2 s', true, 'Unable to fence', 'silence'],
+  ['it refuses connections', undefined, undefined, 'signOfFencing'],
+  ['it refuses connections', undefined, 'Unable to fence', 'signOfFencing'],
+])('"%s" (stalled before: %s, error: %s) counts as %s', async (why, needsFencing, error, field) => {
   const status = statusWith(null, why)
   const watch = { poll: async () => status }
-  const failed = { error: 'Unable to fence', status }
-  expect(await findSignOfFencing(watch, { id: 'nn1' }, failed)).toBe(sign)
+  expect(await observeOldNameNode(watch, { id: 'nn1', needsFencing }, { error, status })).toEqual({
+    [field]: `it does not report its state (${why})`,
+  })
 })

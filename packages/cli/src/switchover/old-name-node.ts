@@ -10,27 +10,35 @@ export interface OldNameNode {
   readonly id: string
   /** When its process had started, according to its web port before the switchover. */
   readonly startedAtMs: number | undefined
+  /** True if the checks before the switchover had found that it may be unable to step down. */
+  readonly needsFencing?: true | undefined
 }
 
-/**
- * Returns the observation that speaks against a step-down, such as "it has been restarted", or
- * undefined if there is none. Hadoop's controllers do not report whom they have fenced.
- */
-export async function findSignOfFencing(
+export interface Observation {
+  /** What speaks against a step-down, such as "it has been restarted". */
+  readonly signOfFencing?: string
+  /** Why the NameNode's state is unknown, if that is no sign of fencing. */
+  readonly silence?: string
+}
+
+/** Asks the old NameNode, because Hadoop's controllers do not report whom they have fenced. */
+export async function observeOldNameNode(
   watch: Pick<Tools['watch'], 'poll' | 'askStartTime'>,
-  { id, startedAtMs }: OldNameNode,
+  { id, startedAtMs, needsFencing }: OldNameNode,
   { status: first, error }: MoveResult,
-): Promise<string | undefined> {
+): Promise<Observation> {
   const find = ({ nameNodes }: NameserviceStatus) => nameNodes.find(node => node.id === id)
   let node = find(first)
   for (let count = 1; node?.state === null && count < POLLS_MAX; count++) {
     node = find(await watch.poll())
   }
   if (node?.state === null) {
-    // The switchover may have failed because fencing has, so a NameNode that hangs may still be active.
-    const mayBeActive = error !== undefined && node.silence !== REFUSED.why
-    return mayBeActive ? undefined : `it does not report its state (${node.silence})`
+    const silence = `it does not report its state (${node.silence})`
+    // A NameNode can fall silent after its step-down. After a failure, it may even be active still.
+    const isSign = node.silence === REFUSED.why || (needsFencing && error === undefined)
+    return isSign ? { signOfFencing: silence } : { silence }
   }
   const nowStartedAtMs = startedAtMs && (await watch.askStartTime(id))
-  return nowStartedAtMs && nowStartedAtMs !== startedAtMs ? 'it has been restarted' : undefined
+  const isRestarted = nowStartedAtMs && nowStartedAtMs !== startedAtMs
+  return isRestarted ? { signOfFencing: 'it has been restarted' } : {}
 }

@@ -17,7 +17,7 @@ import { expectedOutage, outageText, type ExpectedOutage } from './expected-outa
 import { runPreflight, type Overrides } from './run-preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
 import { moveRole } from './move-role.ts'
-import { findSignOfFencing } from './old-name-node.ts'
+import { observeOldNameNode, type Observation } from './old-name-node.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from './tools.ts'
 
 interface Options extends Overrides {
@@ -70,7 +70,7 @@ interface Plan extends Preflight {
 }
 
 /** The result of a switchover. */
-interface Outcome {
+interface Outcome extends Observation {
   readonly isDone: boolean
   readonly error?: string
   /** How long no NameNode was active. */
@@ -79,8 +79,6 @@ interface Outcome {
   readonly fencedBy?: string
   /** Names every method that has acted. */
   readonly fencing?: string | undefined
-  /** What shows that the old active NameNode has not stepped down, if no controller reports it. */
-  readonly signOfFencing?: string
   readonly status: NameserviceStatus
 }
 
@@ -175,7 +173,9 @@ class Switchover {
     const outcome = await this.#act(plan)
     if (outcome === undefined) return EXIT.interrupted
     const isFenced = outcome.fencedBy !== undefined || outcome.signOfFencing !== undefined
-    if (json) printJson(io, { ...toJson(nameservice, plan), ...outcome, isFenced })
+    // The JSON has the silence in `status`.
+    const fields = { ...outcome, silence: undefined }
+    if (json) printJson(io, { ...toJson(nameservice, plan), ...fields, isFenced })
     else io.stdout(this.#formatOutcome(plan, outcome))
     return outcome.isDone && !isFenced ? EXIT.ok : EXIT.problem
   }
@@ -200,7 +200,7 @@ class Switchover {
   /** Performs the switchover. Returns undefined if it was interrupted. */
   async #act({ from, to, needsFencing }: Plan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client, watch } = this.#tools
-    const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id) }
+    const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id), needsFencing }
     const interrupt = new AbortController()
     const cancel = io.onSignal(INTERRUPTS, () => {
       interrupt.abort()
@@ -218,10 +218,7 @@ class Switchover {
       )
       return undefined
     }
-    const observe = async (): Promise<Pick<Outcome, 'signOfFencing'>> => {
-      const signOfFencing = await findSignOfFencing(watch, old, { error, status })
-      return signOfFencing === undefined ? {} : { signOfFencing }
-    }
+    const observe = (): Promise<Observation> => observeOldNameNode(watch, old, { error, status })
     if (error !== undefined) return { isDone: false, error, status, ...(await observe()) }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     // Find this switchover in the controllers' event history, to report its outage and any fencing.
@@ -263,12 +260,14 @@ class Switchover {
 }
 
 /** Returns the last line, if the old active NameNode has not simply stepped down. */
-function describeFate(id: string, { fencing, signOfFencing }: Outcome): readonly string[] {
+function describeFate(id: string, { fencing, signOfFencing, silence }: Outcome): readonly string[] {
   const advice = `Start ${id} again if it has exited`
   if (fencing !== undefined) return [`${id} did not step down. ${fencing}. ${advice}`]
+  if (silence !== undefined)
+    return [`It is unknown whether ${id} was fenced, because ${silence}. ${advice}`]
   if (signOfFencing === undefined) return []
   return [
-    `${id} was probably fenced, because ${signOfFencing}. Its log and those of the controllers say more. ${advice}`,
+    `${id} may have been fenced: ${signOfFencing}. Its log and those of the controllers say more. ${advice}`,
   ]
 }
 
