@@ -181,6 +181,7 @@ test('a bug report has no comments, keytabs, password files, audit logs or targe
     'conf/zk-auth.txt': 'Zq02x',
     'zk/fencing/agents.conf': 'a = Zq03x',
     'logs/hdfs-audit.log': 'Zq04x',
+    'logs/zkfc.log': 'the login with Zq02x failed',
   })
   const parts = [
     property('dfs.namenode.keytab.file', host.at('conf/hdfs.keytab')),

@@ -14,6 +14,7 @@ import {
 import { availableParallelism, loadavg, machine, release, totalmem, type } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { Configuration } from '@baton/hadoop'
 import { BUILD, messageOf } from '@baton/runtime'
 import { versionText } from '../shared/about.ts'
 import { findHadoopHome } from '../shared/cluster/installed-configuration.ts'
@@ -23,7 +24,7 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
 import { Collector, decodeText, readWhole, type Part } from './collector.ts'
-import { collectConfiguration } from './configuration-files.ts'
+import { collectConfiguration, readIndirectSecrets } from './configuration-files.ts'
 import { collectLogFiles, collectUnits, usualLogDirectories } from './logs.ts'
 import { Secrets } from './secrets.ts'
 import { tar } from './tar.ts'
@@ -70,7 +71,10 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
     name,
     value,
   }))
-  const secrets = new Secrets([...given, ...collector.parts.flatMap(part => part.settings)])
+  const settings = [...given, ...collector.parts.flatMap(part => part.settings)]
+  const conf = Configuration.fromEntries(settings.map(({ name, value }) => [name, value]))
+  const indirect = await readIndirectSecrets(collector, settings, conf)
+  const secrets = new Secrets([...settings, ...indirect])
   const parts = [...byUniqueName(collector.parts, secrets)]
   const files = parts.map(([name, { source }]) => ({ name, source: secrets.clean(source) }))
   const missing = collector.missing

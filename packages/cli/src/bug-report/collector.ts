@@ -158,17 +158,32 @@ async function readEnd(path: string, flags: number): Promise<Buffer> {
   }
 }
 
-/** Keeps only whole lines, because half of a secret would not be recognized. */
 function lastLines(bytes: Buffer): string {
   if (bytes.length <= PART_BYTES_MAX) return decodeText(bytes)
-  const start = bytes.indexOf('\n', -PART_BYTES_MAX) + 1 || bytes.length
-  return `[earlier lines are left out]\n${decodeText(bytes.subarray(start))}`
+  return `[earlier lines are left out]\n${decodeTail(bytes.subarray(-PART_BYTES_MAX))}`
 }
 
-/** Decodes UTF-8, UTF-16 or Latin-1. Dropping zeros makes UTF-16 without a mark readable too. */
+/** Decodes the whole lines at the end of a file, because half of a secret would not be recognized. */
+export function decodeTail(bytes: Buffer): string {
+  // In UTF-16, the byte of a line feed is also a half of other characters.
+  if (detectUtf16(bytes)) return decodeText(bytes).replace(/^[^\n]*\n?/, '')
+  return decodeText(bytes.subarray(bytes.indexOf('\n') + 1 || bytes.length))
+}
+
+/** Recognizes UTF-16 by its line feeds, because the end of a file has no byte order mark. */
+function detectUtf16(bytes: Buffer): string | undefined {
+  const text = bytes.toString('latin1')
+  const at = text.search(/\n\0[ -~]\0[ -~]/)
+  const hasAsciiLine = /\n[\t -~]{8}|[\r -~]{8}\n/.test(text)
+  if (at < 0 || hasAsciiLine) return undefined
+  return at % 2 === 0 ? 'utf-16le' : 'utf-16be'
+}
+
+/** Decodes UTF-8, UTF-16 or Latin-1. Dropping zeros makes a mixture of them readable too. */
 export function decodeText(bytes: Buffer): string {
   const marked = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+  const utf16 = marked ?? detectUtf16(bytes)
   const text =
-    marked || isUtf8(bytes) ? new TextDecoder(marked).decode(bytes) : bytes.toString('latin1')
+    utf16 || isUtf8(bytes) ? new TextDecoder(utf16).decode(bytes) : bytes.toString('latin1')
   return text.replaceAll('\0', '').replace(/\r\n?/g, '\n')
 }

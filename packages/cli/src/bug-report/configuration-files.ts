@@ -1,15 +1,18 @@
 /**
- * Finds the configuration files for a bug report, by their names and by XML includes. The value of
- * a key is never used as a path, so no key leads to a keytab, a key store or a password file.
+ * Finds the configuration files for a bug report, by their names and by XML includes. A file that
+ * a key names, such as a keytab, a key store or a password file, never becomes a part of the report.
  */
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { decodeXml, localPath, XmlError } from '@baton/hadoop'
+import { decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
 import type { ConfigurationPaths } from '../shared/cluster/load-configuration.ts'
 import { decodeText, readWhole, unlessAbsent, type Collector } from './collector.ts'
 import { readEnvFile, readJaasFile, readSiteFile, readZooCfg, type Format } from './file-formats.ts'
+import type { Setting } from './secrets.ts'
 
 const FILES_MAX = 64
+/** The secret keys whose value may be `@/path/file`. */
+const INDIRECT_KEY = /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.zkfc\.notify)(?:\.|$)/
 const FORMATS: readonly (readonly [name: RegExp, format: Format])[] = [
   [/^(?:(?:core|hdfs|hdfs-rbf)-site|hadoop-policy|ssl-(?:server|client))\.xml$/, readSiteFile],
   [/^zoo\.cfg(?:\.dynamic(?:\.\w+)?)?$/, readZooCfg],
@@ -63,6 +66,24 @@ export async function collectConfiguration(
       if (format !== undefined) await add(resolve(folder, name), format)
     }
   }
+}
+
+/** Reads the secrets that `settings` keep in files. `conf` expands the variables in their paths. */
+export async function readIndirectSecrets(
+  collector: Collector,
+  settings: readonly Setting[],
+  conf: Configuration,
+): Promise<readonly Setting[]> {
+  const secrets: Setting[] = []
+  for (const { name, value } of settings.filter(one => INDIRECT_KEY.test(one.name))) {
+    await collector.attempt(`the file that ${name} names`, async () => {
+      const expanded = conf.with([[name, value]]).getTrimmed(name)
+      if (!expanded?.startsWith('@')) return
+      const bytes = await unlessAbsent(readWhole(expanded.slice(1).trim())).catch(warnIfForbidden)
+      if (bytes !== undefined) secrets.push({ name, value: decodeText(bytes) })
+    })
+  }
+  return secrets
 }
 
 function warnIfForbidden(error: NodeJS.ErrnoException): never {

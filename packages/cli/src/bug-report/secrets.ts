@@ -173,6 +173,7 @@ function findStrayLines(methods: string): readonly Span[] {
 /** Returns the ways in which programs write a value into their logs. */
 function spellingsOf(value: string): readonly string[] {
   const bytes = Buffer.from(value)
+  const utf16 = [Buffer.from(value, 'utf16le'), Buffer.from(value, 'utf16le').swap16()]
   return [
     value,
     JSON.stringify(value).slice(1, -1),
@@ -181,6 +182,8 @@ function spellingsOf(value: string): readonly string[] {
     escapeXml(value),
     bytes.toString('base64').replace(/=+$/, ''),
     bytes.toString('latin1'),
+    // `decodeText` leaves this of UTF-16 in a log that mixes encodings.
+    ...utf16.map(wide => wide.toString('latin1').replaceAll('\0', '')),
     // Java writes this if its locale lacks a character.
     value.replace(/[^\0-\x7f]/g, '?'),
   ]

@@ -79,6 +79,30 @@ test.each([
   expect(await quote()).toContain('zurück')
 })
 
+const PASSWORD = 'пароль上密码'
+const LEAK = line(`вход with ${PASSWORD} failed`)
+const LARGE = `\ufeff${line('x'.repeat(200)).repeat(2000)}${LEAK}`
+const CLEANED = 'вход with [removed] failed'
+
+test.each([
+  ['a message', LEAK, CLEANED],
+  ['the time of a JSON line', `{"level":"error","time":"${PASSWORD}"}`, '| [removed] ERROR'],
+  ['a large log in UTF-16LE', Buffer.from(LARGE, 'utf16le'), CLEANED],
+  ['a large log in UTF-16BE', Buffer.from(LARGE, 'utf16le').swap16(), CLEANED],
+  [
+    'a log that mixes encodings',
+    Buffer.concat([Buffer.from(line('ASCII')), Buffer.from(LEAK, 'utf16le')]),
+    'with [removed] [removed] failed',
+  ],
+])('the password in the file of ha.zookeeper.auth is removed from %s', async (_, log, text) => {
+  const { put, quote } = install()
+  const path = put('zk-auth.txt', `digest:controllers:${PASSWORD}\n`)
+  const auth = `<property><name>ha.zookeeper.auth</name><value>@${path}</value></property>`
+  put('etc/hadoop/hdfs-site.xml', `<configuration>${auth}</configuration>`)
+  put(`logs/${LOG}`, log)
+  expect(await quote()).toContain(text)
+})
+
 test('only the end of a log of 10 GB is read', async () => {
   const { put, quote } = install()
   const path = put(`logs/${LOG}`, line('first'))

@@ -15,7 +15,7 @@ import type { Configuration } from '@baton/hadoop'
 import type { Clock } from '@baton/runtime'
 import { listRunning } from '@baton/setup/daemons'
 import { Collector, unlessAbsent } from '../bug-report/collector.ts'
-import { collectConfiguration } from '../bug-report/configuration-files.ts'
+import { collectConfiguration, readIndirectSecrets } from '../bug-report/configuration-files.ts'
 import { usualLogDirectories } from '../bug-report/logs.ts'
 import { Secrets } from '../bug-report/secrets.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -119,11 +119,13 @@ export class LogQuoter {
       ...Object.entries(env).map(([name, value = '']) => ({ name, value })),
       ...collector.parts.flatMap(part => part.settings),
     ]
+    const indirect = await readIndirectSecrets(collector, settings, conf)
+    const secrets = new Secrets([...settings, ...indirect])
     // /etc/hadoop/conf is often a link into Hadoop's installation, which also has the logs.
     const real = await collector.attempt(directory, () => unlessAbsent(realpath(directory)))
     const usual = usualLogDirectories(collector, env, real)
     const besideZooCfg = env['ZOOCFGDIR'] ? [join(dirname(zooCfg), '../logs')] : []
-    return { secrets: new Secrets(settings), usualDirectories: [...usual, ...besideZooCfg] }
+    return { secrets, usualDirectories: [...usual, ...besideZooCfg] }
   }
 }
 

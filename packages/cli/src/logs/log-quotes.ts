@@ -86,7 +86,7 @@ function toQuote(entry: Folded, clean: QuoteOptions['clean']): LogQuote {
   const rootCause = causes.at(-1)
   return {
     place,
-    time: time ?? `by ${new Date(atMs).toISOString().slice(0, 19)}Z`,
+    time: time === undefined ? `by ${new Date(atMs).toISOString().slice(0, 19)}Z` : show(time),
     level: level === 'error' || level === 'warning' ? level : null,
     source: source === '' ? null : show(source),
     message: show(message),

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { within, type Clock } from '@baton/runtime'
-import { capture, decodeText } from '../bug-report/collector.ts'
+import { capture, decodeTail, decodeText } from '../bug-report/collector.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { parseJournal, parseLogFile } from './log-entries.ts'
 import type { ParsedLog } from './log-quotes.ts'
@@ -89,9 +89,8 @@ export class LogReader {
     const start = output.bytes.indexOf('\n') + 1
     const changedMs = Number(output.bytes.toString('latin1', 0, start)) * 1_000
     const tail = output.bytes.subarray(start)
-    // Only whole lines count, because half of a secret would not be recognized.
-    const cut = tail.length < TAIL_BYTES ? 0 : tail.indexOf('\n') + 1 || tail.length
-    const entries = parseLogFile(decodeText(tail.subarray(cut)), changedMs)
+    const text = tail.length < TAIL_BYTES ? decodeText(tail) : decodeTail(tail)
+    const entries = parseLogFile(text, changedMs)
     this.#noteProgress()
     return [{ place, entries }]
   }
