@@ -93,7 +93,10 @@ async function awaitVerdict(
 }
 
 /** Waiting does not move the active role, so the operator gets that remedy at once. */
-function describeWait(conf: Configuration, obstacle: StopVerdict['obstacles'][number]): string {
+export function describeWait(
+  conf: Configuration,
+  obstacle: StopVerdict['obstacles'][number],
+): string {
   const { kind, text, remedy, nameservice } = obstacle
   if (kind !== 'active') return `Waiting: ${text}\n`
   return `Waiting: ${text} ${commandCompleter(conf, nameservice)(remedy)}\n`

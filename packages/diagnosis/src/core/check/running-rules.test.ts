@@ -1,0 +1,32 @@
+import { Configuration } from '@baton/hadoop'
+import { expect, test } from 'vitest'
+import { judgeRunning } from './running-rules.ts'
+
+test('if no daemon answers, check has one notice, which names --offline and baton status', () => {
+  const silent = port => ({ address: `node1:${port}`, silence: 'it refuses connections' })
+  const status = {
+    nameservice: 'c',
+    nameNodes: [{ id: 'nn1', state: null, controller: null, software: {}, ...silent(8020) }],
+    journalNodes: [silent(8485)],
+    coordinationServers: [silent(2181)],
+    namedNodes: [],
+    findings: [],
+  }
+  const site = { conf: Configuration.fromEntries([]) }
+  const running = {
+    site,
+    statuses: [status],
+    servers: [],
+    zooCfgs: [],
+    clocks: [],
+    unreadableClocks: [],
+    log4j: '',
+  }
+  expect(judgeRunning(running)).toMatchObject([
+    {
+      rule: 'nothing-answers',
+      severity: 'notice',
+      remedy: expect.stringMatching(/--offline.*should be running, see baton status/),
+    },
+  ])
+})
