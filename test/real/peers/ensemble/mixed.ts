@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
 import type { Ensemble } from '../../../support/ensemble.ts'
 import { Side } from '../server/differential/side.ts'
-import { setData } from '../server/differential/operations.ts'
+import { exists, setData } from '../server/differential/operations.ts'
 import { clientOf, expectOneTree, startLedBy, treeOf } from './stage.ts'
 
 /**
@@ -108,6 +108,9 @@ export function testMixedEnsemble(word: string, leader: number): void {
     if (other === undefined) throw new Error('too few servers')
     const before = new Side(ensemble.server(ownSid).client.port)
     const old = await before.connect('old', { timeoutMs: 20_000 })
+    // The two writes need different xids. As in ZooKeeper, a learner that lags takes a txn with the
+    // same session and xid for the answer to its own request.
+    await old.do(exists('/mixed'))
     const moved = clientOf(teardown, other, { id: old.sessionId, password: old.password })
     await moved.setData('/mixed', Buffer.from('moved'))
     expect(await old.do(setData('/mixed', 'stale'))).toBeUndefined()
