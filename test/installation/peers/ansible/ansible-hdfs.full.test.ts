@@ -17,9 +17,12 @@ test.runIf(canBoot)(
     const { hosts } = pair
     const [first, second] = hosts
     const groups = { journalnodes: hosts, namenodes: [first, second] }
-    // With this variable, the other hosts are moved with the units of the inventory.
+    // baton adopt serves the first host in spite of these settings, and refuses a host of Ambari.
+    await hosts[2].write('/etc/ambari-agent/conf/ambari-agent.ini', '')
     const vars = {
-      baton_hdfs_group: `{{ '' if inventory_hostname == '${first.name}' else 'hadoop' }}`,
+      baton_hdfs_group: 'hadoop',
+      unused: { zkfc: { start: '/bin/false', stop: '/bin/false' } },
+      baton_java_commands: `{{ unused if inventory_hostname == '${first.name}' else {} }}`,
     }
     const ansible = await Ansible.create(folder, groups, vars)
     const before = await pair.daemons()

@@ -13,6 +13,9 @@ const MANAGED = { software: 'java', unit: null, startedBy: 'Ambari' }
 const SHARED = { ...MANAGED, startedBy: 'hdfs.service, together with other daemons' }
 const STOP = { stop: 'stop it', start: 'start it' }
 const WITH_STOP = { baton_java_commands: { zookeeper: STOP, zkfc: STOP } }
+const WITH_WATCHDOG = { baton_java_commands: { zookeeper: { stop: '/usr/bin/monit stop zk' } } }
+const GOING_BACK = { ...WITH_STOP, baton_to: 'java', baton_has_drop_in: true }
+const MOVED = { stdout: 'EnvironmentFiles=/etc/baton/from-java-server.env (ignore_errors=yes)' }
 const [MAJORITY, ACTIVE, UNSEEN, UNSUPPORTED, OTHER] = [
   'majority',
   'active',
@@ -29,18 +32,23 @@ const CASES = {
   nothing: ['adopt', 'zookeeper', []],
   unsupported: ['inventory', 'zookeeper', [UNSUPPORTED]],
   noLock: ['inventory', 'zookeeper', [NO_LOCK]],
-  stopCommand: ['inventory', 'zookeeper', [], WITH_STOP],
-  group: ['inventory', 'journalnode', [], { baton_hdfs_group: 'hadoop' }],
+  stopCommand: ['adopt', 'zookeeper', [], WITH_STOP],
+  supervised: ['inventory', 'zookeeper', [UNSUPPORTED], WITH_STOP],
+  watchdog: ['inventory', 'zookeeper', [], WITH_WATCHDOG],
+  backAfter06: ['adopt', 'zookeeper', [], GOING_BACK],
+  backAfterInventory: ['inventory', 'zookeeper', [], { ...GOING_BACK, baton_units_shown: MOVED }],
+  refusedNameNode: ['inventory', 'zkfc', [], { baton_namenode_refusals: [OTHER] }],
+  group: ['adopt', 'journalnode', [], { baton_hdfs_group: 'hadoop' }],
   journalNodeFiles: ['inventory', 'journalnode', [UNSEEN, NO_LOCK]],
   olderRelease: ['inventory', 'zookeeper', [], { baton_help: { stdout: '  status  ' } }],
   managedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [MANAGED] }],
   stoppedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [] }],
-  adoptedBefore: ['adopt', 'zookeeper', [], { ...WITH_STOP, baton_record: { rc: 1 } }],
+  adoptedBefore: ['adopt', 'zookeeper', [], { ...WITH_WATCHDOG, baton_record: { rc: 1 } }],
 
   majority: ['refused', 'zookeeper', [MAJORITY]],
   majorityAndUnsupported: ['refused', 'journalnode', [UNSUPPORTED, MAJORITY]],
   majorityAndNoLock: ['refused', 'zookeeper', [MAJORITY, NO_LOCK]],
-  majorityAndStopCommand: ['refused', 'zookeeper', [MAJORITY], WITH_STOP],
+  majorityAndStopCommand: ['refused', 'zookeeper', [MAJORITY], WITH_WATCHDOG],
   unverifiedMajority: ['refused', 'journalnode', [{ ...MAJORITY, risk: 'unverified' }]],
   majorityUnder07: ['refused', 'zookeeper', [OF_0_7], WITH_STOP],
   stopsOthers: ['refused', 'zookeeper', [OTHER, UNSUPPORTED], WITH_STOP],
@@ -80,6 +88,7 @@ function variablesOf([, part, refusals, differences]) {
     baton_has_drop_in: false,
     baton_has_other_server: false,
     baton_with_namenode: false,
+    baton_namenode_refusals: [],
     ...differences,
   }
 }

@@ -4,6 +4,11 @@
   changed_when: (baton_plan.stdout | from_json).steps | length > 0
   when: ansible_check_mode
 
+- name: Say that the stop command is not used
+  ansible.builtin.debug:
+    msg: WARNING baton adopt stops this part without the stop command of the inventory. Make sure that no watchdog starts the Java part again.
+  when: baton_to == 'baton' and baton_java_command.stop is defined and 'java' in baton_software
+
 # A refusal changes nothing, and may only mean that an election is still running.
 - name: Run baton adopt
   ansible.builtin.command:

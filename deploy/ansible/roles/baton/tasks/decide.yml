@@ -6,11 +6,7 @@
       {% for refusal in baton_refusals %}
       - {{ refusal.text }} {{ refusal.remedy }}{{ ' To continue anyway, add ' ~ refusal.risk ~ ' to baton_accept.' if refusal.risk is defined else '' }}
       {% endfor %}
-  when: baton_obstacles | length > baton_expected_count | int
-  vars:
-    # A real run has removed the drop-in by now. Release 0.7.0 does not mark the active NameNode's refusal.
-    baton_expected_count: "{{ (1 if ansible_check_mode and baton_has_leftover else 0)
-      + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
+  when: baton_is_refused
 
 - name: Choose between baton adopt and the units and commands of the inventory
   ansible.builtin.set_fact:

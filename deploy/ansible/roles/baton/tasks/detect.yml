@@ -19,7 +19,7 @@
 
 - name: Read the state of Baton's unit and of the Java part's
   ansible.builtin.command:
-    argv: "{{ ['systemctl', 'show', '--property=LoadState,ActiveState,Environment,ExecStop,ExecStopPost,RequiredBy,BoundBy,ConsistsOf', '--', baton_unit] + [baton_java_unit] | select | list }}"
+    argv: "{{ ['systemctl', 'show', '--property=LoadState,ActiveState,Environment,EnvironmentFiles,ExecStop,ExecStopPost,RequiredBy,BoundBy,ConsistsOf', '--', baton_unit] + [baton_java_unit] | select | list }}"
   register: baton_units_shown
   changed_when: false
   check_mode: false
@@ -43,6 +43,7 @@
   ansible.builtin.set_fact:
     baton_has_drop_in: '{{ baton_files.results[0].stat.exists }}'
     baton_with_namenode: "{{ baton_part == 'zkfc' and baton_files.results[1].stat.exists }}"
+    baton_namenode_refusals: []
 
 - name: Prepare the way back
   when: baton_to == 'java'

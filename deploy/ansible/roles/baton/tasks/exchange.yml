@@ -18,6 +18,23 @@
 - name: Make a plan
   ansible.builtin.include_tasks: plan.yml
 
+# These settings mark an inventory of release 0.6.0, whose playbooks never touched the NameNode.
+# A refusal that also applies to the controller comes again, and ends the run.
+- name: Leave a NameNode alone that baton adopt refuses
+  ansible.builtin.set_fact:
+    baton_namenode_refusals: '{{ baton_obstacles }}'
+    baton_with_namenode: false
+  when:
+    - baton_java_command.stop is defined or baton_hdfs_group != ''
+    - baton_with_namenode | bool and not baton_files.results[1].stat.exists
+    - baton_is_refused and not baton_adopt_only | bool and not baton_needs_undo
+
+- name: Make a plan for the controller alone
+  ansible.builtin.include_tasks: plan.yml
+  vars:
+    baton_attempts: 1
+  when: baton_namenode_refusals | length > 0
+
 - name: Decide how to replace the part
   ansible.builtin.include_tasks: decide.yml
 

@@ -84,10 +84,20 @@ baton_lockless: "{{ baton_refusals | selectattr('risk', 'defined') | selectattr(
 # Every other refusal ends the run, unless a switchover removes it.
 baton_obstacles: "{{ baton_refusals | zip(baton_kinds) | rejectattr('1', 'eq', 'active') | map('first') | reject('in', baton_unserved) | list }}"
 baton_may_change: '{{ baton_obstacles | length > (1 if baton_must_switch and "unknown" in baton_kinds else 0) or baton_lockless | length > 0 }}'
-# `baton adopt` would ignore these settings of the inventory.
+# A real run has removed the drop-in by now. Release 0.7.0 does not mark the active NameNode's refusal.
+baton_is_refused:
+  "{{ baton_obstacles | length > (1 if ansible_check_mode and baton_has_leftover else 0)
+  + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
+
+# `baton adopt` cannot see a watchdog that is not the daemon's parent, or a daemon in a container.
+baton_hidden_managers: '\b(monit|pcs|crm|crm_resource|crontab|docker|docker-compose|podman) '
+baton_was_moved_by_inventory: '{{ baton_has_drop_in | bool and not baton_has_leftover and baton_env_file in baton_shown }}'
+baton_needs_commands: '{{ baton_java_command.stop is defined
+  and (baton_java_command.stop is search(baton_hidden_managers) or baton_was_moved_by_inventory) }}'
+# In these cases, `baton adopt` cannot serve the part, although its plan may have no refusal.
 baton_prefers_inventory:
-  "{{ not baton_adopt_only | bool and not baton_needs_undo and (baton_java_command.stop is defined
-  or baton_has_other_server | bool or baton_hdfs_group != '' and baton_part != 'zookeeper') }}"
+  '{{ not baton_adopt_only | bool and not baton_needs_undo and (baton_needs_commands
+  or baton_has_other_server | bool or baton_namenode_refusals | length > 0) }}'
 
 # The first txid of the newest segment that each JournalNode has.
 baton_segments:

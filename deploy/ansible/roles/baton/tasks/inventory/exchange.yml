@@ -9,7 +9,7 @@
       ansible.builtin.debug:
         msg: >-
           {{ ['This host is moved with the settings of the inventory.']
-          + baton_unserved | map(attribute='text') | list + (baton_warnings if baton_to == 'baton' else []) }}
+          + (baton_unserved + baton_namenode_refusals) | map(attribute='text') | list + (baton_warnings if baton_to == 'baton' else []) }}
       vars:
         baton_warnings: >-
           {{ baton_check.stderr_lines | default([])
