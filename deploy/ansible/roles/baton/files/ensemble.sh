@@ -38,5 +38,5 @@ while read -r id line; do
   [ -n "$mode" ] || result=1
   echo "$host:$port ${mode:-does not serve}$([ "$id" != "$own" ] || echo ', this host')"
 done <<<"$servers"
-stat -c 'data of %U:%G' "$data/version-2"
+stat -Lc 'data of %U:%G' "$data/version-2"
 exit $result

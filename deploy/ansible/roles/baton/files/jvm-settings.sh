@@ -2,12 +2,12 @@
 # Carries the -D flags of a running Java part over to Baton's daemon, by the rules of baton adopt
 # (packages/setup/src/adopt/identity.ts). Values may be secret, so the script prints only names.
 #
-#   jvm-settings.sh CLASS SELECTOR IGNORED run COMMAND...   runs COMMAND with the settings
+#   jvm-settings.sh CLASS SELECTOR IGNORED run COMMAND...   runs COMMAND with the settings, as the daemon's account
 #   jvm-settings.sh CLASS SELECTOR IGNORED write FILE       writes them for EnvironmentFile=
 #
 # CLASS is a pattern for the main class. SELECTOR is the path of zoo.cfg, or the account of a daemon
 # of Hadoop. IGNORED has the names of the flags and variables to leave out, separated by commas.
-# The exit code is 3 if a protection would be lost.
+# The exit code is 3 if a protection would be lost, or if that account cannot be used.
 class=$1 selector=$2 ignored=$3 action=$4
 shift 4
 
@@ -22,8 +22,29 @@ is_server() { [[ $selector == /* ]]; }
 data_of() { [ -f "$1" ] && sed -n 's/[[:space:]]*$//; s/^[[:space:]]*dataDir *= *//p' "$1" | tail -n 1; }
 variable() { sed -zn "s/^$1=//p" "$process/environ" | tr -d '\0'; }
 
+# The daemon's account controls the settings, so no program of root may get them, not even runuser.
+# They pass through a pipe, because every account can read a command line.
+settings=()
+run_as_daemon() {
+  # runuser fails with 1, which would pass for a warning of baton check.
+  runuser "${account[@]}" -- true </dev/null || refuse "No command can run as the account of this part."
+  # shellcheck disable=SC2016
+  for setting in "${settings[@]}"; do printf '%s\0' "$setting"; done |
+    runuser "${account[@]}" -- bash -c 'while IFS= read -rd "" one; do export "$one"; done; exec "$@"' bash "$@"
+  exit
+}
+
+if is_server; then
+  IFS=: read -r uid user group < <(stat -Lc %u:%U:%G "$(data_of "$selector")/version-2")
+  account=(-u "$user" -g "$group")
+  for gid in $(id -G "$user"); do
+    if entry=$(getent group "$gid"); then account+=(-G "${entry%%:*}"); fi
+  done
+else
+  uid=$(id -u "$selector") account=(-u "$selector")
+fi
+
 # Any account can start a process with this class, so only the daemon's account and root count.
-if is_server; then uid=$(stat -Lc %u "$(data_of "$selector")/version-2"); else uid=$(id -u "$selector"); fi
 process=
 while read -r file; do
   candidate=${file%/*}
@@ -39,7 +60,7 @@ done < <(grep -lszE "^org[.]apache[.].*$class\$" /proc/[0-9]*/cmdline)
 
 if [ -z "$process" ]; then
   echo "WARNING No JVM of this part was found, so its flags are unknown, also those for security. Add them as \"By hand\" in deploy/migrate.md describes." >&2
-  [ "$action" = write ] || exec "$@"
+  [ "$action" = write ] || run_as_daemon "$@"
   exit 0
 fi
 
@@ -63,16 +84,12 @@ done
 [ ${#lost[@]} = 0 ] ||
   refuse "The Java part runs with protections that Baton cannot honor: ${lost[*]}. If you can do without them, add these names to baton_ignored_flags."
 
-settings=()
 add() { [[ -z $2 || ,$ignored, == *,$1,* ]] || settings+=("$1=$2"); }
 if is_server; then add JAVA_TOOL_OPTIONS "${kept[*]}"; else add HADOOP_OPTS "${kept[*]}"; fi
 add KRB5_CONFIG "$krb5"
 add HADOOP_CREDSTORE_PASSWORD "$(variable HADOOP_CREDSTORE_PASSWORD)"
 
-if [ "$action" = run ]; then
-  for setting in "${settings[@]}"; do export "${setting?}"; done
-  exec "$@"
-fi
+[ "$action" = write ] || run_as_daemon "$@"
 set -eo pipefail
 umask 077
 for setting in "${settings[@]}"; do

@@ -29,7 +29,8 @@ baton_adopt:
   "{{ ['baton', 'adopt', baton_kind] + (['namenode'] if baton_with_namenode | bool else [])
   + (['--undo'] if baton_to == 'java' else [])
   + ['--json', '--wait', baton_limit_seconds | string, '--accept', baton_risks | join(',')] }}"
-baton_as_hdfs: "{{ ['runuser', '-u', baton_hdfs_user, '--', 'env', 'HADOOP_CONF_DIR=' ~ baton_hadoop_conf_dir] + baton_hdfs_environment }}"
+baton_as_hdfs: "{{ ['runuser', '-u', baton_hdfs_user, '--'] + baton_hdfs_env }}"
+baton_hdfs_env: "{{ ['env', 'HADOOP_CONF_DIR=' ~ baton_hadoop_conf_dir] + baton_hdfs_environment }}"
 baton_own_nameservice: "{{ baton_nameservice or baton_active_in | default([]) | first | default('') }}"
 baton_switchover: "{{ baton_as_hdfs + ['baton', 'switchover'] + (['-ns', baton_own_nameservice] if baton_own_nameservice else []) }}"
 

@@ -47,7 +47,7 @@
 
 - name: Check the configuration files and the JVM's flags with baton check
   ansible.builtin.command:
-    argv: "{{ baton_jvm_settings + ['run'] + (['baton', 'check', '--offline', baton_zoo_cfg] if baton_part == 'zookeeper' else baton_as_hdfs + ['baton', 'check']) }}"
+    argv: "{{ baton_jvm_settings + ['run'] + (['baton', 'check', '--offline', baton_zoo_cfg] if baton_part == 'zookeeper' else baton_hdfs_env + ['baton', 'check']) }}"
     stdin: "{{ lookup('file', 'jvm-settings.sh') }}"
   register: baton_check
   # Exit code 1 means that there are only warnings.
