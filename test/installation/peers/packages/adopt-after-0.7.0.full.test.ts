@@ -14,8 +14,42 @@ function asScript(host: SystemdHost, command: string) {
   )
 }
 
+const ZKCLI = 'baton zkcli -server localhost:2181'
+
+/** Installs a package on one host at a time, and checks that it restarts all daemons of Baton. */
+async function installEverywhere(pair: JavaPair, deb: string): Promise<void> {
+  for (const host of pair.hosts) {
+    const parts = ['server', 'journalnode', ...(host === pair.hosts[2] ? [] : ['zkfc'])]
+    const pids = () => Promise.all(parts.map(part => host.property(`baton-${part}`, 'MainPID')))
+    const stale = ['0', ...(await pids())]
+    await host.copy(deb, '/tmp/next.deb')
+    await host.mustRun('dpkg --force-unsafe-io -i /tmp/next.deb')
+    expect((await pids()).filter(pid => stale.includes(pid))).toEqual([])
+    // A restarted JournalNode takes no edit until the next segment begins.
+    await pair.as(pair.hosts[0], 'hdfs dfsadmin -rollEdits')
+    await activeOf(pair)
+  }
+}
+
+/** Every activation raises the journal's epoch, so even a failover and its return would show. */
+function rolesOf({ hosts: [first, second, third] }: JavaPair): Promise<string[]> {
+  return Promise.all([
+    third.mustRun('cat /srv/hadoop/journal/mycluster/current/last-promised-epoch'),
+    ...[first, second].map(host => host.property('hadoop-hdfs-namenode', 'MainPID')),
+  ])
+}
+
+/** Downloads all finalized segments, and lists each copy with its JournalNode and its digest. */
+async function servedCopies(pair: JavaPair): Promise<object[]> {
+  // The command exits with 1 until a restarted JournalNode has fetched the segment that it missed.
+  const printed = await pair.as(pair.hosts[0], 'baton journal compare --json || [ $? = 1 ]')
+  return JSON.parse(printed)
+    .segments.filter(({ isInProgress }) => !isInProgress)
+    .flatMap(({ firstTxid, parts }) => parts.map(part => ({ firstTxid, ...part })))
+}
+
 test.runIf(canBoot)(
-  'hosts that release 0.7.0 has adopted keep working, are updated while a client writes, and go back',
+  'hosts that release 0.7.0 has adopted are upgraded, updated and downgraded without a failover, and return to Java',
   async () => {
     const made = temporaryDirectory('deb')
     onTestFinished(() => made.remove())
@@ -28,14 +62,10 @@ test.runIf(canBoot)(
 
     await pair.whileWriting('/files', async () => {
       await eachHost(pair, 0)
-      for (const host of pair.hosts) {
-        await host.copy(deb, '/tmp/new.deb')
-        await host.mustRun('dpkg --force-unsafe-io -i /tmp/new.deb')
-        // A restarted JournalNode takes no edit until the next segment begins.
-        await pair.as(first, 'hdfs dfsadmin -rollEdits')
-        await activeOf(pair)
-      }
       const active = await activeOf(pair)
+      const roles = await rolesOf(pair)
+      await installEverywhere(pair, deb)
+      expect(await rolesOf(pair)).toEqual(roles)
       const adopted = await pair.daemons()
       expect((await asScript(second, script)).exitCode).toBe(1)
 
@@ -53,6 +83,22 @@ test.runIf(canBoot)(
       expect(await pair.daemons()).toEqual(adopted)
       await pair.as(first, 'hdfs dfsadmin -rollEdits')
       expect(await third.mustRun('baton adopt')).toContain('journalnode is outdated')
+      expect(await rolesOf(pair)).toEqual(roles)
+
+      await first.mustRun(`${ZKCLI} create /kept data`)
+      const copies = await servedCopies(pair)
+      expect(copies.length).toBeGreaterThan(3)
+      expect(copies.filter(copy => 'problem' in copy)).toEqual([])
+      await installEverywhere(pair, old)
+      for (const host of pair.hosts) expect(await host.mustRun(`${ZKCLI} get /kept`)).toBe('data')
+      expect(await servedCopies(pair)).toEqual(expect.arrayContaining(copies))
+      expect(await rolesOf(pair)).toEqual(roles)
+
+      // Release 0.7.0 cannot undo an updated adoption, and says which release can.
+      await third.mustRun('baton adopt')
+      const { exitCode, text } = await second.run('baton adopt all --undo --yes')
+      expect([exitCode, text]).toEqual([1, expect.stringContaining('release that wrote it')])
+      await installEverywhere(pair, deb)
       await eachHost(pair, active, '--undo')
     })
     expect(await Promise.all([pair.daemons(), pair.files()])).toEqual(before)
