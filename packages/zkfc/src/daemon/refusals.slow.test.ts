@@ -86,6 +86,16 @@ test('starts that keep failing do not keep the lock from the other controller', 
   expect(Math.round((cluster.sim.now - sinceMs) / 60_000)).toBe(1)
 })
 
+test('a controller that restarts during a long outage of ZooKeeper keeps its lock', async () => {
+  const cluster = await start()
+  const { sim } = cluster
+  const { lock } = cluster.znodes
+  cluster.crashHost(sim.host('zk'), 100_000)
+  cluster.controllers.get('nn1').process.kill()
+  await sim.runFor(150_000)
+  expect(cluster.znodes.lock).toEqual(lock)
+})
+
 test.each([
   [3, ['ha.zookeeper.parent-znode', '/missing']],
   [4, ['dfs.ha.fencing.methods', 'unknown(method']],

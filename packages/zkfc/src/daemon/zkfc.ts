@@ -16,6 +16,7 @@ import { SessionStore } from '../storage/session-store.ts'
 import type { SessionKey } from '../storage/session-store.ts'
 import {
   createFencers,
+  EXIT_NO_SERVICE,
   leaseWarning,
   loopbackWarning,
   parentMissing,
@@ -81,7 +82,7 @@ export class Zkfc {
       // If the start fails after the controller has reattached to its earlier ZooKeeper session,
       // leave that session open. Closing it would release the election lock.
       const isResumed = this.#controller?.parts.start.resume !== undefined
-      if (isResumed) await this.#forgetAbandonedSession()
+      if (isResumed) await this.#forgetAbandonedSession(cause)
       await this.#close(!isResumed)
       this.#controller?.parts.events.close()
       const error = await this.#keepRestartingIfFrozen(cause)
@@ -92,9 +93,11 @@ export class Zkfc {
 
   /**
    * Each start renews the stored session. A controller whose starts keep failing would so keep the
-   * lock for ever, and no other controller could take over.
+   * lock for ever, and no other controller could take over. But a session outlasts an outage of
+   * ZooKeeper, so it stays if the start has only waited in vain, or was stopped meanwhile.
    */
-  async #forgetAbandonedSession(): Promise<void> {
+  async #forgetAbandonedSession(cause: unknown): Promise<void> {
+    if (cause instanceof StartError && [0, EXIT_NO_SERVICE].includes(cause.exitCode)) return
     const earlier = await this.#controller?.parts.heartbeat.earlier()
     const downMs = this.#options.runtime.clock.wallTime() - (earlier?.aliveAtMs ?? 0)
     if (Math.abs(downMs) > FAILED_STARTS_MS_MAX) await this.#store?.clear()
