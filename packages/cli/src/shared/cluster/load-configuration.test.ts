@@ -1,9 +1,11 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CliIo } from '../../index.ts'
 import { run } from '../../../test/test-io.ts'
+import { loadConfiguration } from './load-configuration.ts'
 
 const HINT =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
@@ -16,6 +18,13 @@ beforeAll(async () => {
   await writeFile(join(directory, 'hdfs-site.xml'), site)
 })
 afterAll(() => rm(directory, { recursive: true }))
+
+test('a value that baton adopt has hidden in a variable is the raw value of its key', async () => {
+  const io = { env: { BATON_VALUE_1: 'pdu1', OWN: 'x' }, runtime: async () => createNodeRuntime() }
+  const overrides = Object.entries({ hidden: '${env.BATON_VALUE_1}', own: '${env.OWN}' })
+  const conf = await loadConfiguration(io, { conf: directory, overrides })
+  expect([conf.getRaw('hidden'), conf.getRaw('own')]).toEqual(['pdu1', '${env.OWN}'])
+})
 
 test('haadmin adds a hint to its error if no configuration was found', async () => {
   expect(await run(['haadmin', '-getAllServiceState'])).toEqual({

@@ -63,7 +63,7 @@ export async function readConfiguration(
   return Configuration.load({
     disk,
     env: io.env,
-    overrides: options.overrides,
+    overrides: options.overrides.map(([key, value]) => [key, revealValue(value, io.env)]),
     systemProperties: {
       'user.name': userName(io),
       'user.home': io.env['HOME'] ?? '/',
@@ -74,6 +74,14 @@ export async function readConfiguration(
     ...paths,
     origin: { ...originOf(io, paths), account },
   })
+}
+
+/**
+ * `baton adopt` keeps the values of `-D` options in variables. Fencing scripts and JAAS files get a
+ * value as it is written, so the reference must be resolved before it enters the configuration.
+ */
+function revealValue(value: string, env: CliIo['env']): string {
+  return value.replace(/^\$\{env\.(BATON_VALUE_\d+)\}$/, (all, name: string) => env[name] ?? all)
 }
 
 function originOf(io: CliIo, paths: ConfigurationPaths): Configuration['origin'] {
