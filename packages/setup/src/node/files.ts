@@ -13,6 +13,7 @@ const UNREADABLE = [
   'ENOTDIR',
   'EISDIR',
   'ELOOP',
+  'ENAMETOOLONG',
   'ESRCH',
   'EACCES',
   'EPERM',

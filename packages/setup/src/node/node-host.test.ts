@@ -30,6 +30,11 @@ test('a file is written with its mode, and a directory is removed only if it is 
   expect(readdirSync(folder)).toEqual([])
 })
 
+test('a word that is too long for a path, such as a class path, names no file', async () => {
+  const word = '/opt/zookeeper/lib/netty.jar:'.repeat(200)
+  expect([await host.stat(word), await host.list(word)]).toEqual([undefined, []])
+})
+
 test('the list of processes has this one', async () => {
   const own = (await host.processes()).find(({ pid }) => pid === process.pid)
   expect(own).toMatchObject({ parentPid: process.ppid, uid: process.getuid(), cwd: process.cwd() })
