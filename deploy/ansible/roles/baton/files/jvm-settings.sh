@@ -7,7 +7,7 @@
 #
 # CLASS is a pattern for the main class. SELECTOR is the path of zoo.cfg, or the account of a daemon
 # of Hadoop. IGNORED has the names of the flags and variables to leave out, separated by commas.
-# The exit code is 3 if a protection would be lost, or if that account cannot be used.
+# The exit code is 3 if a protection or the journal's directory would be lost, or if that account cannot be used.
 class=$1 selector=$2 ignored=$3 action=$4
 shift 4
 
@@ -72,10 +72,18 @@ mapfile -d '' flags < <(
   words_of _JAVA_OPTIONS
 )
 
+# Baton does not fill a JVM's flags into the site files, so it would start in another directory.
+site=$(variable HADOOP_CONF_DIR)/hdfs-site.xml edits=
+if [[ $class == *JournalNode && -f $site ]]; then
+  edits=$(grep -zoE 'dfs[.]journalnode[.]edits[.]dir[^<]*</name>[[:space:]]*<value>[^<]*' -- "$site" | tr -d '\0')
+fi
+
 kept=() lost=() krb5=$(variable KRB5_CONFIG)
 for flag in "${flags[@]}"; do
   name=${flag%%=*} name=${name#-D}
   [[ $flag == -D* && ! $flag =~ $uncarried && ,$ignored, != *,"$name",* ]] || continue
+  [[ $edits != *"\${$name}"* ]] ||
+    refuse "dfs.journalnode.edits.dir refers to the JVM's flag $name. Write its value into hdfs-site.xml."
   [[ $flag =~ $protections && ! $flag =~ manager=(dis)?allow$ ]] && lost+=("$name")
   [ "$name" = java.security.krb5.conf ] && krb5=${flag#*=}
   is_server && flag=\"${flag//\"/\"\'\"\'\"}\"
