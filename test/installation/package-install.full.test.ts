@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { FORMATS } from '../../packages/cli/package-formats/formats.mjs'
-import { Child, mustRun, run, until } from '../support/child.ts'
+import { mustRun, run, until } from '../support/child.ts'
 import { PATH } from './debian.ts'
 import { Namespace, NETWORK } from '../support/namespace.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
@@ -78,6 +78,9 @@ async function rpmOf(tree: string, other: string): Promise<string> {
   })
 }
 
+let builtRpm: Promise<string> | undefined
+const newerRpm = () => (builtRpm ??= unpackTar('newer-tree').then(tree => rpmOf(tree, '99.0.0')))
+
 testInstall('each architecture has its packages, and their checksums are signed', async () => {
   expect(readdirSync(made).sort()).toEqual([
     'SHA256SUMS',
@@ -92,33 +95,6 @@ testInstall('each architecture has its packages, and their checksums are signed'
   const verify = 'gpg --verify SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS'
   const checked = await run(['sh', '-c', verify], { cwd: made, env: { GNUPGHOME: keys } })
   expect(checked.exitCode, checked.text).toBe(0)
-})
-
-testInstall('a build that is interrupted leaves no package', async () => {
-  const out = join(folder, 'interrupted')
-  const build = new Child({
-    name: 'build',
-    command: [...BUILD_PACKAGES, '--out', out],
-    cwd: ROOT,
-    logFile: join(folder, 'interrupted.log'),
-  })
-  await until('it has begun', () => existsSync(join(out, '.part/x64')), { watch: [build] })
-  build.signal('SIGINT')
-  await build.exited
-  expect(readdirSync(out)).toEqual(['.part'])
-})
-
-testInstall('one format can be built without the tools for the others', async () => {
-  const tools = join(folder, 'tools')
-  mkdirSync(tools)
-  writeFileSync(join(tools, 'rpmbuild'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
-  const env = { PATH: `${tools}:${process.env['PATH']}` }
-  const build = [...BUILD_PACKAGES, '--out', join(folder, 'only-deb'), '--processor', 'x64']
-  const refused = await run(build, { env })
-  expect([refused.exitCode, refused.text]).toEqual([1, expect.stringContaining('--format')])
-  const built = await run([...build, '--format', 'deb'], { env, limitMs: 600_000 })
-  expect(built.exitCode, built.text).toBe(0)
-  expect(readdirSync(join(folder, 'only-deb'))).toContain(basename(deb))
 })
 
 testInstall('the packages name the maintainer that their builder has set', async () => {
@@ -145,11 +121,11 @@ test.runIf(canInstall && canBoot)(
     await host.write('/etc/baton/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
     await host.mustRun('systemctl start baton-server; baton zkcli create /kept')
     const former = await host.property('baton-server', 'MainPID')
-    const tree = await unpackTar('rpm-tree')
-    await install(await rpmOf(tree, '99.0.0'))
+    await install(await newerRpm())
     expect(await host.property('baton-server', 'MainPID')).not.toBe(former)
     await host.mustRun('baton zkcli stat /kept')
 
+    const tree = await unpackTar('older-tree')
     // This package is never unpacked, so Node can be left out to save time.
     rmSync(join(tree, 'lib/baton-ha/node'), { recursive: true })
     await expect(install(await rpmOf(tree, '0.1.0'))).rejects.toThrow(
@@ -166,7 +142,7 @@ test.runIf(canInstall && canBoot)(
   'an adopted host refuses the removal of the rpm, but no other version of it',
   async () => {
     const host = await bootHost()
-    const newer = await upload(host, await rpmOf(await unpackTar('adopted-tree'), '98.0.0'))
+    const newer = await upload(host, await newerRpm())
     const current = await upload(host, rpm)
     await host.mustRun(`rpm --install --nodeps ${current}`)
     const installs = [

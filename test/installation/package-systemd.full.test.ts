@@ -6,7 +6,7 @@ import { clientFile, REALM } from '../support/kdc.ts'
 import { temporaryDirectory } from '../support/paths.ts'
 import { canBoot } from './systemd/host.ts'
 import type { SystemdHost } from './systemd/host.ts'
-import { buildDeb, debOfCommit, OLDER_COMMIT, PREVIOUS_RELEASE } from './systemd/packages.ts'
+import { buildDeb, debOfCommit, OLDER_COMMIT } from './systemd/packages.ts'
 import { untilLease } from './systemd/status.ts'
 import {
   bootHost,
@@ -184,11 +184,11 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     expect((await host.run(`ls -d ${paths} ${enabled} ${EDITS}`)).stdout).toBe(`${EDITS}\n`)
   })
 
-  test('an adopted host refuses the removal of the package, but no other version of it', async () => {
+  // adopt-after-0.7.0.full.test.ts installs other versions on adopted hosts.
+  test('an adopted host refuses the removal of the package, but not its replacement', async () => {
     const host = await bootWithBaton()
-    const paths = [await upload(host, await debOfCommit(PREVIOUS_RELEASE)), await upload(host, deb)]
     await expectGuardedRemoval(host, {
-      installs: [...paths, paths[1]].map(path => `dpkg --force-unsafe-io -i ${path}`),
+      installs: [`dpkg --force-unsafe-io -i ${await upload(host, deb)}`],
       remove: 'apt-get purge --yes baton-ha',
     })
   })
