@@ -35,10 +35,14 @@ async function freeze(): Promise<void> {
   await until('nn1 is frozen', () => leaseEvents().at(-1).what === 'frozen')
 }
 
+/** The controller keeps one connection to the clients' port, with which it looks for stalls. */
 function hasClients(): boolean {
   const read = table => readFileSync(`/proc/${lab.child('nn1').pid}/net/${table}`, 'latin1')
   const sockets = parseTcpTable(read('tcp') + read('tcp6'))
-  return sockets.some(({ localPort, state }) => localPort === PORTS.rpc && state === '01')
+  const ownIp = Buffer.from(lab.cluster.hosts.address(1).split('.').reverse()).toString('hex')
+  return sockets
+    .filter(({ localPort, state }) => localPort === PORTS.rpc && state === '01')
+    .some(({ remoteIp }) => !remoteIp.toLowerCase().endsWith(ownIp))
 }
 
 async function freezeUntilCallsAreRepeated(): Promise<void> {
