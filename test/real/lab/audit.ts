@@ -6,6 +6,7 @@ import { operate } from './operator.ts'
 
 /** The old session lasts for 10 s. The rest is for a busy machine. */
 const TAKEOVER_MS_MAX = 60_000
+const ANSWER_MS_MAX = 10_000
 
 /** Asks until `baton status` is content or `patienceMs` is over. `at` is a wall-clock time. */
 export async function audit(cluster: Cluster, patienceMs = 0): Promise<Audit> {
@@ -27,7 +28,9 @@ export async function audit(cluster: Cluster, patienceMs = 0): Promise<Audit> {
  * breadcrumb, or names the zxid that wrote the breadcrumb. Returns undefined if no server answers.
  */
 async function hasLease(cluster: Cluster): Promise<boolean | undefined> {
-  const [active] = await cluster.probe.active()
+  const { probe } = cluster
+  // On a busy machine, the active NameNode can miss the first question's limit of one second.
+  const active = (await probe.active())[0] ?? (await probe.active(ANSWER_MS_MAX))[0]
   if (active === undefined) return false
   const [crumb, lease] = await Promise.all(
     ['ActiveBreadCrumb', `BatonLease-${active}`].map(async name => {
