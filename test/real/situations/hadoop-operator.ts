@@ -68,6 +68,9 @@ export async function stopHdfs(cluster: HadoopCluster, dataNodes: DataNodes): Pr
   await dataNodes.stop()
 }
 
+/** What the operator does for a step that contains the words of the key. */
+type Instructions = Record<string, (step: string) => unknown>
+
 /** Carries out the numbered steps of "Lost journals" in the runbook. */
 export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNodes): Promise<void> {
   const current = (id: NameNodeId): string => join(cluster.directory, 'data', id, 'current')
@@ -84,7 +87,7 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
     cluster.startController('baton', id)
   }
 
-  const instructions: Record<string, (step: string) => unknown> = {
+  const instructions: Instructions = {
     'On each standby that runs': async step => {
       for (const id of IDS) {
         if ((await cluster.probe.state(id)) !== 'standby') continue
@@ -127,18 +130,24 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
         covered = Math.max(covered, last)
       }
     },
-    '-initializeSharedEdits': step => follow(cluster, step, chosen()),
-    'Start the chosen NameNode and its controller': async () => {
-      cluster.configure({ hdfs: { 'dfs.namenode.safemode.min.datanodes': '2' } })
-      await start(chosen())
+    'Only if there is no gap': step => follow(cluster, step, chosen()),
+    'with steps 4 to 10 of [Start from an old image]': () =>
+      followSteps(readSteps('backup.md', 'Start from an old image').slice(3, 10), instructions),
+    '`dfs.namenode.safemode.min.datanodes` to the number of DataNodes': () =>
+      cluster.configure({ hdfs: { 'dfs.namenode.safemode.min.datanodes': '2' } }),
+    'Start that NameNode': () => cluster.startNameNode(chosen()),
+    'Start its controller, and no other': () => cluster.startController('baton', chosen()),
+    'baton resume --force': async () => {
       if ((await cluster.baton('status', [])).text.includes('paused'))
         await cluster.baton('resume', ['--force'])
     },
-    'start all DataNodes, and wait until it leaves safe mode': async () => {
+    'When the NameNode is active, start all DataNodes': async () => {
       await cluster.untilActive(chosen())
       dataNodes.start()
-      await until('a client can write', () => cluster.probe.makeDirectory(chosen(), '/'))
     },
+    // No edit is missing, so the NameNode must leave safe mode by itself.
+    'generation stamps in future': () =>
+      until('a client can write', () => cluster.probe.makeDirectory(chosen(), '/')),
     '-bootstrapStandby': async step => {
       cluster.configure()
       await follow(cluster, step, otherThan(chosen()))
@@ -146,9 +155,17 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
     },
   }
 
-  const sections = readFileSync(join(ROOT, 'deploy/runbook.md'), 'utf8').split(/^#+ /m)
-  const steps = sections.find(one => one.startsWith('Lost journals\n'))?.match(/^\d+\. .*/gm)
-  if (!steps) throw new Error('the runbook has no steps under "Lost journals"')
+  await followSteps(readSteps('runbook.md', 'Lost journals'), instructions)
+}
+
+function readSteps(page: string, heading: string): readonly string[] {
+  const sections = readFileSync(join(ROOT, 'deploy', page), 'utf8').split(/^#+ /m)
+  const steps = sections.find(one => one.startsWith(`${heading}\n`))?.match(/^\d+\. .*/gm)
+  if (!steps) throw new Error(`${page} has no steps under "${heading}"`)
+  return steps
+}
+
+async function followSteps(steps: readonly string[], instructions: Instructions): Promise<void> {
   for (const step of steps) {
     const [, carryOut] = Object.entries(instructions).find(([words]) => step.includes(words)) ?? []
     if (carryOut === undefined) throw new Error(`nobody knows how to follow "${step}"`)
