@@ -39,10 +39,8 @@ async function freeze(): Promise<void> {
 function hasClients(): boolean {
   const read = table => readFileSync(`/proc/${lab.child('nn1').pid}/net/${table}`, 'latin1')
   const sockets = parseTcpTable(read('tcp') + read('tcp6'))
-  const ownIp = Buffer.from(lab.cluster.hosts.address(1).split('.').reverse()).toString('hex')
-  return sockets
-    .filter(({ localPort, state }) => localPort === PORTS.rpc && state === '01')
-    .some(({ remoteIp }) => !remoteIp.toLowerCase().endsWith(ownIp))
+  const open = sockets.filter(({ localPort, state }) => localPort === PORTS.rpc && state === '01')
+  return open.length > 1
 }
 
 async function freezeUntilCallsAreRepeated(): Promise<void> {
