@@ -142,7 +142,8 @@ describe('with FairCallQueue', () => {
   test('the wait of the only user is a stall, although the controller is served at once', async () => {
     cause('slowCalls')
     await expectStall(`the calls of ${JSON.stringify(HEAVY_USER)} wait in FairCallQueue`)
-    await expectStall('handlers wait in StallingAttributes.getAttributes')
+    // If a writer waits for the lock during the dump, most handlers queue behind that writer.
+    await expectStall('in StallingAttributes.getAttributes')
   })
 })
 
