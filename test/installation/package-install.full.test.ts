@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { FORMATS } from '../../packages/cli/package-formats/formats.mjs'
-import { mustRun, run, until } from '../support/child.ts'
+import { Child, mustRun, run, until } from '../support/child.ts'
 import { PATH } from './debian.ts'
 import { Namespace, NETWORK } from '../support/namespace.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
