@@ -110,8 +110,10 @@ describe.runIf(process.getuid?.() === 0)('baton client-agent', () => {
     await until('nn1 is back', () => canConnect(old, 9870))
     application.type('client write')
     await untilSays(application, 'client written')
+    const { length } = agent.log
     agent.signal('SIGCONT')
-    await untilSays(agent, 'its host answers')
+    // After a longer stop, the agent asks nn2 again, and so has another reason.
+    await expect.poll(() => agent.log.slice(length)).toMatch(/its host answers|no other NameNode/)
     expect(agent.log).not.toContain('reset the connection')
   })
 
