@@ -14,5 +14,7 @@ export function fenceCommand(): BatonCommand {
     )
     .notes(`
 deploy/fencing.md explains how to set up fencing.`)
-    .exitCodes('0; 1 if fencing or its check has failed; 2 for wrong arguments or configuration.')
+    .exitCodes(`
+0; 1 if fencing or its check has failed; 2 for wrong arguments or configuration; 3 if fence test has
+proven no method.`)
 }

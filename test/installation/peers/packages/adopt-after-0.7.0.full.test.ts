@@ -15,6 +15,8 @@ function asScript(host: SystemdHost, command: string) {
 }
 
 const ZKCLI = 'baton zkcli -server localhost:2181'
+/** Release 0.7.0 lacks `ok-to-stop`, so the release notes advise an unpacked copy of the new one. */
+const UNPACKED = '/var/tmp/unpacked'
 
 /** Installs a package on one host at a time, and checks that it restarts all daemons of Baton. */
 async function installEverywhere(pair: JavaPair, deb: string): Promise<void> {
@@ -23,6 +25,7 @@ async function installEverywhere(pair: JavaPair, deb: string): Promise<void> {
     const pids = () => Promise.all(parts.map(part => host.property(`baton-${part}`, 'MainPID')))
     const stale = ['0', ...(await pids())]
     await host.copy(deb, '/tmp/next.deb')
+    await pair.as(host, `${UNPACKED}/usr/bin/baton ok-to-stop journalnode server --wait 300`)
     await host.mustRun('dpkg --force-unsafe-io -i /tmp/next.deb')
     expect((await pids()).filter(pid => stale.includes(pid))).toEqual([])
     // A restarted JournalNode takes no edit until the next segment begins.
@@ -56,6 +59,10 @@ test.runIf(canBoot)(
     const [old, deb] = await Promise.all([debOfCommit(RELEASE_070), buildDeb(made.path)])
     const pair = await JavaPair.start(old, 'units')
     const [first, second, third] = pair.hosts
+    for (const host of pair.hosts) {
+      await host.copy(deb, '/tmp/next.deb')
+      await host.mustRun(`dpkg -x /tmp/next.deb ${UNPACKED}`)
+    }
     const before = await Promise.all([pair.daemons(), pair.files()])
     await second.mustRun('install -d -o hdfs /usr/local/fence; touch /tmp/shared')
     const script = "sh -c 'test -e /tmp/shared && touch /usr/local/fence/log'"
