@@ -14,6 +14,8 @@ const SHARED = { ...MANAGED, startedBy: 'hdfs.service, together with other daemo
 const STOP = { stop: 'stop it', start: 'start it' }
 const WITH_STOP = { baton_java_commands: { zookeeper: STOP, zkfc: STOP } }
 const WITH_WATCHDOG = { baton_java_commands: { zookeeper: { stop: '/usr/bin/monit stop zk' } } }
+const WITH_SUFFIX = { baton_java_commands: { zookeeper: { stop: 'zk --config conf.crm stop' } } }
+const ADOPTED = { ...WITH_WATCHDOG, baton_record: { rc: 1 } }
 const GOING_BACK = { ...WITH_STOP, baton_to: 'java', baton_has_drop_in: true }
 const MOVED = { stdout: 'EnvironmentFiles=/etc/baton/from-java-server.env (ignore_errors=yes)' }
 const [MAJORITY, ACTIVE, UNSEEN, UNSUPPORTED, OTHER] = [
@@ -35,6 +37,8 @@ const CASES = {
   stopCommand: ['adopt', 'zookeeper', [], WITH_STOP],
   supervised: ['inventory', 'zookeeper', [UNSUPPORTED], WITH_STOP],
   watchdog: ['inventory', 'zookeeper', [], WITH_WATCHDOG],
+  watchdogOff: ['adopt', 'zookeeper', [], { ...WITH_WATCHDOG, baton_watchdogs: { rc: 1 } }],
+  fileSuffix: ['adopt', 'zookeeper', [], WITH_SUFFIX],
   backAfter06: ['adopt', 'zookeeper', [], GOING_BACK],
   backAfterInventory: ['inventory', 'zookeeper', [], { ...GOING_BACK, baton_units_shown: MOVED }],
   refusedNameNode: ['inventory', 'zkfc', [], { baton_namenode_refusals: [OTHER] }],
@@ -43,7 +47,8 @@ const CASES = {
   olderRelease: ['inventory', 'zookeeper', [], { baton_help: { stdout: '  status  ' } }],
   managedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [MANAGED] }],
   stoppedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [] }],
-  adoptedBefore: ['adopt', 'zookeeper', [], { ...WITH_WATCHDOG, baton_record: { rc: 1 } }],
+  adoptedBefore: ['adopt', 'zookeeper', [], ADOPTED],
+  backAfterAdopt: ['adopt', 'zookeeper', [], { ...ADOPTED, baton_to: 'java' }],
 
   majority: ['refused', 'zookeeper', [MAJORITY]],
   majorityAndUnsupported: ['refused', 'journalnode', [UNSUPPORTED, MAJORITY]],
@@ -85,6 +90,7 @@ function variablesOf([, part, refusals, differences]) {
     baton_units_shown: { stdout: 'ActiveState=inactive\n\nActiveState=active' },
     baton_record: { rc: 2 },
     baton_java_processes: { rc: 0 },
+    baton_watchdogs: { rc: 0 },
     baton_has_drop_in: false,
     baton_has_other_server: false,
     baton_with_namenode: false,

@@ -17,6 +17,14 @@
   failed_when: false
   check_mode: false
 
+- name: Look for a running Monit or Pacemaker
+  ansible.builtin.command:
+    argv: [pgrep, '^monit$|^pacemaker']
+  register: baton_watchdogs
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
 - name: Read the state of Baton's unit and of the Java part's
   ansible.builtin.command:
     argv: "{{ ['systemctl', 'show', '--property=LoadState,ActiveState,Environment,EnvironmentFiles,ExecStop,ExecStopPost,RequiredBy,BoundBy,ConsistsOf', '--', baton_unit] + [baton_java_unit] | select | list }}"

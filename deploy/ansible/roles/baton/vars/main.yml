@@ -91,7 +91,9 @@ baton_is_refused:
   + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
 
 # `baton adopt` cannot see a watchdog that is not the daemon's parent, or a daemon in a container.
-baton_hidden_managers: '(?<![\w.])(monit|pcs|crm|crm_resource|crontab|docker|docker-compose|podman) '
+# Monit and Pacemaker count only while they run. pgrep exits with 1 for none.
+baton_hidden_managers: >-
+  (?<![\w.])({{ 'monit|pcs|crm|crm_resource|' if baton_watchdogs.rc != 1 else '' }}crontab|docker|docker-compose|podman)[ ]
 baton_was_moved_by_inventory: '{{ baton_has_drop_in | bool and not baton_has_leftover and baton_env_file in baton_shown }}'
 baton_needs_commands: '{{ baton_java_command.stop is defined
   and (baton_java_command.stop is search(baton_hidden_managers) or baton_was_moved_by_inventory) }}'

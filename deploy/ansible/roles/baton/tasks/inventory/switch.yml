@@ -37,6 +37,15 @@
       failed_when: baton_stopped.rc != 0 and baton_java_runs
       when: baton_java_command.stop is defined
 
+    # A watchdog may report success before the stop, or although it no longer manages the part.
+    - name: Wait until the Java part has exited
+      ansible.builtin.wait_for:
+        path: /proc/{{ baton_daemons[0].pid }}
+        state: absent
+        timeout: '{{ baton_wait_seconds }}'
+        msg: The Java part still runs after its stop command.
+      when: baton_needs_commands and baton_software == ['java'] and not ansible_check_mode
+
     - name: Start and enable Baton's unit
       ansible.builtin.systemd_service:
         name: '{{ baton_unit }}'
@@ -62,7 +71,8 @@
         daemon_reload: true
       when: baton_java_unit != ''
 
+    # baton adopt --undo gives this command to a shell too.
     - name: Start the Java part with its start command
-      ansible.builtin.command: '{{ baton_java_command.start }}'
+      ansible.builtin.shell: '{{ baton_java_command.start }}'
       changed_when: true
       when: baton_java_unit == ''
