@@ -9,6 +9,7 @@ test.each([
   'beeline -u jdbc:hive2:/// -n hive -p PLANTED',
   'jdbc:oracle:thin:scott/PLANTED@db:1521:orcl',
   'hadoop.job.ugi=PLANTED',
+  "Auth 'PLANTED' not of expected form scheme:auth",
 ])('the secret in %s is removed from a log', text => {
   for (const line of [text, `INFO ${text} and more`]) expect(clean(line)).not.toContain('PLANTED')
 })

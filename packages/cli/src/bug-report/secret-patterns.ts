@@ -26,6 +26,8 @@ const PATTERNS: readonly RegExp[] = [
   // ZooKeeper's credentials, and the hashes in its ACLs.
   /\bdigest[:, ]'?[^\s:]{1,200}:([^\s,]+)/dgi,
   /:([\w+/]{27}=|[\w+/]{43}=)/dg,
+  // Hadoop's `ZKUtil` quotes a malformed `ha.zookeeper.auth`, even one from a credential store.
+  /\bAuth '(.{1,500}?)' not of expected form/dg,
   /\bBearer ([\w.~+/=-]+)/dg,
   /\b(?:sshpass|ipmitool|curl|fence_\w+)\b[^\n]{0,300}? -[Ppu] ?(?:"([^"]*)"|'([^']*)'|(\S+))/dg,
   /\bbeeline\b[^\n]{0,500}? -p (?:"([^"]*)"|'([^']*)'|(\S+))/dg,
