@@ -348,14 +348,27 @@ async function sizeOf(file: DiskFile): Promise<number> {
   }
 }
 
+/**
+ * A segment as its file name describes it. This is a class because V8 shares the layout of similar
+ * object literals. Once any of them holds a txid as a double, V8 converts each of the others at its
+ * next use, and one search of 200,000 segments then holds up the writer for 100 ms or more.
+ * A class field begins as undefined, so it takes any number without a conversion.
+ */
+class NamedSegment implements Segment {
+  readonly firstTxid: number
+  readonly lastTxid: number | undefined
+  readonly isInProgress: boolean
+
+  constructor(file: SegmentFile) {
+    this.firstTxid = file.firstTxid
+    this.lastTxid = file.kind === 'inProgress' ? undefined : file.lastTxid
+    this.isInProgress = file.kind === 'inProgress'
+  }
+}
+
 /** Returns what the name of a file says about its segment. */
 export function toSegment(file: SegmentFile): Segment {
-  const isInProgress = file.kind === 'inProgress'
-  return {
-    firstTxid: file.firstTxid,
-    lastTxid: isInProgress ? undefined : file.lastTxid,
-    isInProgress,
-  }
+  return new NamedSegment(file)
 }
 
 export function isSegment(file: EditsFile | undefined): file is SegmentFile {
