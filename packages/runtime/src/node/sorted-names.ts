@@ -26,7 +26,18 @@ async function sortInSteps(names: string[]): Promise<string[]> {
   const middle = names.length >> 1
   const first = await sortInSteps(names.slice(0, middle))
   const second = await sortInSteps(names.slice(middle))
-  await nextTurn()
-  // `sort` notices that both halves are in order, and only merges them.
-  return first.concat(second).sort()
+  let [inFirst, inSecond] = [0, 0]
+  for (let at = 0; at < names.length; at += 1) {
+    if (at % STEP_LENGTH === 0) await nextTurn()
+    const one = first[inFirst]
+    const other = second[inSecond]
+    if (one !== undefined && (other === undefined || one <= other)) {
+      names[at] = one
+      inFirst += 1
+    } else if (other !== undefined) {
+      names[at] = other
+      inSecond += 1
+    }
+  }
+  return names
 }
