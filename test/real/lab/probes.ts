@@ -1,6 +1,6 @@
 /* The laboratory's own connections to the NameNodes. They need neither a name server nor a KDC. */
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { copyFileSync, writeFileSync } from 'node:fs'
 import http from 'node:http'
 import https from 'node:https'
 import { join } from 'node:path'
@@ -10,7 +10,8 @@ import type { LogIn } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { LibGssapi } from '@baton/security'
 import { mustRun } from '../../support/child.ts'
-import { CLIENT_HOST, fullName, krb5Lines, REALM } from './hosts.ts'
+import { temporaryDirectory } from '../../support/paths.ts'
+import { ALL_HOSTS, CLIENT_HOST, fullName, krb5Lines, REALM } from './hosts.ts'
 import { PORTS } from './schedule.ts'
 import { secret } from './secrets.ts'
 import { nameNodesOf } from './site-files.ts'
@@ -30,10 +31,15 @@ export async function logIn(site: Site): Promise<LogIn | undefined> {
   for (const host of [...nameNodes, ...hosts.of('clients')]) {
     await mustRun(hosts.asUser(host, ['sh', '-ec', kinit(host)]))
   }
-  const [cache, file] = ['tickets', 'krb5.conf'].map(name => join(hosts.directory, name))
-  const services = nameNodes.flatMap(host => [`nn/${fullName(host)}`, `HTTP/${fullName(host)}`])
-  const script = `export KRB5CCNAME='${cache}'; ${kinit(CLIENT_HOST)}; kvno ${services.join(' ')}`
+  // All clusters of this process have the same keys, and use the latest ticket cache. So that cache
+  // has the tickets for every host, and stays until the end of the run.
+  const { path: folder } = temporaryDirectory('tickets')
+  const [cache, file] = ['tickets', 'krb5.conf'].map(name => join(folder, name))
+  const services = ALL_HOSTS.flatMap(host => [`nn/${fullName(host)}`, `HTTP/${fullName(host)}`])
+  const fetched = join(hosts.directory, 'tickets')
+  const script = `export KRB5CCNAME='${fetched}'; ${kinit(CLIENT_HOST)}; kvno ${services.join(' ')}`
   await mustRun(hosts.asRoot(CLIENT_HOST, ['sh', '-ec', script]))
+  copyFileSync(fetched, cache)
   writeFileSync(file, `${krb5Lines([]).join('\n')}\n`)
   Object.assign(process.env, { KRB5_CONFIG: file, KRB5CCNAME: cache })
 
