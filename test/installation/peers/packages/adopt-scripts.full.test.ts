@@ -65,7 +65,8 @@ test.runIf(canRun && isHadoop2)(
     const pair = await JavaPair.start(deb, 'initScripts')
     const [first] = pair.hosts
     await thereAndBack(pair, async () => {
-      await first.mustRun('systemctl stop baton-namenode')
+      // These hosts lack pam_systemd, so su leaves the NameNode in the init script's unit.
+      await first.mustRun('systemctl stop hadoop-hdfs-namenode')
       await pair.as(first, 'hadoop-daemon.sh start namenode')
       await pair.untilStatus(/nn1 can take over[^]*WARNING nn1: no systemd unit would restart/)
       await first.mustRun('baton adopt namenode --yes')
