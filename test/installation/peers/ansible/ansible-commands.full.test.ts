@@ -17,7 +17,16 @@ const UNUSED_PID = 2 ** 22 + 1
 const HOSTS = {
   stopped: { baton_to: 'baton', baton_daemons: [{ software: 'java', pid: UNUSED_PID }] },
   running: { baton_to: 'baton', baton_daemons: [{ software: 'java', pid: process.pid }] },
+  container: {
+    baton_to: 'baton',
+    baton_daemons: [{ software: 'java', pid: process.pid }],
+    baton_java_commands: { zookeeper: { stop: 'docker stop zk', start: 'docker start zk' } },
+  },
   back: { baton_to: 'java' },
+  quoted: {
+    baton_to: 'java',
+    baton_java_commands: { zookeeper: { start: 'env END=java sh -c "true; touch $MARK.$END"' } },
+  },
 }
 const VARIABLES = {
   ansible_connection: 'local',
@@ -35,7 +44,9 @@ const started = (suffix: string) => readdirSync(folder).filter(name => name.ends
 
 beforeAll(async () => {
   writeFileSync(join(folder, 'systemctl'), SYSTEMCTL, { mode: 0o755 })
-  writeFileSync(join(folder, 'monit'), '#!/bin/sh\n', { mode: 0o755 })
+  for (const name of ['monit', 'docker']) {
+    writeFileSync(join(folder, name), '#!/bin/sh\n', { mode: 0o755 })
+  }
   const role = { name: join(ROOT, 'deploy/ansible/roles/baton'), tasks_from: 'inventory/switch' }
   const environment = {
     PATH: `${folder}:${process.env['PATH']}`,
@@ -52,10 +63,10 @@ beforeAll(async () => {
 })
 
 test('Baton starts only if the watchdog has really stopped the Java part', () => {
-  expect(started('.baton'), output).toEqual(['stopped.baton'])
+  expect(started('.baton'), output).toEqual(['container.baton', 'stopped.baton'])
   expect(output).toContain('The Java part still runs after its stop command.')
 })
 
-test('a start command may use the syntax of the shell', () => {
-  expect(started('.java'), output).toEqual(['back.java'])
+test('a start command gets a shell only if it uses the syntax of one', () => {
+  expect(started('.java'), output).toEqual(['back.java', 'quoted.java'])
 })

@@ -90,6 +90,13 @@ baton_is_refused:
   "{{ baton_obstacles | length > (1 if ansible_check_mode and baton_has_leftover else 0)
   + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
 
+# An inventory of 0.7.0 may use the shell's syntax in a start command. One of 0.6.0 may rely on having
+# no shell, which would empty the variable in: su - hdfs -c "$HADOOP_HOME/bin/hdfs --daemon start zkfc"
+baton_quoted_text: >-
+  "[^"]*"|'[^']*'
+baton_shell_syntax: '[;&|<>`(]|^\s*\w+='
+baton_start_needs_shell: "{{ baton_java_command.start | regex_replace(baton_quoted_text, '') is search(baton_shell_syntax) }}"
+
 # `baton adopt` cannot see a watchdog that is not the daemon's parent, or a daemon in a container.
 # Monit and Pacemaker count only while they run. pgrep exits with 1 for none.
 baton_hidden_managers: >-

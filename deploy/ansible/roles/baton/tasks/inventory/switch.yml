@@ -44,7 +44,10 @@
         state: absent
         timeout: '{{ baton_wait_seconds }}'
         msg: The Java part still runs after its stop command.
-      when: baton_needs_commands and baton_software == ['java'] and not ansible_check_mode
+      when:
+        - baton_needs_commands and baton_software == ['java'] and not ansible_check_mode
+        # baton adopt lists no daemon in a container, so this process would be another one.
+        - baton_java_command.stop is not search('docker|podman')
 
     - name: Start and enable Baton's unit
       ansible.builtin.systemd_service:
@@ -71,8 +74,12 @@
         daemon_reload: true
       when: baton_java_unit != ''
 
-    # baton adopt --undo gives this command to a shell too.
     - name: Start the Java part with its start command
+      ansible.builtin.command: '{{ baton_java_command.start }}'
+      changed_when: true
+      when: baton_java_unit == '' and not baton_start_needs_shell
+
+    - name: Start the Java part with its start command, in a shell
       ansible.builtin.shell: '{{ baton_java_command.start }}'
       changed_when: true
-      when: baton_java_unit == ''
+      when: baton_java_unit == '' and baton_start_needs_shell
