@@ -49,7 +49,7 @@ bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
     '--clusters <count>',
     'how many clusters run at once; each needs 1.3 GB',
     text => Math.max(1, wholeNumber(text)),
-    4,
+    2,
   )
   .option(
     '--results <file>',
