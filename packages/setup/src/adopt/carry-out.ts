@@ -86,7 +86,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   await reportLosses(run, { attributes, env: old.process.env }, now)
   if (!allFlags({ flags: now.flags, env: now.process.env }).includes(ATTACH_FLAG))
     say(
-      `WARNING ${unit} does not pass ${ATTACH_FLAG} on. Add it to HDFS_NAMENODE_OPTS in hadoop-env.sh.`,
+      `WARNING ${unit} does not pass ${ATTACH_FLAG} on. Add it to HDFS_NAMENODE_OPTS in hadoop-env.sh, or with Hadoop 2 to HADOOP_NAMENODE_OPTS.`,
     )
   if (!restartsByItself(now))
     say(`WARNING ${unit} would not restart the NameNode: see systemctl cat ${unit}.`)

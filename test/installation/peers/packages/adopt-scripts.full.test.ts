@@ -4,7 +4,7 @@ import { HADOOP_HOME, isHadoop2 } from '../../../support/hadoop-release.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot } from '../../systemd/host.ts'
 import { buildDeb } from '../../systemd/packages.ts'
-import { activeOf, eachHost, expectRestart, JavaPair, PATIENTLY } from './java-pair.ts'
+import { activeOf, CONF, eachHost, expectRestart, JavaPair, PATIENTLY } from './java-pair.ts'
 
 const LIMIT_MS = 1_800_000
 const canRun = canBoot && HADOOP_HOME !== ''
@@ -67,10 +67,14 @@ test.runIf(canRun && isHadoop2)(
     await thereAndBack(pair, async () => {
       // These hosts lack pam_systemd, so su leaves the NameNode in the init script's unit.
       await first.mustRun('systemctl stop hadoop-hdfs-namenode')
+      // "su -" drops the unit's variables, so the operator adds the flag, as baton adopt advises.
+      await first.mustRun(`cp ${CONF}/hadoop-env.sh /tmp/saved-env.sh
+        printf '\\nexport HADOOP_NAMENODE_OPTS+=" -XX:+StartAttachListener"\\n' >>${CONF}/hadoop-env.sh`)
       await pair.as(first, 'hadoop-daemon.sh start namenode')
       await pair.untilStatus(/nn1 can take over[^]*WARNING nn1: no systemd unit would restart/)
       await first.mustRun('baton adopt namenode --yes')
       await expectRestart(pair, first)
+      await first.mustRun(`cp /tmp/saved-env.sh ${CONF}/hadoop-env.sh`)
       const adopted = await pair.daemons()
       await Promise.all(pair.hosts.map(host => host.reboot()))
       await activeOf(pair)
