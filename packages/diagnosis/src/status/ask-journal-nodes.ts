@@ -120,6 +120,7 @@ async function askJournal(
     committedTxid,
     isDiskHung: state.hungDisk !== undefined,
     isInProgress: logs.some(log => log.isInProgress === true && log.endTxId === lastTxid),
+    webUrl: url,
     beans: await toAnswer(askJournalBeans(web, url, journalId)),
   }
 }

@@ -56,6 +56,10 @@ export class ElectionWatch {
     return toAnswer(this.#ask())
   }
 
+  askMembers(): Promise<Answer<EnsembleMembers>> {
+    return toAnswer(this.#members())
+  }
+
   async #ask(): Promise<ElectionFacts> {
     const [parent, lock, breadcrumb, pauses, members, foreign] = await Promise.all([
       this.#zookeeper.exists(this.#parentPath, LIMITS),

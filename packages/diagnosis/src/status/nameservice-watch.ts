@@ -55,6 +55,7 @@ import type {
   Answer,
   CoordinationServerFacts,
   ElectionFacts,
+  EnsembleMembers,
   NameNodeFacts,
   NameserviceFacts,
 } from '../core/status/facts.ts'
@@ -115,6 +116,16 @@ export interface StallQuery {
   readonly mayDump: boolean
 }
 
+/** The result of a poll, with the means to ask further questions as the same caller. */
+export interface Inspection {
+  readonly status: NameserviceStatus
+  readonly facts: NameserviceFacts
+  /** The ensemble's configuration, which a caller can read even if the election is hidden. */
+  readonly members: EnsembleMembers | undefined
+  readonly journal: JournalPeers | undefined
+  readonly web: NameNodeTools['web']
+}
+
 type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
@@ -141,6 +152,7 @@ export class NameserviceWatch {
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
   readonly #namespaces: readonly NamespaceReader[]
+  #latest: NameserviceFacts | undefined
   /** The facts of the latest poll that has found a problem. */
   #troubled: NameserviceFacts | undefined
   #setup: ReturnType<typeof hostSetupReader> | undefined
@@ -233,6 +245,18 @@ export class NameserviceWatch {
     return { ...status, findings }
   }
 
+  async inspect(stalls?: StallQuery): Promise<Inspection> {
+    const status = await this.poll(stalls)
+    const facts = this.#latest
+    assert(facts !== undefined, 'a poll leaves its facts')
+    const { election } = facts
+    const members =
+      election?.kind === 'answered'
+        ? election.value.members
+        : await this.#coordination?.askMembers?.().then(valueOf)
+    return { status, facts, members, journal: this.#journal, web: this.#tools.web }
+  }
+
   async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
     const { runtime, nameservice, conf } = this.#options
     const { clock } = runtime
@@ -301,6 +325,7 @@ export class NameserviceWatch {
       healthTimeoutMs: this.#healthTimeoutMs,
       deleteBreadcrumbCommand: this.#coordination?.deleteBreadcrumbCommand,
     }
+    this.#latest = facts
     const status = buildStatus(facts)
     const needsSetup = (one: Finding): boolean =>
       one.severity !== 'notice' || findLogSubjects(facts, one).length > 0
@@ -634,6 +659,7 @@ interface Coordination {
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly string[]>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
+  readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
   close(): Promise<void>
 }
 
@@ -691,6 +717,7 @@ async function openCoordination(
       tls: config.tls,
       findPrincipals,
       askElection: () => election.ask(),
+      askMembers: () => election.askMembers(),
       close: () => election.close(),
     }
   } catch (error) {

@@ -379,6 +379,8 @@ export interface JournalFacts {
   readonly namespaces?: readonly Namespace[]
   /** True if `/jmx` shows that the JournalNode has taken edits since its start. */
   readonly hasWritten?: boolean
+  /** Its web port, as `scheme://host:port`. */
+  readonly webUrl?: string | undefined
   /** Why `/jmx` could not be read. Most faults cannot be seen without it. */
   readonly unchecked?: string | undefined
   /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */

@@ -141,6 +141,7 @@ export function judgeJournalNodes(
           isBehind,
           faults,
           namespaces: namespacesOf(sample),
+          webUrl: sample.webUrl,
           unchecked,
           hasWritten: (jmx?.batchCount ?? 0) > 0,
           ...web,
