@@ -17,6 +17,16 @@ export interface LogEntry {
   readonly message: string
   /** The exception and its causes, without their stack frames. The root cause is the last. */
   readonly exceptions: readonly string[]
+  /** Identifies the daemon's run: by systemd's id of the unit's start, or by Baton's process id. */
+  readonly runId?: unknown
+  /** True for a line that Baton has printed beside its JSON, which is the error that has ended it. */
+  readonly isExitMessage?: boolean
+}
+
+export interface ParsedLog {
+  /** The path of the file, or the command that shows the journal. */
+  readonly place: string
+  readonly entries: readonly LogEntry[]
 }
 
 /** A line, with what is known about it apart from its text. */
@@ -26,9 +36,10 @@ interface Line {
   readonly level?: Level | undefined
   /** The process that wrote the line. Only the journal knows it. */
   readonly pid?: unknown
+  readonly runId?: unknown
 }
 
-type Head = Pick<LogEntry, 'level' | 'time' | 'source' | 'message'>
+type Head = Omit<LogEntry, 'atMs' | 'exceptions'>
 
 const LEVELS: Readonly<Record<string, Level>> = {
   FATAL: 'error',
@@ -96,6 +107,7 @@ export function parseJournal(output: string): readonly LogEntry[] {
       MESSAGE,
       PRIORITY,
       _PID: pid,
+      _SYSTEMD_INVOCATION_ID: runId,
       __REALTIME_TIMESTAMP: microseconds,
     } = parseObject(line) ?? {}
     // journalctl prints the bytes of a message that has control characters or is not UTF-8.
@@ -106,7 +118,7 @@ export function parseJournal(output: string): readonly LogEntry[] {
     if (typeof text !== 'string' || Number.isNaN(atMs)) return []
     return text
       .split('\n')
-      .map(one => ({ text: one, atMs, pid, level: PRIORITIES[Number(PRIORITY)] }))
+      .map(one => ({ text: one, atMs, pid, runId, level: PRIORITIES[Number(PRIORITY)] }))
   })
   return toEntries(lines.slice(-PARSED_LINES_MAX))
 }
@@ -118,9 +130,8 @@ function toEntries(lines: readonly Line[]): readonly LogEntry[] {
     readonly pid: unknown
     readonly rest: string[]
   }[] = []
-  // What Baton prints beside its JSON is the error that has ended it.
   let isJson = false
-  for (const { text, atMs, level, pid } of lines) {
+  for (const { text, atMs, level, pid, runId } of lines) {
     if (text.trim() === '' || FRAME.test(text) || ROUTINE.test(text)) continue
     const json = parseJsonHead(text)
     const head = json ?? parseTextHead(text)
@@ -133,7 +144,9 @@ function toEntries(lines: readonly Line[]): readonly LogEntry[] {
     }
     const isError = isJson || UNCAUGHT.test(text) || EXCEPTION.test(text)
     const plain = { level: level ?? (isError ? 'error' : 'plain'), message: text } as const
-    groups.push({ head: head ?? { ...plain, time: undefined, source: '' }, atMs, pid, rest: [] })
+    const whole = head ?? { ...plain, time: undefined, source: '', isExitMessage: isJson }
+    // In the journal, only systemd's id counts. The last lines of a process may lack it.
+    groups.push({ head: pid === undefined ? whole : { ...whole, runId }, atMs, pid, rest: [] })
   }
   return groups.map(({ head, atMs, rest }) => ({ ...head, atMs, ...splitRest(head.message, rest) }))
 }
@@ -171,13 +184,20 @@ function parseTextHead(line: string): Head | undefined {
   return { level, time, source, message: text.slice(named.length) }
 }
 
-/** Parses a line of Baton's log. The fields of the line follow its message. */
+/** Parses a line of Baton's log. The fields that add something follow its message. */
 function parseJsonHead(line: string): Head | undefined {
-  const { level: word, time, msg, ...fields } = parseObject(line) ?? {}
+  const { level: word, time, msg, pid, component, ...fields } = parseObject(line) ?? {}
   const level = typeof word === 'string' ? LEVELS[word.toUpperCase()] : undefined
   if (level === undefined || typeof time !== 'string') return undefined
-  const more = Object.keys(fields).length === 0 ? '' : ` ${JSON.stringify(fields)}`
-  return { level, time, source: '', message: `${typeof msg === 'string' ? msg : ''}${more}` }
+  const text = typeof msg === 'string' ? msg : ''
+  // The controller's messages are made from their fields.
+  const added = Object.entries(fields).filter(
+    ([name, value]) =>
+      (component !== 'zkfc' || name === 'error') &&
+      !(typeof value === 'string' && text.includes(value)),
+  )
+  const more = added.length === 0 ? '' : ` ${JSON.stringify(Object.fromEntries(added))}`
+  return { level, time, source: '', message: text + more, runId: pid }
 }
 
 function parseObject(line: string): Readonly<Record<string, unknown>> | undefined {

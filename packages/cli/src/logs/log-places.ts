@@ -7,9 +7,12 @@ import type { LogSubject } from '@baton/diagnosis/status'
 import { hostPath } from '@baton/runtime/node/host-root'
 import type { Host } from '@baton/setup'
 import { openFilesOf, propertyOf, type Recognized } from '@baton/setup/daemons'
+import { chooseByOwner } from './log-names.ts'
 
 export interface LogPlaces {
-  readonly isRunning: boolean
+  readonly process: Recognized['process'] | undefined
+  /** True if neither its process nor its port is there. A host may hide other users' processes. */
+  readonly isGone: boolean
   readonly directories: readonly string[]
   /** Selects the daemon's logs among the names in one of `directories`. */
   readonly choose: (names: readonly string[]) => readonly string[]
@@ -24,15 +27,6 @@ export interface Surroundings {
   readonly usualDirectories: readonly string[]
 }
 
-/** Hadoop's scripts write `hadoop-USER-namenode-HOST.log`, and ZooKeeper's `zookeeper-USER-server-HOST.out`. */
-const NAMES: Readonly<Record<LogSubject['daemon'], RegExp>> = {
-  namenode: /(?:^|-)namenode[-.]/i,
-  datanode: /(?:^|-)datanode[-.]/i,
-  journalnode: /(?:^|-)journalnode[-.]/i,
-  zkfc: /(?:^|-)(?:zkfc|failovercontroller)[-.]/i,
-  server: /^(?:zookeeper|baton-server)[-.]/i,
-}
-const UNRELATED = /audit|(?:^|[-_.])gc[-_.]|metrics/i
 const NEWEST = /\.(?:log|out)(?:\.1)?$/
 const DATED = /\.log\.\d{4}-[\d-]+$/
 const FILES_MAX = 8
@@ -48,13 +42,14 @@ export async function findLogPlaces(
   const directories = own ? directoriesOf(own) : guessDirectories(subject, surroundings)
   const named = own && (propertyOf(own, 'hadoop.log.file') ?? propertyOf(own, 'zookeeper.log.file'))
   return {
-    isRunning: own !== undefined,
+    process: own?.process,
+    isGone: !own && subject.isSilent && (await findListeners(host, subject)).length === 0,
     directories: [...new Set(directories.map(path => hostPath(resolve(path))))],
     choose: names => {
       const isNamed = (name: string): boolean =>
         !!named && name.startsWith(named.replace(/log$/, ''))
       if (names.some(isNamed)) return chooseNewest(names.filter(isNamed))
-      return subject.isDistinct ? chooseNewest(chooseByKind(names, subject, host.name)) : []
+      return subject.isDistinct ? chooseNewest(chooseByOwner(names, subject.daemon, host.name)) : []
     },
     files: own ? await outputFilesOf(host, own) : [],
     journal: journalOf(subject, own),
@@ -110,17 +105,6 @@ function directoriesOf(daemon: Recognized): readonly string[] {
 async function outputFilesOf(host: Host, { process }: Recognized): Promise<readonly string[]> {
   const links = await Promise.all([1, 2].map(fd => host.readLink(`/proc/${process.pid}/fd/${fd}`)))
   return [...new Set(links.flatMap(link => (link && /^\/(?!dev\/)/.test(link) ? link : [])))]
-}
-
-/** Hosts may share a directory. The names then differ by the host. */
-function chooseByKind(
-  names: readonly string[],
-  { daemon }: LogSubject,
-  hostName: string,
-): readonly string[] {
-  const alike = names.filter(name => NAMES[daemon].test(name) && !UNRELATED.test(name))
-  const ofHost = alike.filter(name => name.includes(`-${hostName.split('.')[0]}.`))
-  return ofHost.length > 0 ? ofHost : alike
 }
 
 /** The last lines are in the previous file if the log has just been rotated. */

@@ -15,6 +15,7 @@ const NAME_NODE = {
   about: 'nn1',
   host: 'here',
   isLocal: true,
+  isSilent: true,
   isDistinct: true,
   port: 8020,
   ips: [],
@@ -35,12 +36,18 @@ function install() {
   put('etc/hadoop/hdfs-site.xml', '<configuration/>')
   fs.symlinkSync(join(root, 'etc/hadoop'), join(root, 'conf'))
   /** Returns the text under a finding. Unless it `isTimed`, no timer fires, and `now` is the clock. */
-  const quote = async ({ subject = {}, processes = [], isTimed = false, now = () => 0 } = {}) => {
+  const quote = async ({
+    subject = {},
+    processes = [],
+    isTimed = false,
+    now = () => 0,
+    env = {},
+  } = {}) => {
     const runtime = createNodeRuntime()
     const still = { now, wallTime: Date.now, after: () => () => {} }
     const host = { ...(await emptyHost()), name: 'here', processes: async () => processes }
     const io = {
-      env: { PATH: `${root}/bin` },
+      env: { PATH: `${root}/bin`, ...env },
       defaultConfDirectory: join(root, 'conf'),
       defaultZooCfg: '/no/such/file',
       host: async () => host,
@@ -109,6 +116,29 @@ test('only the end of a log of 10 GB is read', async () => {
   fs.truncateSync(path, 10e9)
   fs.appendFileSync(path, `\n${line('last')}`)
   expect((await quote()).match(/first|last/g)).toEqual(['last'])
+})
+
+test('a daemon that is gone without a shutdown message is not blamed on an old error', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, `${line('survived')}2027-03-01 13:05:00,000 INFO a.B: serving\n`)
+  expect(await quote()).toMatch(/^  nn1: .* no shutdown message.*journalctl -k$/)
+  // The daemon answers, so its process is only hidden from this user.
+  expect(await quote({ subject: { isSilent: false } })).not.toContain('shutdown')
+})
+
+test('the last error comes first', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, line('one') + line('two') + line('three').replace('ERROR', 'WARN'))
+  expect((await quote()).match(/one|two|three/g)).toEqual(['two', 'three', 'one'])
+})
+
+test('the log of zkServer.sh is found, or its usual place is named', async () => {
+  const { root, put, quote } = install()
+  put('zookeeper-3.9/logs/zookeeper-zk-server-here.out', line('damaged'))
+  const [subject, home] = [{ daemon: 'server' }, join(root, 'zookeeper-3.9')]
+  expect(await quote({ subject })).toMatch(/logs\/zookeeper-\*\.out.*ZOO_LOG_DIR/)
+  expect(await quote({ subject, env: { ZOOKEEPER_HOME: home } })).toContain('damaged')
+  expect(await quote({ subject, env: { PATH: `${home}/bin` } })).toContain('damaged')
 })
 
 test('a log that cannot be read is named', async () => {

@@ -3,7 +3,7 @@
  * this class. The console and the notifications get the findings of the watch, which have no quotes.
  */
 import { realpath } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import type { DaemonLog } from '@baton/diagnosis/findings'
 import type {
   Finding,
@@ -13,6 +13,7 @@ import type {
 } from '@baton/diagnosis/status'
 import type { Configuration } from '@baton/hadoop'
 import type { Clock } from '@baton/runtime'
+import { isOnHost } from '@baton/runtime/node/host-root'
 import { listRunning } from '@baton/setup/daemons'
 import { Collector, unlessAbsent } from '../bug-report/collector.ts'
 import { collectConfiguration, readIndirectSecrets } from '../bug-report/configuration-files.ts'
@@ -22,6 +23,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { findLogPlaces, type LogPlaces } from './log-places.ts'
 import { chooseQuotes } from './log-quotes.ts'
 import { LogReader, type ReadLog } from './log-reader.ts'
+import { findLastRun } from './log-runs.ts'
 
 type Watch = Pick<NameserviceWatch, 'logSubjectsOf'>
 
@@ -32,6 +34,9 @@ interface Settings {
 
 /** `status --watch` reads the logs again after this long, or when other daemons have findings. */
 const REUSED_MS = 5_000
+const HADOOP_PLACE = 'Set HADOOP_LOG_DIR to its directory'
+const ZOOKEEPER_PLACE =
+  "zkServer.sh writes logs/zookeeper-*.out in ZooKeeper's directory. Set ZOO_LOG_DIR to that place"
 
 export class LogQuoter {
   readonly #io: CliIo
@@ -89,18 +94,29 @@ export class LogQuoter {
     reader.begin()
     const read = await Promise.all(found.map(places => (places ? readPlaces(reader, places) : [])))
     const clean = (text: string): string => secrets.clean(text)
-    return subjects.flatMap(({ daemon, name, about }, at) => {
+    return subjects.flatMap(({ daemon, name, about, unit, isSilent }, at) => {
       const [places, logs = []] = [found[at], read[at]]
       const parsed = logs.filter(log => 'entries' in log)
-      const isAbsent = daemon === 'datanode' && !places?.isRunning && parsed.length === 0
+      const isAbsent = daemon === 'datanode' && !places?.process && parsed.length === 0
       if (places === undefined || isAbsent) return []
-      const nowMs = places.isRunning ? clock.wallTime() : undefined
+      const isRestarting = isSilent && unit?.state === 'restarting'
+      const run = findLastRun(parsed, { startedAtMs: places.process?.startedAtMs, isRestarting })
+      const nowMs = run.hasEnded ? undefined : clock.wallTime()
+      const isOver = places.process ? run.hasEnded : places.isGone
+      // A file that could not be read may have the shutdown message.
+      const unread = logs.filter(log => 'why' in log)
+      const isWhole = unread.every(({ place }) => place === places.journal?.place)
+      const lacksShutdown = isOver && isWhole && run.lacksShutdown
       return {
         daemon: name,
         about,
-        quotes: chooseQuotes(parsed, { nowMs, clean }),
+        quotes: chooseQuotes(run.logs, { nowMs, lacksShutdown, clean }),
         read: parsed.map(({ place }) => place),
-        unread: logs.filter(log => 'why' in log),
+        unread,
+        ...(lacksShutdown && { lacksShutdown }),
+        ...(logs.length === 0 && {
+          howToFind: daemon === 'server' ? ZOOKEEPER_PLACE : HADOOP_PLACE,
+        }),
       }
     })
   }
@@ -124,9 +140,23 @@ export class LogQuoter {
     // /etc/hadoop/conf is often a link into Hadoop's installation, which also has the logs.
     const real = await collector.attempt(directory, () => unlessAbsent(realpath(directory)))
     const usual = usualLogDirectories(collector, env, real)
-    const besideZooCfg = env['ZOOCFGDIR'] ? [join(dirname(zooCfg), '../logs')] : []
-    return { secrets, usualDirectories: [...usual, ...besideZooCfg] }
+    return { secrets, usualDirectories: [...usual, ...guessZooKeeperDirectories(env)] }
   }
+}
+
+/** `zkServer.sh` logs beside its `bin` and `conf`. ZooKeeper is often unpacked beside Hadoop. */
+function guessZooKeeperDirectories(env: CliIo['env']): readonly string[] {
+  const { ZOOCFGDIR, ZOOKEEPER_HOME, ZK_HOME, HADOOP_HOME, PATH = '' } = env
+  const inside = [
+    ZOOCFGDIR,
+    ...PATH.split(delimiter).filter(path => /zookeeper[^/]*\/bin\/?$/i.test(path)),
+  ]
+  return [
+    ZOOKEEPER_HOME,
+    ZK_HOME,
+    HADOOP_HOME && join(HADOOP_HOME, '../zookeeper'),
+    ...inside.map(path => path && join(path, '..')),
+  ].flatMap(home => (home && isOnHost(home) ? join(home, 'logs') : []))
 }
 
 async function readPlaces(reader: LogReader, places: LogPlaces): Promise<readonly ReadLog[]> {

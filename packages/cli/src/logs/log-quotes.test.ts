@@ -79,7 +79,7 @@ SHUTDOWN_MSG: Shutting down NameNode
 
 test('newer warnings do not displace an error', () => {
   const warnings = [...'abcdefg'].map(letter => `${AT} WARN a.B: ${letter}\n`).join('')
-  expect(messages(`${AT} FATAL a.B: lost\n${warnings}`)).toEqual(['lost', 'd', 'e', 'f', 'g'])
+  expect(messages(`${AT} FATAL a.B: lost\n${warnings}`)).toEqual(['lost', 'f', 'g'])
 })
 
 test('old lines are quoted only if they are the last ones of a daemon that has exited', () => {
@@ -116,6 +116,29 @@ test('the journal gives its time and priority to a plain line, and may print a m
   expect(chooseQuotes(logs, { nowMs: END_MS, clean: String })).toMatchObject([
     { time: 'by 2027-03-01T05:00:00Z', level: 'error', message: 'no myid' },
   ])
+})
+
+test('secrets are removed from the message, the exception and the root cause', () => {
+  const log = `${AT} ERROR a.B: a hunter2\na.IOException: b hunter2\nCaused by: a.Error: c hunter2`
+  expect(quote(log, { clean: text => text.replace('hunter2', '*') })).toMatchObject([
+    { message: 'a *', exception: 'a.IOException: b *', rootCause: 'a.Error: c *' },
+  ])
+})
+
+test("a line of Baton's keeps only the fields that add something", () => {
+  const line = component =>
+    JSON.stringify({
+      level: 'warn',
+      time: 'x',
+      component,
+      pid: 7,
+      msg: 'lost /a',
+      path: '/a',
+      count: 2,
+      error: 'EIO',
+    })
+  expect(messages(line('server'))).toEqual(['lost /a {"count":2,"error":"EIO"}'])
+  expect(messages(line('zkfc'))).toEqual(['lost /a {"error":"EIO"}'])
 })
 
 test('a long message is cut only after its secrets are removed', () => {

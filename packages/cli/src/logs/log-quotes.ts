@@ -1,16 +1,12 @@
 /** Chooses the entries of a daemon's logs that a finding quotes, by their level and time. */
 import type { LogQuote } from '@baton/diagnosis/findings'
-import type { LogEntry } from './log-entries.ts'
-
-export interface ParsedLog {
-  /** The path of the file, or the command that shows the journal. */
-  readonly place: string
-  readonly entries: readonly LogEntry[]
-}
+import type { LogEntry, ParsedLog } from './log-entries.ts'
 
 export interface QuoteOptions {
   /** The present time if the daemon runs. Otherwise the last lines count, however old they are. */
   readonly nowMs: number | undefined
+  /** True if the daemon has ended without a word. It has then outlived its older errors. */
+  readonly lacksShutdown?: boolean
   /** Removes the secrets from a text. */
   readonly clean: (text: string) => string
 }
@@ -21,14 +17,16 @@ interface Folded extends LogEntry {
 }
 
 const RECENT_MS = 30 * 60_000
-const QUOTES_MAX = 5
+const BEFORE_KILL_MS = 60_000
+const QUOTES_MAX = 3
 /** This many errors are quoted even if newer warnings would fill the list. */
 const ERRORS_MIN = 2
 /** Of the lines without a level, this many at the end of a log count as a daemon's last words. */
 const LAST_WORDS_MAX = 3
 const TEXT_LENGTH_MAX = 400
-/** Healthy daemons log these warnings at every start, so they would fill the list in a restart loop. */
-const START_WARNINGS = [
+/** Daemons log these at every start or exit, so they would displace the entry with the cause. */
+const ROUTINE = [
+  'Exiting JVM with code',
   'Unable to load native-hadoop library',
   'Unable to initialize FileSignerSecretProvider',
   'Only one image storage directory',
@@ -39,15 +37,15 @@ const START_WARNINGS = [
 /** Returns a few recent warnings and errors, the oldest first. */
 export function chooseQuotes(
   logs: readonly ParsedLog[],
-  { nowMs, clean }: QuoteOptions,
+  { nowMs, lacksShutdown = false, clean }: QuoteOptions,
 ): readonly LogQuote[] {
   const endMs = nowMs ?? logs.reduce((ms, log) => Math.max(ms, log.entries.at(-1)?.atMs ?? 0), 0)
   const recent = logs
     .flatMap(({ place, entries }) =>
       keepNotable(entries, nowMs === undefined).map(entry => ({ ...entry, place, count: 1 })),
     )
-    .filter(({ atMs }) => atMs >= endMs - RECENT_MS)
-    .filter(({ message }) => !START_WARNINGS.some(start => message.startsWith(start)))
+    .filter(({ atMs }) => atMs >= endMs - (lacksShutdown ? BEFORE_KILL_MS : RECENT_MS))
+    .filter(({ message }) => !ROUTINE.some(start => message.startsWith(start)))
   const folded = fold(recent.sort((a, b) => a.atMs - b.atMs))
   const chosen = new Set(folded.filter(({ level }) => level === 'error').slice(-ERRORS_MIN))
   for (const entry of folded.toReversed()) if (chosen.size < QUOTES_MAX) chosen.add(entry)

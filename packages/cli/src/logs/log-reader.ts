@@ -6,8 +6,7 @@ import { join } from 'node:path'
 import { within, type Clock } from '@baton/runtime'
 import { capture, decodeTail, decodeText } from '../bug-report/collector.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { parseJournal, parseLogFile } from './log-entries.ts'
-import type { ParsedLog } from './log-quotes.ts'
+import { parseJournal, parseLogFile, type ParsedLog } from './log-entries.ts'
 
 export interface Unread {
   readonly place: string
@@ -92,6 +91,8 @@ export class LogReader {
     const text = tail.length < TAIL_BYTES ? decodeText(tail) : decodeTail(tail)
     const entries = parseLogFile(text, changedMs)
     this.#noteProgress()
+    if (text === '' && tail.length >= TAIL_BYTES)
+      return [{ place, why: 'its last line is too long' }]
     return [{ place, entries }]
   }
 

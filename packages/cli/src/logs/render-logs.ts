@@ -3,6 +3,8 @@ import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 
 const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
+const NO_SHUTDOWN =
+  "its last process is gone, and logged no shutdown message. If it was killed or crashed, the kernel's log may say why: journalctl -k"
 
 export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
   const lines = logs.flatMap(log => renderLog(log, page))
@@ -11,11 +13,14 @@ export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): rea
   return [...lines, ...wrap(`  ${advice}`, page, '     ')]
 }
 
-function renderLog({ daemon, quotes, read, unread }: DaemonLog, page: Page): readonly string[] {
+function renderLog(log: DaemonLog, page: Page): readonly string[] {
+  const { daemon, read, unread, lacksShutdown, howToFind } = log
   const say = (text: string): readonly string[] => wrap(`  ${daemon}: ${text}`, page, '     ')
+  if (howToFind !== undefined) return say(`no log was found on this host. ${howToFind}`)
+  const end = lacksShutdown ? say(NO_SHUTDOWN) : []
   const problems = unread.flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
-  if (read.length + unread.length === 0) return say('no log was found on this host')
-  if (read.length > 0 && quotes.length === 0)
+  const quotes = putLastErrorFirst(log.quotes)
+  if (read.length > 0 && quotes.length === 0 && !lacksShutdown)
     return [...say(`no recent warning or error at the end of ${read.join(', ')}`), ...problems]
   const places = [...new Set(quotes.map(({ place }) => place))]
   const quoted = places.flatMap(place => [
@@ -25,7 +30,13 @@ function renderLog({ daemon, quotes, read, unread }: DaemonLog, page: Page): rea
       .flatMap(toLines)
       .flatMap(line => wrap(`  | ${line}`, page, '  |     ')),
   ])
-  return [...quoted, ...problems]
+  return [...end, ...quoted, ...problems]
+}
+
+/** The other entries follow, the newest first. */
+function putLastErrorFirst(quotes: readonly LogQuote[]): readonly LogQuote[] {
+  const errors = quotes.filter(({ level }) => level === 'error')
+  return [...new Set([...errors.slice(-1), ...quotes.toReversed()])]
 }
 
 function toLines(quote: LogQuote): readonly string[] {

@@ -52,7 +52,10 @@ async function runOne(
   // ZooKeeper's JVM takes the path of krb5.conf from a Java property. Baton uses the system's
   // Kerberos library, which reads KRB5_CONFIG instead, so copy the path there.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
-  const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
+  const logger = await createLogger({
+    level: given.level,
+    fields: { component: 'server', pid: io.process.id },
+  })
   if (config.skipAcl) logger.warn({}, 'skipACL=yes is set, so the server checks no ACLs')
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'server')

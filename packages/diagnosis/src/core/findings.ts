@@ -37,11 +37,15 @@ export interface DaemonLog {
   readonly daemon: string
   /** The id or address by which findings name the daemon. */
   readonly about: string
-  /** The recent warnings and errors, the oldest first. */
+  /** The recent warnings and errors of the daemon's last run, the oldest first. */
   readonly quotes: readonly LogQuote[]
   /** The files and journals that were read. */
   readonly read: readonly string[]
   readonly unread: readonly { readonly place: string; readonly why: string }[]
+  /** Present if that run is over, but has logged nothing about its end. */
+  readonly lacksShutdown?: true
+  /** Present if no log was found. */
+  readonly howToFind?: string
 }
 
 export interface LogQuote {
@@ -114,10 +118,16 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
     )
   const shown = new Set<string>()
   const isNew = (name: string): boolean => !shown.has(name) && shown.add(name).has(name)
+  // All units share one journal, so the reason why it cannot be read is shown once.
+  const withNewProblems = (log: DaemonLog): DaemonLog => ({
+    ...log,
+    unread: log.unread.filter(({ place, why }) => !place.startsWith('journalctl') || isNew(why)),
+  })
   return [...groups].map(([first, group]) => {
     const logs = group
       .flatMap(one => one.logs ?? [])
       .filter(({ about }) => (about === first.about || !hasOwnFinding(about)) && isNew(about))
+      .map(withNewProblems)
     const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew(`on ${host}`))
     const hasLogs = group.some(one => one.logs ?? one.logHosts)
     const cause = hasLogs ? { ...first, logs, logHosts } : first

@@ -66,7 +66,7 @@ test('two daemons of one kind on this host are not distinct', () => {
 })
 
 test('a screen shows each log once, also that of a hidden consequence', () => {
-  const logs = [{ about: 'nn1' }]
+  const logs = [{ about: 'nn1', unread: [] }]
   const cause = { rule: 'host-stopped', about: 'here' }
   const shown = listCauses([
     { ...cause, severity: 'error' },

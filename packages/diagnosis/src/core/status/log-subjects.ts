@@ -1,7 +1,7 @@
 /** Says whose logs belong to a finding. No rule has to know about logs: its `about` decides. */
 import { controllerName, hostOf, portOf, valueOf } from './answers.ts'
 import { findBlockedUploader } from './evidence.ts'
-import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
+import type { Answer, Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
 import { CUT_OFF } from './findings.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 
@@ -13,6 +13,8 @@ export interface LogSubject {
   readonly about: string
   readonly host: string
   readonly isLocal: boolean
+  /** True if the daemon was asked, and has not answered. */
+  readonly isSilent: boolean
   /** True unless this host has several daemons of this kind, whose files cannot be told apart. */
   readonly isDistinct: boolean
   readonly port: number | undefined
@@ -24,6 +26,7 @@ interface Member {
   readonly daemon: Daemon
   readonly name: string
   readonly address: string
+  readonly answer: Answer<unknown> | undefined
   /** The values of `about` that include this daemon. The first is its own. */
   readonly abouts: readonly string[]
 }
@@ -65,21 +68,21 @@ function listAbouts(facts: NameserviceFacts, finding: Finding): readonly string[
 function listMembers(facts: NameserviceFacts): readonly Member[] {
   const { nameservice, nameNodes, journalNodes = [], coordinationServers } = facts
   return [
-    ...nameNodes.flatMap(({ id, address, controller }): readonly Member[] => {
+    ...nameNodes.flatMap(({ id, address, status, controller }): readonly Member[] => {
       const abouts = [id, address, 'NameNodes', nameservice]
-      const node = { daemon: 'namenode', name: id, address, abouts } as const
+      const node = { daemon: 'namenode', name: id, address, answer: status, abouts } as const
       if (controller === undefined) return [node]
       const name = controllerName(id)
       const names = [name, 'controllers', nameservice]
-      return [node, { daemon: 'zkfc', name, address: controller.address, abouts: names }]
+      return [node, { ...controller, daemon: 'zkfc', name, abouts: names }]
     }),
-    ...journalNodes.map(({ address }): Member => {
+    ...journalNodes.map(({ address, answer }): Member => {
       const abouts = [address, 'JournalNodes', nameservice]
-      return { daemon: 'journalnode', name: `JournalNode ${address}`, address, abouts }
+      return { daemon: 'journalnode', name: `JournalNode ${address}`, address, answer, abouts }
     }),
-    ...coordinationServers.map(({ address }): Member => {
+    ...coordinationServers.map(({ address, answer }): Member => {
       const abouts = [address, 'coordination service', nameservice]
-      return { daemon: 'server', name: `coordination server ${address}`, address, abouts }
+      return { daemon: 'server', name: `coordination server ${address}`, address, answer, abouts }
     }),
   ]
 }
@@ -87,7 +90,7 @@ function listMembers(facts: NameserviceFacts): readonly Member[] {
 function toSubject(
   { hosts = [], setup }: NameserviceFacts,
   members: readonly Member[],
-  { daemon, name, address, abouts: [about = name] }: Member,
+  { daemon, name, address, answer, abouts: [about = name] }: Member,
 ): LogSubject {
   const factsOf = (at: string) => hosts.find(({ names }) => names.includes(hostOf(at)))
   const host = hostOf(address)
@@ -104,6 +107,7 @@ function toSubject(
     about,
     host,
     isLocal,
+    isSilent: answer?.kind === 'silent',
     isDistinct,
     port: Number(portOf(address)),
     ips,
@@ -128,6 +132,7 @@ function localDataNode({ setup }: NameserviceFacts): LogSubject {
     name: 'DataNode',
     about: 'DataNode',
     ...here,
+    isSilent: false,
     unit: setup?.units.datanode,
   }
 }
