@@ -19,6 +19,9 @@ test('the samples in the manual are what the commands print', async () => {
     return codeBlock(`$ baton ${line}\n${stdout.replaceAll(BUILD.version, project.version)}`)
   }
   const healthy = await sample('nn1', 'status', 0)
+  cluster.host('jn2').crash()
+  await cluster.sim.runFor(10_000)
+  const fault = await sample('nn1', 'status', 0)
 
-  await expectParts('deploy/operation.md', 'sample', { healthy }, isSame)
+  await expectParts('deploy/operation.md', 'sample', { healthy, fault }, isSame)
 })

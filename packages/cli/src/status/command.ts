@@ -8,6 +8,7 @@ export function statusCommand(): BatonCommand {
     )
     .addOption(nameserviceOption('only this nameservice'))
     .option('--watch', 'repeat until Ctrl-C')
+    .option('--verbose', 'beside a fault, also show every daemon and all advice')
     .option('--thread-dump', "without Baton's controller: take a thread dump to explain a stall")
     .addOption(jsonOption('print JSON; with --watch, one line each time'))
     .examples(

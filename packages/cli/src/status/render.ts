@@ -49,7 +49,10 @@ export function render(statuses: readonly NameserviceStatus[], page: Page): read
   return [...verdicts, ...statuses.flatMap(status => ['', ...renderOne(status, page)])]
 }
 
-function renderVerdict({ nameservice, verdict }: NameserviceStatus, page: Page): readonly string[] {
+export function renderVerdict(
+  { nameservice, verdict }: NameserviceStatus,
+  page: Page,
+): readonly string[] {
   const colour = colourOf(verdict)
   return wrap(`${nameservice}: ${verdict.text}`, page, '').map(line => paint(line, colour, page))
 }
@@ -84,21 +87,27 @@ const ACTIONS_MAX = 5
 /** Lists the newest freezes, kills and takeovers by the lease. */
 function renderActions({ actions, atMs: nowMs }: NameserviceStatus): readonly string[] {
   if (actions.length === 0) return []
-  const lines = actions
-    .slice(-ACTIONS_MAX)
-    .map(
-      ({ atMs, text }) =>
-        `  ${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`,
-    )
+  const lines = actions.slice(-ACTIONS_MAX).map(action => `  ${describeAction(action, nowMs)}`)
   return ['', 'recent automatic actions (the commands history and explain say more):', ...lines]
 }
 
+export function describeAction(
+  { atMs, text }: NameserviceStatus['actions'][number],
+  nowMs: number,
+): string {
+  return `${timeOfDay(atMs)}, ${ageText(Math.max(0, nowMs - atMs))} ago: ${text}`
+}
+
 export function renderFinding(finding: Finding, page: Page): readonly string[] {
+  return [...renderAdvice(finding, page), ...renderLogs(finding, page)]
+}
+
+/** Formats a finding without its logs. */
+export function renderAdvice(finding: Finding, page: Page): readonly string[] {
   const { severity, about, why, remedy, never } = finding
   const head = `${severity.toUpperCase()} ${about}: ${why}`
   const warning = never === undefined ? [] : [`never: ${never}`]
-  const lines = findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
-  return [...lines, ...renderLogs(finding, page)]
+  return findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
 }
 
 interface Column {

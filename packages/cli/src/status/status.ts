@@ -11,6 +11,7 @@ import { linesText, printJson } from '../shared/io/print.ts'
 import { LogQuoter } from '../logs/log-quoter.ts'
 import { LiveScreen } from './live-screen.ts'
 import { queryStatuses, withWatches } from './watches.ts'
+import { renderBrief } from './render-brief.ts'
 import { render } from './render.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 
@@ -25,6 +26,7 @@ const POLL_INTERVAL_MS = 1_000
 interface Options {
   readonly ns?: string
   readonly json?: true
+  readonly verbose?: true
   readonly watch?: true
   readonly threadDump?: boolean
 }
@@ -53,16 +55,22 @@ function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
 async function once(
   io: CliIo,
   query: Query,
-  { json, threadDump: mayDump = false }: Options,
+  { json, verbose, threadDump: mayDump = false }: Options,
 ): Promise<number> {
   const nameservices = await query({ isPatient: true, mayDump })
   if (json) printJson(io, { nameservices })
-  else io.stdout(formatStatuses(io, nameservices))
+  else io.stdout(linesText(formatStatuses(io, nameservices, verbose)))
   return exitCodeOf(nameservices)
 }
 
-function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): string {
-  return linesText(render(statuses, detectPage(io)))
+/** Only a terminal gets the short form, because scripts read the output of a pipe. */
+function formatStatuses(
+  io: CliIo,
+  statuses: readonly NameserviceStatus[],
+  isVerbose = false,
+): readonly string[] {
+  const page = detectPage(io)
+  return (isVerbose || page.columns === undefined ? render : renderBrief)(statuses, page)
 }
 
 /**
@@ -72,7 +80,7 @@ function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): stri
 async function watch(
   io: CliIo,
   query: Query,
-  { json, threadDump: mayDump = false }: Options,
+  { json, verbose, threadDump: mayDump = false }: Options,
 ): Promise<number> {
   const { clock } = await io.runtime()
   const over = new AbortController()
@@ -92,9 +100,9 @@ async function watch(
       last = found
       if (json) io.stdout(`${JSON.stringify({ nameservices: found })}\n`)
       else if (screen !== undefined) {
-        screen.show(() => [...render(found, detectPage(io)), '', footer(found)])
+        screen.show(() => [...formatStatuses(io, found, verbose), '', footer(found)])
       } else if (printed !== (printed = fingerprint(found))) {
-        io.stdout(`${footer(found)}\n${formatStatuses(io, found)}\n`)
+        io.stdout(`${footer(found)}\n${linesText(formatStatuses(io, found))}\n`)
       }
       if (!(await io.waitForReader(over.signal))) break
       await sleep(clock, POLL_INTERVAL_MS, over.signal)
@@ -104,7 +112,7 @@ async function watch(
     screen?.close()
   }
   if (last === undefined) return CANNOT_TELL
-  if (screen !== undefined) io.stdout(formatStatuses(io, last))
+  if (screen !== undefined) io.stdout(linesText(formatStatuses(io, last, verbose)))
   return exitCodeOf(last)
 }
 

@@ -18,3 +18,4 @@ export { CREATE_KEY_FOR_HADOOP, findHadoopKeyFault } from '../core/status/hadoop
 export { judgeForHadoop, readHadoopKeyFault } from './hadoop-fencing.ts'
 export { JOURNAL_FAULTS } from '../core/status/journal-faults.ts'
 export type { LogSubject } from '../core/status/log-subjects.ts'
+export { isPresentFault } from '../core/status/standing-advice.ts'

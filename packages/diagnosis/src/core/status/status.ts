@@ -36,6 +36,7 @@ import { explainHosts } from './hosts.ts'
 import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
 import { withoutForeignIds } from './rules/foreign-election.ts'
 import type { Finding } from './rules/index.ts'
+import { putFaultsFirst } from './standing-advice.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -171,7 +172,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
-    findings: markConsequences(view, explainHosts(view, findings)),
+    findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))),
     hostLoss: allowsTakeover ? hostLossStatus(view) : null,
     lastActive:
       view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),

@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest'
+import { renderBrief } from './render-brief.ts'
+
+const LONG = 'word '.repeat(80)
+const QUOTE = { place: '/log', time: 'now', message: LONG, exception: LONG, rootCause: LONG }
+const DOWN = {
+  rule: 'namenode-down',
+  severity: 'error',
+  about: 'nn2',
+  why: 'it is down',
+  remedy: 'start it',
+}
+const STANDING = { ...DOWN, rule: 'fences-nothing', severity: 'warning', about: 'fencing of nn1' }
+
+function screen(...findings) {
+  const node = { state: 'active', isHealthy: true, controller: { isAlive: true } }
+  const status = {
+    ...{ nameservice: 'c', verdict: { text: 'the verdict' }, findings, actions: [] },
+    nameNodes: ['nn1', 'nn2'].map(id => ({ id, ...node })),
+    journalNodes: [9, 9, null].map(lastTxid => ({ lastTxid, faults: [] })),
+    coordinationServers: [],
+  }
+  return renderBrief([status], { columns: 100 })
+}
+
+test('a fault with a long log fits one screen, and the rest shrinks to two lines', () => {
+  const logs = [
+    { daemon: 'nn2', about: 'nn2', quotes: [QUOTE, { ...QUOTE }], read: [], unread: [] },
+  ]
+  const lines = screen({ ...DOWN, logs }, STANDING)
+  expect(lines.length).toBeLessThanOrEqual(24)
+  expect(lines.slice(0, 4)).toEqual([
+    'c: the verdict',
+    'ERROR nn2: it is down',
+    '  -> start it',
+    '  nn2: from /log',
+  ])
+  expect(lines.slice(-2)).toEqual([
+    'no fault found in: nn1 (active), 2 of 2 controllers, 2 of 3 JournalNodes',
+    '--verbose shows every daemon, and advice on fencing of nn1',
+  ])
+})
+
+test('an unreadable journal is mentioned once', () => {
+  const findings = ['nn1', 'nn2'].map(about => {
+    const unread = [{ place: `journalctl -u ${about}`, why: 'no right' }]
+    return { ...DOWN, about, logs: [{ daemon: about, about, quotes: [], read: [], unread }] }
+  })
+  expect(screen(...findings).filter(line => line.includes('journalctl'))).toHaveLength(1)
+})

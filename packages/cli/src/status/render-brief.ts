@@ -1,0 +1,113 @@
+/** Formats the status of a nameservice that has a fault, so that it fits one screen. */
+import { listCauses } from '@baton/diagnosis/findings'
+import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/diagnosis/status'
+import { renderLogs } from '../logs/render-logs.ts'
+import { locateManual } from '../shared/about.ts'
+import { paint, wrap, type Page } from '../shared/io/text-page.ts'
+import { describeAction, render, renderAdvice, renderVerdict } from './render.ts'
+
+const SCREEN_LINES = 23
+/** The logs get this many lines even if the findings alone fill the screen. */
+const LOG_LINES_MIN = 6
+/** An older automatic action is unlikely to explain a present fault. */
+const RECENT_ACTION_MS = 30 * 60_000
+
+/** A status without a fault is short enough, and keeps its tables. */
+export function renderBrief(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
+  const faulty = statuses.filter(({ findings }) => findings.some(isPresentFault))
+  if (faulty.length === 0) return render(statuses, page)
+  const healthy = statuses.filter(status => !faulty.includes(status))
+  return [
+    ...faulty.flatMap((status, at) => [...(at > 0 ? [''] : []), ...renderFaulty(status, page)]),
+    ...healthy.flatMap(status => renderVerdict(status, page)),
+  ]
+}
+
+function renderFaulty(status: NameserviceStatus, page: Page): readonly string[] {
+  const causes = listCauses(status.findings)
+  const faults = causes.filter(isPresentFault)
+  const head = renderVerdict(status, page)
+  const foot = ['', ...renderRest(status, causes, page)]
+  const advice = faults.map(finding => renderAdvice(finding, page))
+  let room = Math.max(LOG_LINES_MIN, SCREEN_LINES - [head, foot, ...advice].flat().length)
+  const body = faults.flatMap((finding, at) => {
+    const logs = shorten(renderLogs(withTellingLogs(finding), page), room)
+    room -= logs.length
+    return [...(advice[at] ?? []), ...logs]
+  })
+  return [...head, ...body, ...foot]
+}
+
+/** Leaves out the logs that were read and had nothing to show. */
+function withTellingLogs(finding: Finding): Finding {
+  const logs = (finding.logs ?? []).filter(
+    ({ quotes, read, lacksShutdown }) => quotes.length > 0 || read.length === 0 || lacksShutdown,
+  )
+  return { ...finding, logs }
+}
+
+function shorten(lines: readonly string[], room: number): readonly string[] {
+  if (lines.length <= Math.max(room, 1)) return lines
+  return [...lines.slice(0, Math.max(room - 1, 0)), '  … --verbose has more from the logs']
+}
+
+function renderRest(
+  status: NameserviceStatus,
+  causes: readonly Finding[],
+  page: Page,
+): readonly string[] {
+  const { actions, atMs } = status
+  const faults = causes.filter(isPresentFault)
+  const spared = listUnaffected(status)
+  const lines = [
+    ...actions
+      .slice(-1)
+      .filter(action => atMs - action.atMs < RECENT_ACTION_MS)
+      .map(action => `last automatic action: ${describeAction(action, atMs)}`),
+    ...(spared.length === 0 ? [] : [`no fault found in: ${spared.join(', ')}`]),
+    ...locateManual(faults.map(({ remedy }) => remedy)),
+  ]
+  const topics = new Set(causes.filter(one => !isPresentFault(one)).map(({ about }) => about))
+  const advice = topics.size === 0 ? '' : `, and advice on ${[...topics].join(', ')}`
+  return [
+    ...lines.flatMap(line => wrap(line, page, '  ')),
+    ...wrap(`--verbose shows every daemon${advice}`, page, '  ').map(line =>
+      paint(line, 'dim', page),
+    ),
+  ]
+}
+
+/** Sums up the daemons that have reported their state, and that no fault concerns. */
+function listUnaffected(status: NameserviceStatus): readonly string[] {
+  const { findings, nameNodes, journalNodes, coordinationServers } = status
+  const affected = new Set(
+    findings.filter(isPresentFault).flatMap(({ about }) => about.split(', ')),
+  )
+  const isSpared = (...names: readonly string[]): boolean => !names.some(name => affected.has(name))
+  const groups = {
+    controllers: nameNodes.flatMap(({ id, controller }) =>
+      controller === null
+        ? []
+        : controller.isAlive && isSpared(`controller of ${id}`, 'controllers', status.nameservice),
+    ),
+    JournalNodes: journalNodes.map(
+      ({ address, lastTxid, faults }) =>
+        lastTxid !== null && faults.length === 0 && isSpared(address, 'JournalNodes'),
+    ),
+    'coordination servers': coordinationServers.map(
+      ({ address, mode }) => mode !== null && isSpared(address, 'coordination service'),
+    ),
+  }
+  return [
+    ...nameNodes
+      .filter(
+        ({ id, address, isHealthy, state }) =>
+          isHealthy && state && isSpared(id, address, 'NameNodes'),
+      )
+      .map(({ id, state }) => `${id} (${state})`),
+    ...Object.entries(groups).flatMap(([name, members]) => {
+      const count = members.filter(Boolean).length
+      return count === 0 ? [] : `${count} of ${members.length} ${name}`
+    }),
+  ]
+}
