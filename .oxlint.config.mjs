@@ -161,6 +161,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 const PARSERS = [
   'packages/cli/src/bug-report/{collector,secret-patterns,secrets}.ts',
   'packages/cli/src/logs/log-entries.ts',
+  'packages/cli/src/logs/log-runs.ts',
   'packages/cli/src/check/boot/follow-program.ts',
   'packages/cli/src/fence/agent{,-process}.ts',
   'packages/zkfc/src/fencing/{shell-argument,ssh-retries}.ts',
