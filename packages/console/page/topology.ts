@@ -175,7 +175,7 @@ function dataNodesText({ dataNodeCount, staleDataNodeCount }: NameNodeStatus): s
 }
 
 const FENCING: Readonly<Record<string, string>> = {
-  proven: 'fencing proven',
+  proven: 'fencing check passed',
   partly: 'fencing partly tried',
   failed: 'fencing WOULD FAIL, tried',
   nothing: 'fencing does nothing, tried',

@@ -40,7 +40,8 @@ test('baton fence test shows each method with its variables, and the output and 
   expect(text).toMatch(
     /^Fencing of nn2, .*\n1\. shell\(touch …\)\n +target_host=localhost\n +target_port=2\n/,
   )
-  expect(text).toMatch(/\| asks\n +\| nn2 is on\n +proven, in [\d.]+ m?s/)
+  expect(text).toMatch(/\| asks\n +\| nn2 is on\n +the check passed, in [\d.]+ m?s/)
+  expect(text).not.toContain('would work')
   expect(rc).toBe(0)
 })
 

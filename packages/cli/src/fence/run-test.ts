@@ -72,8 +72,11 @@ async function rehearseAll(
   }
   if (unproven.length === 0) {
     const isUnseen = bySsh.some(({ environment, hadoop }) => environment === 'shell' && !hadoop)
-    const scope = isUnseen ? " For sshfence, that holds only for Baton's controller." : ''
-    return report.conclude(0, `Nothing was fenced. Fencing from this host would work.${scope}`)
+    const scope = isUnseen ? " For sshfence, the result holds only for Baton's controller." : ''
+    return report.conclude(
+      0,
+      `Nothing was fenced. The check passed, but only --really runs the method itself.${scope}`,
+    )
   }
   const how = bySsh.some(({ hadoop }) => hadoop)
     ? `Only a real failover proves the sshfence of Hadoop's controller.${newKey}`

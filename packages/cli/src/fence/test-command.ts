@@ -3,7 +3,7 @@ import { jsonOption, nameserviceOption } from '../shared/command-line/common-opt
 
 export function fenceTestCommand(): BatonCommand {
   return new BatonCommand('test')
-    .description('find out whether fencing from this host would work')
+    .description('check the fencing methods from this host')
     .argument('[namenode]', 'the NameNode to test against (default: those of the other hosts)')
     .addOption(nameserviceOption())
     .option('--method <number>', 'only this method, counted from 1')
@@ -25,8 +25,8 @@ systemd unit and its -D options do not apply. "Rehearsals" in deploy/fencing.md 
 --really refuses the active NameNode, its host, and a host without which the JournalNodes or the
 coordination servers have no majority. The command starts nothing again afterwards.`)
     .exitCodes(`
-0 a method is proven and none has failed (with --really: the standby is fenced); 1 a method has failed
+0 a check has passed and none has failed (with --really: the standby is fenced); 1 a method has failed
 (with --really: the fence has failed or was refused); 2 for wrong arguments or configuration; 3 no method
-has failed, but none is proven; 130 interrupted.`)
+has failed, but no full check has passed; 130 interrupted.`)
     .runsLazily(async () => (await import('./run-test.ts')).runFenceTest)
 }

@@ -6,7 +6,7 @@ import { linesText, printJson } from '../shared/io/print.ts'
 import type { Subject, TestSite } from './test-subjects.ts'
 
 const WORDS = {
-  proven: 'proven',
+  proven: 'the check passed',
   partly: 'partly tried',
   untried: 'not tried',
   nothing: 'FENCES NOTHING',

@@ -23,6 +23,7 @@ import {
   type Colour,
   type Page,
 } from '../shared/io/text-page.ts'
+import { renderFencingRuns } from './render-fencing-runs.ts'
 
 /** The colour of each severity. Red is reserved for outages and for risks to the data. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
@@ -76,6 +77,7 @@ function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
     '',
     ...renderNameNodes(status, page),
     ...renderServices(status).flatMap(line => wrap(line, page, '  ')),
+    ...renderFencingRuns(status).flatMap(line => wrap(line, page, '  ')),
     ...renderActions(status).flatMap(line => wrap(line, page, '    ')),
     '',
     ...renderSoftware(status, page),
@@ -170,7 +172,7 @@ function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceSta
 }
 
 const FENCING_WORDS = {
-  proven: 'proven',
+  proven: 'check passed',
   partly: 'partly tried',
   failed: 'WOULD FAIL',
   nothing: FENCES_NOTHING,

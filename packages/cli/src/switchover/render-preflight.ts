@@ -16,6 +16,7 @@ const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
   ['not well', 'unhealthy'],
   ['lives', 'running'],
   ['lives, has the lock', 'running, has the lock'],
+  ['would work', 'the check passed'],
 ])
 
 /**

@@ -50,7 +50,11 @@ export class FencingRehearsal {
     const { namenodeId } = target.ref
     try {
       const quiet = { ...options.runtime, logger: silentLogger }
-      this.#fencer = NodeFencer.create(target.conf, quiet, { environment, namenodeId })
+      this.#fencer = NodeFencer.create(target.conf, quiet, {
+        environment,
+        namenodeId,
+        isEnvironmentGuessed: true,
+      })
       if (this.#fencer.methodCount === 0) {
         this.#mistakes = [`${FENCING_METHODS_KEY} names no method`]
       }

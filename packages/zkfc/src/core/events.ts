@@ -144,6 +144,8 @@ export interface EventDetails {
     readonly methodCount: number
     /** With the lease, the configured methods that may have acted too. Since 0.5. */
     readonly otherMethods?: readonly string[]
+    /** Those of `otherMethods` that have not reported success. Since 0.9. */
+    readonly failedMethods?: readonly string[]
   }
   fencingEnded: { readonly target: NodeName; readonly ok: boolean }
   /**
@@ -325,7 +327,7 @@ const ACTIVATION_WORDS = {
 } as const
 
 const REHEARSAL_WORDS = {
-  proven: 'would work now',
+  proven: 'has passed its check',
   partly: 'is not proven',
   failed: 'would fail now',
 } as const

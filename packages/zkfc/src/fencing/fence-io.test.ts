@@ -169,3 +169,25 @@ describe('resolving the IP address of the NameNode to fence', () => {
     },
   )
 })
+
+test('a fault that a rehearsal reads in a script is reported, but does not hold up a takeover', async () => {
+  const exec = new FakeExec(({ command }) => ({ exitCode: command.at(-1) === '/opt/off' ? 3 : 0 }))
+  const conf = configuration({
+    'dfs.ha.fencing.methods': 'shell(sudo /opt/off)',
+    'baton.fencing.shell.checks': 'shell(sudo /opt/off) => /opt/check',
+  })
+  const runtime = fencingRuntime(exec)
+  const fencer = NodeFencer.create(conf, runtime)
+  const io = new FenceIo({
+    runtime,
+    targets: [],
+    others: [NN2],
+    rehearsalIntervalMs: 0,
+    fencers: { get: () => fencer, refresh: () => undefined },
+    events: { send: () => {} },
+  })
+  io.start()
+  await expect.poll(() => io.proofs()).toMatchObject([{ outcome: 'failed' }])
+  expect(await io.survey()).toEqual({ nn2: 'proven' })
+  io.stop()
+})

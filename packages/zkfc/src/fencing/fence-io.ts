@@ -133,10 +133,9 @@ export class FenceIo {
       const mayUseLease = fencers.get(node.namenodeId)?.needsOperator === false
       if (mayUseLease && (await lease?.read(node))?.kind === 'valid') return 'lease'
       const proofs = this.proofs().filter(one => one.namenodeId === node.namenodeId && !one.isOld)
-      if (proofs.some(({ outcome }) => outcome === 'proven')) return 'proven'
-      return proofs.length > 0 && proofs.every(one => one.outcome === 'failed')
-        ? 'failed'
-        : 'partly'
+      const outcomes = proofs.map(({ outcome, checkOutcome }) => checkOutcome ?? outcome)
+      if (outcomes.includes('proven')) return 'proven'
+      return outcomes.length > 0 && outcomes.every(one => one === 'failed') ? 'failed' : 'partly'
     }
     return Object.fromEntries(
       await Promise.all(others.map(async node => [node.namenodeId, await judge(node)] as const)),

@@ -42,6 +42,8 @@ export type FencingRuntime = Pick<Runtime, 'clock' | 'exec' | 'logger' | 'networ
 export interface FencingSurroundings {
   /** The environment that child processes inherit, as in Hadoop. The default has only PATH. */
   readonly environment?: Readonly<Record<string, string | undefined>>
+  /** True if the controller that would run the methods may have another environment. */
+  readonly isEnvironmentGuessed?: boolean
   /** The NameNode that these methods fence. It is used in warnings at startup. */
   readonly namenodeId?: string
 }

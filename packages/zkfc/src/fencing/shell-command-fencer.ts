@@ -19,14 +19,16 @@ import type {
   MethodVerdict,
   RehearsalVerdict,
 } from '../core/fencing/fence-results.ts'
-import {
-  addressVariables,
-  FALLBACK_ENVIRONMENT,
-  REHEARSAL_VARIABLE,
-  shellEnvironment,
-} from './shell-environment.ts'
+import { addressVariables, REHEARSAL_VARIABLE, shellEnvironment } from './shell-environment.ts'
 import type { EnvironmentSources } from './shell-environment.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
+import type { ScriptRemark } from '../core/fencing/script-text.ts'
+import {
+  declaredMsIn,
+  examineCommand,
+  readDeclaredMs,
+  type ScriptQuery,
+} from './script-examiner.ts'
 import { shownCommand, splitShellArgument } from './shell-argument.ts'
 import { parseChecks, SHELL_CHECKS } from './shell-checks.ts'
 
@@ -51,28 +53,10 @@ export const SHELL_KEYS = {
 }
 
 const AFTER_LEASE_MS = 30_000
-/** A script declares its time limit with this line, in its file or in its output. */
-const DECLARATION = /^BATON_FENCING_LIMIT_SECONDS=(\d+)\s*$/
 /** A script gets this much more than it declares, so that it can give up by itself and say why. */
 const DECLARED_MARGIN_MS = 5000
 
 const ABBREVIATED_LENGTH = 20
-const PROGRAM = /^\s*(\/[\w./+@%-]+)(?=[\s;&|]|$)/
-/** Matches a single program with arguments. Only then does its declared limit cover the command. */
-const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
-/**
- * Shell code that examines a fencing script without running it. It prints the time limit that the
- * script declares, if any.
- */
-const EXAMINE_SCRIPT = /* bash */ `
-[ -e "$1" ] || exit 3
-[ -f "$1" ] && [ -x "$1" ] || exit 4
-head -c 1000000 "$1" | sed -nE '/^BATON_FENCING_LIMIT_SECONDS=[0-9]+[[:space:]]*$/p' | tail -n 1`
-const EXAMINE_TIMEOUT_MS = 5000
-const SCRIPT_PROBLEMS: Readonly<Record<number, string>> = {
-  3: 'does not exist',
-  4: 'is not a file that this account may execute',
-}
 const LAST_LINE_LENGTH_MAX = 300
 
 /** Matches the shipped `always-fail.sh` in any directory. */
@@ -88,6 +72,7 @@ export class ShellCommandFencer implements FenceMethod {
   readonly #check: Result<string> | undefined
   readonly #runtime: FencingRuntime
   readonly #sources: EnvironmentSources
+  readonly #path: string | undefined
   readonly #isTimeoutSet: boolean
   readonly #warnAfterMs: number
 
@@ -119,6 +104,7 @@ export class ShellCommandFencer implements FenceMethod {
       conf,
       passSecrets: readFencing(SHELL_KEYS.passesSecrets, conf),
     }
+    this.#path = surroundings.isEnvironmentGuessed ? undefined : surroundings.environment?.['PATH']
     this.timeoutMs = readFencing(SHELL_KEYS.timeoutMs, conf)
     this.#isTimeoutSet = Boolean(conf.getTrimmed(SHELL_KEYS.timeoutMs.key))
     this.limitAfterLeaseMs = this.#isTimeoutSet ? this.timeoutMs : AFTER_LEASE_MS
@@ -152,7 +138,7 @@ export class ShellCommandFencer implements FenceMethod {
       onLimit?.(longestMs + DECLARED_MARGIN_MS)
     }
     if (onLimit !== undefined && !fencesNothing(this.text)) {
-      void this.#examine(signal).then(({ declaredMs }) => declare(declaredMs))
+      void readDeclaredMs(this.#scriptQuery(signal)).then(declare)
     }
     try {
       const result = await exec.run(['bash', '-e', '-c', command], {
@@ -176,44 +162,25 @@ export class ShellCommandFencer implements FenceMethod {
     return addressVariables(target, 'zkfc', this.#commands.length === 2)
   }
 
-  /** Runs the operator's check for this method, if there is one. It never runs the method itself. */
+  /** Examines the script, and runs the operator's check if there is one. It never runs the method itself. */
   async rehearse(
     target: FenceTarget,
     signal: AbortSignal,
     onOutput?: (output: string) => void,
   ): Promise<RehearsalVerdict> {
-    const { problem, declaredMs } = await this.#examine(signal)
+    const { remark, cannotStart, declaredMs } = await examineCommand(this.#scriptQuery(signal))
     const limitMs = Math.min(declaredMs ?? this.limitAfterLeaseMs, this.timeoutMs)
-    if (problem !== undefined) return { outcome: 'failed', text: problem, limitMs }
+    if (remark !== undefined && cannotStart)
+      return { outcome: 'failed', text: remark.text, limitMs }
     const check = this.#check
-    if (check?.ok)
-      return { ...(await this.#runCheck(check.value, target, signal, onOutput)), limitMs }
-    const why = check?.reason ?? "no line repeats this method exactly, followed by '=> CHECK'"
-    return {
-      ...untried(`in ${SHELL_CHECKS.key}, ${why}`),
-      ...(check && { isCheckRefused: true }),
-      limitMs,
-    }
+    const checked = check?.ok
+      ? await this.#runCheck(check.value, target, signal, onOutput)
+      : withoutCheck(check?.reason)
+    return { ...withRemark(checked, remark), limitMs }
   }
 
-  /** Finds out whether the command's program can be executed, and which limit its file declares. */
-  async #examine(
-    signal: AbortSignal,
-  ): Promise<{ problem?: string; declaredMs?: number | undefined }> {
-    const command = this.#commandFor('zkfc')
-    const file = PROGRAM.exec(command)?.[1]
-    if (file === undefined) return {}
-    const { exitCode, stdout } = await this.#runtime.exec.run(
-      ['bash', '-c', EXAMINE_SCRIPT, 'bash', file],
-      {
-        timeoutMs: EXAMINE_TIMEOUT_MS,
-        env: FALLBACK_ENVIRONMENT,
-        signal,
-      },
-    )
-    const declaredMs = SIMPLE_COMMAND.test(command) ? declaredMsIn(stdout) : undefined
-    const problem = SCRIPT_PROBLEMS[exitCode]
-    return problem === undefined ? { declaredMs } : { problem: `${file} ${problem}` }
+  #scriptQuery(signal: AbortSignal): ScriptQuery {
+    return { exec: this.#runtime.exec, signal, command: this.#commandFor('zkfc'), path: this.#path }
   }
 
   async #runCheck(
@@ -272,9 +239,19 @@ const SIGNAL_MAX = 64
 /** A check prints this line if its success does not show that the method would work. */
 const PARTIAL_PROOF = /^BATON_FENCING_PROOF=partly$\r?\n?/m
 
-function declaredMsIn(line: string): number | undefined {
-  const seconds = DECLARATION.exec(line)?.[1]
-  return seconds === undefined ? undefined : Number(seconds) * 1000
+function withoutCheck(refusal: string | undefined): RehearsalVerdict {
+  const why = refusal ?? "no line repeats this method exactly, followed by '=> CHECK'"
+  return { ...untried(`in ${SHELL_CHECKS.key}, ${why}`), ...(refusal && { isCheckRefused: true }) }
+}
+
+/** Combines the result of the check with what the script's file shows. */
+function withRemark(checked: RehearsalVerdict, remark: ScriptRemark | undefined): RehearsalVerdict {
+  if (remark === undefined) return checked
+  const { outcome: checkOutcome } = checked
+  const text = `${checked.text}; ${remark.text}`
+  if (remark.kind === 'unknown' || checkOutcome === 'failed') return { ...checked, text }
+  if (remark.kind === 'broken') return { outcome: 'failed', text: remark.text, checkOutcome }
+  return { ...checked, outcome: 'partly', text, flaw: remark.text, checkOutcome }
 }
 
 /** Shortens a command to 20 characters for the prefix of its output lines, as Hadoop does. */

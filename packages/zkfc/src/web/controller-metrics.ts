@@ -189,7 +189,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   ),
   row(
     'baton_zkfc_fencing_proven target method',
-    'Whether a recent rehearsal has proven that the method would fence the target NameNode.',
+    'Whether the method has recently passed its full check against the target NameNode.',
     ({ report }) =>
       report.fencingProofs.map(({ namenodeId, method, outcome, isOld }) => [
         [namenodeId, method],

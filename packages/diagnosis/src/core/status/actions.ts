@@ -1,6 +1,6 @@
-/** Reads the freezes, kills and takeovers by the lease from the reports of the controllers. */
+/** Reads the freezes, kills, takeovers by the lease and fencing runs from the reports of the controllers. */
 import { ageText } from '@baton/runtime'
-import { timeOfDay, type AutomaticAction } from '@baton/zkfc'
+import { timeOfDay, type AutomaticAction, type FencingRun } from '@baton/zkfc'
 import { reportOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
 
@@ -14,6 +14,27 @@ export function listRecentActions(nameNodes: readonly NameNodeFacts[]): readonly
       return actions.filter(({ atMs }) => nowMs - atMs <= SHOWN_FOR_MS)
     })
     .sort((a, b) => a.atMs - b.atMs)
+}
+
+export interface ReportedRun extends FencingRun {
+  /** The id of the NameNode whose controller ran the method. */
+  readonly by: string
+  readonly ageMs: number
+}
+
+/** Returns the last real runs against the NameNode `id`, except those of removed methods. */
+export function listFencingRuns(
+  nameNodes: readonly NameNodeFacts[],
+  id: string,
+): readonly ReportedRun[] {
+  return nameNodes.flatMap(({ id: by, controller }) => {
+    const { fencingRuns = [], fencingProofs = [], atMs: nowMs = 0 } = reportOf(controller) ?? {}
+    const isInUse = ({ method }: FencingRun): boolean =>
+      fencingProofs.length === 0 || fencingProofs.some(proof => proof.method === method)
+    return fencingRuns
+      .filter(run => run.namenodeId === id && isInUse(run))
+      .map(run => ({ ...run, by, ageMs: Math.max(0, nowMs - run.atMs) }))
+  })
 }
 
 /**

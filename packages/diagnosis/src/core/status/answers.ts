@@ -49,7 +49,7 @@ export function describeSpareMethod(proofs: readonly Rehearsed[]): string | unde
   if (best === undefined) return undefined
   const { method, outcome } = best
   return outcome === 'proven'
-    ? `A failover would still work: ${method} has passed its rehearsal`
+    ? `A failover depends on ${method}, whose check passed`
     : `A failover depends on ${method}, which is not proven`
 }
 

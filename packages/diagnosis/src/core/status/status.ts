@@ -11,7 +11,7 @@ import type {
   TakeoverVerdict,
 } from '@baton/zkfc'
 import type { Difference } from '../comparison/differences.ts'
-import { listRecentActions } from './actions.ts'
+import { listFencingRuns, listRecentActions, type ReportedRun } from './actions.ts'
 import type {
   Answer,
   JournalFault,
@@ -111,6 +111,8 @@ export interface NameNodeStatus extends Silence {
   readonly controller: ControllerStatus | null
   /** Whether the other controllers could fence this NameNode. Null if no rehearsal is known. */
   readonly fencing: FencingStatus | null
+  /** How each method has last ended against this NameNode in a failover. Since 0.9. */
+  readonly fencingRuns?: readonly ReportedRun[]
 }
 
 /**
@@ -274,6 +276,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
             lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
           },
     fencing: fencingStatus(view, id),
+    fencingRuns: listFencingRuns(view.nameNodes, id),
     ...silenceField(status),
   }
 }

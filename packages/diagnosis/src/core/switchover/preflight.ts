@@ -205,7 +205,7 @@ function chooseStandby(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | u
   return best ?? nameNodes.find(({ state }) => state === null)
 }
 
-/** Describes fencing against which no finding speaks. Only a proven method "would work". */
+/** Describes fencing against which no finding speaks. Screens show "would work" in other words. */
 function judgeFencing({ fencing }: NameNodeStatus, hasLease: boolean): Omit<Check, 'name'> {
   if (fencing?.outcome === 'proven') return { value: 'would work', isOk: true }
   if (hasLease) return { value: 'by the lease; no method is proven', isOk: true }

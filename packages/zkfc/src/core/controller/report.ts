@@ -16,6 +16,7 @@ import type {
 } from '../events.ts'
 import type { FencingProof } from '../fencing/rehearsals.ts'
 import { updateActions, type AutomaticAction } from '../history/automatic-actions.ts'
+import { fencingRunIn, keepLastRuns, type FencingRun } from '../history/fencing-runs.ts'
 import { creditLease } from '../history/older-formats.ts'
 import { updateView } from '../history/controller-view.ts'
 import type { ActivationFailure, ControllerView } from '../history/controller-view.ts'
@@ -95,6 +96,8 @@ export interface ControllerReport {
   readonly actions?: readonly AutomaticAction[]
   /** The rehearsal result of each fencing method against each other NameNode. */
   readonly fencingProofs: readonly FencingProof[]
+  /** The last real run of each fencing method, also from before a restart. Since 0.9. */
+  readonly fencingRuns?: readonly FencingRun[]
   /** The state of the lease. Null if it is disabled or the shared edits are not on JournalNodes. */
   readonly lease?: LeaseReport | null
 }
@@ -225,6 +228,7 @@ export class Reporter {
   #view: ControllerView | undefined
   #lastFailover: LastFailover | null = null
   #actions: AutomaticAction[] = []
+  #fencingRuns: readonly FencingRun[] = []
 
   constructor(identity: Identity, sources: ReportSources) {
     this.#identity = identity
@@ -238,9 +242,11 @@ export class Reporter {
     if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
     updateActions(this.#actions, event)
     if (this.#actions.length > ACTIONS_MAX) this.#actions.shift()
+    const run = fencingRunIn(event)
+    if (run !== undefined) this.#fencingRuns = keepLastRuns([...this.#fencingRuns, run])
   }
 
-  /** Restores the last failover and actions from the stored events, which are ordered by time. */
+  /** Restores the last failover, actions and fencing runs from the stored events, oldest first. */
   remember(events: readonly ControllerEvent[]): void {
     const stored: AutomaticAction[] = []
     for (const event of creditLease(events)) updateActions(stored, event)
@@ -248,6 +254,8 @@ export class Reporter {
     // The NameNode may have answered while the file was being read.
     if (this.#view?.health !== undefined) updateActions(earlier, this.#view.health)
     this.#actions = [...earlier, ...this.#actions].slice(-ACTIONS_MAX)
+    const runs = creditLease(events).flatMap(event => fencingRunIn(event) ?? [])
+    this.#fencingRuns = keepLastRuns([...runs, ...this.#fencingRuns])
     const last = events.findLast(event => event.kind === 'failoverEnded')
     if (last !== undefined) this.#lastFailover ??= reportLastFailover(last)
   }
@@ -302,6 +310,7 @@ export class Reporter {
       lastFailover: this.#lastFailover,
       actions: [...this.#actions],
       fencingProofs: fencingProofs(),
+      fencingRuns: this.#fencingRuns,
       lease: this.#lease(),
     }
   }

@@ -138,6 +138,13 @@ export interface RehearsalVerdict {
   readonly isUntried?: true
   /** Present with `isUntried` if the method has a check that must not run. Since 0.5. */
   readonly isCheckRefused?: true
+  /** A mistake in the script that need not make it fail. Since 0.9. */
+  readonly flaw?: string
+  /**
+   * The outcome of the check alone, if a mistake in the script has lowered `outcome`. Controllers
+   * decide by this one, so that a misread script never holds up a takeover. Since 0.9.
+   */
+  readonly checkOutcome?: RehearsalOutcome
 }
 
 export function untried(why: string): RehearsalVerdict {

@@ -56,11 +56,15 @@ export class FencingRecord {
     }
     const number = index + 1
     const otherMethods = method === undefined ? methodsThatActed(this.#attempts) : []
+    const failedMethods = otherMethods.filter(
+      name => !this.#attempts.some(one => one.method === name && one.ok),
+    )
     const details = {
       attempt,
       number,
       methodCount: Math.max(number, methods.length),
       ...(otherMethods.length > 0 && { otherMethods }),
+      ...(failedMethods.length > 0 && { failedMethods }),
     }
     this.#attempts.push(attempt)
     this.#context.emit({

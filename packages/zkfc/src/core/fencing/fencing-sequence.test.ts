@@ -260,7 +260,11 @@ test('the events name the running method with its time limit, and every method t
     { fencingStep: { waitsFor: 'shell(hang)', hasLeaseFenced: false, leftMs: 299_000 } },
     { fencingStep: { waitsFor: 'shell(hang)', hasLeaseFenced: true, leftMs: 30_000 } },
     { attempt: { method: 'shell(hang)', ok: false, timedOut: true } },
-    { attempt: { method: 'lease', ok: true }, otherMethods: ['shell(hang)'] },
+    {
+      attempt: { method: 'lease', ok: true },
+      otherMethods: ['shell(hang)'],
+      failedMethods: ['shell(hang)'],
+    },
   ])
 })
 

@@ -40,7 +40,10 @@ export function actionIn(event: ControllerEvent): AutomaticAction | undefined {
   }
   if (event.kind !== 'fencingAttempt' || event.attempt.method !== LEASE_METHOD) return undefined
   const old = event.target.namenodeId
-  const ran = event.otherMethods ? `ran ${event.otherMethods.join(' and ')}, and ` : ''
+  const methods = event.otherMethods?.map(name =>
+    event.failedMethods?.includes(name) ? `${name} without success` : name,
+  )
+  const ran = methods ? `ran ${methods.join(' and ')}, and ` : ''
   const text = `the controller of ${namenodeId} ${ran}fenced ${old} by the lease: ${event.attempt.cause}`
   return event.attempt.ok ? { kind: 'leaseTakeover', atMs, namenodeId: old, text } : undefined
 }

@@ -596,13 +596,19 @@ test('a third NameNode names the controller that has taken the lock since it bec
 })
 
 test('a summary and its automatic action name every script that has run beside the lease', () => {
+  const failedMethods = ['shell(ipmi)']
   const otherMethods = ['shell(ipmi)', 'shell(pdu)']
   const rows = [
     ...NN1_ACTIVE,
     ...FENCING_FAILS.slice(0, 4),
     [9300, 'nn2', 'fencingAttempt', attempt('shell(ipmi)', false, 'killed')],
     [9400, 'nn2', 'fencingAttempt', attempt('shell(pdu)', true, 'exit code 0')],
-    [9400, 'nn2', 'fencingAttempt', { ...attempt('lease', true, 'epoch 3'), otherMethods }],
+    [
+      9400,
+      'nn2',
+      'fencingAttempt',
+      { ...attempt('lease', true, 'epoch 3'), otherMethods, failedMethods },
+    ],
     [9500, 'nn2', 'activationEnded', { outcome: 'active' }],
     [9501, 'nn2', 'failoverEnded', { ok: true, steps: [], from: NN1 }],
   ]
@@ -610,7 +616,9 @@ test('a summary and its automatic action name every script that has run beside t
   expect(describeChange(change)).toContain(
     'fenced by the lease of its own controller and by shell(pdu). shell(ipmi) ran without reporting success',
   )
-  expect(change.actions[0].text).toContain('ran shell(ipmi) and shell(pdu), and fenced nn1')
+  expect(change.actions[0].text).toContain(
+    'ran shell(ipmi) without success and shell(pdu), and fenced nn1',
+  )
 })
 
 test('the running method and its deadline explain a wait, also after a failed attempt', () => {

@@ -65,6 +65,7 @@ export const FENCING_RULES = defineRules([
         ...fencing(view, node).withSpare,
         ...doubtKey(view, node),
         ...missFuser(node),
+        ...findFlaws(view, node),
       ]),
   },
   {
@@ -313,6 +314,21 @@ function missFuser({ fencing: { hadoop } }: NameNodeFacts): readonly Found[] {
   const why = "this host has no fuser, which Hadoop's sshfence runs on the host that it fences"
   const remedy = 'install the package psmisc on the hosts of all NameNodes'
   return [{ ...aboutFencing(hadoop.by), why, remedy }]
+}
+
+/** Reports the mistakes that a script may survive, such as a byte order mark. */
+function findFlaws(
+  { nameNodes }: View,
+  { id, fencing: { tried = [] } }: NameNodeFacts,
+): readonly Found[] {
+  const rehearsals = [
+    ...tried.map(({ flaw }) => ({ flaw, where: 'this host' })),
+    ...collectProofs(nameNodes, id).map(({ flaw, by }) => ({ flaw, where: `the host of ${by}` })),
+  ]
+  return rehearsals.flatMap(({ flaw, where }) => {
+    const remedy = `correct the script on ${where}. This warning ends with the next rehearsal`
+    return flaw === undefined ? [] : { ...aboutFencing(id), why: flaw, remedy }
+  })
 }
 
 function describeFault({
