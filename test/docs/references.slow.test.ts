@@ -13,9 +13,12 @@ const JAVA_HELP = { 'baton haadmin': '-help', 'baton zkcli': 'help' }
 const COMMON_OPTIONS =
   /^ {2}(--json +print the result as JSON|-ns <nameserviceId> +the nameservice, if there are several)\n/gm
 const HADOOP_GENERIC_OPTIONS = /\nGeneric options supported are:.*/s
+const PAGE_COLUMNS = 104
 
 async function printed(line) {
-  const { stdout, stderr } = await run(line.split(' ').slice(1))
+  const { stdout, stderr } = await run(line.split(' ').slice(1), {
+    io: { columns: () => PAGE_COLUMNS },
+  })
   expect(stderr, line).toBe('')
   return codeBlock(
     stdout

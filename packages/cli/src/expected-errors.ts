@@ -1,5 +1,5 @@
 /**
- * Reports the errors of other packages that users must expect, such as a missing file or a wrong
+ * Describes the errors of other packages that users must expect, such as a missing file or a wrong
  * key. This file imports most packages, so it is loaded only after a command has failed.
  */
 import { ZooKeeperError } from '@baton/client'
@@ -12,6 +12,7 @@ import { ArgumentError, CommandError } from './shared/zookeeper/errors.ts'
 import { NoServerError } from './shared/zookeeper/session.ts'
 import { EXIT } from './shared/command-line/exit-codes.ts'
 import type { Context, FailedCommand } from './shared/command-line/baton-command.ts'
+import type { Failure } from './shared/command-line/json-failure.ts'
 
 const FAILURES = [
   PersistenceError,
@@ -24,20 +25,22 @@ const FAILURES = [
   SocketTableError,
 ]
 
-/** Prints the error and returns the exit code. Throws the error again if it is not expected. */
-export async function reportExpectedError(
+/** Throws the error again if it is not expected. */
+export async function describeExpectedError(
   error: Error,
   { name, usageExitCode }: FailedCommand,
   { io, generic }: Pick<Context, 'io' | 'generic'>,
-): Promise<number> {
+): Promise<Failure> {
   if (error instanceof ConfigurationError || error instanceof GssError) {
-    io.stderr(`${error.message}\n${await missingConfigurationHint(io, generic)}`)
-    return usageExitCode
+    const text = `${error.message}\n${await missingConfigurationHint(io, generic)}`
+    return { code: 'input', message: text, text, exitCode: usageExitCode }
   }
   const isWrongZooCfg = error instanceof ConfigError
   if (!isWrongZooCfg && !FAILURES.some(kind => error instanceof kind)) throw error
   const isForbidden = error instanceof DiskError && error.code === 'EACCES'
   const hint = isForbidden ? '. Run this as the user of the server' : ''
-  io.stderr(`${name}: ${error.message}${hint}\n`)
-  return isWrongZooCfg ? usageExitCode : EXIT.problem
+  const message = error.message + hint
+  const text = `${name}: ${message}\n`
+  if (isWrongZooCfg) return { code: 'input', message, text, exitCode: usageExitCode }
+  return { code: 'failed', message, text, exitCode: EXIT.problem }
 }

@@ -302,9 +302,9 @@ describe('zkfc', () => {
     expect((await zkfc('', keys)).rc, 'no parent znode').toBe(3)
   })
 
-  test('baton zkfc refuses a -D option that follows its other arguments, and says where the option belongs', async () => {
-    const { rc, stderr } = await run(['zkfc', '-formatZK', '-D', 'a=b'])
-    expect([rc, stderr]).toEqual([1, '-D comes after -formatZK: write -D key=value before it\n'])
+  test('baton zkfc accepts -D after its other arguments', async () => {
+    const { rc } = await zkfc('-formatZK -D dfs.ha.automatic-failover.enabled=false')
+    expect(rc, 'automatic failover is not enabled').toBe(5)
   })
 
   test('the exit codes 0 to 6 match those of hdfs zkfc', async () => {

@@ -6,10 +6,16 @@ import { UsageError } from './shared/command-line/errors.ts'
 import {
   parseGenericOptions,
   refuseScriptOption,
-  withLateConf,
+  withLateOptions,
 } from './shared/command-line/generic-options.ts'
 import type { GenericOptions } from './shared/command-line/generic-options.ts'
+import {
+  asksForJson,
+  describeUnhandled,
+  printJsonFailure,
+} from './shared/command-line/json-failure.ts'
 import type { CliIo } from './shared/io/cli-io.ts'
+import { wrappingIo } from './shared/io/wrapping-io.ts'
 
 /** Maps the name of each command to a function that loads its declaration. */
 type CommandList = Readonly<Record<string, () => Promise<BatonCommand>>>
@@ -93,14 +99,16 @@ export async function runProgram(
     // Generic options may come before or directly after the command's name, so parse them again
     // without that name. If an option is repeated, its last value wins.
     const early = parseGenericOptions(argv.toSpliced(argv.length - leading.rest.length, 1))
-    // An argument of zkcli may be the data of a znode.
-    const generic = name === 'zkcli' ? early : withLateConf(early)
     const program = await loadProgram(commands, [name])
+    // An argument of zkcli may be the data of a znode.
+    const generic =
+      name === 'zkcli' ? early : withLateOptions(early, arg => program.needsValue(arg))
     return await program.execute([name, ...generic.rest], createContext(io, generic))
   } catch (error) {
-    const text = error instanceof Error ? error.stack : String(error)
-    io.stderr(error instanceof UsageError ? `error: ${error.message}\n` : `baton: ${text}\n`)
-    return EXIT_FAILED
+    const failure = describeUnhandled(error)
+    wrappingIo(io).stderr(failure.text)
+    if (asksForJson(argv)) printJsonFailure(io, failure)
+    return failure.exitCode
   }
 }
 
@@ -108,9 +116,9 @@ function createContext(io: CliIo, generic: GenericOptions): Context {
   return {
     io,
     generic,
-    reportOtherError: async (error, command) => {
-      const { reportExpectedError } = await import('./expected-errors.ts')
-      return reportExpectedError(error, command, { io, generic })
+    describeOtherError: async (error, command) => {
+      const { describeExpectedError } = await import('./expected-errors.ts')
+      return describeExpectedError(error, command, { io, generic })
     },
   }
 }

@@ -1,18 +1,18 @@
 import { Option } from 'commander'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
-import { countParser, jsonOption } from '../shared/command-line/common-options.ts'
+import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
 
 export function adoptCommand(): BatonCommand {
   return new BatonCommand('adopt')
     .description("replace this host's Java daemons with Baton's while HDFS serves, or go back")
     .argument('[part...]', 'zkfc, journalnode, server, namenode or all')
-    .option('--dry-run', 'print the plan, and change nothing')
+    .option('--dry-run', 'print the plan with every file, and change nothing')
     .option('--yes', 'do not ask')
     .option('--undo', 'start the daemons as before the adoption, and remove what it has added')
     .option(
-      '--wait <seconds>',
-      'how long to wait for each part to rejoin the cluster',
-      countParser('--wait'),
+      '--wait <duration>',
+      'how long to wait for each part to rejoin the cluster: 90s, 5m, or seconds',
+      secondsParser('--wait'),
       600,
     )
     .option('--accept <risk,...>', 'continue in spite of a refusal that names this risk')
@@ -22,7 +22,7 @@ export function adoptCommand(): BatonCommand {
       ['sudo baton adopt', "lists this host's daemons, and names the next step"],
       [
         'sudo baton adopt all',
-        "on each host; on the active NameNode's host\nafter baton switchover",
+        "on each host; on the active NameNode's host after baton switchover",
       ],
       ['sudo baton adopt namenode zkfc --dry-run', 'the plan for replacing only the controller'],
       ['sudo baton adopt all --undo', 'goes back to Java'],

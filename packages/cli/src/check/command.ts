@@ -1,5 +1,6 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
 
 export function checkCommand(): BatonCommand {
   return new BatonCommand('check')
@@ -23,14 +24,18 @@ export function checkCommand(): BatonCommand {
       ['baton check --conf nn2=/tmp/nn2/conf', 'also the files of nn2, copied to this host'],
       [
         'baton check conf/*',
-        'one directory per host, with its core-site.xml,\nhdfs-site.xml, zoo.cfg and myid',
+        'one directory per host, with its core-site.xml, hdfs-site.xml, zoo.cfg and myid',
       ],
       ['baton check --client --conf /etc/hadoop/conf', 'on the host of an application'],
       ['baton check zk1=/tmp/zk1.cfg zk2=/tmp/zk2.cfg'],
       ["baton check --offline --json conf/* | jq '.findings[]'"],
     )
     .notes(`
-To copy the files here: mkdir conf; for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
+${WHEN_TO_USE}
+
+To copy the files here:
+  mkdir conf
+  for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
 If you name copies, this host's files are read only from --conf DIR, HADOOP_CONF_DIR or /etc/hadoop/conf.
 
 The command changes nothing. Run it as the daemons' user (sudo -u hdfs baton check), so that it also checks

@@ -20,5 +20,6 @@ The command changes no file. Copy the settings to the hosts of your applications
 of a client that is connected to a dead host: that needs baton client-agent, or --fast.
 See "The settings" in deploy/clients.md.`)
     .exitCodes('0; 2 for wrong arguments or configuration.')
+    .printsData()
     .runsLazily(async () => (await import('./client-config.ts')).runClientConfig)
 }

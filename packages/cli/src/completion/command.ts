@@ -27,6 +27,7 @@ export function completionCommand(loadProgram: () => Promise<BatonCommand>): Bat
     )
     .exitCodes('0; 1 for wrong arguments.')
     .usageExitCode(1)
+    .printsData()
     .runs(async ({ io, args: [kind] }) => {
       io.stdout(await findGenerator(kind)(await loadProgram()))
       return 0

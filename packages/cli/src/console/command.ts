@@ -1,5 +1,6 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { nameserviceOption } from '../shared/command-line/common-options.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
 
 export function consoleCommand(): BatonCommand {
   return new BatonCommand('console')
@@ -26,5 +27,6 @@ other hosts reach, the console needs --password-file, Kerberos or --without-logi
 See "The console" in deploy/operation.md.`)
     .exitCodes(`
 0 after SIGTERM or SIGINT; 1 if it could not listen; 2 for wrong arguments or configuration.`)
+    .endsPromptlyWith(EXIT.ok)
     .runsLazily(async () => (await import('./console.ts')).runConsole)
 }

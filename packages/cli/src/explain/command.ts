@@ -4,6 +4,7 @@ import {
   jsonOption,
   nameserviceOption,
 } from '../shared/command-line/common-options.ts'
+import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
 
 export function explainCommand(): BatonCommand {
   return new BatonCommand('explain')
@@ -22,6 +23,8 @@ export function explainCommand(): BatonCommand {
       ['baton explain --why-not', 'why there is no failover now, and what to do'],
     )
     .notes(`
+${WHEN_TO_USE}
+
 See "History" in deploy/operation.md.`)
     .exitCodes(`
 0; 1 if no events can be read, or if there is no such change; 2 for wrong arguments or

@@ -1,10 +1,15 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
-import { countParser } from '../shared/command-line/common-options.ts'
+import { secondsParser } from '../shared/command-line/common-options.ts'
 
 function withAgentOptions(name: string): BatonCommand {
   return new BatonCommand(name)
     .option('--file <path>', 'the agent of each host', '/etc/baton/fencing/agents.conf')
-    .option('--timeout <seconds>', 'give up after this time', countParser('--timeout'), 25)
+    .option(
+      '--timeout <duration>',
+      'give up after this time: 90s, 5m, or seconds',
+      secondsParser('--timeout'),
+      25,
+    )
 }
 
 export function agentCommand(): BatonCommand {
@@ -37,7 +42,7 @@ export function agentStatusCommand(): BatonCommand {
   return withAgentOptions('agent-status')
     .summary('ask the fence agent of a host for its power, and change nothing')
     .description(`Runs only the status action of a host's fence agent. As a line of baton.fencing.shell.checks, write
-shell(baton fence agent) => baton fence agent-status, with the same options on both sides.`)
+\`shell(baton fence agent) => baton fence agent-status\`, with the same options on both sides.`)
     .argument('[host]', 'a section of the file (default: the target of the rehearsal)')
     .examples(['baton fence agent-status nn2.example.com', "as the controllers' account"])
     .exitCodes('0 the agent works; 1 it does not; 2 for wrong arguments or configuration.')

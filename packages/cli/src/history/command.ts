@@ -16,7 +16,7 @@ export function historyCommand(): BatonCommand {
     .addOption(jsonOption())
     .examples(
       ['baton history', 'the last 20 changes, the newest first'],
-      ['baton history --since 2d --limit 100', 'the changes of the last two days (m, h, d)'],
+      ['baton history --since 2d --limit 100', 'the changes of the last two days (s, m, h, d)'],
       ['baton history --since "2026-12-21 03:00"', 'since that time, in UTC like all times here'],
       ['baton history --json', 'as JSON'],
     )

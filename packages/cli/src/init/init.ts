@@ -54,7 +54,8 @@ async function step({ io, runtime, args, options }: Invocation<Options>): Promis
     io.stderr('step: Interrupted. The step ends as soon as that is safe, and cleans up.\n')
     interrupt.abort()
   })
-  const print = (text: string, stream?: 'stderr') => (stream ? io.stderr(text) : io.stdout(text))
+  const print = (text: string, stream?: 'stderr') =>
+    stream || options.json ? io.stderr(text) : io.stdout(text)
   const host = await io.host()
   const around = { host, runtime, env: io.env, print, interrupted: interrupt.signal }
   const request = { directory: resolve(directory), name, allowsDifferences: allowDifferences }

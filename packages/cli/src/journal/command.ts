@@ -2,6 +2,7 @@ import { InvalidArgumentError } from 'commander'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import type { SubcommandName } from './journal.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
 
 export function journalCommand(): BatonCommand {
   return (
@@ -40,9 +41,7 @@ export function journalCommand(): BatonCommand {
           'baton journal verify --dir /srv/jn',
           'checksums, gaps and epochs of the files on this machine',
         ],
-      ).notes(`
-Write --conf <dir> and -D <key=value> before the command: baton journal --conf ./conf ls`)
-      .exitCodes(`
+      ).exitCodes(`
 0; 1 if a problem was found, or if too few JournalNodes answer (for ls and compare: if one does
 not answer, or is empty; for ls also if one would refuse edits or a new writer); 2 for wrong
 arguments.`)
@@ -52,6 +51,7 @@ arguments.`)
 function subcommand(name: SubcommandName, description: string): BatonCommand {
   return new BatonCommand(name)
     .description(description)
+    .endsPromptlyWith(EXIT.ok)
     .runsLazily(async () => (await import('./journal.ts')).journalHandler(name))
 }
 

@@ -1,14 +1,19 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
-import { countParser, jsonOption } from '../shared/command-line/common-options.ts'
+import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
 
 export function okToStopCommand(): BatonCommand {
   return new BatonCommand('ok-to-stop')
     .description('say whether the cluster can do without this host now')
     .argument('[part...]', 'zkfc, journalnode, server or namenode (default: all of this host)')
-    .option('--wait <seconds>', 'ask again for this long, until it can', countParser('--wait'))
+    .option(
+      '--wait <duration>',
+      'ask again for this long, until it can: 90s, 5m, or seconds',
+      secondsParser('--wait'),
+    )
     .addOption(jsonOption())
     .examples(
-      ['baton ok-to-stop --wait 300 && sudo reboot', 'one step of a rolling reboot'],
+      ['baton ok-to-stop --wait 5m && sudo reboot', 'one step of a rolling reboot'],
       ['baton ok-to-stop journalnode', "only this host's JournalNode would stop"],
     )
     .notes(`
@@ -19,5 +24,6 @@ See "Rolling restart" in deploy/maintenance.md.`)
     .exitCodes(`
 0 the cluster can do without these parts; 1 it cannot, or that was not seen; 2 for wrong arguments or
 configuration; 130 interrupted.`)
+    .endsPromptlyWith(EXIT.interrupted)
     .runsLazily(async () => (await import('./ok-to-stop.ts')).runOkToStop)
 }

@@ -7,12 +7,12 @@ export function pauseCommand(): BatonCommand {
     .argument('[namenode]', 'pause only this NameNode')
     .addOption(nameserviceOption())
     .option('--reason <text>', 'why you pause, for the other operators (required)')
-    .option('--for <time>', 'the length of the pause (default: 1h)')
+    .option('--for <duration>', 'the length of the pause (default: 1h)')
     .option('--until <time>', 'the end of the pause, in UTC')
     .addOption(jsonOption('print the answer of each controller as JSON'))
     .examples(
       ['baton pause --reason "new disks"', 'the whole nameservice, for an hour'],
-      ['baton pause --reason "kernel" --for 3h', 'm, h or d, up to 7d'],
+      ['baton pause --reason "kernel" --for 3h', 's, m, h or d, up to 7d'],
       ['baton pause --reason "kernel" --until 14:30', 'or "2026-12-21 14:30", in UTC'],
       ['baton pause nn2 --reason "new disks"', 'only nn2: it stays active or standby as it is'],
       ['baton resume', 'ends the pause early'],

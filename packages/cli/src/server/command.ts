@@ -48,7 +48,7 @@ export function serverCommand(): BatonCommand {
     .examples(
       [
         'baton server /etc/zookeeper/zoo.cfg',
-        'a single server, or a member of the ensemble in\nzoo.cfg, as the file myid in dataDir says',
+        'a single server, or a member of the ensemble in zoo.cfg, as the file myid in dataDir says',
       ],
       ['baton server --log-level debug ./zoo.cfg'],
       [
@@ -57,11 +57,11 @@ export function serverCommand(): BatonCommand {
       ],
       [
         'baton server --ensemble 3 --dir ./trial',
-        'three servers for tests on this machine, with the\nports 2181 to 2183 for clients',
+        'three servers for tests on this machine, with the ports 2181 to 2183 for clients',
       ],
       [
         'baton server backup --help',
-        'writes the data of a server into a file; there are also\nrestore and check',
+        'writes the data of a server into a file; there are also restore and check',
       ],
     )
     .notes(`

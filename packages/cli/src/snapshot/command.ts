@@ -51,6 +51,7 @@ function showCommand(): BatonCommand {
     .exitCodes(
       '0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.',
     )
+    .printsData()
     .runsLazily(async () => (await import('./snapshot.ts')).runShow)
 }
 

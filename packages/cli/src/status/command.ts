@@ -1,5 +1,6 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
 
 export function statusCommand(): BatonCommand {
   return new BatonCommand('status')
@@ -18,6 +19,8 @@ export function statusCommand(): BatonCommand {
       ["baton status --json | jq '.nameservices[].verdict'"],
     )
     .notes(`
+${WHEN_TO_USE}
+
 The command changes nothing. It usually takes seconds, but up to 30 s if it has to watch a stall without
 Baton's controller. Run it on the host of a NameNode as the NameNode's user (sudo -u hdfs baton status).
 NO_COLOR turns the colors off. See "Status" in deploy/operation.md.`)

@@ -1,5 +1,6 @@
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
+import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
 
 export function switchoverCommand(): BatonCommand {
   return new BatonCommand('switchover')
@@ -34,6 +35,8 @@ export function switchoverCommand(): BatonCommand {
       ['baton switchover --at 03:00', 'waits until that time (or "2026-12-21 03:00", in UTC)'],
     )
     .notes(`
+${WHEN_TO_USE}
+
 The command checks the target, the controllers, the fencing, the JournalNodes and the coordination servers,
 and estimates the outage. If it finds a problem, it changes nothing and says what to do. Run it on the host
 of a NameNode as the NameNode's user (sudo -u hdfs baton switchover).

@@ -54,6 +54,7 @@ skipped. The server may be running.`)
       ],
     )
     .exitCodes('0; 1 if a file is damaged or cannot be read; 2 for wrong arguments.')
+    .printsData()
     .runsLazily(async () => (await import('./txnlog.ts')).runShow)
 }
 

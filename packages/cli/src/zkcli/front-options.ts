@@ -1,4 +1,5 @@
 /** Parses the options that precede a zkcli command, such as `-server`. */
+import { parseDuration } from '../shared/command-line/moments.ts'
 import type { SessionOptions } from '../shared/zookeeper/session.ts'
 import { ArgumentError } from '../shared/zookeeper/errors.ts'
 import { parseNumber } from './arguments.ts'
@@ -52,7 +53,9 @@ export function readFront(argv: readonly string[]): Front {
   return {
     server: values.get('server') ?? SERVER_DEFAULT,
     sessionTimeoutMs:
-      timeout === undefined ? SESSION_TIMEOUT_MS : parseNumber(timeout, '-timeout', 1),
+      timeout === undefined
+        ? SESSION_TIMEOUT_MS
+        : parseDuration(timeout) || parseNumber(timeout, '-timeout', 1),
     readOnly: values.has('r'),
     propertiesFile: values.get('client-configuration'),
     argv: argv.slice(at),

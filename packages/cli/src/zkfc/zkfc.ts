@@ -37,12 +37,7 @@ export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promis
 }
 
 async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
-  const misplaced = generic.rest.find(arg => arg.startsWith('-D'))
-  if (misplaced !== undefined) {
-    throw new UsageError(
-      `${misplaced} comes after ${generic.rest[0]}: write -D key=value before it`,
-    )
-  }
+  if (generic.rest.some(arg => arg.startsWith('-D'))) throw new UsageError('-D needs key=value')
   const conf = await loadUnlessHelp(io, generic)
   const { own, nameservice } = await promoteLocalKeys(conf, io)
   const log = await createLogger({

@@ -14,7 +14,7 @@
   ansible.builtin.command:
     argv: "{{ baton_adopt + ['--yes'] }}"
   register: baton_adopted
-  until: baton_adopted.stdout == '' or (baton_adopted.stdout | from_json).result != 'refused'
+  until: (baton_adopted.stdout | default('{}', true) | from_json).result | default('failed') != 'refused'
   retries: 3
   delay: 5
   changed_when: baton_adopted.rc == 0 and (baton_adopted.stdout | from_json).result == 'done'

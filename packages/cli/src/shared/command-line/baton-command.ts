@@ -3,19 +3,29 @@
  * these additions:
  * - examples, notes and exit codes, which the help and the manual page show;
  * - a handler that is loaded on demand, uses a `CliIo`, and returns an exit code;
+ * - output that is wrapped on a terminal, and an error object for `--json`;
  * - long options also work with one dash (`-ns`), as in Hadoop's programs.
  *
- * Every daemon loads this file, so it must not import other packages of Baton.
+ * Every daemon loads this file, so it must import no package of Baton except `runtime`.
  */
 import { Command, CommanderError, Option } from 'commander'
 import type { ErrorOptions, ParseOptionsResult } from 'commander'
 import type { CliIo } from '../io/cli-io.ts'
+import { wrappingIo } from '../io/wrapping-io.ts'
 import { CommandFailure, InputError, UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
-import { formatDocumentation, generateUsage, HELP_COLUMNS, HELP_FORMAT } from './help-format.ts'
+import { formatDocumentation, generateUsage, HELP_FORMAT, joinLines } from './help-format.ts'
 import { visibleOptions, type Documentation, type Example } from './help-format.ts'
 import type { Handler, JavaStyleHandler } from './invocation.ts'
+import {
+  asksForJson,
+  describeUnhandled,
+  printJsonFailure,
+  Transcript,
+  type Failure,
+} from './json-failure.ts'
+import { endPromptly } from './prompt-end.ts'
 
 const HELP_FLAGS: ReadonlySet<string> = new Set(['--help', '-help', '-h'])
 
@@ -30,8 +40,8 @@ export interface FailedCommand {
 export interface Context {
   readonly io: CliIo
   readonly generic: GenericOptions
-  /** Reports an error that is not one of `errors.ts` and returns the exit code, or throws it again. */
-  readonly reportOtherError: (error: Error, command: FailedCommand) => Promise<number>
+  /** Describes an error that is not one of `errors.ts`, or throws it again. */
+  readonly describeOtherError: (error: Error, command: FailedCommand) => Promise<Failure>
 }
 
 /** The state of one run of the program, which a command shares with its subcommands. */
@@ -39,6 +49,8 @@ interface Run extends Context {
   /** The innermost command that has been selected so far. Errors are reported in its name. */
   selected: BatonCommand
   exitCode: number
+  wantsJson: boolean
+  readonly transcript: Transcript
 }
 
 export class BatonCommand extends Command {
@@ -53,6 +65,8 @@ export class BatonCommand extends Command {
   #usageExitCode: number = EXIT.usage
   #formatUsageError: ((message: string) => string) | undefined
   #hasHandler = false
+  #printsData = false
+  #interruptedExitCode: number | undefined
   #run: Run | undefined
 
   constructor(name: string) {
@@ -72,13 +86,13 @@ export class BatonCommand extends Command {
   }
 
   notes(text: string): this {
-    this.documentation.notes = text.trim()
+    this.documentation.notes = joinLines(text)
     return this
   }
 
   /** Sets the text that follows "Exit code:" in the help. */
   exitCodes(text: string): this {
-    this.documentation.exitCodes = text.trim()
+    this.documentation.exitCodes = joinLines(text)
     return this
   }
 
@@ -94,6 +108,21 @@ export class BatonCommand extends Command {
     return this
   }
 
+  /** Declares that standard output has records or a file, whose lines must not be wrapped. */
+  printsData(): this {
+    this.#printsData = true
+    return this
+  }
+
+  /**
+   * For a command that only reads, but handles Ctrl-C: ends it with `exitCode` if it does not end by
+   * itself at once. A command without a signal handler does not need this.
+   */
+  endsPromptlyWith(exitCode: number): this {
+    this.#interruptedExitCode = exitCode
+    return this
+  }
+
   addDefaultCommand(subcommand: BatonCommand): this {
     this.defaultSubcommand = subcommand
     return this.addCommand(subcommand, { isDefault: true })
@@ -105,7 +134,7 @@ export class BatonCommand extends Command {
 
   /** Like `runs`, but loads the handler only when the command runs, so that help stays fast. */
   runsLazily<Options extends object>(load: () => Promise<Handler<Options>>): this {
-    return this.#act(async ({ io, generic }) => {
+    return this.#act(async (io, generic) => {
       const handler = await load()
       const options = this.optsWithGlobals<Options>()
       return handler({ ...generic, io, runtime: await io.runtime(), args: this.args, options })
@@ -121,27 +150,41 @@ export class BatonCommand extends Command {
     words: () => Promise<readonly string[]> = async () => [],
   ): this {
     this.javaWords = words
-    return this.#act(async ({ io, generic }) => (await load())(io, generic))
+    return this.#act(async (io, generic) => (await load())(io, generic))
   }
 
   /** Parses `argv`, runs the selected command, and resolves with its exit code. */
   async execute(argv: readonly string[], context: Context): Promise<number> {
-    const run: Run = { ...context, selected: this, exitCode: EXIT.ok }
+    const transcript = new Transcript()
+    const wantsJson = asksForJson(argv)
+    const run: Run = { ...context, selected: this, exitCode: EXIT.ok, wantsJson, transcript }
     this.#join(run)
+    let failure: Failure | undefined
     try {
       await this.parseAsync(argv, { from: 'user' })
-      return run.exitCode
     } catch (error) {
       // commander throws this error after it has printed the help or the version.
       if (error instanceof CommanderError) return error.exitCode
-      if (!(error instanceof Error) || run.selected.javaWords !== undefined) throw error
-      return run.selected.#report(error, run)
+      failure = await run.selected.#describe(error, run).catch(describeUnhandled)
+      wrappingIo(run.io).stderr(failure.text)
     }
+    const { exitCode } = failure ?? run
+    if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput) {
+      printJsonFailure(run.io, failure ?? transcript.describeFailure(exitCode))
+    }
+    return exitCode
   }
 
   /** The name that the user types, such as `baton txnlog show`. */
   get fullName(): string {
     return this.parent === null ? this.name() : `${this.parent.fullName} ${this.name()}`
+  }
+
+  /** Returns true if `arg` is an option of this command or a subcommand, and needs a value. */
+  needsValue(arg: string): boolean {
+    const flag = this.#withTwoDashes(arg)
+    const isOwn = this.options.some(({ long, required }) => required && long === flag)
+    return isOwn || this.commands.some(subcommand => subcommand.needsValue(arg))
   }
 
   get hasOwnHelp(): boolean {
@@ -158,7 +201,9 @@ export class BatonCommand extends Command {
   }
 
   override helpInformation(): string {
-    return super.helpInformation() + formatDocumentation(this.documentation)
+    return (
+      super.helpInformation() + formatDocumentation(this.documentation, this.#run?.io.columns())
+    )
   }
 
   /** commander calls this method for each command on the command line, from `baton` inwards. */
@@ -179,15 +224,30 @@ export class BatonCommand extends Command {
   /** commander calls this method for a wrong command line. */
   override error(message: string, { code }: ErrorOptions = {}): never {
     if (code === 'commander.excessArguments') throw new UsageError(this.#describeExcessArgument())
+    if (code === 'commander.unknownOption' && message.includes("'-D"))
+      throw new UsageError('-D needs key=value')
     throw new UsageError(message.replace(/^error: /, '').replace('\n', ' '))
   }
 
-  #act(act: (run: Run) => Promise<number>): this {
+  #act(act: (io: CliIo, generic: GenericOptions) => Promise<number>): this {
     this.#hasHandler = true
     return this.action(async () => {
-      if (this.#run === undefined) throw new Error(`${this.fullName} must be run with execute()`)
-      this.#run.exitCode = await act(this.#run)
+      const run = this.#run
+      if (run === undefined) throw new Error(`${this.fullName} must be run with execute()`)
+      // Only now is it known whether `--json` is an option, or the value of another option.
+      if (this.javaWords === undefined) run.wantsJson = 'json' in this.optsWithGlobals()
+      const io = this.#handlerIo(run)
+      const start = (given: CliIo): Promise<number> => act(given, run.generic)
+      const code = this.#interruptedExitCode
+      run.exitCode = await (code === undefined ? start(io) : endPromptly(io, code, start))
     })
+  }
+
+  /** A command that replaces a Java program keeps that program's lines. */
+  #handlerIo({ io, wantsJson, transcript }: Run): CliIo {
+    const printsData = this.#printsData || wantsJson
+    const shown = this.javaWords === undefined ? wrappingIo(io, { printsData }) : io
+    return wantsJson ? transcript.record(shown) : shown
   }
 
   #join(run: Run): void {
@@ -196,7 +256,7 @@ export class BatonCommand extends Command {
     this.configureOutput({
       writeOut: stdout,
       writeErr: stderr,
-      getOutHelpWidth: () => columns() ?? HELP_COLUMNS,
+      getOutHelpWidth: () => columns() ?? Infinity,
     })
     for (const subcommand of this.commands) subcommand.#join(run)
   }
@@ -240,19 +300,20 @@ export class BatonCommand extends Command {
     return `unexpected argument "${this.args[this.registeredArguments.length]}"${takes}${advice}`
   }
 
-  /** Prints an error of this command and returns the exit code. Throws an unexpected error again. */
-  async #report(error: Error, { io, reportOtherError }: Run): Promise<number> {
+  /** Describes an error of this command. Throws an unexpected error again. */
+  async #describe(error: unknown, { describeOtherError }: Run): Promise<Failure> {
+    if (!(error instanceof Error) || this.javaWords !== undefined) throw error
+    const { message } = error
     const name = this.fullName
     const usageExitCode = this.#usageExitCode
     if (error instanceof UsageError) {
-      io.stderr(this.#formatUsageError?.(error.message) ?? this.#usageErrorText(error.message))
-      return usageExitCode
+      const text = this.#formatUsageError?.(message) ?? this.#usageErrorText(message)
+      return { code: 'usage', message, text, exitCode: usageExitCode }
     }
-    if (error instanceof InputError || error instanceof CommandFailure) {
-      io.stderr(`${name}: ${error.message}\n`)
-      return error instanceof InputError ? usageExitCode : EXIT.problem
-    }
-    return reportOtherError(error, { name, usageExitCode })
+    const said = { message, text: `${name}: ${message}\n` }
+    if (error instanceof InputError) return { ...said, code: 'input', exitCode: usageExitCode }
+    if (error instanceof CommandFailure) return { ...said, code: 'failed', exitCode: EXIT.problem }
+    return describeOtherError(error, { name, usageExitCode })
   }
 
   /** A subcommand adds its usage line, because the help of its parent does not show that line. */

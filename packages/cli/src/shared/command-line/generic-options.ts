@@ -98,14 +98,38 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
   return { ...collected, conf: collected.confs.at(-1), rest: argv.slice(at) }
 }
 
-/** Also takes `--conf` from among the command's own arguments, up to a `--`. */
-export function withLateConf(generic: GenericOptions): GenericOptions {
-  const { rest } = generic
-  const at = rest.findIndex(arg => /^--(?:conf(?:=.+)?)?$/s.test(arg))
-  const count = rest[at] === '--conf' ? 2 : 1
-  if (at === -1 || rest[at] === '--' || at + count > rest.length) return generic
-  const confs = [...generic.confs, ...parseGenericOptions(rest.slice(at, at + count)).confs]
-  return withLateConf({ ...generic, confs, conf: confs.at(-1), rest: rest.toSpliced(at, count) })
+/**
+ * Also takes `--conf` and `-D` from among the command's own arguments, up to a `--`. The word after
+ * an option that `needsValue` is never a `-D`. A malformed option stays, so that the command refuses
+ * it with its own exit code.
+ */
+export function withLateOptions(
+  generic: GenericOptions,
+  needsValue: (arg: string) => boolean,
+): GenericOptions {
+  const unread = [...generic.rest]
+  const late: string[][] = []
+  const rest: string[] = []
+  while (unread.length > 0 && unread[0] !== '--') {
+    const isValue = needsValue(rest.at(-1) ?? '')
+    const count = countConfWords(unread) || (isValue ? 0 : countDefineWords(unread))
+    if (count > 0) late.push(unread.splice(0, count))
+    else rest.push(unread.shift() ?? '')
+  }
+  const found = parseGenericOptions(late.flat())
+  const confs = [...generic.confs, ...found.confs]
+  const overrides = [...generic.overrides, ...found.overrides]
+  return { ...generic, confs, conf: confs.at(-1), overrides, rest: [...rest, ...unread] }
+}
+
+function countConfWords([first = '', value]: readonly string[]): number {
+  if (first === '--conf' && value !== undefined) return 2
+  return /^--conf=./s.test(first) ? 1 : 0
+}
+
+function countDefineWords([first = '', value = '']: readonly string[]): number {
+  if (first === '-D' && /^[^=]+=/.test(value)) return 2
+  return /^-D[^=]+=/.test(first) ? 1 : 0
 }
 
 /** Throws `UsageError` if `arg` is an option of the `hdfs` script that Baton does not support. */

@@ -1,5 +1,7 @@
 /** Formats the help of a command from its declaration. */
 import { Help, type Argument, type Command, type HelpConfiguration, type Option } from 'commander'
+import { wrap } from '../io/text-page.ts'
+import { wrapLines } from '../io/wrapping-io.ts'
 
 /** A command line, and what it does if that is not obvious. */
 export type Example = readonly [line: string, explanation?: string]
@@ -7,28 +9,39 @@ export type Example = readonly [line: string, explanation?: string]
 /** The parts of a command's help that follow its options. */
 export interface Documentation {
   examples: readonly Example[]
-  /** Paragraphs that are separated by empty lines. They are printed as they are. */
+  /** Paragraphs that are separated by empty lines. An indented line is never wrapped. */
   notes: string
   exitCodes: string
 }
 
-/** The width of the help if it is not printed on a terminal. */
-export const HELP_COLUMNS = 104
 const EXPLANATION_COLUMN = 43
+/** On a terminal that is narrower than this, each explanation stands below its example. */
+const SIDE_BY_SIDE_COLUMNS_MIN = 80
+const USAGE_INDENT = ' '.repeat('Usage: '.length + 2)
 
 export const HELP_FORMAT: HelpConfiguration = {
-  commandDescription: command => command.description().replaceAll('\n', ' '),
+  commandDescription: command => joinLines(command.description()),
   subcommandTerm: command => command.name(),
   subcommandDescription: command => command.summary() || command.description(),
   optionTerm,
   formatHelp,
+  boxWrap: wrapLines,
+  minWidthToWrap: 10,
+}
+
+/** Joins the lines of each paragraph. List items and indented lines keep their line breaks. */
+export function joinLines(text: string): string {
+  return text.trim().replaceAll(/(?<=^\S.*)\n(?!\s|- )/gm, ' ')
 }
 
 /** Commander puts the options before the commands, but the reader of `baton --help` seeks a command. */
 function formatHelp(command: Command, helper: Help): string {
   const text = Help.prototype.formatHelp.call(helper, command, helper)
-  if (command.parent !== null) return text
-  const paragraphs = text.trimEnd().split('\n\n')
+  const [usage = '', ...rest] = text.trimEnd().split('\n\n')
+  const page = { columns: helper.helpWidth, hasColours: false }
+  const usageLines = usage.split('\n').flatMap(line => wrap(line, page, USAGE_INDENT))
+  const paragraphs = [usageLines.join('\n'), ...rest]
+  if (command.parent !== null) return `${paragraphs.join('\n\n')}\n`
   const options = paragraphs.filter(paragraph => paragraph.startsWith('Options:'))
   const others = paragraphs.filter(paragraph => !options.includes(paragraph))
   return `${[...others, ...options].join('\n\n')}\n`
@@ -59,19 +72,24 @@ function argumentUsage(argument: Argument): string {
   return argument.required ? name : `[${name}]`
 }
 
-export function formatDocumentation({ examples, notes, exitCodes }: Documentation): string {
+export function formatDocumentation(
+  { examples, notes, exitCodes }: Documentation,
+  columns = Infinity,
+): string {
+  const exampleLines = examples.flatMap(example => formatExample(example, columns))
   const paragraphs = [
-    examples.length === 0 ? '' : ['Examples:', ...examples.map(formatExample)].join('\n'),
-    notes,
-    exitCodes === '' ? '' : `Exit code: ${exitCodes}`,
+    examples.length === 0 ? '' : ['Examples:', ...exampleLines].join('\n'),
+    notes.replaceAll(/^\S.*/gm, line => wrapLines(line, columns)),
+    exitCodes === '' ? '' : wrapLines(`Exit code: ${exitCodes}`, columns),
   ]
   return paragraphs.flatMap(text => (text === '' ? [] : `\n${text}\n`)).join('')
 }
 
-function formatExample([line, explanation]: Example): string {
+function formatExample([line, explanation]: Example, columns: number): readonly string[] {
   const left = `  ${line}`
-  if (explanation === undefined) return left
-  const nextLine = `\n${' '.repeat(EXPLANATION_COLUMN)}`
-  const start = left.length < EXPLANATION_COLUMN ? left.padEnd(EXPLANATION_COLUMN) : left + nextLine
-  return start + explanation.replaceAll('\n', nextLine)
+  if (explanation === undefined) return [left]
+  const indent = ' '.repeat(columns < SIDE_BY_SIDE_COLUMNS_MIN ? 6 : EXPLANATION_COLUMN)
+  const [first = '', ...more] = wrap(indent + explanation, { columns, hasColours: false }, indent)
+  const fitsBeside = left.length < indent.length
+  return fitsBeside ? [left + first.slice(left.length), ...more] : [left, first, ...more]
 }

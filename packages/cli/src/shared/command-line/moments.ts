@@ -1,12 +1,17 @@
 /** Parses durations and points in time from the command line. */
-const UNITS_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 }
+const UNITS_MS: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
 const DAY_MS = 86_400_000
 
 /**
- * Parses a duration such as `90m`, `2h` or `7d` into milliseconds. Returns undefined if invalid.
+ * Parses a duration such as `90s`, `5m`, `2h` or `7d` into milliseconds. Returns undefined if invalid.
  */
 export function parseDuration(text: string): number | undefined {
-  const [, count, unit = ''] = /^(\d{1,6})([mhd])$/.exec(text) ?? []
+  const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? []
   return count === undefined ? undefined : Number(count) * (UNITS_MS[unit] ?? 0)
 }
 

@@ -37,8 +37,8 @@ export interface CliIo {
    * Reads the next line of standard input, without the line break. Returns undefined at the end.
    */
   readonly readLine: () => Promise<string | undefined>
-  /** Returns the width of the terminal, or undefined if standard output is not a terminal. */
-  readonly columns: () => number | undefined
+  /** Returns the width of the terminal, or undefined if the stream (by default `stdout`) is none. */
+  readonly columns: (stream?: 'stdout' | 'stderr') => number | undefined
   /** Returns the height of the terminal, or undefined if it is unknown. */
   readonly rows: () => number | undefined
   /** Calls `run` whenever the terminal is resized. */

@@ -53,7 +53,8 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       return !output.hasFailed
     },
     readLine,
-    columns: () => (process.stdout.isTTY ? pageWidth(process.stdout.columns) : undefined),
+    columns: (stream = 'stdout') =>
+      process[stream].isTTY ? pageWidth(process[stream].columns) : undefined,
     // Return undefined if the terminal reports 0 rows, which means that it does not know its size.
     rows: () => (process.stdout.isTTY && process.stdout.rows > 0 ? process.stdout.rows : undefined),
     onResize: run => {

@@ -1,5 +1,6 @@
 /** Formats text for people: wraps it to the terminal's width, and adds colours if supported. */
 import { visibleLine, visibleText } from '@baton/runtime'
+import { findCommands } from '@baton/runtime/command-spans'
 import type { CliIo } from './cli-io.ts'
 
 export interface Page {
@@ -33,6 +34,8 @@ const COLUMNS_UNKNOWN = 80
  * terminal that is narrower than this breaks the lines by itself.
  */
 const COLUMNS_MIN = 20
+/** The spaces between two words, except those in `10 s` and in `[--at <time>]`. */
+const BREAK = /(?<=\S)(?<!\[-[^\]]{1,40}) +(?=\S)(?!(?<=\d )m?s\b)/g
 
 /** Returns the page width to use for the width that a terminal reports. */
 export function pageWidth(columns: number | undefined): number {
@@ -48,24 +51,37 @@ export function detectPage({ env, columns }: Pick<CliIo, 'env' | 'columns'>): Pa
   }
 }
 
-/** Wraps text at spaces. A word that is wider than the page is split. */
-export function wrap(
-  text: string,
-  { columns = Infinity }: Page,
-  indent: string,
-): readonly string[] {
-  // Each line must hold at least one character after the indent, or the loop would never end.
-  const width = Math.max(columns, indent.length + 1)
+/**
+ * Wraps text at spaces, and begins each further line with `indent`. A word or a command is never
+ * split: if it is wider than the page, the terminal continues the line, and it can still be copied.
+ */
+export function wrap(text: string, { columns }: Page, indent: string): readonly string[] {
+  const whole = plain(text)
+  if (columns === undefined || shownWidth(whole) <= columns) return [whole]
   const lines: string[] = []
-  let rest = plain(text)
-  while (rest.length > width) {
-    const space = rest.lastIndexOf(' ', width)
-    const isBreak = space > rest.search(/\S/) && space > indent.length
-    const end = isBreak ? space : width
-    lines.push(rest.slice(0, end))
-    rest = indent + rest.slice(isBreak ? end + 1 : end)
+  let line = ''
+  for (const piece of unbreakablePieces(whole)) {
+    const gainsRoom = shownWidth(line) > indent.length
+    if (gainsRoom && shownWidth(line + piece) > columns) {
+      lines.push(line)
+      line = indent + piece.trimStart()
+    } else line += piece
   }
-  return [...lines, rest]
+  return [...lines, line]
+}
+
+/** Splits text before the spaces at which a line may end. */
+function unbreakablePieces(text: string): readonly string[] {
+  const commands = findCommands(text)
+  const starts = [...text.matchAll(BREAK)]
+    .map(({ index }) => index)
+    .filter(at => !commands.some(({ start, end }) => start < at && at < end))
+  return [0, ...starts].map((start, at) => text.slice(start, starts[at]))
+}
+
+/** Returns the number of columns that a line occupies, in which colours take no room. */
+export function shownWidth(line: string): number {
+  return shownText(line, false).length
 }
 
 /** Puts untrusted text on one line and escapes its control characters. */

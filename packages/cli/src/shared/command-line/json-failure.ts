@@ -1,0 +1,95 @@
+/** Makes sure that a command with `--json` prints JSON also if it fails or refuses. */
+import type { CliIo } from '../io/cli-io.ts'
+import { UsageError } from './errors.ts'
+import { EXIT } from './exit-codes.ts'
+
+/** The codes, on which scripts rely, and the remedy for a message that names none. */
+const REMEDIES = {
+  usage: 'Correct the command line: --help describes it.',
+  input: 'Correct the setting, file or name in the message.',
+  failed: 'Correct the cause in the message, and run the command again.',
+  interrupted: 'Run the command again, if its work is still needed.',
+  internal: 'This is a fault in Baton. Report it with the archive of baton bug-report.',
+} as const
+type FailureCode = keyof typeof REMEDIES
+
+/** What a command that has thrown an error reports. */
+export interface Failure {
+  readonly code: FailureCode
+  readonly message: string
+  /** The text for standard error. */
+  readonly text: string
+  readonly exitCode: number
+}
+
+const MESSAGES_MAX = 10
+/** These messages accompany the work, and do not say why it has failed. */
+const ASIDE = /^(?:WARN:|INFO:|Waiting:)/
+/** A message names its remedy after an arrow, or in a clause that begins with an imperative. */
+const ARROW = /(?<=^ *-> ).*/m
+const IMPERATIVE =
+  /(?<=^|[.;:] )(?:To [^,.]+, )?(?:add|check|correct|give|name|pass|run|see|start|sudo|try|use|wait):? .*/im
+
+/** Returns true if a command line has `--json`. This also works for a line that cannot be parsed. */
+export function asksForJson(argv: readonly string[]): boolean {
+  const first = argv.find(arg => ['--json', '-json', '--'].includes(arg))
+  return first !== undefined && first !== '--'
+}
+
+/** Describes an error for which no command is responsible: a wrong generic option, or a bug. */
+export function describeUnhandled(error: unknown): Failure {
+  const exitCode = EXIT.problem
+  if (error instanceof UsageError) {
+    return { code: 'usage', message: error.message, text: `error: ${error.message}\n`, exitCode }
+  }
+  const message = String(error)
+  const text = `baton: ${error instanceof Error ? error.stack : message}\n`
+  return { code: 'internal', message, text, exitCode }
+}
+
+/** Prints the error object on one line, which also suits commands that print one object per line. */
+export function printJsonFailure(
+  io: Pick<CliIo, 'stdout'>,
+  { code, message }: Pick<Failure, 'code' | 'message'>,
+): void {
+  const named = code === 'internal' ? null : (ARROW.exec(message) ?? IMPERATIVE.exec(message))
+  const error = { code, message: message.trim(), remedy: named?.[0] ?? REMEDIES[code] }
+  io.stdout(`${JSON.stringify({ error })}\n`)
+}
+
+/** Notes what a command prints, for a command that prints its failure instead of throwing it. */
+export class Transcript {
+  hasOutput = false
+  #messages: readonly string[] = []
+  #wasInterrupted = false
+
+  record(io: CliIo): CliIo {
+    return {
+      ...io,
+      // Without a width, the command formats its messages as for a pipe.
+      columns: () => undefined,
+      stdout: (text, how) => {
+        this.hasOutput ||= text !== ''
+        io.stdout(text, how)
+      },
+      stderr: text => {
+        if (!ASIDE.test(text)) this.#messages = [...this.#messages, text].slice(-MESSAGES_MAX)
+        io.stderr(text)
+      },
+      onSignal: (names, run) =>
+        io.onSignal(names, name => {
+          this.#wasInterrupted = true
+          run(name)
+        }),
+    }
+  }
+
+  describeFailure(exitCode: number): Pick<Failure, 'code' | 'message'> {
+    const printed = this.#messages.join('')
+    if (this.#wasInterrupted) {
+      return { code: 'interrupted', message: `The command was interrupted.\n${printed}` }
+    }
+    const message = printed || `The command ended with exit code ${exitCode}.`
+    return { code: exitCode === EXIT.usage ? 'usage' : 'failed', message }
+  }
+}

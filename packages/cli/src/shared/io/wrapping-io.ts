@@ -1,0 +1,43 @@
+/** Wraps what a command prints on a terminal, so that no command has to do that by itself. */
+import type { CliIo } from './cli-io.ts'
+import { shownWidth, wrap } from './text-page.ts'
+
+/** The indentation of a line, with the mark of a list item, a remedy or a quote. */
+const MARGIN = /^ *(?:(?:-|->|\||\d+\.) )?/
+/** The cells of a table's row, except the last one. A shell comment is no cell. */
+const FIRST_CELLS = /^.*\S {2,}(?=[^\s#])/
+/** A last cell that has less room than this moves below its row. */
+const CELL_COLUMNS_MIN = 36
+const BELOW_ROW = '    '
+
+/** If `printsData` is true, only the messages on standard error are wrapped. */
+export function wrappingIo(io: CliIo, { printsData = false } = {}): CliIo {
+  return {
+    ...io,
+    stdout: (text, how) =>
+      io.stdout(printsData || how === 'raw' ? text : wrapLines(text, io.columns()), how),
+    stderr: text => io.stderr(wrapLines(text, io.columns('stderr'))),
+    progress: text => io.progress(wrapLines(text, io.columns('stderr'))),
+  }
+}
+
+/** Wraps each line that is too long. It continues below its own text, or below its last cell. */
+export function wrapLines(text: string, columns: number | undefined): string {
+  if (columns === undefined) return text
+  return text
+    .split('\n')
+    .flatMap(line => wrapLine(line, columns))
+    .join('\n')
+}
+
+function wrapLine(line: string, columns: number): readonly string[] {
+  if (shownWidth(line) <= columns) return [line]
+  const page = { columns, hasColours: false }
+  const margin = MARGIN.exec(line)?.[0] ?? ''
+  const cells = margin.trim() === '' ? FIRST_CELLS.exec(line)?.[0] : undefined
+  if (cells === undefined) return wrap(line, page, margin.replaceAll(/[^|]/g, ' '))
+  const cellsWidth = shownWidth(cells)
+  if (columns - cellsWidth >= CELL_COLUMNS_MIN) return wrap(line, page, ' '.repeat(cellsWidth))
+  const parts = [cells.trimEnd(), BELOW_ROW + line.slice(cells.length)]
+  return parts.flatMap(part => wrap(part, page, BELOW_ROW))
+}
