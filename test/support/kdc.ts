@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
@@ -78,6 +78,26 @@ export class Kdc {
       this.#administer('kadmin.local', '-r', REALM, '-q', `ktadd -k ${file} ${principal}`)
     }
     return file
+  }
+
+  /** Gives `principal` a new key, which no keytab has. */
+  changeKey(principal: string): void {
+    this.#administer('kadmin.local', '-r', REALM, '-q', `cpw -randkey ${principal}`)
+  }
+
+  /** Returns a keytab with the present key of `principal`. A change of the key would end a lockout. */
+  currentKeytab(principal: string): string {
+    const file = join(this.#directory, 'current.keytab')
+    this.#administer('kadmin.local', '-r', REALM, '-q', `ktadd -norandkey -k ${file} ${principal}`)
+    return file
+  }
+
+  /** Lists the requests of a client so far: `AS_REQ` for a login, and `TGS_REQ` for a ticket. */
+  requestsOf(principal: string): string[] {
+    return readFileSync(join(this.#directory, 'requests.log'), 'utf8')
+      .split('\n')
+      .filter(line => line.includes(` ${principal}@${REALM} for `))
+      .flatMap(line => /(?:AS|TGS)_REQ/.exec(line) ?? [])
   }
 
   /** Locks `principal` after `count` logins with a wrong key. */
@@ -161,5 +181,7 @@ function serverFile(port: number, directory: string): string {
   key_stash_file = ${directory}/stash
   acl_file = ${directory}/kadm5.acl
  }
+[logging]
+ kdc = FILE:${directory}/requests.log
 `
 }

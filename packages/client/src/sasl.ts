@@ -2,7 +2,13 @@
 import { preferredIp } from '@baton/runtime'
 import type { Address, Network, Runtime } from '@baton/runtime'
 import { DigestMd5Login, GssapiLogin, addClientRealm, LibGssapi } from '@baton/security'
-import type { DigestIdentity, Gssapi, InitiatorCredential, SaslLogin } from '@baton/security'
+import type {
+  DigestIdentity,
+  Gssapi,
+  InitiatorCredential,
+  SaslLogin,
+  SentTicket,
+} from '@baton/security'
 
 /** Starts a login at a server. It is called for every new connection. */
 export interface BeginSaslLogin {
@@ -59,6 +65,10 @@ class KerberosLogin implements SaslLogin {
     this.#server = server
     this.#network = network
     this.#options = options
+  }
+
+  get sentTicket(): SentTicket | undefined {
+    return this.#login?.sentTicket
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {

@@ -56,6 +56,8 @@ export class SessionDriver {
   readonly #onState: (state: SessionState) => void
   readonly #onLoginRefused: SessionDriverOptions['onLoginRefused']
   readonly #calls = new Fifo<CallEffect>()
+  /** The servers for which an attempt to replace the ticket has ended since the last login. */
+  #replacedAt = new Set<string>()
   #calling = false
   #drainDue = false
   #link: OpenLink | undefined
@@ -109,6 +111,8 @@ export class SessionDriver {
         return
       case 'evaluate':
         return void this.#evaluate(effect)
+      case 'replaceTicket':
+        return this.#replaceTicket()
       case 'disconnect':
         return this.#disconnect(effect)
       case 'reply':
@@ -143,6 +147,7 @@ export class SessionDriver {
       case 'event':
         return call.watch(call.event)
       case 'state':
+        if (call.state === 'connected') this.#replacedAt = new Set()
         this.#log(call.state, call.reason)
         return this.#onState(call.state)
       case 'loginRefused':
@@ -215,6 +220,8 @@ export class SessionDriver {
     connection.onClose = cause => {
       const why = cause.reason === undefined ? '' : `: ${cause.reason}`
       const reason = `${closeWords[cause.kind]}${why}`
+      // Older releases of ZooKeeper reject a ticket by closing the connection.
+      if (this.#link === link) void link.sasl?.sentTicket?.replace('closed')
       this.#fromWorld({ kind: 'closed', generation, reason })
     }
     this.#fromWorld({ kind: 'connected', generation })
@@ -224,11 +231,23 @@ export class SessionDriver {
     const link = this.#link
     const { generation, challenge } = effect
     if (link?.generation !== generation || this.#beginSaslLogin === undefined) return
+    const ticket = this.#replacedAt.has(link.server) ? 'final' : 'replaceable'
     const input = await this.#nextToken(link, this.#beginSaslLogin, challenge).then(
-      (token): Input => ({ kind: 'saslToken', generation, token }),
+      (token): Input => ({
+        kind: 'saslToken',
+        generation,
+        token,
+        ticket: link.sasl?.sentTicket && ticket,
+      }),
       (error: Error): Input => ({ kind: 'saslFailed', generation, reason: error.message }),
     )
     this.#fromWorld(input)
+  }
+
+  #replaceTicket(): void {
+    const link = this.#link
+    const replacedAt = this.#replacedAt
+    void link?.sasl?.sentTicket?.replace('refused').then(() => replacedAt.add(link.server))
   }
 
   async #nextToken(

@@ -68,9 +68,9 @@ export class CoreBench {
    * Gives the state machine the next token of the SASL mechanism. Passing undefined means that the
    * login is complete.
    */
-  say(words: string | undefined): string[] {
+  say(words: string | undefined, ticket?: 'replaceable' | 'final'): string[] {
     const token = words === undefined ? undefined : Buffer.from(words)
-    return this.step({ kind: 'saslToken', generation: this.#generation, token })
+    return this.step({ kind: 'saslToken', generation: this.#generation, token, ticket })
   }
 
   refuseToLogIn(reason: string): string[] {
@@ -151,6 +151,8 @@ export class CoreBench {
         return `send ${connectText(effect.bytes)}`
       case 'evaluate':
         return `evaluate ${effect.challenge === undefined ? 'nothing' : Buffer.from(effect.challenge)}`
+      case 'replaceTicket':
+        return 'replace the ticket'
       case 'disconnect':
         return `disconnect: ${effect.reason}`
       case 'reply':

@@ -6,6 +6,7 @@ import { formatAddress, type Address } from './address.ts'
 import { joinBytes } from './bytes.ts'
 import type { Clock } from './clock.ts'
 import { NetworkError, type CloseCause, type Connection, type Network } from './network.ts'
+import { isReplacedInTime } from './ticket-wait.ts'
 
 /** The parts of the runtime and the credentials that HTTP requests need. */
 export interface HttpAccess {
@@ -27,6 +28,8 @@ export interface HttpAccess {
 export interface WebTicket {
   /** The value of the `Authorization` header. Absent if no Kerberos ticket could be obtained. */
   readonly authorization?: string
+  /** The ticket in `authorization`, as `SentTicket` of the package `security` describes it. */
+  readonly sentTicket?: { replace(rejection: 'refused' | 'closed'): Promise<boolean> } | undefined
   /** If no Kerberos ticket could be obtained, this is the reason. */
   readonly problem?: string
   /**
@@ -106,6 +109,7 @@ const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /**
  * Sends a request, passes the response to `read`, and closes the connection when `read` finishes.
+ * If the server refuses the Kerberos ticket, the request is repeated once with a new ticket.
  * Rejects with an `HttpError` or with the error of `read`.
  */
 export async function requestHttp<T>(
@@ -119,6 +123,7 @@ export async function requestHttp<T>(
   const { withinMs, signal } = question
   const endMs = clock.now() + (withinMs ?? Infinity)
   const leftMs = (): number => Math.max(0, Math.round(endMs - clock.now()))
+  let isRepeated = false
   for (let isDemanded = false; ; isDemanded = true) {
     const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
     const wait = { isDemanded, limitMs, signal }
@@ -136,15 +141,41 @@ export async function requestHttp<T>(
     const cancelLimit = withinMs === undefined ? undefined : clock.after(leftMs(), onLimit)
     connection.send(requestBytes(address, target, question, ticket))
     try {
-      const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+      const head = await readHead(incoming, ticket)
       const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
       if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
+      const replacement = refusesTicket(head) ? ticket.sentTicket?.replace('refused') : undefined
+      if (replacement !== undefined && !isRepeated) {
+        const limits = { leftMs: Math.min(leftMs(), limitMs), signal }
+        isRepeated = await isReplacedInTime(clock, replacement, limits)
+        if (isRepeated) continue
+      }
       return await read({ ...head, body: readBody(incoming, head, question) })
     } finally {
       cancelLimit?.()
       incoming.close()
     }
   }
+}
+
+async function readHead(incoming: Incoming, ticket: WebTicket): Promise<HttpHead> {
+  try {
+    return parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+  } catch (error) {
+    // The server may have carried the request out, so the new ticket serves only the next request.
+    const isClosed = error instanceof HttpError && error.message === CUT_OFF
+    if (isClosed) void ticket.sentTicket?.replace('closed')
+    throw error
+  }
+}
+
+/**
+ * Hadoop's `AuthenticationFilter` answers a bad ticket with 403. A caller who has logged in and
+ * lacks a right gets that status too, but with the server's last token.
+ */
+function refusesTicket(head: HttpHead): boolean {
+  const hasToken = /^Negotiate +\S/i.test(head.header('www-authenticate') ?? '')
+  return demandsTicket(head) || (head.status === 403 && !hasToken)
 }
 
 function demandsTicket({ status, header }: HttpHead): boolean {

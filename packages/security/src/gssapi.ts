@@ -42,6 +42,8 @@ export interface Gssapi {
    * responds. Without this call, tickets are fetched on demand when no valid ticket is left.
    */
   renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets>
+  /** Sets the function that is told of each attempt to replace a rejected ticket. */
+  watchReplacements?(credential: KeytabCredential, listener: ReplacementListener): void
   /** Returns the full principal, adding the default realm if `name` has none. */
   principal(name: string): string
   /** Returns the principal of the user's ticket cache, if there is one. No KDC is asked. */
@@ -53,6 +55,22 @@ export interface RenewedTickets {
   readonly lifeMs: number
   /** The services for which the KDC refused a ticket, with the reason for each. */
   readonly refused: ReadonlyMap<string, string>
+}
+
+/** `error` says why no new ticket for `service` has arrived. It is undefined after a success. */
+export type ReplacementListener = (service: string, error: GssError | undefined) => void
+
+/** How a server has rejected a ticket: with an error, or perhaps by closing the connection. */
+export type Rejection = 'refused' | 'closed'
+
+/** The ticket in a client's first token. */
+export interface SentTicket {
+  /**
+   * Fetches a new ticket, unless the rate limit forbids that. Resolves to true if the next login
+   * will use another ticket. This takes long while the KDC is silent, so the caller must limit its
+   * wait. Call it after every rejection, even if the login will not be repeated.
+   */
+  replace(rejection: Rejection): Promise<boolean>
 }
 
 /** The client's or the server's side of one GSSAPI security context. */
@@ -69,6 +87,8 @@ export interface SecurityContext {
   readonly isEstablished: boolean
   /** True while a step cannot end without an answer from a KDC. */
   readonly waitsForKdc: boolean
+  /** Set from a client's first token until the server has accepted it. It outlasts `release`. */
+  readonly sentTicket?: SentTicket | undefined
   /** The client's full principal. */
   readonly initiator: string
   wrap(bytes: Uint8Array, options: { readonly encrypted: boolean }): Uint8Array

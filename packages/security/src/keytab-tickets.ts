@@ -8,12 +8,11 @@ import { GssError, UnresolvedKdcError } from './gssapi.ts'
 import type { KeytabCredential, RenewedTickets } from './gssapi.ts'
 import {
   acquireCredential,
-  initiatorStep,
+  fetchTicket,
   releaseCredential,
   USAGE_INITIATE,
 } from './libgssapi-calls.ts'
-import type { Calls } from './libgssapi-calls.ts'
-import type { Pointer } from './libgssapi-functions.ts'
+import type { Acquired, Calls } from './libgssapi-calls.ts'
 import { keytabProblem } from './node/keytab-problem.ts'
 import { WrongKeyMemory } from './node/wrong-key.ts'
 
@@ -23,7 +22,6 @@ export class KeytabTickets {
   readonly #wrongKey: WrongKeyMemory
   /** The services whose tickets each renewal fetches. */
   readonly #wanted = new Set<string>()
-  /** The name of the newest ticket cache. */
   #cache: string | undefined
   /**
    * The ticket cache from before the latest renewal. It is not destroyed yet, because a login that
@@ -46,9 +44,9 @@ export class KeytabTickets {
     return this.#renewing
   }
 
-  /** True until the first renewal has succeeded. */
-  get isEmpty(): boolean {
-    return this.#cache === undefined
+  /** The name of the newest ticket cache, or undefined until the first renewal has succeeded. */
+  get cache(): string | undefined {
+    return this.#cache
   }
 
   /** Makes later renewals fetch the ticket for `service` too. */
@@ -56,19 +54,17 @@ export class KeytabTickets {
     this.#wanted.add(service)
   }
 
-  /** Acquires a GSSAPI credential from the newest ticket cache. The caller must release it. */
-  async credential(
-    calls: Calls,
-  ): Promise<{ readonly credential: Pointer; readonly cacheName: string }> {
-    if (this.#cache === undefined) await this.renew()
-    const ccache = this.#cache ?? ''
-    // Name an empty keytab as the client keytab. With a real keytab, the Kerberos library would
-    // renew the tickets by itself, but this class must control when they are renewed.
-    const store = { ccache, client_keytab: 'MEMORY:none' }
-    const found = await this.#calls.withName(this.#from.principal, name =>
-      acquireCredential(calls, name, USAGE_INITIATE, store),
+  /** Logs in with the keytab, and puts the ticket-granting ticket into the caller's `cache`. */
+  async logInto(cache: string): Promise<void> {
+    const { credential } = await this.#wrongKey.attempt(() => this.#logIn(cache))
+    releaseCredential(this.#calls, credential)
+  }
+
+  #logIn(ccache: string): Promise<Acquired> {
+    const store = { client_keytab: this.#from.keytab, ccache }
+    return this.#calls.withName(this.#from.principal, name =>
+      acquireCredential(this.#calls, name, USAGE_INITIATE, store),
     )
-    return { credential: found.credential, cacheName: ccache }
   }
 
   async #renew(): Promise<RenewedTickets> {
@@ -79,6 +75,7 @@ export class KeytabTickets {
     const cache = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
     try {
       const found = await this.#wrongKey.attempt(() => this.#fill(cache))
+      this.#wrongKey.onRenewed(found.lifeMs)
       if (this.#former !== undefined) this.#calls.native.destroyCache(this.#former)
       this.#former = this.#cache
       this.#cache = cache
@@ -95,10 +92,7 @@ export class KeytabTickets {
   }
 
   async #fill(ccache: string): Promise<RenewedTickets> {
-    const store = { client_keytab: this.#from.keytab, ccache }
-    const { credential, lifeMs } = await this.#calls.withName(this.#from.principal, name =>
-      acquireCredential(this.#calls, name, USAGE_INITIATE, store),
-    )
+    const { credential, lifeMs } = await this.#logIn(ccache)
     const lives = [lifeMs]
     const refused = new Map<string, string>()
     try {
@@ -106,7 +100,7 @@ export class KeytabTickets {
       // loop over a Set visits those services too.
       for (const service of this.#wanted) {
         try {
-          lives.push(await this.#fetch(service, credential))
+          lives.push(await fetchTicket(this.#calls, service, credential))
         } catch (error) {
           // Another realm that krb5.conf does not know must not cost the tickets of our own.
           const isForeign = error instanceof UnresolvedKdcError && this.#isOfOtherRealm(service)
@@ -124,23 +118,5 @@ export class KeytabTickets {
   #isOfOtherRealm(service: string): boolean {
     const [own, other] = [this.#from.principal, service].map(name => name.split('@')[1])
     return own !== undefined && other !== undefined && own !== other
-  }
-
-  /**
-   * Fetches the ticket for `service` into the cache, and returns its lifetime in milliseconds.
-   * GSSAPI fetches a ticket as a side effect of starting a security context, so the method starts a
-   * context and then discards it.
-   */
-  async #fetch(service: string, credential: Pointer): Promise<number> {
-    const calls = this.#calls
-    const context: [Pointer] = [null]
-    const target = calls.importName(service)
-    try {
-      const { lifeMs } = await initiatorStep(calls, { credential, context, target })
-      return lifeMs
-    } finally {
-      if (context[0] !== null) calls.run(calls.native.delete_sec_context, context, null)
-      calls.releaseName(target)
-    }
   }
 }

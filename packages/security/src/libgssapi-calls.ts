@@ -202,6 +202,13 @@ export async function acquireCredential(
   return { credential: credential[0], lifeMs: lifeSeconds[0] * 1_000 }
 }
 
+/** Acquires a client's credential from a ticket cache. The caller must release it. */
+export async function cachedCredential(calls: Calls, ccache: string): Promise<Pointer> {
+  // With a real client keytab, the library would renew the tickets at a time of its own choice.
+  const store = { ccache, client_keytab: 'MEMORY:none' }
+  return (await acquireCredential(calls, null, USAGE_INITIATE, store)).credential
+}
+
 export function releaseCredential(calls: Calls, credential: Pointer): void {
   if (credential !== null) calls.run(calls.native.release_cred, [credential])
 }
@@ -242,6 +249,27 @@ export async function initiatorStep(
   )
   const isDone = major === COMPLETE
   return { isDone, answer: calls.take(answer), lifeMs: lifeSeconds[0] * 1_000 }
+}
+
+/**
+ * Fetches the ticket for `service` into the cache, and returns its lifetime in milliseconds.
+ * GSSAPI fetches a ticket as a side effect of starting a security context, so the function starts a
+ * context and then discards it.
+ */
+export async function fetchTicket(
+  calls: Calls,
+  service: string,
+  credential: Pointer,
+): Promise<number> {
+  const context: [Pointer] = [null]
+  const target = calls.importName(service)
+  try {
+    const { lifeMs } = await initiatorStep(calls, { credential, context, target })
+    return lifeMs
+  } finally {
+    if (context[0] !== null) calls.run(calls.native.delete_sec_context, context, null)
+    calls.releaseName(target)
+  }
 }
 
 export function isKerberos(mechanism: Uint8Array): boolean {

@@ -8,13 +8,16 @@ import type {
   InitiatorCredential,
   KeytabCredential,
   RenewedTickets,
+  ReplacementListener,
   SecurityContext,
+  SentTicket,
   TicketForm,
 } from './gssapi.ts'
 import { KeytabTickets } from './keytab-tickets.ts'
 import { Lane } from './lanes.ts'
 import {
   acquireCredential,
+  cachedCredential,
   toGssBuffer,
   Calls,
   COMPLETE,
@@ -29,6 +32,7 @@ import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
 import { clientKeytab, keytabPrincipals, keytabProblem } from './node/keytab-problem.ts'
 import { hurryLookups } from './node/libkrb5.ts'
+import { TicketReplacements } from './node/ticket-replacements.ts'
 
 /**
  * The number of threads for library calls that might contact a KDC. A silent KDC or name server
@@ -38,16 +42,24 @@ import { hurryLookups } from './node/libkrb5.ts'
  */
 const KDC_THREADS = 2
 
+interface Client {
+  /** The tickets that were fetched with a keytab. Without them, the user's ticket cache is used. */
+  readonly tickets?: KeytabTickets
+  readonly replacements: TicketReplacements
+}
+
 export class LibGssapi implements Gssapi {
   static #loaded: Promise<LibGssapi> | undefined
   readonly #kdcLane = new Lane(KDC_THREADS)
   readonly #kdcCalls: Calls
   readonly #localCalls: Calls
-  readonly #tickets = new Map<string, KeytabTickets>()
+  readonly #user: Client
+  readonly #keytabClients = new Map<string, Required<Client>>()
   #defaultRealm: string | undefined
 
   private constructor(native: Functions) {
     this.#kdcCalls = new Calls(native, this.#kdcLane)
+    this.#user = { replacements: new TicketReplacements(this.#kdcCalls) }
     const localLane = new Lane(1)
     this.#localCalls = new Calls(native, localLane)
     // A local call reaches a KDC too if its ticket expires at that moment.
@@ -73,11 +85,11 @@ export class LibGssapi implements Gssapi {
   }
 
   initiate(service: string, from: InitiatorCredential): SecurityContext {
-    const tickets = from === 'ticketCache' ? undefined : this.#ticketsOf(from)
+    const client = from === 'ticketCache' ? this.#user : this.#clientOf(from)
     const lanes = { local: this.#localCalls, kdc: this.#kdcCalls }
     return new LibContext(
       this.#localCalls,
-      new Initiating(lanes, () => this.principal(service), tickets),
+      new Initiating(lanes, () => this.principal(service), client),
     )
   }
 
@@ -105,14 +117,21 @@ export class LibGssapi implements Gssapi {
   }
 
   renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets> {
-    return this.#ticketsOf(credential).renew(services)
+    return this.#clientOf(credential).tickets.renew(services)
   }
 
-  #ticketsOf(from: KeytabCredential): KeytabTickets {
+  watchReplacements(credential: KeytabCredential, listener: ReplacementListener): void {
+    this.#clientOf(credential).replacements.listener = listener
+  }
+
+  #clientOf(from: KeytabCredential): Required<Client> {
     const key = `${from.principal}\n${from.keytab}`
-    const found = this.#tickets.get(key) ?? new KeytabTickets(this.#kdcCalls, from)
-    this.#tickets.set(key, found)
-    return found
+    const found = this.#keytabClients.get(key)
+    if (found !== undefined) return found
+    const tickets = new KeytabTickets(this.#kdcCalls, from)
+    const client = { tickets, replacements: new TicketReplacements(this.#kdcCalls, tickets) }
+    this.#keytabClients.set(key, client)
+    return client
   }
 
   principal(name: string): string {
@@ -152,6 +171,7 @@ interface Side {
   /** Drops the calls of a running step that still wait for a thread. */
   giveUp?(): void
   readonly waitsForKdc?: boolean
+  readonly sentTicket?: SentTicket | undefined
   initiator(context: Pointer): string
   release(): void
 }
@@ -176,6 +196,10 @@ class LibContext implements SecurityContext {
 
   get waitsForKdc(): boolean {
     return this.#side.waitsForKdc === true
+  }
+
+  get sentTicket(): SentTicket | undefined {
+    return this.#isEstablished ? undefined : this.#side.sentTicket
   }
 
   get initiator(): string {
@@ -256,11 +280,8 @@ class Initiating implements Side {
   readonly #ended = new AbortController()
   /** Returns the server's full principal. It throws if that needs a default realm and there is none. */
   readonly #service: () => string
-  /**
-   * The tickets that were fetched with the client's keytab. If this field is undefined, the client
-   * uses the default ticket cache instead.
-   */
-  readonly #tickets: KeytabTickets | undefined
+  readonly #client: Client
+  sentTicket: SentTicket | undefined
   waitsForKdc = false
   #target: Pointer = null
   #credential: Pointer = null
@@ -268,12 +289,12 @@ class Initiating implements Side {
   constructor(
     lanes: Readonly<Record<'local' | 'kdc', Calls>>,
     service: () => string,
-    tickets: KeytabTickets | undefined,
+    client: Client,
   ) {
     this.#calls = lanes.local
     this.#kdcCalls = lanes.kdc.until(this.#ended.signal)
     this.#service = service
-    this.#tickets = tickets
+    this.#client = client
   }
 
   async step(context: [Pointer], token?: Uint8Array): Promise<readonly [boolean, Uint8Array]> {
@@ -293,26 +314,32 @@ class Initiating implements Side {
    */
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
     this.#target = this.#calls.importName(this.#service())
-    const tickets = this.#tickets
-    if (tickets === undefined) return this.#runStep(this.#callsFor(undefined), context)
-    this.waitsForKdc = tickets.isEmpty
-    return this.#startWithTickets(tickets, context).catch(async (error: unknown) => {
-      if (!(error instanceof GssError) || !error.lacksCredential) throw error
-      this.waitsForKdc = true
-      await tickets.renew()
-      return this.#startWithTickets(tickets, context)
-    })
+    const { tickets } = this.#client
+    if (tickets === undefined) return this.#presentTicket(context)
+    if (tickets.cache !== undefined) {
+      try {
+        return await this.#presentTicket(context)
+      } catch (error) {
+        if (!(error instanceof GssError) || !error.lacksCredential) throw error
+      }
+    }
+    this.waitsForKdc = true
+    await tickets.renew()
+    return this.#presentTicket(context)
   }
 
-  async #startWithTickets(
-    tickets: KeytabTickets,
-    context: [Pointer],
-  ): ReturnType<typeof initiatorStep> {
-    const { credential, cacheName } = await tickets.credential(this.#calls)
-    releaseCredential(this.#calls, this.#credential)
-    this.#credential = credential
+  async #presentTicket(context: [Pointer]): ReturnType<typeof initiatorStep> {
+    const { tickets, replacements } = this.#client
+    const ticket = replacements.choose(this.#service())
+    const cacheName = ticket.cache ?? tickets?.cache
+    if (cacheName !== undefined) {
+      const credential = await cachedCredential(this.#calls, cacheName)
+      releaseCredential(this.#calls, this.#credential)
+      this.#credential = credential
+    }
     const found = await this.#runStep(this.#callsFor(cacheName), context)
-    tickets.keep(this.#service())
+    tickets?.keep(this.#service())
+    this.sentTicket = ticket
     return found
   }
 

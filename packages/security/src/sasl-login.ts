@@ -1,4 +1,4 @@
-import type { InitiatorCredential, SecurityContext } from './gssapi.ts'
+import type { InitiatorCredential, SecurityContext, SentTicket } from './gssapi.ts'
 import { GssapiMechanism } from './gssapi-mechanism.ts'
 import { saslNotConfigured } from './sasl-error.ts'
 
@@ -9,6 +9,8 @@ export interface SaslLogin {
    * takes no challenge. Rejects with `GssError` or `SaslError`.
    */
   evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined>
+  /** The Kerberos ticket that the server has been sent and has not accepted yet. */
+  readonly sentTicket?: SentTicket | undefined
   /** Frees the login's resources. The object must not be used afterwards. */
   release(): void
 }
@@ -21,6 +23,10 @@ export class GssapiLogin implements SaslLogin {
   constructor(context: SecurityContext) {
     this.#context = context
     this.#mechanism = new GssapiMechanism(context, ['authentication'])
+  }
+
+  get sentTicket(): SentTicket | undefined {
+    return this.#context.sentTicket
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {

@@ -9,7 +9,7 @@ interface Surroundings {
 type Log = (fields: object, message: string) => void
 
 export interface TicketKeeperOptions extends Surroundings {
-  readonly gssapi: Pick<Gssapi, 'renew'>
+  readonly gssapi: Pick<Gssapi, 'renew' | 'watchReplacements'>
   readonly credential: KeytabCredential
 }
 
@@ -42,6 +42,9 @@ export class TicketKeeper {
 
   constructor(options: TicketKeeperOptions) {
     this.#options = options
+    options.gssapi.watchReplacements?.(options.credential, (service, error) =>
+      this.#onReplacement(service, error),
+    )
   }
 
   /**
@@ -149,6 +152,14 @@ export class TicketKeeper {
       if (leftMs > pieceMs && !hasJumped) return this.#plan(leftMs - pieceMs)
       void this.#renew().catch((error: unknown) => this.#onFailed(error))
     })
+  }
+
+  #onReplacement(service: string, error: GssError | undefined): void {
+    const { logger, credential } = this.#options
+    const fields = { principal: credential.principal, service }
+    const what = `${service} did not accept a Kerberos ticket`
+    if (error === undefined) logger.info(fields, `${what}, so a new one was fetched`)
+    else logger.warn(fields, `${what}, and no new one could be fetched: ${error.message}`)
   }
 
   #onFailed(error: unknown): void {

@@ -92,3 +92,19 @@ test('the client drops the connection if an unexpected reply arrives during the 
   bench.say('first')
   expect(bench.data(challenge(7, 'x'))[0]).toMatch(/^disconnect: .*a reply to xid 7 during/)
 })
+
+test('a refused ticket ends the session only if its replacement is refused too', () => {
+  const bench = new CoreBench({ logsIn: true })
+  bench.submit({ kind: 'delete', path: '/a' })
+  bench.goLive()
+  bench.say('old', 'replaceable')
+  expect(bench.data(challenge(2, null, ErrorCode.authFailed))).toEqual([
+    'replace the ticket',
+    expect.stringMatching(/^disconnect: the server refused/),
+  ])
+  bench.tick(bench.core.wakeAt)
+  bench.connected()
+  bench.data(grant())
+  bench.say('new', 'final')
+  expect(bench.data(challenge(3, null, ErrorCode.authFailed))).toContain('state authFailed')
+})

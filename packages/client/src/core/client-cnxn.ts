@@ -104,6 +104,8 @@ export class ClientCnxn implements Core<Input, Effect> {
   #refusedSince: number | undefined
   /** The time of the first refused login since the client last had a stable connection. */
   #loginRefusedSince: number | undefined
+  /** Set if the last token on this connection had a Kerberos ticket. */
+  #sentTicket: InputOf<'saslToken'>['ticket']
   /** True if the session was abandoned because the ensemble lost data that the client had seen. */
   hasLostData = false
   /**
@@ -387,8 +389,9 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#effects.emit({ kind: 'evaluate', generation: this.#generation, challenge })
   }
 
-  #onSaslToken({ generation, token }: InputOf<'saslToken'>): void {
+  #onSaslToken({ generation, token, ticket }: InputOf<'saslToken'>): void {
     if (generation !== this.#generation || this.#phase !== 'login') return
+    this.#sentTicket = ticket
     if (token === undefined) return this.#afterLogin()
     this.#effects.emit({ kind: 'send', generation, bytes: this.conversation.saslFrame(token) })
   }
@@ -406,8 +409,17 @@ export class ClientCnxn implements Core<Input, Effect> {
   /**
    * Each handshake renews the session, even if the login is then refused. So a client that retries
    * gives the session up after its timeout. Otherwise it would keep a lock that it cannot use.
+   *
+   * While a refused ticket is being replaced, the client goes on to the next server. It does not
+   * wait for the KDC, because its tickets for the other servers may work.
    */
   #onLoginRefused(reason: string): void {
+    if (this.#sentTicket !== undefined) this.#effects.emit({ kind: 'replaceTicket' })
+    if (this.#sentTicket === 'replaceable') {
+      this.#loginRefusedSince ??= this.#now
+      const hasTime = this.#now - this.#loginRefusedSince < this.#sessionTimeoutMs
+      if (hasTime) return this.#drop(reason, { keepsUnsent: true })
+    }
     if (!this.#options.retriesLogin || this.#closeReplies.length > 0) {
       return this.#end('authFailed', ErrorCode.authFailed, reason)
     }
@@ -463,7 +475,10 @@ export class ClientCnxn implements Core<Input, Effect> {
   }
 
   /** Abandons the connection and tries the next server. The session may still be alive. */
-  #drop(reason: string, { isClosedByServer = false, flush = false } = {}): void {
+  #drop(
+    reason: string,
+    { isClosedByServer = false, flush = false, keepsUnsent = false } = {},
+  ): void {
     const isRefused = isClosedByServer && this.#isUnanswered
     this.#disconnect(reason, flush)
     if (isRefused) this.#refusedSince ??= this.#now
@@ -483,6 +498,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     } else {
       this.#phase = 'pausing'
       this.#phaseEndsAt = this.#now + pauseMs
+      if (keepsUnsent) return
       const detail = `no server could be reached, so the request was not sent; last error: ${reason}`
       this.conversation.failWaiting(ErrorCode.connectionLoss, this.#link(), detail)
       if (!wasLive) this.conversation.failSuspect(ErrorCode.connectionLoss, this.#link())
@@ -499,6 +515,7 @@ export class ClientCnxn implements Core<Input, Effect> {
    */
   #disconnect(reason: string, flush: boolean): void {
     this.#effects.emit({ kind: 'disconnect', generation: this.#generation, reason, flush })
+    this.#sentTicket = undefined
     this.#generation++
   }
 

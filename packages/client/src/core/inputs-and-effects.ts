@@ -54,6 +54,11 @@ export type Input =
       readonly kind: 'saslToken'
       readonly generation: number
       readonly token: Uint8Array | undefined
+      /**
+       * Set if the token has a Kerberos ticket. It is `final` if this server has already refused a
+       * ticket, and the attempt to replace that ticket is over.
+       */
+      readonly ticket?: 'replaceable' | 'final' | undefined
     }
   | { readonly kind: 'saslFailed'; readonly generation: number; readonly reason: string }
   | {
@@ -87,6 +92,8 @@ export type LinkEffect =
     }
   | { readonly kind: 'probe'; readonly server: Address; readonly timeoutMs: number }
   | { readonly kind: 'send'; readonly generation: number; readonly bytes: Uint8Array }
+  /** Asks for a new Kerberos ticket, because the current server has refused one. */
+  | { readonly kind: 'replaceTicket' }
   /**
    * Asks the SASL mechanism for the next token to send to the server. `challenge` is the server's
    * last token, which does not exist yet at the start of the login.

@@ -314,18 +314,11 @@ export class IpcClient {
     signal: AbortSignal,
   ): Promise<ClientConnection> {
     if (this.#closed) throw ipcError('closed', address, 'the client is closed')
-    const { network, clock } = this.#runtime
-    const sourceAddress = this.#options.logIn?.sourceAddress
-    const localAddress = sourceAddress && (await sourceAddress())
-    const options = { timeoutMs, signal, localAddress, keepAlive: true }
-    const link = await network.connect(address, options).catch((cause: unknown) => {
-      throw connectError(cause, address)
-    })
-    if (signal.aborted) {
-      link.destroy('aborted while connecting')
-      throw aborted(address)
-    }
-    const known = await this.#logIn(link, { protocol, requestLimitMs, signal })
+    const { clock } = this.#runtime
+    const link = await this.#dial(address, timeoutMs, signal)
+    const reconnect = (limitMs: number): Promise<Connection> =>
+      this.#dial(address, Math.min(limitMs, timeoutMs), signal)
+    const known = await this.#logIn(link, { protocol, requestLimitMs, reconnect, signal })
     return new ClientConnection(known.link, {
       clock,
       clientId: this.#clientId,
@@ -338,6 +331,21 @@ export class IpcClient {
       requestBytesMax: this.#options.requestBytesMax ?? FRAME_BYTES_MAX,
       nextCallId: () => this.#callCount++ & CALL_ID_MASK,
     })
+  }
+
+  async #dial(address: Address, timeoutMs: number, signal: AbortSignal): Promise<Connection> {
+    const { network } = this.#runtime
+    const sourceAddress = this.#options.logIn?.sourceAddress
+    const localAddress = sourceAddress && (await sourceAddress())
+    const options = { timeoutMs, signal, localAddress, keepAlive: true }
+    const link = await network.connect(address, options).catch((cause: unknown) => {
+      throw connectError(cause, address)
+    })
+    if (signal.aborted) {
+      link.destroy('aborted while connecting')
+      throw aborted(address)
+    }
+    return link
   }
 
   async #logIn(

@@ -20,6 +20,8 @@ export interface LogInOptions {
   readonly frameBytesMax: number
   /** The time limit of the request that needs this connection. It limits the wait for a KDC. */
   readonly requestLimitMs?: number
+  /** Opens another connection to the server, on which a rejected login can be repeated. */
+  readonly reconnect?: (limitMs: number) => Promise<Connection>
   readonly signal: AbortSignal
 }
 

@@ -4,7 +4,7 @@
  * thread, so that they do not block the event loop.
  */
 import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
-import { findAddresses, isLoopback, preferredIp } from '@baton/runtime'
+import { findAddresses, isLoopback, isReplacedInTime, preferredIp } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
 import { COMMON_KEYS, type Configuration } from '../conf/index.ts'
 import { canonicalHostName, httpPolicy, isKerberosOn, openWebClientTls } from '../conf/index.ts'
@@ -15,7 +15,7 @@ import { AUTH_SASL, GSS_REFUSED } from '../ipc/rpc-constants.ts'
 import { decodeSaslAnswer, encodeConnectionHeader, encodeSaslMessage } from '../ipc/rpc-messages.ts'
 import type { SaslMessage } from '../ipc/rpc-messages.ts'
 import { GssapiMechanism, GssError, type Protection } from '@baton/security'
-import type { Gssapi, InitiatorCredential, SecurityContext } from '@baton/security'
+import type { Gssapi, InitiatorCredential, Rejection, SecurityContext } from '@baton/security'
 import { LibGssapi } from '@baton/security'
 import { rpcProtections } from './rpc-protections.ts'
 import { SaslClient } from './sasl-client.ts'
@@ -31,6 +31,8 @@ import { webTickets } from './web-ticket.ts'
 const TIMEOUT_MS = 20_000
 /** Limits the first lookup of the host in the client's principal. It may be no host, as in `joe/admin`. */
 const OWN_LOOKUP_MS = 1_500
+/** A server that closes the connection has probably died, which must not wait long for a KDC. */
+const AFTER_CLOSE_MS = 2_000
 
 interface KerberosOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network'>
@@ -86,8 +88,7 @@ export async function openWebAccess({
 
 export function kerberosLogIn(options: KerberosOptions): LogIn {
   const accepted = rpcProtections(options.conf)
-  const logIn: LogIn = (link, each) =>
-    new KerberosLogIn(link, { ...options, ...each, accepted }).run()
+  const logIn: LogIn = (link, each) => logInOrRepeat(link, { ...options, ...each, accepted })
   if (options.conf.read(COMMON_KEYS.bindsWildcard)) return logIn
   return Object.assign(logIn, { sourceAddress: () => sourceAddress(options) })
 }
@@ -113,12 +114,35 @@ async function sourceAddress({
 
 type Options = KerberosOptions & LogInOptions & { readonly accepted: readonly Protection[] }
 
+/** Logs in. If the server rejects the ticket, the login is repeated once with a new ticket. */
+async function logInOrRepeat(link: Connection, options: Options): Promise<LoggedIn> {
+  const { runtime, requestLimitMs, reconnect, signal } = options
+  const { clock } = runtime
+  const endMs = clock.now() + Math.min(requestLimitMs || TIMEOUT_MS, TIMEOUT_MS)
+  const leftMs = (): number => Math.max(1, Math.round(endMs - clock.now()))
+  const first = new KerberosLogIn(link, options)
+  try {
+    return await first.run()
+  } catch (error) {
+    if (first.replacement === undefined || reconnect === undefined) throw error
+    const limitMs = error instanceof RemoteException ? Infinity : AFTER_CLOSE_MS
+    const wait = { leftMs: Math.min(leftMs(), limitMs), signal }
+    const isReplaced = await isReplacedInTime(clock, first.replacement, wait)
+    if (signal.aborted) throw ipcError('aborted', link.remote, 'the login was aborted')
+    if (!isReplaced) throw error
+  }
+  const next = await reconnect(leftMs())
+  return new KerberosLogIn(next, { ...options, requestLimitMs: leftMs() }).run()
+}
+
 interface Settle {
   readonly resolve: (found: LoggedIn) => void
   readonly reject: (error: Error) => void
 }
 
 class KerberosLogIn {
+  /** The result of `SentTicket.replace`, if the server has rejected the ticket. */
+  replacement: Promise<boolean> | undefined
   readonly #link: Connection
   readonly #options: Options
   readonly #frames: FrameCutter
@@ -147,7 +171,7 @@ class KerberosLogIn {
     return new Promise((resolve, reject) => {
       this.#settle = { resolve, reject }
       this.#link.onClose = () =>
-        this.#fail(this.#error('closed', 'the connection ended during the login'))
+        this.#fail(this.#error('closed', 'the connection ended during the login'), 'closed')
       this.#link.onData = bytes => this.#onData(bytes)
       this.#options.signal.addEventListener('abort', this.#onAbort, { once: true })
       this.#run.step({ kind: 'begin' })
@@ -163,7 +187,7 @@ class KerberosLogIn {
         this.#run.step({ kind: 'received', message })
       }
     } catch (cause) {
-      if (cause instanceof RemoteException) this.#fail(this.#explainServerError(cause))
+      if (cause instanceof RemoteException) this.#fail(this.#explainServerError(cause), 'refused')
       else this.#fail(this.#error('protocol', `SASL authentication failed: ${messageOf(cause)}`))
     }
   }
@@ -252,9 +276,10 @@ class KerberosLogIn {
     settle?.resolve({ link: new SaslConnection(this.#link, context, protectedBy), user })
   }
 
-  #fail(error: Error): void {
+  #fail(error: Error, rejection?: Rejection): void {
     const settle = this.#end()
     if (settle === undefined) return
+    if (rejection !== undefined) this.replacement = this.#context?.sentTicket?.replace(rejection)
     this.#context?.release()
     this.#link.destroy(error.message)
     settle.reject(error)

@@ -25,7 +25,8 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
     signal?.addEventListener('abort', release, { once: true })
     try {
       const token = await context.step()
-      return { authorization: `Negotiate ${Buffer.from(token).toString('base64')}`, ...named }
+      const authorization = `Negotiate ${Buffer.from(token).toString('base64')}`
+      return { authorization, sentTicket: context.sentTicket, ...named }
     } catch (error) {
       if (!(error instanceof GssError)) throw error
       return { problem: error.message, ...named }

@@ -24,6 +24,11 @@ export interface Krb5Functions {
   destroyCache(name: string): void
   /** True if the named cache, or else the user's, has a ticket for `service` that is still valid. */
   hasTicket(cacheName: string | undefined, service: string): boolean
+  /**
+   * Creates the cache `to` with the ticket-granting ticket of `from`, or else of the user's cache.
+   * Returns false if there is no valid one.
+   */
+  copyGrantingTicket(caches: { readonly from: string | undefined; readonly to: string }): boolean
   /** Returns the principal of the user's ticket cache, or undefined if that is empty. */
   userPrincipal(): string | undefined
   /** Returns the entries of a GSSAPI credential store that keep the replay cache in memory. */
@@ -90,7 +95,7 @@ function hasSymbol(library: LibraryHandle, name: string): boolean {
 function cacheFunctions(
   ffi: typeof koffi,
   library: LibraryHandle,
-): Pick<Krb5Functions, 'destroyCache' | 'hasTicket' | 'userPrincipal'> {
+): Pick<Krb5Functions, 'destroyCache' | 'hasTicket' | 'copyGrantingTicket' | 'userPrincipal'> {
   const handle = 'void *'
   const out = ffi.out(ffi.pointer(handle))
   const rest = ffi.array('uint8_t', CREDS_REST_BYTES)
@@ -103,6 +108,8 @@ function cacheFunctions(
   const openDefault = declare('cc_default', handle, out)
   const close = declare('cc_close', handle, handle)
   const destroy = declare('cc_destroy', handle, handle)
+  const initialize = declare('cc_initialize', handle, handle, handle)
+  const store = declare('cc_store_cred', handle, handle, handle)
   const readClient = declare('cc_get_principal', handle, handle, out)
   const parseName = declare('parse_name', handle, 'const char *', out)
   const unparseName = declare('unparse_name', handle, handle, out)
@@ -126,37 +133,63 @@ function cacheFunctions(
     return result
   }
 
+  /** Passes a valid ticket of a cache to `use`. Returns false if there is none. No KDC is asked. */
+  function withTicket(
+    name: string | undefined,
+    service: string,
+    use: (found: Readonly<Record<'context' | 'client' | 'ticket', Pointer>>) => boolean,
+  ): boolean {
+    const result = withCache(name, (context, cache) => {
+      const [client, server, ticket]: [[Pointer], [Pointer], [Pointer]] = [[null], [null], [null]]
+      const wanted = () => ({
+        magic: 0,
+        client: client[0],
+        server: server[0],
+        rest: new Uint8Array(CREDS_REST_BYTES),
+      })
+      const isFound =
+        readClient(context, cache, client) === 0 &&
+        parseName(context, service, server) === 0 &&
+        getTicket(context, ONLY_CACHED, cache, wanted(), ticket) === 0 &&
+        use({ context, client: client[0], ticket: ticket[0] })
+      freeTicket(context, ticket[0])
+      freePrincipal(context, server[0])
+      freePrincipal(context, client[0])
+      close(context, cache)
+      return isFound
+    })
+    return result === true
+  }
+
+  function principalOf(cacheName: string | undefined): string | undefined {
+    return withCache(cacheName, (context, cache) => {
+      const [client, name]: [[Pointer], [Pointer]] = [[null], [null]]
+      const isFound =
+        readClient(context, cache, client) === 0 && unparseName(context, client[0], name) === 0
+      const text: string | undefined = isFound ? ffi.decode(name[0], 'char', -1) : undefined
+      freeName(context, name[0])
+      freePrincipal(context, client[0])
+      close(context, cache)
+      return text
+    })
+  }
+
   return {
     destroyCache: name => void withCache(name, (context, cache) => destroy(context, cache)),
-    hasTicket: (name, service) =>
-      withCache(name, (context, cache) => {
-        const [client, server, ticket]: [[Pointer], [Pointer], [Pointer]] = [[null], [null], [null]]
-        const wanted = () => ({
-          magic: 0,
-          client: client[0],
-          server: server[0],
-          rest: new Uint8Array(CREDS_REST_BYTES),
-        })
-        const isFound =
-          readClient(context, cache, client) === 0 &&
-          parseName(context, service, server) === 0 &&
-          getTicket(context, ONLY_CACHED, cache, wanted(), ticket) === 0
-        freeTicket(context, ticket[0])
-        freePrincipal(context, server[0])
-        freePrincipal(context, client[0])
-        close(context, cache)
-        return isFound
-      }) === true,
-    userPrincipal: () =>
-      withCache(undefined, (context, cache) => {
-        const [client, name]: [[Pointer], [Pointer]] = [[null], [null]]
-        const isFound =
-          readClient(context, cache, client) === 0 && unparseName(context, client[0], name) === 0
-        const text: string | undefined = isFound ? ffi.decode(name[0], 'char', -1) : undefined
-        freeName(context, name[0])
-        freePrincipal(context, client[0])
-        close(context, cache)
-        return text
-      }),
+    hasTicket: (name, service) => withTicket(name, service, () => true),
+    userPrincipal: () => principalOf(undefined),
+    copyGrantingTicket({ from, to }) {
+      const realm = principalOf(from)?.split('@').at(-1)
+      if (realm === undefined) return false
+      // The shared context passes the known difference from the KDC's clock on to the new cache.
+      return withTicket(from, `krbtgt/${realm}@${realm}`, ({ context, client, ticket }) => {
+        const copy: [Pointer] = [null]
+        if (openNamed(context, to, copy) !== 0) return false
+        const isCopied =
+          initialize(context, copy[0], client) === 0 && store(context, copy[0], ticket) === 0
+        close(context, copy[0])
+        return isCopied
+      })
+    },
   }
 }

@@ -1,6 +1,5 @@
 import { stat } from 'node:fs/promises'
 import { WrongKeyError } from '../gssapi.ts'
-import type { RenewedTickets } from '../gssapi.ts'
 
 /** The default of `hadoop.kerberos.min.seconds.before.relogin`. */
 const RETRY_MS = 60_000
@@ -13,14 +12,26 @@ const RETRY_MS = 60_000
 export class WrongKeyMemory {
   readonly #file: string
   #neededAtMs = 0
+  #previous: Promise<unknown> = Promise.resolve()
   #last: { readonly error: Error; readonly version: string; readonly atMs: number } | undefined
 
   constructor(keytab: string) {
     this.#file = keytab.replace(/^(?:WR)?FILE:/, '')
   }
 
-  /** Runs `logIn`, or repeats its last error. */
-  async attempt(logIn: () => Promise<RenewedTickets>): Promise<RenewedTickets> {
+  onRenewed(lifeMs: number): void {
+    this.#neededAtMs = Date.now() + lifeMs - RETRY_MS
+  }
+
+  /** Runs `logIn`, or repeats its last error. Attempts take turns, so that only one can fail. */
+  attempt<T>(logIn: () => Promise<T>): Promise<T> {
+    const run = (): Promise<T> => this.#attempt(logIn)
+    const result = this.#previous.then(run, run)
+    this.#previous = result
+    return result
+  }
+
+  async #attempt<T>(logIn: () => Promise<T>): Promise<T> {
     const last = this.#last
     if (last !== undefined && last.version === (await this.#version())) {
       const isDue = Date.now() >= this.#neededAtMs && performance.now() - last.atMs >= RETRY_MS
@@ -28,9 +39,7 @@ export class WrongKeyMemory {
     }
     this.#last = undefined
     try {
-      const tickets = await logIn()
-      this.#neededAtMs = Date.now() + tickets.lifeMs - RETRY_MS
-      return tickets
+      return await logIn()
     } catch (error) {
       if (error instanceof WrongKeyError) {
         this.#last = { error, version: await this.#version(), atMs: performance.now() }

@@ -7,11 +7,11 @@
  * peers that do not log in.
  */
 import { JuteError } from '@baton/jute'
-import { messageOf, NetworkError, sleep, within } from '@baton/runtime'
+import { isReplacedInTime, messageOf, NetworkError, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Connection, ConnectOptions, Listener } from '@baton/runtime'
 import type { Network, SecuredOptions, TlsSource } from '@baton/runtime'
 import type { PeerWarnings } from '../network/peer-warnings.ts'
-import { admit, beginsWithLogin, logIn } from './login-exchange.ts'
+import { admit, beginsWithLogin, logIn, LoginCutOff } from './login-exchange.ts'
 import type { QuorumAuth } from './quorum-auth.ts'
 import { ReadAhead } from './read-ahead.ts'
 
@@ -34,6 +34,8 @@ interface Options {
   readonly greeting?: Greeting
 }
 
+type Attempt = 'first' | 'withNewTicket'
+
 /** If the login is optional, a peer that is silent for this long is accepted without one. */
 const SILENCE_MS = 1_000
 /**
@@ -52,18 +54,24 @@ export class AuthenticatedNetwork implements Network {
     this.#options = options
   }
 
-  async connect(address: Address, options: ConnectOptions): Promise<Connection> {
+  connect(address: Address, options: ConnectOptions): Promise<Connection> {
+    return this.#connect(address, options, 'first')
+  }
+
+  async #connect(address: Address, options: ConnectOptions, attempt: Attempt): Promise<Connection> {
     const { network, auth, greeting } = this.#options
     const connection = await network.connect(address, options)
     if (greeting !== undefined) connection.send(greeting.own.slice())
-    return auth.learnerRequireSasl ? this.#logIn(connection, address, options) : connection
+    return auth.learnerRequireSasl ? this.#logIn(connection, address, options, attempt) : connection
   }
 
   async #logIn(
     connection: Connection,
     address: Address,
-    { signal }: ConnectOptions,
+    options: ConnectOptions,
+    attempt: Attempt,
   ): Promise<Connection> {
+    const { signal } = options
     const { auth, warnings, clock } = this.#options
     const login = auth.begin(address.host)
     const link = new ReadAhead(connection)
@@ -76,9 +84,16 @@ export class AuthenticatedNetwork implements Network {
     } catch (error) {
       connection.destroy('the login failed')
       if (signal?.aborted === true) throw new NetworkError('ABORTED', address, 'no longer wanted')
+      const retryAtMs = clock.now() + RETRY_MS
+      const rejection = error instanceof LoginCutOff ? 'closed' : 'refused'
+      const replacement = login.sentTicket?.replace(rejection)
+      if (replacement !== undefined && attempt === 'first') {
+        const isReplaced = await isReplacedInTime(clock, replacement, { leftMs: RETRY_MS, signal })
+        if (isReplaced) return this.#connect(address, options, 'withNewTicket')
+      }
       const text = `could not log in to this peer: ${messageOf(error)}`
       warnings.warn(address, 'login', text)
-      await sleep(clock, RETRY_MS)
+      await sleep(clock, Math.max(0, retryAtMs - clock.now()))
       throw new NetworkError('EACCES', address, text)
     } finally {
       end()

@@ -23,6 +23,12 @@ const NO_TOKEN = new Uint8Array(0)
 const STATUS = { inProgress: 0, success: 1, error: -1 } as const
 type Status = (typeof STATUS)[keyof typeof STATUS]
 
+export class LoginCutOff extends SaslError {
+  constructor() {
+    super(CLASS_SASL, 'the connection ended during the login')
+  }
+}
+
 /** Whether the peer starts with a login packet. False if it sends other bytes or disconnects. */
 export async function beginsWithLogin(link: ReadAhead): Promise<boolean> {
   return (await link.has(MAGIC_BYTES)) && new Reader(link.bytes).long64() === MAGIC
@@ -82,14 +88,14 @@ function send(link: ReadAhead, status: Status, token: Uint8Array | undefined): v
 async function receive(
   link: ReadAhead,
 ): Promise<{ readonly status: number; readonly token: Uint8Array }> {
-  if (!(await link.has(HEAD_BYTES))) throw fault('the connection ended during the login')
+  if (!(await link.has(HEAD_BYTES))) throw new LoginCutOff()
   const reader = new Reader(link.take(HEAD_BYTES))
   const magic = reader.long64()
   const status = reader.int()
   const length = Math.max(reader.int(), 0)
   if (magic !== MAGIC || length > TOKEN_BYTES_MAX)
     throw fault('the peer sent an invalid login packet')
-  if (!(await link.has(length))) throw fault('the connection ended during the login')
+  if (!(await link.has(length))) throw new LoginCutOff()
   return { status, token: Uint8Array.from(link.take(length)) }
 }
 

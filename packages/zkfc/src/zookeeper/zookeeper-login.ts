@@ -166,5 +166,11 @@ function patientLogin(login: SaslLogin, { logger }: Pick<Runtime, 'logger'>): Sa
       return new Promise(() => {})
     }
   }
-  return { evaluate, release: () => login.release() }
+  return {
+    evaluate,
+    get sentTicket() {
+      return login.sentTicket
+    },
+    release: () => login.release(),
+  }
 }
