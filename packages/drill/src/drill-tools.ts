@@ -1,6 +1,6 @@
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { NoSwitchover, Preflight } from '@baton/diagnosis/switchover'
-import type { CompleteCommands, Configuration, IpcClient } from '@baton/hadoop'
+import type { CompleteCommands, Configuration, InitiatorCredential, IpcClient } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
 
@@ -18,6 +18,7 @@ export interface DrillTools {
   }>
   readonly moveRole: (move: { from: string; to: string }) => Promise<{ error: string | undefined }>
   readonly fetchEvents: () => Promise<readonly ControllerEvent[]>
+  readonly credential: InitiatorCredential
   readonly user: string
   readonly host: string
   readonly localAddresses: () => readonly string[]

@@ -45,12 +45,17 @@ export class DrillLock {
    * lock, this first waits for the lock to expire, in case that drill was killed.
    */
   static async begin(
-    { conf, runtime, nameservice }: Pick<DrillTools, 'conf' | 'runtime' | 'nameservice'>,
+    {
+      conf,
+      runtime,
+      nameservice,
+      credential,
+    }: Pick<DrillTools, 'conf' | 'runtime' | 'nameservice' | 'credential'>,
     { namenodeId, who, say, freeWithinMs }: Drill,
   ): Promise<DrillLock> {
     const own = promoteKeys(conf, nameservice, namenodeId)
     const read = await readZkfcConfig(own, nameservice, runtime)
-    const config = isKerberosOn(conf) ? withTicketLogin(read) : read
+    const config = isKerberosOn(conf) ? withTicketLogin(read, credential) : read
     const { sessionTimeoutMs } = config
     const zookeeper = new ZooKeeper({ runtime, sessionTimeoutMs, ...zooKeeperAccess(config) })
     const path = `${config.parentPath}/${NAME}`

@@ -27,11 +27,11 @@ export interface OpenedNamespace {
  * `Refusal` if the active NameNode supports neither.
  */
 export async function openNamespace(
-  { user, warn, runtime, conf, nameservice, completeCommands }: DrillTools,
+  { user, warn, runtime, conf, nameservice, completeCommands, credential }: DrillTools,
   active: string,
 ): Promise<OpenedNamespace> {
   const ids = getNameNodeIds(conf, nameservice)
-  const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
+  const access = await openWebAccess({ conf, runtime, credential })
   const webOf = (id: string) => ({ access, url: webUrl(conf, nameservice, id) })
   const hdfs = new WebHdfs({
     access,

@@ -147,6 +147,15 @@ export class LibGssapi implements Gssapi {
     return cached ?? (keytab === undefined ? undefined : (await keytabPrincipals(keytab))[0])
   }
 
+  /** Like `userPrincipal`, but returns undefined if the tickets have expired and no keytab renews them. */
+  async loggedInPrincipal(): Promise<string | undefined> {
+    const principal = await this.userPrincipal()
+    if (principal === undefined || clientKeytab() !== undefined) return principal
+    const realm = principal.split('@').at(-1)
+    const isValid = this.#localCalls.native.hasTicket(undefined, `krbtgt/${realm}@${realm}`)
+    return isValid ? principal : undefined
+  }
+
   #findDefaultRealm(): string {
     const calls = this.#localCalls
     const given = calls.importName('somebody')

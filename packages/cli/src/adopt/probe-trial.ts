@@ -7,14 +7,8 @@ import { promoteKeys, secretKeys, SSH_KEYS, type Configuration } from '@baton/ha
 import { isWildcard, secureClientAddress, type ServerConfig } from '@baton/server'
 import { nameDirectoriesOf, type Part, type Trial } from '@baton/setup'
 import { FENCING_METHODS_KEY, needsHost } from '@baton/zkfc'
-import {
-  CONTROLLER,
-  findOwnNameNodes,
-  JOURNAL_NODE,
-  listProblems,
-  SERVER,
-  tryDaemons,
-} from '../check/try-daemons.ts'
+import { CONTROLLER, JOURNAL_NODE, listProblems, SERVER, tryDaemons } from '../check/try-daemons.ts'
+import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
 import { readJournalNodeSettings } from '../journalnode/prepare-journal-node.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'

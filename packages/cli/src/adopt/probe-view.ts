@@ -19,7 +19,7 @@ import { formatAddress, messageOf, type Address } from '@baton/runtime'
 import { isWildcard, readZooCfg, type ServerConfig } from '@baton/server'
 import type { Group, Member, NameNodeView, View } from '@baton/setup'
 import { locate } from '../check/this-host.ts'
-import { findOwnNameNodes } from '../check/try-daemons.ts'
+import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { selectNameservices } from '../status/watches.ts'
 

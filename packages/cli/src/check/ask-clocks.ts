@@ -8,6 +8,7 @@ import {
   openWebAccess,
   webUrl,
   type Configuration,
+  type InitiatorCredential,
 } from '@baton/hadoop'
 import { askHttp, formatAddress, HttpError } from '@baton/runtime'
 import type { HttpAccess, Runtime } from '@baton/runtime'
@@ -17,10 +18,14 @@ const ANSWER_WITHIN_MS = 2_000
 
 type Clocks = Pick<Running, 'clocks' | 'unreadableClocks'>
 
-export async function askClocks(runtime: Runtime, conf: Configuration): Promise<Clocks> {
+export async function askClocks(
+  runtime: Runtime,
+  conf: Configuration,
+  credential: InitiatorCredential,
+): Promise<Clocks> {
   const webs = listWebUrls(conf)
   try {
-    const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
+    const access = await openWebAccess({ conf, runtime, credential })
     const answers = await Promise.all(webs.map(web => askClock(access, web)))
     return {
       clocks: answers.flatMap(({ clocks }) => clocks),

@@ -3,11 +3,13 @@
  * compares their answers with the configuration files.
  */
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
+import type { NameserviceWatch } from '@baton/diagnosis/status'
 import { isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import { LogQuoter } from '../logs/log-quoter.ts'
+import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { read } from '../shared/io/readable-files.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
@@ -25,7 +27,7 @@ const ANSWER_WITHIN_MS = 2_000
 
 /**
  * Queries all daemons in parallel. Rejects with `ConfigurationError` if their addresses are not
- * configured, and with `GssError` if Kerberos is enabled and the user has no ticket.
+ * configured, and with `GssError` if this host cannot use Kerberos.
  */
 export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const { conf } = site
@@ -34,15 +36,21 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const [node] = nameNodesOf(conf)
   const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
-  const [statuses, running, clocks, nameservices] = await Promise.all([
-    withWatches(io, conf, undefined, async watches => {
-      const found = await queryStatuses(watches, { isPatient: true, mayDump: false })
-      return new LogQuoter(io, conf).quoteAll(watches, found)
-    }),
-    Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
-    askClocks(runtime, conf),
-    config && listNameservices(runtime, isKerberosOn(conf) ? withTicketLogin(config) : config),
-  ])
+  const ask = (watches: readonly NameserviceWatch[], { credential }: Login) =>
+    Promise.all([
+      queryStatuses(watches, { isPatient: true, mayDump: false }).then(found =>
+        new LogQuoter(io, conf).quoteAll(watches, found),
+      ),
+      Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
+      askClocks(runtime, conf, credential),
+      config &&
+        listNameservices(
+          runtime,
+          isKerberosOn(conf) ? withTicketLogin(config, credential) : config,
+        ),
+    ])
+  const answers = await withWatches(io, conf, undefined, ask, { command: 'check' })
+  const [statuses, running, clocks, nameservices] = answers
   const lines = running.flat().flatMap(({ values }) => [...values].map(line => line.join('=')))
   const hosts = lines.map(line => parseServerLine(line).host).filter(host => host !== '')
   return {

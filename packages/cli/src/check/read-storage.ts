@@ -8,7 +8,7 @@ import { listRunning } from '@baton/setup/daemons'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { list } from '../shared/io/readable-files.ts'
 import { findForeignEntry, findUnitUserIds } from './foreign-entry.ts'
-import { findOwnNameNodes } from './try-daemons.ts'
+import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
 
 export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
   const { disk } = await io.runtime()

@@ -7,7 +7,7 @@ import { findFilesThatSet, nameNodesOf, toFound } from '@baton/diagnosis/check'
 import type { Files, Refusal, Server, Site } from '@baton/diagnosis/check'
 import { CLIENT_AGENT_KEYS } from '@baton/diagnosis/settings'
 import { ConfigurationError, isAutomaticFailoverEnabled, isKerberosOn } from '@baton/hadoop'
-import { getNameNodeIds, getNameServiceIds, localIdentity, localNameNodes } from '@baton/hadoop'
+import { getNameNodeIds, getNameServiceIds } from '@baton/hadoop'
 import { promoteKeys, type Configuration, type Identity } from '@baton/hadoop'
 import { JournalEpochs, peersOf } from '@baton/journal'
 import { DiskError, messageOf, NetworkError, wrapNetwork, type Runtime } from '@baton/runtime'
@@ -18,6 +18,7 @@ import { prepareClientAgent } from '../client-agent/prepare-client-agent.ts'
 import { prepareJournalNode, readJournalNodeSettings } from '../journalnode/prepare-journal-node.ts'
 import { startFailure } from '../server/server-errors.ts'
 import { addressesOf } from '../server/try-addresses.ts'
+import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openEventSink } from '../zkfc/event-sink.ts'
@@ -105,18 +106,6 @@ async function controllerTrials(io: CliIo, runtime: Runtime, site: Site): Promis
   } catch (error) {
     return [{ ...common, isHere: site.isHere, run: () => Promise.reject(error) }]
   }
-}
-
-/** Several NameNodes of one host are no mistake, because each controller then gets its id with -D. */
-export async function findOwnNameNodes(
-  io: CliIo,
-  { network }: Runtime,
-  conf: Configuration,
-): Promise<readonly Identity[]> {
-  const resolve = (host: string): Promise<readonly string[]> => network.resolve(host)
-  return conf.getTrimmed('dfs.ha.namenode.id')
-    ? [await localIdentity(conf, io.localAddresses(), resolve)]
-    : localNameNodes(conf, io.localAddresses(), resolve)
 }
 
 async function tryOwnController(

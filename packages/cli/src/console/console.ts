@@ -8,6 +8,7 @@ import { cliLogger } from '../shared/io/cli-logger.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
+import { callerLogin } from '../shared/cluster/command-login.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
@@ -100,5 +101,6 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
       history.close()
     }
   }
-  return withWatches(io, conf, nameservice, serveWatches, { reusesBeans: true })
+  const login = await callerLogin(io, conf)
+  return withWatches(io, conf, nameservice, serveWatches, { reusesBeans: true, login })
 }

@@ -47,8 +47,11 @@ async function drillRunning(
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../switchover/tools.ts')
-  return withTools(io, generic, { ns, reason: 'drill' }, tools =>
-    runOnCluster(tools, kind, options),
+  return withTools(
+    io,
+    generic,
+    { ns, reason: 'drill', command: `drill ${kind} -ns ${ns}` },
+    tools => runOnCluster(tools, kind, options),
   )
 }
 

@@ -94,7 +94,7 @@ async function runMethods(
 
 /** Queries all nameservices through new watches, because a used one may repeat an earlier answer. */
 function queryCluster({ io, conf }: TestSite): Promise<readonly NameserviceStatus[]> {
-  return withWatches(io, conf, undefined, queryStatuses)
+  return withWatches(io, conf, undefined, watches => queryStatuses(watches))
 }
 
 async function judge(

@@ -1,9 +1,12 @@
+import { adviceOnRights } from '@baton/diagnosis/status'
 import {
+  commandCompleter,
   ConfigurationError,
   getNameNodeIds,
   getNameServiceIds,
   GssError,
   isAutomaticFailoverEnabled,
+  isDenial,
   requireOffered,
   zkfcAddress,
   type Configuration,
@@ -11,6 +14,7 @@ import {
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 
 const ANSWER_WITHIN_MS = 2_000
@@ -20,8 +24,8 @@ export interface Asked {
   readonly nameserviceId: string
   readonly namenodeId: string
   readonly events: readonly ControllerEvent[]
-  /** Present if the controller did not return all its events. */
-  readonly gap?: { readonly isHadoops: boolean; readonly why: string }
+  /** Present if the controller did not return all its events. Only a denial has a `remedy`. */
+  readonly gap?: { readonly isHadoops: boolean; readonly why: string; readonly remedy?: string }
 }
 
 /** Fetches the stored events of every failover controller over RPC. */
@@ -43,17 +47,22 @@ export async function askControllers(
       )
     if (controllers.length === 0) return []
     requireOffered(conf, ['rpc'])
-    const makeClient = await ipcClients(io, conf)
-    const client = makeClient()
-    const control = new ControlClient(client, LIMITS)
-    const asked = await Promise.all(
-      controllers.map(async ({ address, ...ids }) => ({
+    const ask = async (login: Login): Promise<readonly Asked[]> => {
+      const client = (await ipcClients(io, conf, login))()
+      const control = new ControlClient(client, LIMITS)
+      const remedy = commandCompleter(
+        conf,
+        nameservice,
+      )(adviceOnRights(conf, login.caller, 'history'))
+      const asked = controllers.map(async ({ address, ...ids }) => ({
         ...ids,
-        ...(await fetchEvents(control, address)),
-      })),
-    )
-    client.close()
-    return asked
+        ...(await fetchEvents(control, address, remedy)),
+      }))
+      return Promise.all(asked).finally(() => client.close())
+    }
+    const countDenials = async (login: Login): Promise<number> =>
+      (await ask(login)).filter(({ gap }) => gap?.remedy).length
+    return await ask(await openReadingLogin(io, conf, countDenials))
   } catch (error) {
     if (error instanceof ConfigurationError || error instanceof GssError) return []
     throw error
@@ -63,8 +72,12 @@ export async function askControllers(
 /** Says for each controller that did not return its events why they may be missing. */
 export function describeGaps(asked: readonly Asked[]): readonly string[] {
   const hasSeveral = new Set(asked.map(({ nameserviceId }) => nameserviceId)).size > 1
+  const denial = asked.find(({ gap }) => gap?.remedy)?.gap
   return asked.flatMap(({ nameserviceId, namenodeId, gap }) => {
     if (gap === undefined) return []
+    if (gap === denial)
+      return `this user may not ask the controllers, so events may be missing (${gap.why}); ${gap.remedy}`
+    if (gap.remedy) return []
     const who = `the controller of ${namenodeId}${hasSeveral ? ` in ${nameserviceId}` : ''}`
     return gap.isHadoops
       ? `${who} is Hadoop's own, which keeps no history. Its log has its failovers`
@@ -75,6 +88,7 @@ export function describeGaps(asked: readonly Asked[]): readonly string[] {
 async function fetchEvents(
   control: ControlClient,
   address: Address,
+  remedy: string,
 ): Promise<Pick<Asked, 'events' | 'gap'>> {
   const pages: (readonly ControllerEvent[])[] = []
   let answer = await control.getEvents(address, { sinceMs: 0 })
@@ -84,5 +98,6 @@ async function fetchEvents(
     if (!hasMore) return { events: pages.flat() }
     answer = await control.getEvents(address, { after: next })
   }
-  return { events: pages.flat(), gap: { isHadoops: answer.kind === 'foreign', why: answer.why } }
+  const gap = { isHadoops: answer.kind === 'foreign', why: answer.why }
+  return { events: pages.flat(), gap: isDenial(answer.error) ? { ...gap, remedy } : gap }
 }

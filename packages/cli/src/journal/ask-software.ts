@@ -7,10 +7,10 @@ const WITHIN_MS = 2_000
 
 /** Returns the software of each JournalNode whose `/jmx` can be read, by its RPC address. */
 export async function askSoftware(
-  { conf, runtime }: JournalRun,
+  { conf, runtime, login }: JournalRun,
   nodes: readonly PeerJournal[],
 ): Promise<ReadonlyMap<string, Software>> {
-  const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
+  const access = await openWebAccess({ conf, runtime, credential: login.credential })
   const found = nodes.map(async ({ address, web }) => {
     const endpoint = { access, url: webUrlOf(address, web) }
     const { bean } = await readBean(endpoint, journalNodeBean('JournalNodeInfo'), WITHIN_MS)

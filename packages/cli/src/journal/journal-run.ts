@@ -1,8 +1,11 @@
 /**
  * Shared code of the `baton journal` commands: selects the journal and queries its JournalNodes.
  */
+import { adviceOnRights } from '@baton/diagnosis/status'
 import {
+  commandCompleter,
   internalNameServiceId,
+  isKerberosOn,
   openKerberosLogIn,
   openWebAccess,
   requireOffered,
@@ -13,6 +16,7 @@ import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } f
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { openLogin, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 
@@ -27,15 +31,19 @@ export interface JournalOptions {
   readonly dryRun?: true
 }
 
-export interface JournalRun {
+export interface LocalRun {
   readonly io: CliIo
   readonly runtime: Runtime
   readonly conf: Configuration
   readonly options: JournalOptions
 }
 
+export interface JournalRun extends LocalRun {
+  readonly login: Login
+}
+
 /** Selects the journal that `-ns` or `--journal` names, or the only journal of this cluster. */
-export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
+export async function selectJournal(run: LocalRun): Promise<JournalPeers> {
   const { conf, io, options } = run
   requireOffered(conf, ['rpc'])
   const all = peersOf(conf, text => io.stderr(`WARN: ${text}\n`))
@@ -65,7 +73,7 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
 }
 
 async function resolved(
-  { conf, runtime, options }: JournalRun,
+  { conf, runtime, options }: LocalRun,
   peers: JournalPeers,
 ): Promise<JournalPeers> {
   const named = withNameService(conf, peers, options.ns)
@@ -80,25 +88,43 @@ async function resolved(
 }
 
 /**
- * Logs in with the user's Kerberos ticket if Kerberos is enabled. JournalNodes accept the requests
- * only if that ticket belongs to the principal of a NameNode.
+ * Chooses the login for the JournalNodes, which usually admit only the principal of a NameNode.
+ * If they deny that login, the user is told what helps.
  */
-export async function openAccess({ conf, runtime }: Pick<JournalRun, 'conf' | 'runtime'>): Promise<{
+export async function logInToJournal(run: LocalRun, command: string): Promise<JournalRun> {
+  const { io, conf, options } = run
+  const mayDeny = isKerberosOn(conf) || conf.getBoolean('hadoop.security.authorization', false)
+  if (!mayDeny) return { ...run, login: await openLogin(io, conf) }
+  const peers = await selectJournal(run)
+  const listDenials = async (login: Login): Promise<readonly SilentPeer[]> => {
+    const answers = await withTools({ ...run, login }, tools => askAll(tools, peers, 1))
+    return answers.every(one => 'why' in one) ? answers.filter(one => one.isDenied) : []
+  }
+  const login = await openReadingLogin(io, conf, async one => (await listDenials(one)).length)
+  const [denial] = login.caller.isNameNode ? [] : await listDenials(login)
+  if (denial !== undefined) {
+    const advice = commandCompleter(conf, options.ns)(adviceOnRights(conf, login.caller, command))
+    io.stderr(`${login.caller.name} may not ask the JournalNodes; ${advice}\n`)
+  }
+  return { ...run, login }
+}
+
+export async function openAccess({ conf, runtime, login }: JournalRun): Promise<{
   readonly logIn: LogIn | undefined
   readonly fetch: SegmentFetch
 }> {
-  const options = { conf, runtime, credential: 'ticketCache' } as const
+  const options = { conf, runtime, credential: login.credential }
   const logIn = await openKerberosLogIn(options)
   return { logIn, fetch: httpFetch(await openWebAccess(options)) }
 }
 
 /** Runs `task` with an RPC client for the JournalNodes, and closes the client afterwards. */
 export async function withTools<T>(
-  { io, conf, runtime }: JournalRun,
+  run: JournalRun,
   task: (tools: PeerTools) => Promise<T>,
 ): Promise<T> {
-  const { fetch } = await openAccess({ conf, runtime })
-  const client = (await ipcClients(io, conf))()
+  const { fetch } = await openAccess(run)
+  const client = (await ipcClients(run.io, run.conf, run.login))()
   try {
     const { signal } = new AbortController()
     return await task({ client, fetch, signal })

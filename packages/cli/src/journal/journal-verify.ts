@@ -8,10 +8,10 @@ import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import type { JournalRun } from './journal-run.ts'
+import type { LocalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */
-export async function verify(run: JournalRun): Promise<number> {
+export async function verify(run: LocalRun): Promise<number> {
   const { io, conf, options, runtime } = run
   const directories = await journalDirectories(run)
   const verified: VerifiedJournal[] = []
@@ -36,7 +36,7 @@ async function journalDirectories({
   conf,
   options,
   runtime: { disk },
-}: JournalRun): Promise<readonly string[]> {
+}: LocalRun): Promise<readonly string[]> {
   const roots =
     options.dir === undefined ? editsDirectories(conf) : [options.dir.replace(/\/+$/, '')]
   const found: string[] = []

@@ -10,10 +10,11 @@ import {
   loadConfiguration,
 } from '../shared/cluster/load-configuration.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
+import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { compare } from './journal-compare.ts'
 import { ls } from './journal-ls.ts'
 import { recover } from './journal-recover.ts'
-import type { JournalOptions } from './journal-run.ts'
+import { logInToJournal, type JournalOptions } from './journal-run.ts'
 import { tail } from './journal-tail.ts'
 import { verify } from './journal-verify.ts'
 
@@ -33,7 +34,10 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
         io.stderr(`${unknown.message}\n`)
         return EXIT.usage
       }
-      return await SUBCOMMANDS[name]({ io, conf, options, runtime })
+      const run = { io, conf, options, runtime }
+      if (name === 'verify') return await verify(run)
+      const command = `journal ${repeatCommand(name, undefined, options)}`
+      return await SUBCOMMANDS[name](await logInToJournal(run, command))
     } catch (error) {
       const isConfigurationError = CONFIGURATION_ERRORS.some(kind => error instanceof kind)
       const isExpected = isConfigurationError || EXPECTED.some(kind => error instanceof kind)

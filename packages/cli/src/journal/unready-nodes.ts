@@ -10,10 +10,10 @@ const NOT_READY = 503
 
 /** Asks each JournalNode's `/health/ready`. Hadoop's JournalNode does not have that path. */
 export async function findUnready(
-  { conf, runtime }: JournalRun,
+  { conf, runtime, login }: JournalRun,
   nodes: readonly PeerJournal[],
 ): Promise<readonly Finding[]> {
-  const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
+  const access = await openWebAccess({ conf, runtime, credential: login.credential })
   const whyUnready = async ({ address, web }: PeerJournal): Promise<string | undefined> => {
     try {
       const { status, text } = await askHttp(

@@ -1,7 +1,9 @@
 /** An RPC client for all controllers of one nameservice. */
+import type { Caller } from '@baton/diagnosis/status'
 import {
   getNameNodeIds,
   isAutomaticFailoverEnabled,
+  isDenial,
   zkfcAddress,
   type Configuration,
   type IpcClient,
@@ -9,6 +11,7 @@ import {
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer, type ControllerReport } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
+import { openLogin } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 
@@ -27,10 +30,14 @@ export class Controllers {
   readonly conf: Configuration
   readonly nameservice: string
   readonly all: readonly Controller[]
+  readonly caller: Caller
+  /** True once a controller has denied a request to the caller. */
+  isDenied = false
   readonly #ipc: IpcClient
   readonly #control: ControlClient
 
-  private constructor(conf: Configuration, nameservice: string, ipc: IpcClient) {
+  private constructor(conf: Configuration, nameservice: string, ipc: IpcClient, caller: Caller) {
+    this.caller = caller
     this.conf = conf
     this.nameservice = nameservice
     this.all = getNameNodeIds(conf, nameservice).map(namenodeId => {
@@ -55,8 +62,9 @@ export class Controllers {
       const key = 'dfs.ha.automatic-failover.enabled'
       throw conf.problem(key, `is not true, so ${nameservice} has no failover controllers`)
     }
-    const makeClient = await ipcClients(io, conf)
-    return new Controllers(conf, nameservice, makeClient())
+    const login = await openLogin(io, conf)
+    const makeClient = await ipcClients(io, conf, login)
+    return new Controllers(conf, nameservice, makeClient(), login.caller)
   }
 
   /**
@@ -69,7 +77,9 @@ export class Controllers {
   ): Promise<readonly Answered[]> {
     return Promise.all(
       controllers.map(async controller => {
-        return { ...controller, answer: await question(this.#control, controller.address) }
+        const answer = await question(this.#control, controller.address)
+        this.isDenied ||= answer.kind !== 'answered' && isDenial(answer.error)
+        return { ...controller, answer }
       }),
     )
   }

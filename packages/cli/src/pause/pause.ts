@@ -1,5 +1,6 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
-import { commandCompleter, requireOffered } from '@baton/hadoop'
+import { adviceOnRights } from '@baton/diagnosis/status'
+import { commandCompleter, isDenial, requireOffered } from '@baton/hadoop'
 import { sleep, minuteText, type Address } from '@baton/runtime'
 import {
   causeOfPause,
@@ -13,6 +14,7 @@ import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'
+import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
@@ -62,7 +64,13 @@ async function carryOut(
     if (namenodeId !== undefined && !ids.includes(namenodeId)) {
       throw new UsageError(`unknown NameNode ${namenodeId}; the NameNodes are ${ids.join(', ')}`)
     }
-    return await ACTS[act](io, controllers, { ...options, namenodeId, untilMs })
+    const code = await ACTS[act](io, controllers, { ...options, namenodeId, untilMs })
+    if (controllers.isDenied) {
+      const { caller, nameservice } = controllers
+      const advice = adviceOnRights(conf, caller, repeatCommand(act, namenodeId, options))
+      io.stderr(`${caller.name} was denied; ${commandCompleter(conf, nameservice)(advice)}\n`)
+    }
+    return code
   } finally {
     controllers.close()
   }
@@ -212,17 +220,21 @@ function show(
   return isComplete ? EXIT.ok : EXIT.problem
 }
 
+function isRefused(answer: Answered['answer']): boolean {
+  return answer.kind === 'refused' || (answer.kind === 'silent' && isDenial(answer.error))
+}
+
 function whyNotPaused({ answer }: Answered): string {
   if (answer.kind === 'foreign') {
     return 'It does not support pauses and may cause a failover: stop it until the pause is over'
   }
-  if (answer.kind === 'refused') return 'It continues as before'
+  if (isRefused(answer)) return 'It continues as before'
   return 'It will read the pause from the coordination service as soon as it can reach that service'
 }
 
 function whyNotResumed({ answer }: Answered): string {
   if (answer.kind === 'foreign') return 'It does not support pauses'
-  if (answer.kind === 'refused') return 'Its pauses are unchanged'
+  if (isRefused(answer)) return 'Its pauses are unchanged'
   return 'It will read the end of the pause from the coordination service. If it cannot, it stays paused until the original end time'
 }
 
@@ -269,7 +281,7 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
     for (const { namenodeId, text } of outcomes) io.stdout(`${plain(`${namenodeId}: ${text}`)}\n`)
   const isActive = outcomes.some(one => one.isActive)
   const isOk = before.every(needsNoRetry) || isActive
-  if (!isActive && !isOk && !given.json) {
+  if (!isActive && !isOk && !given.json && !controllers.isDenied) {
     const statuses = await queryStatusOnce(io, controllers.conf, controllers.nameservice)
     const lines = statuses.flatMap(status => ['', ...renderJudgement(status, detectPage(io))])
     io.stdout(linesText(lines))
@@ -334,11 +346,11 @@ function describeOutcome(
     // already gives that reason.
     const pauses = before?.kind === 'answered' ? before.value.pauses : []
     const isPaused = pauses.some(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
-    const isRefused = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
-    if (why === '' || (isRefused && isPaused)) {
+    const isIdle = answer.kind === 'refused' && answer.error.className === SERVICE_FAILED
+    if (why === '' || (isIdle && isPaused)) {
       return { namenodeId, isActive: false, text: answer.why }
     }
-    const what = isRefused ? 'there is no failed failover to repeat' : answer.why
+    const what = isIdle ? 'there is no failed failover to repeat' : answer.why
     return { namenodeId, isActive: false, text: `${what}: ${why}` }
   }
   const { role, why } = answer.value

@@ -18,12 +18,19 @@ import { limitLookups } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
 import { LogQuoter } from '../logs/log-quoter.ts'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
+import { LOOKUPS_MS, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 
-/** How long all lookups together may delay the first status. */
-const LOOKUPS_MS = 6_000
-/** How long the lookups and the Kerberos tickets together may delay it. */
+/** How long the lookups and the Kerberos tickets together may delay the first status. */
 const TICKETS_MS = 8_000
+
+interface WatchOptions {
+  readonly reusesBeans?: boolean
+  /** The command that a denied caller is advised to repeat. The default is `status`. */
+  readonly command?: string
+  /** The default is the login for commands that only read. */
+  readonly login?: Login
+}
 
 /**
  * Creates `NameserviceWatch` objects and passes them to `task`. Each such object queries the
@@ -34,16 +41,27 @@ export async function withWatches<T>(
   io: CliIo,
   conf: Configuration,
   named: string | undefined,
-  task: (watches: readonly NameserviceWatch[]) => Promise<T>,
-  { reusesBeans = false } = {},
+  task: (watches: readonly NameserviceWatch[], login: Login) => Promise<T>,
+  { reusesBeans = false, command, login: given }: WatchOptions = {},
 ): Promise<T> {
   const patient = await io.runtime()
   const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
+  const login =
+    given ?? (await openReadingLogin(io, conf, one => countDenials(io, conf, named, one)))
   const ticketsUntilMs = isKerberosOn(conf) ? runtime.clock.now() + TICKETS_MS : undefined
-  const tickets = { conf, runtime, credential: 'ticketCache' } as const
+  const tickets = { conf, runtime, credential: login.credential }
   const logIn = await openKerberosLogIn(tickets)
   const webTicket = await openWebTickets(tickets)
-  const common = { runtime, conf, logIn, webTicket, user: userName(io), environment: io.env }
+  const common = {
+    ...login,
+    command,
+    runtime,
+    conf,
+    logIn,
+    webTicket,
+    user: userName(io),
+    environment: io.env,
+  }
   const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
   const watches = await Promise.all(
     selectNameservices(conf, named).map(nameservice =>
@@ -51,10 +69,22 @@ export async function withWatches<T>(
     ),
   )
   try {
-    return await task(watches)
+    return await task(watches, login)
   } finally {
     await Promise.all(watches.map(watch => watch.close()))
   }
+}
+
+async function countDenials(
+  io: CliIo,
+  conf: Configuration,
+  named: string | undefined,
+  { credential, caller }: Login,
+): Promise<number> {
+  // This query only chooses the login, so it rehearses no fencing.
+  const login = { credential, caller: { ...caller, isOtherAccount: true } }
+  const statuses = await withWatches(io, conf, named, all => queryStatuses(all), { login })
+  return statuses.flatMap(({ denied = [] }) => denied).length
 }
 
 export function queryStatuses(
@@ -66,7 +96,7 @@ export function queryStatuses(
 
 /**
  * Queries the cluster's status once. The findings quote this host's logs. Returns an empty list if the configuration is incomplete or
- * the user has no Kerberos ticket.
+ * this host cannot use Kerberos.
  */
 export async function queryStatusOnce(
   io: CliIo,

@@ -1,6 +1,6 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { CONTROLLER_KEYS, HAADMIN_KEYS, zkfcAddress } from '@baton/hadoop'
+import { CONTROLLER_KEYS, HAADMIN_KEYS, isDenial, zkfcAddress } from '@baton/hadoop'
 import { durationText, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
@@ -84,7 +84,7 @@ async function requestMove(
   // notice only if the new controller has clearly refused. If the request only timed out, the
   // failover may still start, so leave the notice in place until it expires.
   if (answer.kind === 'refused') await control.announceSwitchover(oldController, false)
-  return answer.why
+  return isDenial(answer.error) ? `${answer.why}; ${tools.adviceOnDenial}` : answer.why
 }
 
 /**

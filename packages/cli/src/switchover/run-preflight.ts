@@ -10,6 +10,7 @@ import {
   withBusyChecks,
   withComparison,
   withStepDownCheck,
+  withUncheckedRight,
   type NoSwitchover,
   type Preflight,
 } from '@baton/diagnosis/switchover'
@@ -80,12 +81,12 @@ async function checkRepeatedly(
             answeredIds ?? [],
           )
     const refusal = 'obstacle' in found ? undefined : await probeAccess(tools, found.to.id)
-    const plan = 'obstacle' in found || !refusal ? found : refused(found, refusal)
+    const plan = 'obstacle' in found ? found : withRightCheck(tools, found, refusal)
     const isReady = 'isReady' in plan && plan.isReady
     // Do not repeat the checks if waiting cannot help: automatic failover is paused, the user is
     // denied access, or the target is already active.
-    const isFinal =
-      pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
+    const isDenied = refusal !== undefined || status.nameNodes.some(node => node.isDenied)
+    const isFinal = pauses.length > 0 || isDenied || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || attempt === ATTEMPTS_MAX) {
       tools.watch.stopSampling()
       return withLogs(tools, { status, plan: withCompleteCommands(tools, plan), events })
@@ -95,6 +96,12 @@ async function checkRepeatedly(
     if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
     await sleep(PAUSE_MS)
   }
+}
+
+function withRightCheck(tools: Tools, plan: Preflight, refusal: string | undefined): Preflight {
+  if (refusal !== undefined) return refused(plan, refusal, tools.adviceOnDenial)
+  const isHadoops = plan.to.controller?.software.implementation === 'java'
+  return isHadoops && !tools.caller.isNameNode ? withUncheckedRight(plan) : plan
 }
 
 /** Quotes the logs for the findings that a refusal shows. */

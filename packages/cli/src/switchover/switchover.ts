@@ -6,6 +6,7 @@ import { durationText, minuteText } from '@baton/runtime'
 import { describeFencing, roleChanges } from '@baton/zkfc'
 import { isSerious, preflight, type Preflight } from '@baton/diagnosis/switchover'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
+import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { parseUpcomingTime } from '../shared/command-line/moments.ts'
@@ -42,7 +43,8 @@ export async function runSwitchover({
   }
   const options = named === undefined ? flags : { ...flags, to: named }
   const atMs = parseStartTime(options, runtime.clock.wallTime())
-  return withTools(io, generic, options, tools => {
+  const command = repeatCommand('switchover', named, flags)
+  return withTools(io, generic, { ...options, command }, tools => {
     const ids = getNameNodeIds(tools.conf, tools.nameservice)
     if (options.to !== undefined && !ids.includes(options.to)) {
       throw new UsageError(`unknown NameNode ${options.to}; the NameNodes are ${ids.join(', ')}`)

@@ -1,8 +1,13 @@
 /** The connections that a switchover or a drill uses to query and command the controllers. */
-import type { NameserviceStatus, NameserviceWatch } from '@baton/diagnosis/status'
+import {
+  adviceOnRights,
+  type NameserviceStatus,
+  type NameserviceWatch,
+} from '@baton/diagnosis/status'
 import {
   commandCompleter,
   type CompleteCommands,
+  isDenial,
   requireOffered,
   zkfcAddress,
   type Configuration,
@@ -13,6 +18,7 @@ import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { collectEvents } from '../history/collect-events.ts'
+import { openLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
@@ -20,12 +26,15 @@ import { withWatches } from '../status/watches.ts'
 
 export const CONTROL_LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
 
-export interface Tools {
+/** The login is that for changes. Only `watch` may have another one. */
+export interface Tools extends Login {
   readonly io: CliIo
   readonly runtime: Runtime
   readonly conf: Configuration
   readonly nameservice: string
   readonly completeCommands: CompleteCommands
+  /** What to do if a controller denies a change to the caller. */
+  readonly adviceOnDenial: string
   readonly watch: NameserviceWatch
   readonly client: IpcClient
   /** Opens an additional Hadoop RPC client, which the caller must close. */
@@ -39,20 +48,27 @@ export interface Tools {
 export async function withTools<T>(
   io: CliIo,
   generic: GenericOptions,
-  { ns, reason }: { readonly ns?: string; readonly reason?: string },
+  {
+    ns,
+    reason,
+    command,
+  }: { readonly ns?: string; readonly reason?: string; readonly command: string },
   task: (tools: Tools) => Promise<T>,
 ): Promise<T> {
   const conf = await loadNearest(io, generic)
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const nameservice = oneNameservice(conf, ns)
-  return withWatches(io, conf, nameservice, async ([watch]) => {
+  const run = async ([watch]: readonly NameserviceWatch[]): Promise<T> => {
     assert(watch !== undefined, 'a nameservice that was selected by name must have a watch')
-    const openClient = await ipcClients(io, conf, formatCallerContext(reason))
+    const login = await openLogin(io, conf)
+    const openClient = await ipcClients(io, conf, login, formatCallerContext(reason))
     const client = openClient()
     const completeCommands = commandCompleter(conf, nameservice)
     try {
       return await task({
+        ...login,
+        adviceOnDenial: `${adviceOnRights(conf, login.caller, command)}. Other users must be in dfs.cluster.administrators`,
         io,
         runtime,
         conf,
@@ -65,7 +81,8 @@ export async function withTools<T>(
     } finally {
       client.close()
     }
-  })
+  }
+  return withWatches(io, conf, nameservice, run, { command })
 }
 
 /** Returns the events from all reachable controllers and from this host's files, oldest first. */
@@ -84,7 +101,7 @@ const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
 
 /**
  * Tests whether a controller accepts commands from this user. If the controller denies access, this
- * returns its reason. If it allows access or is down, this returns undefined. As a test, the
+ * returns its reason. If it allows access, is down or is Hadoop's, this returns undefined. As a test, the
  * function sends a `resume` request for a NameNode that does not exist. That request can never
  * change anything. It still reveals a denial, because the controller checks the user's access
  * before it checks the NameNode's name.
@@ -95,7 +112,9 @@ export async function probeAccess(
 ): Promise<string | undefined> {
   const address = zkfcAddress(conf, nameservice, namenodeId)
   const answer = await new ControlClient(client, CONTROL_LIMITS).resume(address, { namenodeId: '' })
-  const isDenied = answer.kind === 'refused' && answer.error.className !== ILLEGAL_ARGUMENT
+  if (answer.kind === 'answered') return undefined
+  const isDenied =
+    answer.kind === 'refused' ? answer.error.className !== ILLEGAL_ARGUMENT : isDenial(answer.error)
   return isDenied ? answer.why : undefined
 }
 

@@ -1,28 +1,29 @@
-import type { Configuration, LogIn } from '@baton/hadoop'
-
-export interface CurrentUser {
-  readonly conf: Configuration
-  readonly user: string
-  /** The Kerberos login of the current user. Undefined if Kerberos is off. */
-  readonly logIn?: LogIn | undefined
-}
+import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import { shellWord } from '@baton/runtime'
+import type { Caller } from '../core/status/facts.ts'
 
 /**
- * Returns the remedy for a user who lacks the permission for a query. With Kerberos, permissions
- * depend on the ticket and not on the operating system's user.
+ * Returns the remedy for a caller who lacks a right. `command` is what follows `baton`. With
+ * Kerberos, the rights depend on the ticket, which the NameNodes' user gets from their keytab.
  */
-export function adviceOnRights({ conf, logIn, user }: CurrentUser): string {
-  if (logIn === undefined) {
-    const how =
-      user === 'hdfs'
-        ? 'sudo -u USER baton status, where USER owns the process of the NameNode'
-        : 'sudo -u hdfs baton status'
-    return `run the command as the NameNodes' user, not as ${user}: ${how}`
+export function adviceOnRights(
+  conf: Configuration,
+  { name, isNameNode }: Pick<Caller, 'name' | 'isNameNode'>,
+  command = 'status',
+): string {
+  if (!isKerberosOn(conf)) {
+    const how = isNameNode
+      ? `sudo -u USER baton ${command}, where USER owns the process of the NameNode`
+      : `sudo -u hdfs baton ${command}`
+    return `run the command as the NameNodes' user, not as ${name}: ${how}`
   }
+  if (isNameNode)
+    return `${name} is the NameNode's own principal, so check the KDC, the keytabs, hadoop-policy.xml and hadoop.security.auth_to_local`
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file')
   const principal = conf.getTrimmed('dfs.namenode.kerberos.principal')
+  const asAccount = `on a NameNode's host, run: sudo -u hdfs baton ${command}`
   if (keytab === undefined || principal === undefined)
-    return 'get another ticket: klist, then kinit'
-  const own = principal.replace('_HOST', '$(hostname -f)')
-  return `on a NameNode's host and as its user, log in with its keytab: kinit -k -t ${keytab} ${own}`
+    return `${asAccount}. Or get the ticket of a NameNode with kinit`
+  const own = principal.split('_HOST').map(shellWord).join('$(hostname -f)')
+  return `${asAccount}. If that user is denied too, first run: sudo -u hdfs kinit -k -t ${shellWord(keytab)} ${own}`
 }

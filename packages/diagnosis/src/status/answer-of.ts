@@ -1,6 +1,7 @@
 import { ZooKeeperError } from '@baton/client'
 import {
   IpcError,
+  isDenial,
   isTooBusy,
   ProtocolError,
   RemoteException,
@@ -39,12 +40,12 @@ const SILENCES: Readonly<Record<Exclude<IpcErrorCode, 'login'>, Silent>> = {
 }
 
 /** Classifies a server's refusal. Hadoop's exceptions have several causes, so the message decides. */
-function withheld(why: string): Answer<never> {
+function withheld(why: string, error: Error): Answer<never> {
   if (why.startsWith('HA for namenode is not enabled'))
     return { kind: 'withheld', cause: 'withoutHa', why }
   if (why.startsWith('SIMPLE authentication is not enabled'))
     return { kind: 'withheld', cause: 'needsKerberos', why }
-  return { kind: 'withheld', ...(/denied|privilege/i.test(why) && { cause: 'denied' }), why }
+  return { kind: 'withheld', ...(isDenial(error) && { cause: 'denied' }), why }
 }
 
 /** Turns the result or error of a query into an `Answer`. Unexpected errors are rethrown. */
@@ -59,7 +60,7 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
         /ENOSPC|EDQUOT|No space left/.test(error.message) ? 'diskFull' : 'outOfService',
       )
     }
-    if (error instanceof RemoteException) return withheld(error.shortMessage)
+    if (error instanceof RemoteException) return withheld(error.shortMessage, error)
     if (error instanceof NotInAnswer) {
       return { kind: 'withheld', ...(error.kind && { cause: error.kind }), why: error.message }
     }
@@ -82,7 +83,7 @@ export function toControllerAnswer<T>(answer: ControllerAnswer<T>): Answer<T | n
 function ipcErrorToAnswer(error: IpcError): Answer<never> {
   const { code, message } = error
   if (isTooBusy(error)) return TOO_BUSY
-  return code === 'login' ? withheld(message) : SILENCES[code]
+  return code === 'login' ? withheld(message, error) : SILENCES[code]
 }
 
 /** The error for a server that answers a status query, but says that it is out of service. */
@@ -103,6 +104,6 @@ export class NotInAnswer extends Error {
 const REFUSALS: ReadonlySet<string> = new Set(['noAuth', 'authFailed'])
 
 function zooKeeperErrorToAnswer({ codeName, message }: ZooKeeperError): Answer<never> {
-  if (REFUSALS.has(codeName)) return { kind: 'withheld', why: message }
+  if (REFUSALS.has(codeName)) return { kind: 'withheld', cause: 'denied', why: message }
   return silent('no server accepts a session')
 }

@@ -1,4 +1,4 @@
-import type { RemoteException } from '@baton/hadoop'
+import { isDenial, isUnknownProtocol, type RemoteException } from '@baton/hadoop'
 import { UNKNOWN_SOFTWARE, type Address, type Software } from '@baton/runtime'
 import type { ControlClient } from '@baton/zkfc'
 import type { ControllerFacts } from '../core/status/facts.ts'
@@ -10,8 +10,12 @@ type Reply = Awaited<ReturnType<ControlClient['getControllerStatus']>>
 export async function askController(
   control: Pick<ControlClient, 'getControllerStatus'>,
   address: Address,
-): Promise<Pick<ControllerFacts, 'answer' | 'software'>> {
+): Promise<Pick<ControllerFacts, 'answer' | 'software' | 'denial'>> {
   const reply = await control.getControllerStatus(address)
+  if (reply.kind !== 'answered' && isDenial(reply.error)) {
+    const denial = { kind: 'withheld', cause: 'denied', why: reply.why } as const
+    return { answer: toControllerAnswer(reply), software: UNKNOWN_SOFTWARE, denial }
+  }
   return { answer: toControllerAnswer(reply), software: softwareIn(reply) }
 }
 
@@ -23,12 +27,7 @@ function softwareIn(reply: Reply): Software {
   return isJava ? { implementation: 'java', version: null } : UNKNOWN_SOFTWARE
 }
 
-/**
- * Baton's first builds do not know the control protocol either, but only Java adds a stack trace.
- * With `hadoop.security.authorization`, Hadoop refuses the connection instead, because it finds no
- * class for the protocol (Hadoop 3.4 `Server.authorize`).
- */
-function isFromJava({ className, message }: RemoteException): boolean {
-  if (className.endsWith('.AuthorizationException')) return message.startsWith('Unknown protocol')
-  return message.includes('\n\tat org.apache.hadoop.')
+/** Baton's first builds do not know the control protocol either, but only Java adds a stack trace. */
+function isFromJava(error: RemoteException): boolean {
+  return isUnknownProtocol(error) || error.message.includes('\n\tat org.apache.hadoop.')
 }

@@ -16,6 +16,7 @@ import {
   QJournalProtocol,
   RecentBeans,
   type Configuration,
+  type InitiatorCredential,
   type LogIn,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
@@ -53,6 +54,7 @@ import { changedEnsemble } from './changed-ensemble.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
   Answer,
+  Caller,
   CoordinationServerFacts,
   ElectionFacts,
   EnsembleMembers,
@@ -74,6 +76,7 @@ import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
 import { runsJava } from '../core/status/commands.ts'
+import { isSuperuser } from '../core/status/denials.ts'
 import { listClaimants } from '../core/status/identity.ts'
 import { ADVICE_WITHOUT_HA } from '../core/status/conversion.ts'
 import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
@@ -97,6 +100,11 @@ export interface NameserviceWatchOptions {
   /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */
   readonly logIn?: LogIn | undefined
   readonly webTicket?: GetWebTicket | undefined
+  /** The source of the tickets of `logIn` and `webTicket`. The default is the user's ticket cache. */
+  readonly credential?: InitiatorCredential
+  readonly caller?: Caller
+  /** The command that a denied caller is advised to repeat. The default is `status`. */
+  readonly command?: string | undefined
   /** Until this time, the watch may wait for the user's Kerberos tickets before it is ready. */
   readonly ticketsUntilMs?: number | undefined
   /** The environment variables with which the fencing methods run. */
@@ -258,7 +266,7 @@ export class NameserviceWatch {
   }
 
   async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
-    const { runtime, nameservice, conf } = this.#options
+    const { runtime, nameservice, conf, user, caller, command } = this.#options
     const { clock } = runtime
     const { lastAnswers } = this.#tools
     const askedNameNodes = this.#askNameNodes()
@@ -303,7 +311,8 @@ export class NameserviceWatch {
       lastActive,
       nameservice,
       atMs: clock.wallTime(),
-      adviceOnRights: adviceOnRights(this.#options),
+      adviceOnRights: adviceOnRights(conf, caller ?? { name: user, isNameNode: false }, command),
+      caller,
       nameNodes: observed,
       mayDump: stalls?.mayDump,
       ...coordination,
@@ -474,8 +483,8 @@ export class NameserviceWatch {
     const settled = active.length < 2 ? first : await this.#askActiveAgain(first, active)
     const found = areBeyondDoubt(settled) ? settled : await this.#withNamespaceIds(settled)
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
-    // process is taken to run as the same user as the controllers.
-    const isControllerUser = found.some(({ health }) => health.kind === 'answered')
+    // process is taken to run as the same user as the controllers, unless that is known to be wrong.
+    const isControllerUser = isSuperuser(found) && !this.#options.caller?.isOtherAccount
     const mustCount = found.some(
       node =>
         isActive(node) &&
@@ -622,7 +631,7 @@ async function lookUpAll(
 }
 
 async function fetchTickets(
-  { conf, runtime, ticketsUntilMs }: NameserviceWatchOptions,
+  { conf, runtime, ticketsUntilMs, credential = 'ticketCache' }: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
   {
     coordination,
@@ -642,7 +651,7 @@ async function fetchTickets(
   ]
   const otherPrincipals = (await coordination?.findPrincipals?.()) ?? []
   const limitMs = Math.max(0, ticketsUntilMs - runtime.clock.now())
-  await fetchUserTickets({ conf, runtime, peers, webUrls, otherPrincipals }, limitMs)
+  await fetchUserTickets({ conf, runtime, peers, webUrls, otherPrincipals, credential }, limitMs)
 }
 
 function isActive({ status }: Asked): boolean {
@@ -681,7 +690,7 @@ async function openHttpsNetwork({
 }
 
 async function openCoordination(
-  { conf, nameservice, runtime, logIn }: NameserviceWatchOptions,
+  { conf, nameservice, runtime, logIn, credential = 'ticketCache' }: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
 ): Promise<Coordination> {
   const own = targets[0]?.conf ?? conf
@@ -695,11 +704,11 @@ async function openCoordination(
       if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))
       throw error
     })
-    const withLogin = logIn === undefined ? config : withTicketLogin(config)
+    const withLogin = logIn === undefined ? config : withTicketLogin(config, credential)
     const election = new ElectionWatch(runtime, withLogin, targets)
     const findPrincipals = async (): Promise<readonly string[]> => {
       const login = withLogin.sasl?.kerberos
-      if (login === undefined || (login.credential ?? 'ticketCache') !== 'ticketCache') return []
+      if (login === undefined || (login.credential ?? 'ticketCache') !== credential) return []
       const { servers } = parseConnectString(config.quorum)
       const found = await Promise.allSettled(
         servers.map(server => saslServerPrincipal(server, runtime.network, login)),

@@ -67,7 +67,7 @@ export class StandbyComparison {
       if (valueOf(node.status)?.state !== 'standby') return node
       const silent = [active, node].find(({ software }) => software?.implementation !== 'java')
       if (silent !== undefined) {
-        const why = whyNot(silent.lastTxid) ?? 'its web port does not answer'
+        const why = whyNot(silent.lastTxid) || 'its web port has not named its software in time'
         return {
           ...node,
           differences: [unread(`the settings and the DataNodes of ${silent.id}`, why)],

@@ -13,3 +13,4 @@ export {
 } from './ipc-server.ts'
 export type { LoggedIn, LogIn, LogInOptions, ServerLogIn } from './log-in.ts'
 export { isTooBusy } from './too-busy.ts'
+export { isDenial, isUnknownProtocol } from './denial.ts'

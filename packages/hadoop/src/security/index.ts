@@ -1,6 +1,6 @@
 export { AccessList, type GroupSource } from './access-list.ts'
 export { authToLocal } from './auth-to-local.ts'
-export { GssError } from '@baton/security'
+export { GssError, type InitiatorCredential } from '@baton/security'
 export { fatalJournalLookups } from './journal-lookups.ts'
 export { openKerberosLogIn, openWebAccess, openWebTickets } from './kerberos-log-in.ts'
 export { openKerberosService } from './kerberos-service.ts'

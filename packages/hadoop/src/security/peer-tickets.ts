@@ -2,7 +2,7 @@
 import { oneByOne, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi } from '@baton/security'
-import type { Gssapi } from '@baton/security'
+import type { Gssapi, InitiatorCredential } from '@baton/security'
 import { canonicalHostName, type Configuration } from '../conf/index.ts'
 import { configuredPrincipal } from './server-principal.ts'
 import { asksForWebTicket } from './web-log-in.ts'
@@ -35,17 +35,20 @@ export async function peerPrincipals(
 const inTurn = oneByOne()
 
 /**
- * Puts the tickets for the peers and for `otherPrincipals` into the user's ticket cache, for at most
+ * Puts the tickets for the peers and for `otherPrincipals` into the cache of `credential`, for at most
  * `limitMs`. Each ticket takes a second while the first KDC or name server is silent. A command that
  * gives each server only a short time would otherwise blame the servers for that.
  */
 export async function fetchUserTickets(
-  options: PeerOptions & { readonly otherPrincipals: readonly string[] },
+  options: PeerOptions & {
+    readonly otherPrincipals: readonly string[]
+    readonly credential: InitiatorCredential
+  },
   limitMs: number,
 ): Promise<void> {
   const gssapi = await LibGssapi.load()
   const fetch = async (service: string): Promise<void> => {
-    const context = gssapi.initiate(service, 'ticketCache')
+    const context = gssapi.initiate(service, options.credential)
     await context.step().catch(leaveToLogIn)
     context.release()
   }

@@ -14,6 +14,7 @@ import {
   SASL_STATE_NAMES,
   SASL_SUCCESS,
 } from '../ipc/rpc-constants.ts'
+import { NO_TICKET } from '../ipc/denial.ts'
 import type { SaslMessage } from '../ipc/rpc-messages.ts'
 import { GssError } from '@baton/security'
 import { CLASS_ACCESS, CLASS_SASL, SaslError } from '@baton/security'
@@ -158,7 +159,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     if (this.#waitsFor !== 'mechanism') return
     if (!(error instanceof GssError)) return this.#failWith(error)
     if (!error.lacksCredential) return this.#fail(`GSS initiate failed: ${error.message}`)
-    const what = `${cannotAuthenticate(this.#offered)}: there is no valid Kerberos ticket`
+    const what = `${cannotAuthenticate(this.#offered)}: ${NO_TICKET}`
     this.#fail(`${what} (${error.message})${this.#adviceWithoutTicket}`, CLASS_ACCESS)
   }
 

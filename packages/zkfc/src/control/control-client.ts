@@ -1,4 +1,10 @@
-import { CONTROL_PROTOCOL, IpcError, RemoteException, ZKFCProtocol } from '@baton/hadoop'
+import {
+  CONTROL_PROTOCOL,
+  IpcError,
+  isUnknownProtocol,
+  RemoteException,
+  ZKFCProtocol,
+} from '@baton/hadoop'
 import type { CallOptions, CedeActiveRequest, Empty, IpcClient, Method } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
@@ -104,7 +110,8 @@ export class ControlClient {
     } catch (error) {
       if (error instanceof IpcError) return { kind: 'silent', why: error.message, error }
       if (!(error instanceof RemoteException)) throw error
-      if (method.protocol !== CONTROL_PROTOCOL || !UNKNOWN.has(error.className)) {
+      const isUnknown = UNKNOWN.has(error.className) || isUnknownProtocol(error)
+      if (method.protocol !== CONTROL_PROTOCOL || !isUnknown) {
         return { kind: 'refused', why: error.shortMessage, error }
       }
       const why = `the controller at ${formatAddress(address)} is Hadoop's own, or of an earlier Baton`

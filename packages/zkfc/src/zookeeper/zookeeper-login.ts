@@ -4,7 +4,7 @@ import type { KerberosService } from '@baton/hadoop'
 import { NetworkError, sleep, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
-import type { SaslLogin } from '@baton/security'
+import type { InitiatorCredential, SaslLogin } from '@baton/security'
 import type { ZkfcConfig } from '../config/config.ts'
 import { StartError } from '../config/start-error.ts'
 
@@ -18,12 +18,15 @@ function asksForLogin({ acl, auth }: ZkfcConfig): boolean {
 }
 
 /**
- * Adds a ZooKeeper login with the current user's Kerberos ticket to `config`, if the ACL requires a
+ * Adds a ZooKeeper login with a command's Kerberos ticket to `config`, if the ACL requires a
  * login and none is configured. It is for commands that only read the znodes.
  */
-export function withTicketLogin(config: ZkfcConfig): ZkfcConfig {
+export function withTicketLogin(
+  config: ZkfcConfig,
+  credential: InitiatorCredential = 'ticketCache',
+): ZkfcConfig {
   if (config.sasl !== undefined || !asksForLogin(config)) return config
-  return { ...config, sasl: kerberosLogin() }
+  return { ...config, sasl: kerberosLogin({ credential }) }
 }
 
 /**

@@ -277,31 +277,35 @@ interface Daemon {
   readonly part: string
   readonly silence: string | undefined
   readonly isRefusing?: true | undefined
+  readonly isDenied?: true | undefined
 }
 
 function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
   return statuses.flatMap(({ nameservice, nameNodes, coordinationServers, journalNodes }) => [
-    ...nameNodes.flatMap(({ id, address, silence, isRefusing, controller }): readonly Daemon[] => [
-      {
-        key: portKey(conf, nameservice, id),
-        address,
-        what: `NameNode ${id}`,
-        part: id,
-        silence,
-        isRefusing,
-      },
-      ...(controller === null
-        ? []
-        : [
-            {
-              key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
-              address: controller.address,
-              what: `the controller of ${id}`,
-              part: controllerName(id),
-              silence: controller.isAlive ? undefined : 'no answer',
-            },
-          ]),
-    ]),
+    ...nameNodes.flatMap(
+      ({ id, address, silence, isRefusing, isDenied, controller }): readonly Daemon[] => [
+        {
+          key: portKey(conf, nameservice, id),
+          address,
+          what: `NameNode ${id}`,
+          part: id,
+          silence,
+          isRefusing,
+          isDenied,
+        },
+        ...(controller === null
+          ? []
+          : [
+              {
+                key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
+                address: controller.address,
+                what: `the controller of ${id}`,
+                part: controllerName(id),
+                silence: controller.isAlive ? undefined : 'no answer',
+              },
+            ]),
+      ],
+    ),
     ...coordinationServers.map(({ address, silence, isRefusing }) => {
       return {
         key: QUORUM,
@@ -312,9 +316,17 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
         isRefusing,
       }
     }),
-    ...journalNodes.map(({ address, silence, isRefusing }) => {
+    ...journalNodes.map(({ address, silence, isRefusing, isDenied }) => {
       const key = effectiveKey(conf, 'dfs.namenode.shared.edits.dir', nameservice)
-      return { key, address, what: 'this JournalNode', part: address, silence, isRefusing }
+      return {
+        key,
+        address,
+        what: 'this JournalNode',
+        part: address,
+        silence,
+        isRefusing,
+        isDenied,
+      }
     }),
   ])
 }
@@ -331,7 +343,8 @@ function findSilentDaemons(running: Running): readonly Found[] {
   const blame = cause && { causedBy: { rule: cause.rule, about: cause.about } }
   return listDaemons(running).flatMap(daemon => {
     const { key, address, what, silence, isRefusing } = daemon
-    if (silence === undefined) return []
+    // The status has one finding for all denials.
+    if (silence === undefined || daemon.isDenied) return []
     if (isRefusing) {
       const why = `${what} runs at ${address}, but refuses this command: ${silence}`
       const remedy = "run the check on the host of a NameNode, as the NameNode's user"

@@ -84,12 +84,25 @@ export const NO_ANSWER: Silent = {
 export const CLOSED: Silent = { kind: 'silent', cause: 'other', why: 'it closed the connection' }
 export const REFUSED: Silent = { kind: 'silent', cause: 'refused', why: 'it refuses connections' }
 
+/** The user of a command, as the daemons see it. */
+export interface Caller {
+  /** The principal, or the user if there is no ticket. */
+  readonly name: string
+  readonly usesKerberos: boolean
+  readonly lacksTicket?: boolean
+  /** True for the principal of this host's NameNode, or without Kerberos for the NameNodes' user. */
+  readonly isNameNode: boolean
+  /** True if the command is known to run under another account than the controller, whatever its ticket. */
+  readonly isOtherAccount?: boolean
+}
+
 export interface NameserviceFacts {
   readonly nameservice: string
   /** The time at which the components were queried, in ms since 1970. */
   readonly atMs: number
   /** The remedy to show if the current user lacks the permission for a query. */
   readonly adviceOnRights: string
+  readonly caller?: Caller | undefined
   /** True if the user has allowed a thread dump. */
   readonly mayDump?: boolean | undefined
   readonly nameNodes: readonly NameNodeFacts[]
@@ -242,6 +255,8 @@ export interface ControllerFacts {
    * report. Hadoop's own controller never gives one.
    */
   readonly answer: Answer<ControllerReport | null>
+  /** Present if the report is missing because the caller may not have it. */
+  readonly denial?: Answer<never> | undefined
   /** The controller's answer to whether its NameNode can take over, if it has given one. */
   readonly takeover?: TakeoverVerdict | undefined
 }

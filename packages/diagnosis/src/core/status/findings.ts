@@ -2,6 +2,7 @@
 import { applyRule, sortBySeverity, type Severity } from '../findings.ts'
 import { whyNot } from './answers.ts'
 import { findSingleNameNode } from './conversion.ts'
+import { ABOUT_CALLER, describeDenials, isDenied } from './denials.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
@@ -24,7 +25,7 @@ export function collectFindings(view: View): readonly Finding[] {
   }
   const single = findSingleNameNode(view)
   if (single !== undefined) return [single]
-  return findAllRefusing(view) ?? judge(view)
+  return findHiddenActive(view) ?? findAllRefusing(view) ?? judge(view)
 }
 
 /** True if a finding shows that no standby can take over, or leaves that in doubt. */
@@ -65,9 +66,18 @@ function isCutOff(view: View): boolean {
   return listAnswers(view).every(({ kind }) => kind === 'silent')
 }
 
+/** Returns a single finding if a NameNode that denies the caller may be the active one. */
+function findHiddenActive(view: View): readonly Finding[] | undefined {
+  const { active, nameNodes, caller, adviceOnRights: remedy } = view
+  if (active.length > 0 || !nameNodes.some(({ status }) => isDenied(view, status))) return
+  const why = describeDenials(view)
+  const gist = `this user ${caller?.lacksTicket ? 'has no ticket' : 'may not ask the NameNodes'}`
+  return [{ rule: 'not-let-in', severity: 'unclear', about: ABOUT_CALLER, why, remedy, gist }]
+}
+
 /**
- * Returns a single finding if all NameNodes refuse to report their state, for example to a user
- * without a Kerberos ticket. No other rule can give a reliable result then.
+ * Returns a single finding if all NameNodes refuse to report their state, for example because they
+ * reject the ticket. No other rule can give a reliable result then.
  */
 function findAllRefusing(view: View): readonly Finding[] | undefined {
   const { nameNodes } = view

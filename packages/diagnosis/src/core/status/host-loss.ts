@@ -40,6 +40,8 @@ export function predictHostLoss(
   candidates: readonly NameNodeFacts[],
 ): HostLoss | undefined {
   if (facts.election === undefined || active === undefined || second !== undefined) return undefined
+  // Only the controllers know whether they have a lease.
+  if ([active, ...candidates].some(({ controller }) => controller?.denial)) return undefined
   const all = candidates.map(candidate => predictTakeover(facts, active, candidate))
   return BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))[0]
 }

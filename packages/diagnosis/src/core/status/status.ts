@@ -30,6 +30,7 @@ import {
   whyNot,
 } from './answers.ts'
 import { markConsequences } from './consequences.ts'
+import { isDenied, listDenials } from './denials.ts'
 import { collectFindings } from './findings.ts'
 import { predictLostMajority, type HostLoss } from './host-loss.ts'
 import { explainHosts } from './hosts.ts'
@@ -60,6 +61,8 @@ export interface NameserviceStatus {
   /** The number of voters that the ensemble reports. `coordinationServers` may lack some of them. */
   readonly voterCount?: number | undefined
   readonly journalNodes: readonly JournalNodeStatus[]
+  /** What the caller may not check, such as "the JournalNodes". Absent if nothing was denied. */
+  readonly denied?: readonly string[]
 }
 
 export interface LastActiveStatus extends LastActive {
@@ -73,6 +76,8 @@ interface Silence {
   readonly silence?: string
   /** Set if the daemon runs, but refuses the query. */
   readonly isRefusing?: true
+  /** Set if the caller's rights are the only reason for that. */
+  readonly isDenied?: true
 }
 
 export interface NameNodeStatus extends Silence {
@@ -134,6 +139,8 @@ export interface ControllerStatus {
   readonly address: string
   readonly software: Software
   readonly isAlive: boolean
+  /** Set if the caller may not have its report. */
+  readonly isDenied?: true
   /** The election lock, if this controller holds it. */
   readonly lock: { readonly session: string; readonly sinceMs: number } | null
   /** The controller's own report. Null for Hadoop's controller, which has none. */
@@ -170,6 +177,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
   const view = buildView(withoutForeignIds(facts))
   const findings = collectFindings(view)
   const { verdict, allowsTakeover } = decideVerdict(view, findings)
+  const denied = listDenials(view).map(({ subject }) => subject)
   return {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
@@ -198,10 +206,11 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
           isDiskFull,
           isDiskHung,
           isLate: isLate(answer),
-          ...silenceField(answer),
+          ...silenceField(view, answer),
         }
       },
     ),
+    ...(denied.length > 0 && { denied }),
     voterCount: view.electionState?.members?.voterCount,
     journalNodes: (facts.journalNodes ?? []).map(
       ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
@@ -215,7 +224,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
           isBehind,
           faults,
           ...written,
-          ...silenceField(answer),
+          ...silenceField(view, answer),
         }
       },
     ),
@@ -272,12 +281,13 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
             address: controller.address,
             software: controller.software ?? UNKNOWN_SOFTWARE,
             isAlive: controller.answer.kind === 'answered',
+            ...(isDenied(view, controller.denial) && { isDenied: true }),
             report: valueOf(controller.answer) ?? null,
             lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
           },
     fencing: fencingStatus(view, id),
     fencingRuns: listFencingRuns(view.nameNodes, id),
-    ...silenceField(status),
+    ...silenceField(view, status),
   }
 }
 
@@ -313,7 +323,8 @@ function not(value: boolean | null): boolean | null {
   return value === null ? null : !value
 }
 
-function silenceField(answer: Answer<unknown>): Silence {
+function silenceField(view: View, answer: Answer<unknown>): Silence {
   if (answer.kind === 'answered') return {}
+  if (isDenied(view, answer)) return { silence: answer.why, isRefusing: true, isDenied: true }
   return { silence: whyNot(answer), ...(answer.kind === 'withheld' && { isRefusing: true }) }
 }

@@ -4,6 +4,7 @@ import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
 import { isBusy, isDown, joinIds, reportOf, valueOf } from './answers.ts'
+import { isDenied } from './denials.ts'
 import { preventsFailover } from './findings.ts'
 import { describeLostDataNodes, findOverdue, takeoverBy } from './readiness.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
@@ -87,6 +88,14 @@ export function decideVerdict(
   const [mostSevere] = blocking
   const [candidate] = view.candidates
   const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
+  const hidden = view.others.find(({ status }) => isDenied(view, status))
+  if (!isBlocked && candidate === undefined && hidden && mostSevere) {
+    return judged(
+      stall ? 'notReady' : 'cannotTell',
+      serving,
+      unknownSurvival(hidden.id, mostSevere),
+    )
+  }
   if (isBlocked || candidate === undefined) {
     return judged('notReady', serving, explainNoFailover(view, blocking))
   }

@@ -2,6 +2,7 @@
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
+import { ABOUT_CALLER } from '../status/denials.ts'
 import { ruleOf } from '../status/rules/index.ts'
 
 export interface Check {
@@ -37,6 +38,7 @@ interface Permissions {
   readonly allowFencing?: boolean
 }
 
+const RIGHT = 'right to move the role'
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 
 /**
@@ -55,6 +57,9 @@ export function preflight(
   const [from] = active
   if (to !== undefined && !nameNodes.some(({ id }) => id === to)) {
     return { obstacle: `unknown NameNode ${to}; the NameNodes are ${ids}` }
+  }
+  if (from === undefined && nameNodes.some(({ isDenied }) => isDenied)) {
+    return { obstacle: 'the role is NOT moved, because this user may not ask the NameNodes' }
   }
   if (from === undefined || active.length > 1) {
     const many = from === undefined ? 'no NameNode answers as' : 'two NameNodes are'
@@ -75,7 +80,7 @@ export function preflight(
     checks,
     findings: [
       ...(isForced ? [] : explainRisk(target)),
-      ...findings.filter(({ severity }) => severity !== 'notice'),
+      ...findings.filter(({ severity, rule }) => severity !== 'notice' || rule === 'caller-denied'),
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
@@ -149,22 +154,27 @@ function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {
  * Returns the plan with one more failed check: the controller of the target NameNode denies access
  * to this user. `why` is the reason that the controller gave.
  */
-export function refused(plan: Preflight, why: string): Preflight {
+export function refused(plan: Preflight, why: string, remedy: string): Preflight {
   const finding: Finding = {
     rule: 'not-allowed',
     severity: 'error',
-    about: `controller of ${plan.to.id}`,
-    why,
-    remedy:
-      "run this as the NameNodes' user: sudo -u hdfs baton …; or add your user to dfs.cluster.administrators",
+    about: ABOUT_CALLER,
+    why: `the controller of ${plan.to.id} refuses its requests: ${why}`,
+    remedy,
   }
-  const check = { name: 'right to move the role', value: 'refused', isOk: false }
+  const check = { name: RIGHT, value: 'refused', isOk: false }
   return {
     ...plan,
     checks: [...plan.checks, check],
-    findings: [finding, ...plan.findings],
+    findings: [finding, ...plan.findings.filter(({ rule }) => rule !== 'caller-denied')],
     isReady: false,
   }
+}
+
+/** Hadoop's controller has no harmless request that would show whether it admits the caller. */
+export function withUncheckedRight(plan: Preflight): Preflight {
+  const value = `not checked: the controller of ${plan.to.id} tells that only when it is asked to act`
+  return { ...plan, checks: [...plan.checks, { name: RIGHT, value, isOk: null }] }
 }
 
 /**
@@ -223,9 +233,6 @@ function runChecks(
   const [pause] = pauses
   const serving = coordinationServers.filter(
     ({ mode, isDiskFull, isDiskHung }) => mode !== null && !isDiskFull && !isDiskHung,
-  ).length
-  const writing = journalNodes.filter(
-    one => one.lastTxid !== null && one.faults.length === 0,
   ).length
   const fault = findings.find(one => one.fencingOf === from.id && !ruleOf(one).allowsFencing)
   return [
@@ -290,9 +297,7 @@ function runChecks(
           },
         ]),
     majorityCheck('coordination servers', serving, coordinationServers.length),
-    ...(journalNodes.length === 0
-      ? []
-      : [majorityCheck('JournalNodes', writing, journalNodes.length)]),
+    ...(journalNodes.length === 0 ? [] : [journalCheck(journalNodes)]),
   ]
 }
 
@@ -308,6 +313,21 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
     name: `controller of ${id}`,
     value: (isAlive ? 'lives' : 'no answer') + lock,
     isOk: isAlive,
+  }
+}
+
+/** JournalNodes that deny the caller may work. The check fails only if they could not save it. */
+function journalCheck(nodes: NameserviceStatus['journalNodes']): Check {
+  const writing = nodes.filter(one => one.lastTxid !== null && one.faults.length === 0).length
+  const denying = nodes.filter(({ isDenied }) => isDenied).length
+  const check = majorityCheck('JournalNodes', writing, nodes.length)
+  if (denying === 0 || check.isOk) return check
+  const atBest = majorityCheck(check.name, writing + denying, nodes.length)
+  if (!atBest.isOk) return { ...atBest, value: `at most ${atBest.value}` }
+  return {
+    ...check,
+    value: `not checked: ${denying} of ${nodes.length} deny this user`,
+    isOk: null,
   }
 }
 

@@ -3,6 +3,7 @@ import {
   beanUrl,
   InterQJournalProtocol,
   IpcError,
+  isDenial,
   journalNodeBean,
   parseBean,
   QJournalProtocol,
@@ -68,6 +69,8 @@ export interface SilentPeer {
   readonly why: string
   /** True if the JournalNode answered that it is not formatted. */
   readonly isBlank: boolean
+  /** Present if the caller lacks the right to ask. */
+  readonly isDenied?: true
   /**
    * If the JournalNode is unformatted, the reason that it gave for not having restored its journal
    * yet.
@@ -188,6 +191,7 @@ function silent(address: Address, error: unknown): SilentPeer {
   const why = isBlank ? 'is not formatted' : text
   const waitsFor = isBlank ? waitsForIn(text) : undefined
   const found = { address, why: `${formatAddress(address)}: ${why}`, isBlank }
+  if (isDenial(error)) return { ...found, isDenied: true }
   return waitsFor === undefined ? found : { ...found, waitsFor }
 }
 

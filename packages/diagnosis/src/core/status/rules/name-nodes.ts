@@ -11,6 +11,7 @@ import {
   whyNot,
 } from '../answers.ts'
 import { startCommandFor } from '../commands.ts'
+import { isDenied } from '../denials.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { podOf } from '../pods.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
@@ -30,6 +31,7 @@ export const NAMENODE_RULES = defineRules([
     find: view =>
       view.others
         .filter(({ id, status }) => status.kind !== 'answered' && !isExplained(view, id))
+        .filter(({ status }) => !isDenied(view, status))
         .map(node => ({
           about: node.id,
           why: describeSilence(node),

@@ -33,7 +33,7 @@ export const PAUSE_RULES = defineRules([
         : nameNodes.flatMap(({ id, host, controller }) => {
             const isAlive = controller?.answer.kind === 'answered'
             const known = reportOf(controller)?.pauses ?? []
-            if (!isAlive || known.length === pauses.length) return []
+            if (!isAlive || controller.denial || known.length === pauses.length) return []
             const why =
               'it is running but has not confirmed the pause, so it may still start a failover'
             // During an outage, the advice is to end the pause.

@@ -52,7 +52,7 @@ export function findUnguardedManual(view: View): NameNodeFacts | undefined {
 
 /** Hadoop's controller keeps the lock only after a transition, which this NameNode refuses. */
 function hasHadoopController({ controller }: NameNodeFacts): boolean {
-  return controller !== undefined && valueOf(controller.answer) === null
+  return controller !== undefined && !controller.denial && valueOf(controller.answer) === null
 }
 
 function explainStandby(view: View, node: NameNodeFacts): Found {

@@ -3,15 +3,18 @@ import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { needsHost } from '@baton/zkfc'
 import { aboutFencing, causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
 import { adviseStatusOn, firewallOf } from '../commands.ts'
+import {
+  ABOUT_CALLER,
+  describeDenials,
+  isDenied,
+  isSuperuser,
+  isVerdictDenied,
+  listDenials,
+} from '../denials.ts'
 import { findBlockedUploader } from '../evidence.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
-
-/** True if the command already runs as the NameNodes' user, who alone may check their health. */
-function isSuperuser(nameNodes: readonly NameNodeFacts[]): boolean {
-  return nameNodes.some(({ health }) => health.kind === 'answered')
-}
 
 export const UNCLEAR_RULES = defineRules([
   {
@@ -32,20 +35,36 @@ export const UNCLEAR_RULES = defineRules([
           ],
   },
   {
+    name: 'caller-denied',
+    severity: view => (isVerdictDenied(view) ? 'unclear' : 'notice'),
+    check: 'notice',
+    stopsSwitchover: false,
+    logs: 'none',
+    find: view => {
+      if (listDenials(view).length === 0) return []
+      const gist = isVerdictDenied(view) && { gist: 'this user may not check that' }
+      const why = describeDenials(view)
+      return [{ about: ABOUT_CALLER, why, remedy: view.adviceOnRights, ...gist }]
+    },
+  },
+  {
     name: 'election-not-told',
+    logs: 'none',
     severity: 'unclear',
     check: 'notice',
     stopsSwitchover: false,
-    find: ({ election, adviceOnRights, misconfigured, nameNodes }) =>
-      election?.kind !== 'withheld' || misconfigured !== ''
+    find: view =>
+      view.election?.kind !== 'withheld' ||
+      view.misconfigured !== '' ||
+      isDenied(view, view.election)
         ? []
         : [
             {
               about: 'coordination service',
-              why: `it does not say who holds the lock: ${election.why}`,
-              remedy: isSuperuser(nameNodes)
+              why: `it does not say who holds the lock: ${view.election.why}`,
+              remedy: isSuperuser(view.nameNodes)
                 ? 'give this host the login that the controllers use for the coordination service, such as ha.zookeeper.auth'
-                : adviceOnRights,
+                : view.adviceOnRights,
               gist: 'the coordination service does not say who holds the lock',
             },
           ],
@@ -94,7 +113,9 @@ export const NOTICE_RULES = defineRules([
             !view.wrongAddresses.some(one => one.id === id),
         )
         .flatMap(node => {
-          const missing = QUESTIONS.filter(([key]) => node[key].kind !== 'answered')
+          const missing = QUESTIONS.filter(
+            ([key]) => node[key].kind !== 'answered' && !isDenied(view, node[key]),
+          )
           const [first] = missing
           if (first === undefined) return []
           const why = whyNot(node[first[0]])
@@ -120,7 +141,9 @@ export const NOTICE_RULES = defineRules([
         const { nameNodes, adviceOnRights } = view
         const other = [...view.candidates, ...nameNodes].find(node => node.id !== id)
         const isTried = failures.kind === 'answered' || collectProofs(nameNodes, id).length > 0
-        if (isTried || mistakes.length > 0) return []
+        // The finding about the denial has the same remedy.
+        const lacksRight = nameNodes.some(({ health }) => isDenied(view, health))
+        if (isTried || lacksRight || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
@@ -136,9 +159,9 @@ export const NOTICE_RULES = defineRules([
     isAboutSetup: true,
     check: false,
     stopsSwitchover: false,
-    find: ({ coordinationServers, journalNodes = [] }) =>
-      [...coordinationServers, ...journalNodes].flatMap(({ address, answer }) =>
-        answer.kind !== 'withheld'
+    find: view =>
+      [...view.coordinationServers, ...(view.journalNodes ?? [])].flatMap(({ address, answer }) =>
+        answer.kind !== 'withheld' || isDenied(view, answer)
           ? []
           : [
               {

@@ -1,0 +1,161 @@
+/**
+ * Decides as whom a command logs in. Under Kerberos, a command may use the keytab of a daemon of this
+ * host, if its caller can read that file anyway. The tickets stay in the memory of the process.
+ *
+ * - `callerLogin` never uses a keytab. It is for commands that serve other people.
+ * - `openLogin` uses one if the caller has no valid ticket. It is for changes, so a denied person
+ *   stays denied.
+ * - `openReadingLogin` also uses one if the caller is denied.
+ */
+import { stat } from 'node:fs/promises'
+import type { Caller } from '@baton/diagnosis/status'
+import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import { fail, limitLookups, succeed, visibleText, within } from '@baton/runtime'
+import type { Result, Runtime } from '@baton/runtime'
+import { hostPath } from '@baton/runtime/node/host-root'
+import { GssError, keytabPrincipals, LibGssapi, type InitiatorCredential } from '@baton/security'
+import { userName, type CliIo } from '../io/cli-io.ts'
+import { notReadable } from '../io/readable-files.ts'
+import { listDaemonKeytabs, type DaemonKeytab } from './local-daemons.ts'
+
+/** How long all lookups together may delay a command's first answer. */
+export const LOOKUPS_MS = 6_000
+const KDC_MS = 8_000
+
+export interface Login {
+  readonly credential: InitiatorCredential
+  readonly caller: Caller
+}
+
+interface ReadableKeytab extends DaemonKeytab {
+  /** True if the command runs under the daemon's account. */
+  readonly isOwn: boolean
+}
+
+interface Choices {
+  readonly own: Login
+  /** Present if the caller can read the key of a daemon, and has no ticket of that principal. */
+  readonly keytab?: ReadableKeytab | undefined
+}
+
+/** The attempts of each running command, by principal. Repeated failures could lock a daemon out. */
+const attempts = new WeakMap<CliIo, Map<string, Promise<Login | undefined>>>()
+
+/** Rejects with `GssError` if this host cannot use Kerberos, like the other two functions. */
+export async function callerLogin(io: CliIo, conf: Configuration): Promise<Login> {
+  const { own } = await listChoices(io, conf)
+  // A service may get its ticket later, and may have a keytab that the site files do not name.
+  return { ...own, caller: { ...own.caller, lacksTicket: false, isOtherAccount: false } }
+}
+
+export function openLogin(io: CliIo, conf: Configuration): Promise<Login> {
+  return openReadingLogin(io, conf, async () => 0)
+}
+
+/** `countDenials` asks the daemons. It is called only if there are two logins to choose from. */
+export async function openReadingLogin(
+  io: CliIo,
+  conf: Configuration,
+  countDenials: (login: Login) => Promise<number>,
+): Promise<Login> {
+  const { own, keytab } = await listChoices(io, conf)
+  if (keytab === undefined) return own
+  const { name, lacksTicket } = own.caller
+  if (lacksTicket)
+    return (await logInOnce(io, conf, keytab, `${name} has no valid Kerberos ticket`)) ?? own
+  const count = await countDenials(own)
+  if (count === 0) return own
+  const other = await logInOnce(io, conf, keytab, `${name} was denied a query`)
+  if (other === undefined) return own
+  // A JournalNode may have fewer rights than the caller.
+  return other.caller.isNameNode || (await countDenials(other)) < count ? other : own
+}
+
+async function listChoices(io: CliIo, conf: Configuration): Promise<Choices> {
+  if (!isKerberosOn(conf)) {
+    const name = userName(io)
+    const caller = { name, usesKerberos: false, isNameNode: name === accountOf(conf) }
+    return { own: { credential: 'ticketCache', caller } }
+  }
+  const gssapi = await LibGssapi.load()
+  gssapi.hurry()
+  const patient = await io.runtime()
+  const runtime: Runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
+  const all = (await listDaemonKeytabs(io, runtime, conf)).map(one => ({
+    ...one,
+    principal: gssapi.principal(one.principal),
+  }))
+  const [keytab] = (await Promise.all(all.map(one => ifReadable(io, conf, one)))).flat()
+  const principal = await gssapi.loggedInPrincipal()
+  const caller = {
+    name: principal ?? io.processUser,
+    usesKerberos: true,
+    lacksTicket: principal === undefined,
+    isNameNode: all.some(one => one.daemon === 'namenode' && one.principal === principal),
+    isOtherAccount: !(keytab?.isOwn ?? io.processUser === accountOf(conf)),
+  }
+  const isUseless = caller.isNameNode || keytab?.principal === principal
+  return { own: { credential: 'ticketCache', caller }, keytab: isUseless ? undefined : keytab }
+}
+
+async function ifReadable(
+  io: CliIo,
+  conf: Configuration,
+  daemon: DaemonKeytab,
+): Promise<readonly ReadableKeytab[]> {
+  const keytab = hostPath(daemon.keytab)
+  const file = await stat(keytab).catch(notReadable)
+  if (!file?.isFile() || !(await keytabPrincipals(keytab)).includes(daemon.principal)) return []
+  const isOwn = io.processUser === accountOf(conf) || file.uid === process.getuid?.()
+  return [{ ...daemon, keytab, isOwn }]
+}
+
+/** Tells the user the result. Returns undefined if the login fails. */
+function logInOnce(
+  io: CliIo,
+  conf: Configuration,
+  daemon: ReadableKeytab,
+  reason: string,
+): Promise<Login | undefined> {
+  const who = `as ${daemon.principal} with ${daemon.keytab}`
+  const attempt = async (): Promise<Login | undefined> => {
+    const login = await logIn(io, conf, daemon)
+    const text = login.ok ? `Logged in ${who}, because ${reason}` : `WARN: ${login.reason}`
+    io.stderr(`${visibleText(text)}\n`)
+    return login.ok ? login.value : undefined
+  }
+  const made = attempts.get(io) ?? new Map<string, Promise<Login | undefined>>()
+  const result = made.get(who) ?? attempt()
+  attempts.set(io, made.set(who, result))
+  return result
+}
+
+async function logIn(io: CliIo, conf: Configuration, daemon: ReadableKeytab): Promise<Result<Login>> {
+  const refuse = (why: string): Result<Login> => fail(`cannot log in as ${daemon.principal} with ${daemon.keytab}: ${why}`)
+  const isRoot = process.getuid?.() === 0
+  const forRoot = isRoot ? await import('./root-keytab.ts') : undefined
+  const path =
+    (await forRoot?.openForRoot(await io.host(), daemon, accountOf(conf))) ?? succeed(daemon.keytab)
+  if (!path.ok) return refuse(path.reason)
+  const credential = { keytab: path.value, principal: daemon.principal }
+  const { clock } = await io.runtime()
+  try {
+    const tickets = await within(clock, KDC_MS, (await LibGssapi.load()).renew(credential))
+    if (!tickets) return refuse(`no answer from the KDC (see krb5.conf) within ${KDC_MS} ms`)
+  } catch (error) {
+    if (!(error instanceof GssError)) throw error
+    return fail(error.message.replaceAll(path.value, daemon.keytab))
+  }
+  const caller = {
+    name: daemon.principal,
+    usesKerberos: true,
+    isNameNode: daemon.daemon === 'namenode',
+    // The keytab must not make root run the fencing checks that the site files name.
+    isOtherAccount: isRoot || !daemon.isOwn,
+  }
+  return succeed({ credential, caller })
+}
+
+function accountOf(conf: Configuration): string {
+  return conf.origin.account ?? 'hdfs'
+}
