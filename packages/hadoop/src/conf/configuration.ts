@@ -8,7 +8,12 @@ import {
 import { currentName, hadoopDefault } from './defaults.ts'
 import { CORE_DEFAULTS, HDFS_DEFAULTS, path } from './hadoop-settings.ts'
 import { loadEntries } from './load-configuration.ts'
-import type { ConfigurationEntry, LoadRequest } from './load-configuration.ts'
+import type {
+  ConfigurationEntry,
+  ForbiddenFiles,
+  LoadRequest,
+  SpecialFile,
+} from './load-configuration.ts'
 import { isSecretKey } from './secret-keys.ts'
 import { substitute, type SubstitutionSource } from './substitute.ts'
 import { javaTrim, splitTrimmed } from './value-parsers.ts'
@@ -39,6 +44,7 @@ export interface ConfigurationSurroundings {
   readonly systemProperties: Readonly<Record<string, string>>
   readonly warn: (text: string, problem: ConfigurationProblem) => void
   readonly origin?: ConfigurationOrigin | undefined
+  readonly forbidden?: ForbiddenFiles
 }
 
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
@@ -79,9 +85,9 @@ export class Configuration {
       if (!given.has(text)) options.warn?.(text, problem)
       given.add(text)
     }
-    const entries = await loadEntries({ ...options, warn })
+    const { entries, forbidden } = await loadEntries({ ...options, warn })
     const { env, systemProperties = {}, origin } = options
-    return new Configuration(entries, { env, systemProperties, warn, origin })
+    return new Configuration(entries, { env, systemProperties, warn, origin, forbidden })
   }
 
   /**
@@ -217,6 +223,12 @@ export class Configuration {
     const copy = new Map(this.#entries)
     for (const [key, value] of entries) copy.set(currentName(key), { value, source, file })
     return new Configuration(copy, this.#surroundings)
+  }
+
+  /** Throws `ConfigurationError` if the keys of a file are missing because this user may not read it. */
+  requireFile(file: SpecialFile): void {
+    const problem = this.#surroundings.forbidden?.[file]
+    if (problem !== undefined) throw new ConfigurationError([problem])
   }
 
   get origin(): ConfigurationOrigin {

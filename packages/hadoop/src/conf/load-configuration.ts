@@ -41,7 +41,18 @@ export const INCLUDED_FILES_MAX = 256
 /** The last text of each file and its elements, by path. */
 export type ParsedFiles = Map<string, { readonly text: string; readonly root: XmlElement }>
 
+/** The files that only some programs use, and that sites often hide from other accounts. */
+export type SpecialFile = 'policy' | 'tlsServer' | 'tlsClient'
+export type ForbiddenFiles = Partial<Record<SpecialFile, ConfigurationProblem>>
+
+export interface Loaded {
+  readonly entries: ReadonlyMap<string, ConfigurationEntry>
+  readonly forbidden: ForbiddenFiles
+}
+
 export interface LoadRequest {
+  /** If this user may not read a `SpecialFile`, only `Configuration.requireFile` fails. */
+  readonly skipsForbidden?: boolean
   /** A caller that loads often passes the same map each time, so that only changed files are parsed. */
   readonly parsed?: ParsedFiles | undefined
   /** The directory with core-site.xml and hdfs-site.xml. If absent, no site files are read. */
@@ -69,9 +80,7 @@ const POLICY_FILE = 'hadoop-policy.xml'
 const POLICY_FLAG = 'hadoop.policy.file'
 
 /** Loads all entries. Rejects with a `ConfigurationError` that names every invalid file. */
-export async function loadEntries(
-  request: LoadRequest,
-): Promise<ReadonlyMap<string, ConfigurationEntry>> {
+export async function loadEntries(request: LoadRequest): Promise<Loaded> {
   const loader = new ConfigurationLoader(request)
   let foundCount = 0
   for (const [name, defaults] of FILES) {
@@ -92,17 +101,18 @@ export async function loadEntries(
     await loader.addPolicy(request.directory)
   }
   if (request.directory !== undefined && loader.isHttpsOn()) {
-    for (const name of loader.tlsFiles()) await loader.addFile(joinPath(request.directory, name))
+    await loader.addTlsFiles(request.directory)
   }
   loader.addOverrides(request.overrides ?? [])
   loader.warnOfReplaced()
   loader.problems.throwIfAny()
-  return loader.entries
+  return { entries: loader.entries, forbidden: loader.forbidden }
 }
 
 class ConfigurationLoader {
   readonly entries = new Map<string, ConfigurationEntry>()
   readonly problems = new ProblemCollector()
+  readonly forbidden: ForbiddenFiles = {}
   readonly #finals = new Map<string, string>()
   readonly #request: LoadRequest
   /** The values of core-site.xml that a default of HDFS has replaced. */
@@ -148,26 +158,23 @@ class ConfigurationLoader {
     const name = given ?? jvmFlags(variable => env[variable]).get(POLICY_FLAG)
     if (name && name !== POLICY_FILE) {
       const path = name.startsWith('/') ? name : joinPath(directory, name)
-      if (await this.addFile(path)) return
+      if (await this.addFile(path, 'policy')) return
       const why = `-D${POLICY_FLAG} names this file, but it does not exist, so ${POLICY_FILE} is read instead`
       this.#warn(problemOfFile(path, why))
     }
-    await this.addFile(joinPath(directory, POLICY_FILE))
+    await this.addFile(joinPath(directory, POLICY_FILE), 'policy')
   }
 
   isHttpsOn(): boolean {
     return /HTTPS/i.test(this.#lookUpValue('dfs.http.policy'))
   }
 
-  /**
-   * Returns the names of the files that configure the key stores for HTTPS. These files are
-   * optional.
-   */
-  tlsFiles(): readonly string[] {
-    return [
-      this.#lookUpValue('dfs.https.server.keystore.resource') || 'ssl-server.xml',
-      this.#lookUpValue('hadoop.ssl.client.conf') || 'ssl-client.xml',
-    ]
+  /** Loads the files that configure the key stores for HTTPS. These files are optional. */
+  async addTlsFiles(directory: string): Promise<void> {
+    const server = this.#lookUpValue('dfs.https.server.keystore.resource') || 'ssl-server.xml'
+    const client = this.#lookUpValue('hadoop.ssl.client.conf') || 'ssl-client.xml'
+    await this.addFile(joinPath(directory, server), 'tlsServer')
+    await this.addFile(joinPath(directory, client), 'tlsClient')
   }
 
   #lookUpValue(key: string): string {
@@ -181,18 +188,21 @@ class ConfigurationLoader {
   }
 
   /** Loads one file. Returns false if the file does not exist. */
-  async addFile(path: string): Promise<boolean> {
-    const root = await this.#read(path)
+  async addFile(path: string, special?: SpecialFile): Promise<boolean> {
+    const root = await this.#read(path, special)
     if (root === undefined) return false
     if (root === 'broken') return true
     if (root.name !== 'configuration') {
       this.#warn(problemOfFile(path, `the top element is <${root.name}>, not <configuration>`))
     }
-    await this.#walk([root], { path, depth: 0 })
+    await this.#walk([root], { path, depth: 0, special })
     return true
   }
 
-  async #read(path: string): Promise<XmlElement | 'broken' | undefined> {
+  async #read(
+    path: string,
+    special: SpecialFile | undefined,
+  ): Promise<XmlElement | 'broken' | undefined> {
     try {
       const { disk, intercept } = this.#request
       const stored = await readFile(disk, path, XML_BYTES_MAX)
@@ -204,7 +214,11 @@ class ConfigurationLoader {
       this.#request.parsed?.set(path, { text, root })
       return root
     } catch (error) {
-      this.problems.add(describeReadError(path, error))
+      const problem = describeReadError(path, error)
+      const isForbidden = error instanceof DiskError && error.code === 'EACCES'
+      if (isForbidden && special !== undefined && this.#request.skipsForbidden)
+        this.forbidden[special] = { ...problem, code: error.code }
+      else this.problems.add(problem)
       return 'broken'
     }
   }
@@ -268,9 +282,9 @@ class ConfigurationLoader {
 
   async #includeFirst(named: string, element: XmlElement, at: IncludePosition): Promise<void> {
     for (const path of this.#candidates(named, at)) {
-      const root = await this.#read(path)
+      const root = await this.#read(path, at.special)
       if (root === 'broken') return
-      if (root !== undefined) return this.#walk([root], { path, depth: at.depth + 1 })
+      if (root !== undefined) return this.#walk([root], { ...at, path, depth: at.depth + 1 })
     }
     const fallback = element.children.find(child => child.name === 'fallback')
     if (fallback !== undefined) return this.#walk(fallback.children, at)
@@ -295,6 +309,7 @@ class ConfigurationLoader {
 interface IncludePosition {
   readonly path: string
   readonly depth: number
+  readonly special: SpecialFile | undefined
 }
 
 interface Property {

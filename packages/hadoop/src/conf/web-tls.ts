@@ -3,7 +3,7 @@
  * servers, and ssl-client.xml configures clients. The keys of both files are loaded into the main
  * configuration.
  */
-import { readFile, type Runtime, type TlsSource } from '@baton/runtime'
+import { DiskError, readFile, type Runtime, type TlsSource } from '@baton/runtime'
 import { JAVA_SUITES, JavaPattern, KeyStoreError, opensslCipher } from '@baton/security'
 import { hostnameVerifier, TLS_1_3_SUITES, TLS_VERSIONS, TlsStores } from '@baton/security'
 import type { StoreSettings, TlsSettings, TlsVersion } from '@baton/security'
@@ -45,6 +45,7 @@ export async function openWebServerTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
+  conf.requireFile('tlsServer')
   const keyStore = await readStoreSettings(conf, 'server.keystore', runtime.disk)
   if (keyStore === undefined) {
     const text = 'HTTPS requires a key store; set this key in ssl-server.xml'
@@ -76,6 +77,7 @@ export async function openWebClientTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
+  conf.requireFile('tlsClient')
   const { disk, logger } = runtime
   const acceptsServerName = hostnameVerifier(conf.getTrimmed(VERIFIER)?.toUpperCase() ?? 'DEFAULT')
   if (acceptsServerName === undefined) conf.warn(VERIFIER, 'Hadoop has no verifier of this name')
@@ -98,16 +100,26 @@ export async function openWebClientTls(
   })
 }
 
-/** Hadoop opens this store only if clients need certificates, so sites often name a missing file. */
+/** Hadoop opens this store only if clients need certificates, so sites often name a missing or private file. */
 async function readClientKeyStore(
   conf: Configuration,
   disk: Runtime['disk'],
 ): Promise<StoreSettings | undefined> {
-  const store = await readStoreSettings(conf, 'client.keystore', disk)
+  const file = conf.getPath('ssl.client.keystore.location')
   const isNeeded =
     conf.read(COMMON_KEYS.needsClientCertificate) ||
     conf.getBoolean('hadoop.ssl.require.client.cert', false)
-  return store && (isNeeded || (await isVisible(disk, store.file))) ? store : undefined
+  const isUsed = file !== undefined && (isNeeded || (await isReadable(disk, file)))
+  return isUsed ? readStoreSettings(conf, 'client.keystore', disk) : undefined
+}
+
+async function isReadable(disk: Runtime['disk'], path: string): Promise<boolean> {
+  try {
+    return (await readFile(disk, path, STORE_BYTES_MAX)) !== undefined
+  } catch (error) {
+    if (error instanceof DiskError) return false
+    throw error
+  }
 }
 
 /** Opens the key store and trust store in `settings`. Rejects with a `ConfigurationError`. */

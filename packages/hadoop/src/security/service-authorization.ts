@@ -73,6 +73,7 @@ interface Options extends GroupSource {
 export function serviceAuthorization(options: Options): Authorize | undefined {
   const { conf, runtime } = options
   if (!conf.getBoolean('hadoop.security.authorization', false)) return undefined
+  conf.requireFile('policy')
   const rules = new Map(
     Object.entries(POLICIES).map(([protocol, policy]) => [protocol, readRule(policy, options)]),
   )

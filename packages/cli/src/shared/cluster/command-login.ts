@@ -130,8 +130,13 @@ function logInOnce(
   return result
 }
 
-async function logIn(io: CliIo, conf: Configuration, daemon: ReadableKeytab): Promise<Result<Login>> {
-  const refuse = (why: string): Result<Login> => fail(`cannot log in as ${daemon.principal} with ${daemon.keytab}: ${why}`)
+async function logIn(
+  io: CliIo,
+  conf: Configuration,
+  daemon: ReadableKeytab,
+): Promise<Result<Login>> {
+  const refuse = (why: string): Result<Login> =>
+    fail(`cannot log in as ${daemon.principal} with ${daemon.keytab}: ${why}`)
   const isRoot = process.getuid?.() === 0
   const forRoot = isRoot ? await import('./root-keytab.ts') : undefined
   const path =

@@ -71,6 +71,7 @@ export async function readConfiguration(
     },
     warn,
     parsed,
+    skipsForbidden: true,
     ...paths,
     origin: { ...originOf(io, paths), account },
   })

@@ -183,7 +183,9 @@ test.each(['breadcrumb-of-other', 'active-cannot-serve'])(
 test("a switchover is blocked if the target's controller denies access to the user", () => {
   const plan = refused(preflight(status([nn1, nn2]), undefined, []), 'Disallowed')
   expect(plan.isReady).toBe(false)
-  expect(plan.findings).toMatchObject([{ about: 'this user', why: expect.stringContaining('Disallowed') }])
+  expect(plan.findings).toMatchObject([
+    { about: 'this user', why: expect.stringContaining('Disallowed') },
+  ])
 })
 
 test.each([
