@@ -35,6 +35,9 @@ export class SimulatedHdfs {
   /** The last txid that the client has written. */
   txid = 0
   epoch = 0
+  segments: readonly object[] = []
+  /** What the JournalNodes that have missed later edits report, by their hosts. */
+  lagging = new Map<string, object>()
   /** What has gone wrong for good. */
   harm = ''
 
@@ -90,6 +93,10 @@ export class SimulatedHdfs {
     // A standby has read the JournalNodes' edits, but has not stored them.
     Object.assign(nameNode, { isActive: true, isInSafeMode: false, txid: this.txid })
     this.epoch++
+    this.segments = [
+      ...this.segments,
+      { startTxId: this.txid, endTxId: this.txid, isInProgress: true },
+    ]
   }
 
   /** Lets the daemons and the client react to what has happened. */
@@ -118,6 +125,7 @@ export class SimulatedHdfs {
     if (host.text(IMAGE) !== `${this.txid}`) this.harm ||= 'the journal was formatted with edits'
     for (const one of journals) one.create(VERSION, '', 0o600, HDFS_USER)
     this.epoch = 1
+    this.segments = [{ startTxId: this.txid, endTxId: this.txid }]
     return true
   }
 
@@ -154,7 +162,9 @@ export class SimulatedHdfs {
       case 'journal':
         return JSON.stringify({
           journalNodes: this.#answering(this.journalHosts, 'journalnode').map(host =>
-            host.has(VERSION) ? { writerEpoch: this.epoch } : { isBlank: true },
+            host.has(VERSION)
+              ? { writerEpoch: this.epoch, segments: this.segments, ...this.lagging.get(host.name) }
+              : { isBlank: true },
           ),
         })
       case 'status': {

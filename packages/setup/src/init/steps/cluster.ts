@@ -111,9 +111,16 @@ export async function removeZnode(step: Step): Promise<void> {
   )
 }
 
+interface ListedSegment {
+  readonly startTxId: number
+  readonly endTxId: number
+  readonly isInProgress?: boolean
+}
+
 interface ListedJournal {
   readonly writerEpoch?: number | null
   readonly isBlank?: boolean
+  readonly segments?: readonly ListedSegment[]
 }
 
 async function listJournals(step: Step, more?: Variables): Promise<readonly ListedJournal[]> {
@@ -121,34 +128,47 @@ async function listJournals(step: Step, more?: Variables): Promise<readonly List
   return (await json<Listed>(baton(step, ['journal', 'ls', '--json'], more)))?.journalNodes ?? []
 }
 
-/** Returns the epoch of the last writer at each JournalNode that has the journal. */
-export async function writerEpochs(step: Step, more?: Variables): Promise<readonly number[]> {
-  return (await listJournals(step, more)).flatMap(({ writerEpoch }) => writerEpoch ?? [])
-}
-
-/** Copying the edits takes the first epoch, and each activation of a NameNode a later one. */
-export function isEpochOfActivation(epoch: number): boolean {
-  return epoch > 1
+function isFormatted({ writerEpoch }: ListedJournal): boolean {
+  return typeof writerEpoch === 'number'
 }
 
 /**
- * Says whether a NameNode has been active with these JournalNodes. An activation takes its epoch at a
- * majority, so the result is undefined if no majority answers.
+ * True if a JournalNode has at most what `step convert` copies. The copy follows a checkpoint in safe
+ * mode, so it is one finalized segment whose only txid marks its start. A NameNode leaves its segment
+ * open, or ends it with a further txid. The epoch alone proves nothing: the copy takes epoch 1, but so
+ * does a NameNode if the copy was killed after the format.
+ */
+function hasOnlyCopy({ writerEpoch, segments }: ListedJournal): boolean {
+  if (typeof writerEpoch !== 'number' || writerEpoch > 1 || segments === undefined) return false
+  return (
+    segments.length <= 1 &&
+    segments.every(({ startTxId, endTxId, isInProgress }) => !isInProgress && endTxId === startTxId)
+  )
+}
+
+function isUnused(journal: ListedJournal): boolean {
+  return hasOnlyCopy(journal) || journal.isBlank === true
+}
+
+/** Returns the JournalNodes that have the journal, and show that no NameNode has written to it. */
+export async function journalsWithOnlyCopy(step: Step): Promise<readonly ListedJournal[]> {
+  return (await listJournals(step)).filter(hasOnlyCopy)
+}
+
+/**
+ * Says whether a NameNode may have been active with these JournalNodes. It writes to a majority, so
+ * the result is undefined if no majority answers.
  */
 export async function hasBeenActive(step: Step, more?: Variables): Promise<boolean | undefined> {
   const journals = await listJournals(step, more)
-  const epochs = journals.flatMap(({ writerEpoch }) => writerEpoch ?? [])
-  if (epochs.some(isEpochOfActivation)) return true
+  const formatted = journals.filter(isFormatted)
+  if (!formatted.every(hasOnlyCopy)) return true
   const { length } = step.plan.journalHosts
   const unusedCount = journals.filter(isUnused).length
   if (unusedCount === length) return false
-  // Once the edits were copied, a blank JournalNode may have lost its disk, and a later epoch with it.
-  const wasCopied = epochs.length > 0 || (await step.isDone('sharing-edits'))
-  return (wasCopied ? epochs.length : unusedCount) > length / 2 ? false : undefined
-}
-
-function isUnused({ writerEpoch, isBlank = false }: ListedJournal): boolean {
-  return typeof writerEpoch === 'number' ? !isEpochOfActivation(writerEpoch) : isBlank
+  // Once the edits were copied, a blank JournalNode may have lost its disk, and later edits with it.
+  const wasCopied = formatted.length > 0 || (await step.isDone('sharing-edits'))
+  return (wasCopied ? formatted.length : unusedCount) > length / 2 ? false : undefined
 }
 
 /** A forced format erases all JournalNodes, so each must show that it has only the copied edits. */
@@ -165,7 +185,7 @@ export async function isJournalOfEarlierAttempt(step: Step, more?: Variables): P
 
 export async function journalExists(step: Step, more?: Variables): Promise<boolean> {
   const { hasJournal, nameservice } = step.plan
-  if (!hasJournal) return (await writerEpochs(step, more)).length > 0
+  if (!hasJournal) return (await listJournals(step, more)).some(isFormatted)
   const [directory] = await step.directories('journal')
   return step.exists(`${directory}/${nameservice}/current/VERSION`)
 }

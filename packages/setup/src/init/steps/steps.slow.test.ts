@@ -119,6 +119,21 @@ test('a killed conversion does not go back while the only JournalNode with later
   expect([cluster.harm, text]).toEqual(['', expect.stringContaining('whether nn1 has been active')])
 })
 
+test.each([
+  ['an open segment', [{ startTxId: 8, endTxId: 8, isInProgress: true }]],
+  ['a finalized segment', [{ startTxId: 8, endTxId: 10 }]],
+  ['a second segment', [7, 8].map(txid => ({ startTxId: txid, endTxId: txid }))],
+])('a repeated conversion does not format over %s of a writer in epoch 1', async (_, segments) => {
+  for (const fateOf of [at('done/edits-shared', 'killed'), at('-initializeSharedEdits', 'fails')]) {
+    const cluster = await before(BY_HAND, 'h1 convert')
+    await cluster.run('h1 convert', fateOf)
+    cluster.segments = segments
+    const { operations } = await cluster.run('h1 convert')
+    expect(operations.join()).not.toContain('-initializeSharedEdits')
+    expect([cluster.harm, cluster.serves()]).toEqual(['', true])
+  }
+})
+
 test('a repeated conversion formats no JournalNode that has not reported its epoch', async () => {
   const cluster = await before(BY_HAND, 'h1 convert')
   await cluster.run('h1 convert', at('done/edits-shared', 'killed'))

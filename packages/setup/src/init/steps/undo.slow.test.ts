@@ -149,6 +149,15 @@ test("after a conversion that has failed early, the NameNode and another cluster
 test.each([
   ['no JournalNode answers', cluster => stopAll(cluster, 'h3', 'h4', 'h5')],
   ['a kill has lost the mark', cluster => cluster.host('h1').delete(`${STATE}/done/edits-shared`)],
+  [
+    'one JournalNode has missed that',
+    ({ lagging, segments }) =>
+      lagging.set('h3', { writerEpoch: 1, segments: segments.slice(0, 1) }),
+  ],
+  [
+    'it has written in epoch 1',
+    cluster => Object.assign(cluster, { epoch: 1, segments: cluster.segments.slice(-1) }),
+  ],
 ])('a stopped nn1 that has been active does not become single if %s', async (_, change) => {
   const cluster = await before(IN_UNITS, 'h1 undo')
   stopAll(cluster, 'h1')

@@ -7,7 +7,7 @@ import { SITE_FILES } from '../plan/site.ts'
 import { checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, baton, checkpoint, dfsadmin, hasZnode, isNn1Active } from './cluster.ts'
 import { isNn1Single, journalExists, leaveSafeMode, removeZnode, standbyMark } from './cluster.ts'
-import { isEpochOfActivation, ownsZnode, writerEpochs, zkcli } from './cluster.ts'
+import { journalsWithOnlyCopy, ownsZnode, zkcli } from './cluster.ts'
 import { batonUnitsOf, restoreFiles, SERVER_DATA, uninstall } from './install.ts'
 import { disableNameNode, nameNodeUnitOf, setNameDirectoriesAside } from './name-node.ts'
 import { checkRestart, checkStart, find, finishStop } from './restarts.ts'
@@ -107,13 +107,13 @@ async function restartAsSingle(step: Step): Promise<void> {
   await startAsBefore(step, 'namenode')
 }
 
-/** An activation takes its epoch at a majority of the JournalNodes. */
+/** An active NameNode writes to a majority of the JournalNodes. */
 async function mayHaveBeenActive(step: Step): Promise<boolean> {
   const isShared =
     (await step.isDone('edits-shared')) ||
     ((await step.hasReplacedFiles()) && (await journalExists(step)))
   if (!isShared) return false
-  const unused = (await writerEpochs(step)).filter(epoch => !isEpochOfActivation(epoch))
+  const unused = await journalsWithOnlyCopy(step)
   return unused.length <= step.plan.journalHosts.length / 2
 }
 
