@@ -117,6 +117,10 @@ purge() {
   delete_own /etc/baton/fencing '(always-fail|cloud-(check|stop-instance)|ipmi-(check|power-off))\.sh'
   delete_own /etc/baton 'zoo\.cfg(\.dynamic\.[0-9a-f]+)?'
   delete_own /etc/systemd/system/baton-zkfc.service.d '00-namenode-group\.conf'
+  rm -f /etc/needrestart/conf.d/baton-ha.conf
+  if [ -d /etc/needrestart/conf.d ] && [ ! -e /etc/needrestart/needrestart.conf ]; then
+    find /etc/needrestart -type d -empty -delete
+  fi
   data='(log|snapshot|whole)\.[0-9a-f]+(\.gz|\.snappy)?'
   state='(accepted|current)Epoch(\.next)?|(last|changed)Servers|foundedAt|logsApart|rewrite\.intent'
   delete_own /var/lib/baton-server/version-2 "(aside\.)?($data|$state)(\.tmp)?"

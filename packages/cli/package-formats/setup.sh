@@ -3,6 +3,8 @@
 # and the .rpm run this script on every install and upgrade. After unpacking the .tar.gz, run it as
 # root. It keeps anything that already exists, and starts no service.
 set -e
+# The daemons' accounts must read these files, whatever the umask of root is.
+umask 022
 
 setup=$(readlink -f "$0")
 program=${setup%/setup.sh}
@@ -46,7 +48,7 @@ for file in $(grep -lsxz -e -Dproc_namenode -e reference-namenode /proc/[0-9]*/c
   group=$(getent group "${owner#*:}") || continue
   mkdir -p "${drop_in%/*}"
   printf '# The group of the NameNode when baton-ha was installed.\n[Service]\nGroup=%s\n' \
-    "${group%%:*}" >"$drop_in"
+    "${owner#*:}" >"$drop_in"
   echo "baton-ha: the NameNode runs with the group ${group%%:*}, so the controller will too: $drop_in"
 done
 
@@ -57,6 +59,8 @@ if ! exists /etc/baton/zoo.cfg; then
   cp "$deploy/zoo-ensemble.cfg" /etc/baton/zoo.cfg
 fi
 copy_missing /etc/baton/fencing "$deploy"/fencing/*.sh
+# needrestart may be installed later.
+copy_missing /etc/needrestart/conf.d "$deploy/needrestart/baton-ha.conf"
 
 # Warn about files from an earlier manual installation. They come first in the search paths, so they
 # are used instead of this package's files.
