@@ -2,6 +2,7 @@ import { RunFailure } from '@baton/runtime'
 import type { TourResult } from '@baton/drill'
 import { playDemo, TOUR, Narrator, type TourStep } from '@baton/demo'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { exitCodeOf, formatSummary, formatVerdict, printResult } from './demo-report.ts'
@@ -40,6 +41,8 @@ export function runDemoCommand({ io, options }: Invocation<Flags>): Promise<numb
  * if the demo was interrupted.
  */
 export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> {
+  if (process.platform !== 'linux')
+    throw new CommandFailure('the demo runs only on Linux, so start it in a Linux container or VM')
   const over = new AbortController()
   // This signal handler is never removed. Under npm, Ctrl-C arrives twice because npm forwards it,
   // and without a handler a late second signal would kill the process.
