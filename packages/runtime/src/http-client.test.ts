@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { heldClock } from '../test/held-clock.ts'
 import { askHttp, HttpError, requestHttp } from './http-client.ts'
 import { createNodeRuntime } from './node/index.ts'
 
@@ -87,7 +88,10 @@ test('a request without a ticket is repeated once if the server demands a ticket
 })
 
 test('the HTTP client reports a timeout, an oversized body and a failed connection with their reasons', async () => {
-  await expect(ask('/slow', { withinMs: 50 })).rejects.toThrow('no complete response within 50 ms')
+  const clock = heldClock()
+  server.once('request', clock.expire)
+  const slow = askHttp({ ...runtime, clock }, `${web}/slow`, LIMITS)
+  await expect(slow).rejects.toThrow('no complete response within 20000 ms')
   await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow(
     'the response body is larger than 9 bytes',
   )
@@ -98,8 +102,13 @@ test('the HTTP client reports a timeout, an oversized body and a failed connecti
 
 test('if a response body stalls, the HTTP client delivers the bytes received so far and then fails with an HttpError', async () => {
   let text = ''
-  const asked = requestHttp(runtime, `${web}/slow`, { silenceMs: 50 }, async ({ body }) => {
-    for await (const bytes of body) text += new TextDecoder().decode(bytes)
+  const clock = heldClock()
+  const access = { ...runtime, clock }
+  const asked = requestHttp(access, `${web}/slow`, { silenceMs: 50 }, async ({ body }) => {
+    for await (const bytes of body) {
+      text += new TextDecoder().decode(bytes)
+      clock.expire()
+    }
   })
   await expect(asked).rejects.toThrow(HttpError)
   expect(text).toBe('some')

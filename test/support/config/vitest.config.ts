@@ -5,6 +5,9 @@ import { parseCLI, type Reporter } from 'vitest/node'
 import { REFUSE_SKIPS } from './allowed-skips.ts'
 import { LongestFirst } from './longest-first.ts'
 
+// Tests create files for other accounts, and compare modes. Every worker inherits this umask.
+process.umask(0o022)
+
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const PEERS = 'test/*/peers/**'
 /**

@@ -1,10 +1,11 @@
 import { createServer } from 'node:https'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { heldClock } from '../../../runtime/test/held-clock.ts'
 import { authority, foreign, own } from '../../../runtime/test/node/certificates.ts'
 import { journalNodeBean, nameNodeAttribute, readBean } from './jmx.ts'
 
-const { clock, network } = createNodeRuntime()
+const { network } = createNodeRuntime()
 const ANSWERS = {
   401: [401, ''],
   403: [403, ''],
@@ -22,11 +23,11 @@ const server = createServer({ key: own.key, cert: own.certificates }, ({ url }, 
 beforeAll(() => new Promise(resolve => server.listen(0, '127.0.0.1', resolve)))
 afterAll(() => new Promise(resolve => server.close(resolve)))
 
-function read(query, { trusted = authority, withinMs = 20_000, port, onRead } = {}) {
+function read(query, { trusted = authority, clock = heldClock(), port, onRead } = {}) {
   const httpsNetwork = trusted && network.secured(() => ({ trusted: [trusted] }))
   const url = `https://127.0.0.1:${port ?? server.address().port}`
   const access = { clock, network, httpsNetwork: httpsNetwork || undefined, onRead }
-  return readBean({ access, url }, query, withinMs)
+  return readBean({ access, url }, query, 20_000)
 }
 
 test('a whole bean or one attribute is read, whatever characters its name has', async () => {
@@ -59,7 +60,9 @@ test('a TLS failure is told apart from a port that is closed or silent', async (
   await read({ name: 'any' }, { onRead, trusted: foreign.certificates })
   await read({ name: 'any' }, { onRead, trusted: null })
   await read({ name: 'any' }, { onRead, port })
-  await read({ name: 'silent' }, { onRead, withinMs: 100 })
+  const clock = heldClock()
+  server.once('request', clock.expire)
+  await read({ name: 'silent' }, { onRead, clock })
   await read({ name: 'any' }, { onRead })
   expect(kinds).toEqual(['webTls', 'webTls', 'closed', 'silent', undefined])
 })

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { silentLogger } from '../logger.ts'
 import { authority, own } from '../../test/node/certificates.ts'
 import { nodeHttp, NodeNetwork } from './index.ts'
@@ -74,14 +74,17 @@ test('an upload that stalls is closed after the idle timeout, and its handler ge
   let onFailure
   const failure = new Promise(resolve => (onFailure = resolve))
   const start = nodeHttp(silentLogger, undefined, { idleTimeoutMs: 50, requestTimeoutMs: 0 })
-  const answer = async (_, { body }) => {
+  const answer = vi.fn(async (_, { body }) => {
     await buffer(body).catch(onFailure)
     return { status: 500, headers: {}, body: new Uint8Array(0) }
-  }
+  })
   const server = await start({ host: '127.0.0.1', port: 0 }, answer, ['POST'])
-  const client = connect(server.address.port, '127.0.0.1').resume()
-  client.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nstart')
-  await once(client, 'close')
+  // On a busy machine, the timeout may close a connection before its request is read.
+  while (!answer.mock.calls.length) {
+    const client = connect(server.address.port, '127.0.0.1').resume()
+    client.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nstart')
+    await new Promise(resolve => client.on('error', resolve).on('close', resolve))
+  }
   expect(await failure).toMatchObject({ code: 'ECONNRESET' })
   await server.close()
 })
