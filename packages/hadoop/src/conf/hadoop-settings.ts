@@ -210,7 +210,7 @@ export const JOURNALNODE_KEYS = {
   /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: noted(
     hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
-    'It applies, less the umask, only to new directories and files',
+    'It applies only to new directories and, less the umask, to new files',
   ),
   /**
    * The size of the JournalNode's cache of recent edits. Java's default is half of its heap,

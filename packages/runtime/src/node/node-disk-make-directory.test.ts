@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createNodeRuntime } from './index.ts'
+import { NodeDisk } from './node-disk.ts'
 
 const disk = createNodeRuntime().disk
 let directory = ''
@@ -35,4 +36,10 @@ test('makeDirectory fails instead of looping if the directory can never be creat
     code: 'ENOENT',
     path: '/proc/none',
   })
+})
+
+test('the umask does not narrow the configured mode of a directory', async () => {
+  const path = join(directory, 'shared')
+  await new NodeDisk({ directoryMode: 0o770 }).makeDirectory(path)
+  expect((await stat(path)).mode & 0o777).toBe(0o770)
 })

@@ -67,11 +67,18 @@ async function makeLevels(disk: Disk, path: string, mode: number): Promise<void>
     if (at === parentDirectory(at)) break
   }
   for (const directory of missing) {
-    await guard(directory, () => mkdir(directory, { mode })).catch((error: unknown) => {
+    await guard(directory, () => makeLevel(directory, mode)).catch((error: unknown) => {
       // Another process may have created the directory in the meantime.
       if (!(error instanceof DiskError && error.code === 'EEXIST')) throw error
     })
   }
+}
+
+/** As in Hadoop's `StorageDirectory`, the umask does not narrow a configured mode. */
+async function makeLevel(directory: string, mode: number): Promise<void> {
+  await mkdir(directory, { mode })
+  const made = await stat(directory)
+  if ((made.mode & mode) !== mode) await chmod(directory, made.mode | mode)
 }
 
 /** Implements `Disk` on the real file system. */
