@@ -82,9 +82,10 @@ function baton_unit_of {
 
 # Prints the directory of the Hadoop that a unit runs. Fails if this script belongs to that Hadoop.
 function baton_other_release {
-  local pattern='path=([^;]*)/bin/hdfs ;' file=/var/lib/baton-adopt/namenode.home home=
+  local pattern='(path=|=/usr/bin/env )(/([^;$ ]| [^/;])*)/bin/hdfs (;|namenode )'
+  local file=/var/lib/baton-adopt/namenode.home home=
   if [[ $(systemctl show --value --property=ExecStart "$1") =~ ${pattern} ]]; then
-    home=${BASH_REMATCH[1]}
+    home=${BASH_REMATCH[2]}
   fi
   # An init script, or a script such as /usr/bin/hdfs, only calls Hadoop's.
   if [[ -z ${home} || (-e ${home}/bin/hdfs && ! -e ${home}/libexec/hadoop-functions.sh) ]]; then

@@ -7,7 +7,8 @@ import { ROOT, temporaryDirectory } from '../support/paths.ts'
 const START = `mkdir -p {old,new}/{bin,libexec} usr/bin; ln -s new link
   touch {old,new,usr}/bin/hdfs {old,new}/libexec/hadoop-functions.sh
   hadoop_daemon_handler() { echo outside; }; hadoop_status_daemon() { false; }; hadoop_error() { :; }
-  systemctl() { echo "{ path=$PWD/$installed/bin/hdfs ; argv[]=hdfs namenode ; }"; }
+  words=($wrapper "$PWD/$installed/bin/hdfs" namenode)
+  systemctl() { echo "{ path=$words ; argv[]=\${words[*]} ; }"; }
   . "$0"
   baton_unit_of() { echo unit; }; baton_systemctl() { echo inside; }
   HADOOP_HDFS_HOME=$PWD/new hadoop_daemon_handler start namenode class pid out`
@@ -24,7 +25,10 @@ test.each([
     const { path, remove } = temporaryDirectory('profile')
     onTestFinished(remove)
     const profile = join(ROOT, 'deploy/shellprofile.d/baton-units.sh')
-    const { text } = await run(['bash', '-c', START, profile], { cwd: path, env: { installed } })
-    expect(text).toBe(`${where}\n`)
+    for (const wrapper of ['', '/usr/bin/env']) {
+      const env = { installed, wrapper }
+      const { text } = await run(['bash', '-c', START, profile], { cwd: path, env })
+      expect(text).toBe(`${where}\n`)
+    }
   },
 )

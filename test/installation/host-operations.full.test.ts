@@ -194,7 +194,7 @@ describe.runIf(canBoot)('the operations on a booted host', { timeout: 120_000 },
       chrt -b 0 nice -n 3 ionice -c 2 -n 6 choom -n 1000 -- taskset -c 0 \\
         setpriv --reuid=nobody --regid=nogroup --groups=sys env -u HOME /opt/hdfs --daemon start namenode`)
     const { old, lost } = await operate('moveIntoUnit')
-    expect(old).toMatchObject({ extraGroups: ['sys'], scheduler: 'batch', oomScoreAdjust: 1000 })
+    expect(old).toMatchObject({ extraGroups: ['3'], scheduler: 'batch', oomScoreAdjust: 1000 })
     expect(lost).toEqual(['the variable OWNER'])
     expect(await host.mustRun('grep -c hush /tmp/namenode.out')).toBe('2')
     expect(await host.mustRun('journalctl --sync; journalctl --all')).not.toContain('hush')

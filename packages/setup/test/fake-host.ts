@@ -243,7 +243,9 @@ export class FakeHost implements Host {
     for (const name of [...this.words(unit, 'Wants'), ...this.words(unit, 'Requires')])
       this.start(name, seen)
     const unless = this.value(unit, 'AssertPathIsSymbolicLink')?.slice(1)
-    const command = this.value(unit, 'ExecStart')?.replace('/usr/bin/env ', 'node ')
+    const command = this.value(unit, 'ExecStart')
+      ?.replace('/usr/bin/env /', '/')
+      .replace('/usr/bin/env ', 'node ')
     if (this.isActive(unit) || command === undefined || this.files.has(unless)) return
     const awaited = /\/proc\/(\d+)\//.exec(this.value(unit, 'ExecStartPre') ?? '')?.[1]
     if (this.running.some(({ pid }) => `${pid}` === awaited)) return

@@ -45,7 +45,7 @@ export function installHadoop(files: Record<string, string>) {
     const env = Object.fromEntries(variables.map(one => one.split(/=(.*)/s)))
     const [uid, gid] = [process.getuid(), process.getgid()]
     const found = recognize({ pid: 2 ** 23, uid, gid, args, env, cwd: '/' })
-    return { ...found, user: 'ada', group: 'staff', conf, hadoopHome, starter: { by: 'hand' } }
+    return { ...found, user: 'ada', conf, hadoopHome, starter: { by: 'hand' } }
   }
   return { root, hadoopHome, write, start }
 }

@@ -195,7 +195,6 @@ const COMMANDS: Record<string, Command> = {
   'systemd-run': (host, words) => host.permits(words.at(-2), 1, HDFS_USER),
   getent: (host, [, key]) =>
     [...ACCOUNTS, host.login].find(line => [0, 2].some(at => line.split(':')[at] === key)) ?? false,
-  id: () => 'hdfs\n',
   sshd: host => host.sshdSettings,
   date: host => `${host.nowMs}\n`,
   df: host => `Avail\n${host.freeMb}\n`,

@@ -33,7 +33,7 @@ const OPERATIONS = {
     const old = await describe(daemon)
     const command = await keepOutOfJournal(host, daemon.process, daemon.process.args)
     const lines = [
-      `[Service]\nUser=${daemon.user}\nGroup=${daemon.group}\nEnvironmentFile=/etc/moved.env`,
+      `[Service]\nUser=${daemon.user}\nGroup=${daemon.process.gid}\nEnvironmentFile=/etc/moved.env`,
       `ExecStart=${command.map(commandWord).join(' ')}`,
       ...attributeLines(old.attributes),
     ]

@@ -18,6 +18,9 @@ const COMMANDS: Readonly<Record<string, string>> = {
   zkfc: 'zkfc -D baton.zkfc.state-dir=%S/baton-zkfc',
   journalnode: 'journalnode',
 }
+/** The visudo of sudo-rs 0.2.5 cannot read its standard input. */
+const CHECK_RULE = /* sh */ `file=$(mktemp -p /run); trap 'rm "$file"' EXIT
+printf %s "$0" >"$file"; visudo -cqf "$file"`
 
 export function textFile(path: string, lines: readonly (string | false)[], mode = 0o644): HostFile {
   return { path, text: `${[HEAD, ...lines.filter(line => line !== false)].join('\n')}\n`, mode }
@@ -88,7 +91,7 @@ export async function inheritedLines(host: Host, daemon: Daemon): Promise<readon
 
 interface Settings {
   readonly identity: Identity
-  readonly group: string
+  readonly gid: number
   readonly inherited: readonly string[]
   readonly directories: readonly string[]
   readonly nameNodeUnit: string | undefined
@@ -96,9 +99,9 @@ interface Settings {
 
 /** Gives Baton's unit the account, files and environment of the Java daemon. */
 export function batonUnitFiles(settings: Settings): readonly HostFile[] {
-  const { identity, group, inherited, directories, nameNodeUnit } = settings
+  const { identity, gid, inherited, directories, nameNodeUnit } = settings
   const { part, user, conf, cwd, env } = identity
-  const account = [`User=${user}`, `Group=${group}`]
+  const account = [`User=${user}`, `Group=${gid}`]
   // Commands find the site files through this line.
   const site = `Environment=${unitWord(`HADOOP_CONF_DIR=${conf}`)}`
   const hasData = directories.length > 0
@@ -162,21 +165,29 @@ export async function keepHabits(
     ...(part === 'namenode' && hadoopHome !== undefined ? [homeFile(hadoopHome)] : []),
   ]
   if (process.uid === 0) return { files }
-  const program = (await host.stat('/usr/bin/systemctl')) ? '/usr/bin/systemctl' : '/bin/systemctl'
-  const commands = `${program} start ${unit}, ${program} stop ${unit}`
-  const alias = `BATON_ADOPTED_${part.toUpperCase()}`
-  const rule = textFile(
-    `/etc/sudoers.d/baton-adopt-${part}`,
-    [
-      `Cmnd_Alias ${alias} = ${commands}`,
-      `Defaults!${alias} !requiretty`,
-      `#${process.uid} ALL = (root) NOPASSWD: ${alias}`,
-    ],
-    0o440,
-  )
-  // A mistake in one of its files would disable sudo for everybody.
-  const { code } = await host.run(['sh', '-c', 'printf %s "$0" | visudo -cqf -', rule.text])
-  if (code === 0 && (await host.stat('/etc/sudoers.d'))) return { files: [...files, rule] }
+  const rule = await sudoRule(host, { part, unit, uid: process.uid })
+  if (rule) return { files: [...files, rule] }
   const warning = `Without sudo, ${user} cannot start or stop ${unit}. Hadoop's scripts will print the command for root.`
   return { files, warning }
+}
+
+/** Returns a rule that this host's sudo accepts, because a mistake would disable sudo for everybody. */
+async function sudoRule(
+  host: Host,
+  { part, unit, uid }: { readonly part: Part; readonly unit: string; readonly uid: number },
+): Promise<HostFile | undefined> {
+  if (!(await host.stat('/etc/sudoers.d'))) return undefined
+  const program = (await host.stat('/usr/bin/systemctl')) ? '/usr/bin/systemctl' : '/bin/systemctl'
+  const alias = `BATON_ADOPTED_${part.toUpperCase()}`
+  // sudo-rs never requires a terminal, and rejects the setting.
+  for (const knowsRequiretty of [true, false]) {
+    const lines = [
+      `Cmnd_Alias ${alias} = ${program} start ${unit}, ${program} stop ${unit}`,
+      knowsRequiretty && `Defaults!${alias} !requiretty`,
+      `#${uid} ALL = (root) NOPASSWD: ${alias}`,
+    ]
+    const rule = textFile(`/etc/sudoers.d/baton-adopt-${part}`, lines, 0o440)
+    if ((await host.run(['sh', '-ec', CHECK_RULE, rule.text])).code === 0) return rule
+  }
+  return undefined
 }

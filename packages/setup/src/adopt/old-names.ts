@@ -134,7 +134,8 @@ export async function ownProgramOf(host: Host, unit: string): Promise<string | u
   ]
   const text = (await Promise.all(paths.map(path => host.read(path)))).join('\n')
   const command = [...text.matchAll(/^ExecStart=(.*)/gm)].at(-1)?.[1] ?? ''
-  return /^[-+@!]*(\/[^\s%$\\]+)(?!\S)/.exec(command)?.[1]
+  const [, plain, quoted] = /^[-+@!]*(?:(\/[^\s%$\\]+)|"(\/[^"%$\\]+)")(?!\S)/.exec(command) ?? []
+  return plain ?? quoted
 }
 
 /** Lists the units that an adoption forwards or blocks. */

@@ -150,7 +150,7 @@ test("a fencing script keeps the variables, folders and rights that Hadoop's con
   host.running.pop()
   const env = { ...host.variables, ...kept, PATH, LD_PRELOAD: 'libjsig.so' }
   host.spawn(javaCommand('zkfc'), { env, gid: 77 })
-  host.attributes = async () => ({ extraGroups: ['ipmi'], umask: '0027', nice: 3 })
+  host.attributes = async () => ({ extraGroups: ['623'], umask: '0027', nice: 3 })
   expect((await cluster.plan()).warnings.join()).toContain('does not keep the variable LD_PRELOAD')
   await cluster.adopt()
   expect(host.running.at(-1).env).toMatchObject({
@@ -158,7 +158,7 @@ test("a fencing script keeps the variables, folders and rights that Hadoop's con
     PATH: expect.stringMatching(`^${PATH}:`),
   })
   const linesOf = (path: string) => host.files.get(`/etc/systemd/system/${path}`).split('\n')
-  const inherited = ['SupplementaryGroups=ipmi', 'UMask=0027', 'Nice=3']
+  const inherited = ['SupplementaryGroups=623', 'UMask=0027', 'Nice=3']
   expect(linesOf('baton-zkfc.service.d/10-baton-adopt.conf')).toEqual(
     expect.arrayContaining([
       ...inherited,

@@ -174,7 +174,7 @@ async function ofBaton(host: Host, subject: Subject): Promise<PlannedUnit> {
   const model = identity.part === 'zkfc' && running?.user === daemon.user ? running : daemon
   const files = batonUnitFiles({
     identity,
-    group: model.group,
+    gid: model.process.gid,
     inherited: await inheritedLines(host, daemon),
     directories: tried?.directories ?? [],
     nameNodeUnit: subject.nameNodeUnit ?? current,

@@ -52,7 +52,7 @@ test('a daemon starts again from its stored record as the same process', async (
   expect(old.attributes).toMatchObject({
     ...{ umask: '0027', scheduler: 'batch', ioPriority: 'best-effort:6', oomScoreAdjust: 1000 },
     limits: { memlock: { soft: '32768', hard: '49152' }, nofile: { soft: '300' } },
-    ...(isRoot && { groups: [3, 4321, 65_534], extraGroups: ['sys'] }),
+    ...(isRoot && { groups: [3, 4321, 65_534], extraGroups: ['3'] }),
   })
   expect(await lostAtRestart(host, daemon, 'command')).toEqual([])
   expect(await lostAtRestart(host, daemon, 'unit')).toEqual(['the variable OWNER'])
@@ -115,12 +115,12 @@ test('a unit gets a line for each unusual attribute, and no variable at which sy
   expect(attributeLines({ ...usual, oomScoreAdjust: 0, numaPolicy: 'default' })).toEqual([])
   expect(
     attributeLines({
-      ...{ extraGroups: ['domain users'], limits: { core: { soft: '0', hard: 'unlimited' } } },
+      ...{ extraGroups: ['5000'], limits: { core: { soft: '0', hard: 'unlimited' } } },
       ...{ umask: '0027', nice: -5, scheduler: 'rr:10', ioPriority: 'idle', oomScoreAdjust: 300 },
       ...{ processors: '0-3,8', numaPolicy: 'prefer:1' },
     }).join(' '),
   ).toBe(
-    'SupplementaryGroups="domain users" LimitCORE=0:infinity UMask=0027 Nice=-5 ' +
+    'SupplementaryGroups=5000 LimitCORE=0:infinity UMask=0027 Nice=-5 ' +
       'CPUSchedulingPolicy=rr CPUSchedulingPriority=10 IOSchedulingClass=idle OOMScoreAdjust=300 ' +
       'CPUAffinity=0-3,8 NUMAPolicy=preferred NUMAMask=1',
   )

@@ -3,7 +3,7 @@
  * a unit, and compares two processes.
  */
 import type { Attributes, Host, HostProcess, Limit, Variables } from './host.ts'
-import { fitsUnit, unitWord } from './systemd.ts'
+import { fitsUnit } from './systemd.ts'
 
 interface Trait {
   readonly noun: string
@@ -54,7 +54,7 @@ export function attributeLines(attributes: Attributes): readonly string[] {
   const { extraGroups = [], limits = {} } = attributes
   return [
     // systemd looks up the other groups at each start, and would fail at one that was deleted.
-    ...extraGroups.map(name => `SupplementaryGroups=${unitWord(name)}`),
+    ...extraGroups.map(gid => `SupplementaryGroups=${gid}`),
     ...Object.entries(limits).map(
       ([name, limit]) =>
         `Limit${name.toUpperCase()}=${limitText(limit).replaceAll('unlimited', 'infinity')}`,

@@ -13,7 +13,6 @@ export interface Daemon {
   readonly software: 'java' | 'baton'
   readonly process: HostProcess
   readonly user: string
-  readonly group: string
   /** The arguments between the program and the main class, or Baton's command. */
   readonly flags: readonly string[]
   /** The arguments after the main class, or after Baton's command. */
@@ -117,12 +116,11 @@ export async function findDaemons(host: Host, kind?: DaemonKind): Promise<readon
   const all = recognizeAll(processes)
   const wanted = all.filter(one => kind === undefined || one.kind === kind)
   const daemons = wanted.map(async (one): Promise<Daemon> => {
-    const { uid, gid, env } = one.process
+    const { uid, env } = one.process
     const others = all.filter(other => other !== one).map(other => other.process)
     return {
       ...one,
-      user: await nameOf(host, 'passwd', uid),
-      group: await nameOf(host, 'group', gid),
+      user: await userNameOf(host, uid),
       conf: await confOf(host, one),
       hadoopHome: propertyOf(one, 'hadoop.home.dir') ?? env['HADOOP_HOME'] ?? env['HADOOP_PREFIX'],
       starter: await findStarter(host, one, { processes, others }),
@@ -150,8 +148,8 @@ export function commandLineOf(daemon: Daemon): readonly string[] {
   return [...process.args.slice(0, flags.length + 2), ...genericOptionsOf(daemon)]
 }
 
-async function nameOf(host: Host, database: 'passwd' | 'group', id: number): Promise<string> {
-  const { stdout } = await host.run(['getent', database, String(id)])
+async function userNameOf(host: Host, id: number): Promise<string> {
+  const { stdout } = await host.run(['getent', 'passwd', String(id)])
   return stdout.split(':')[0] || String(id)
 }
 

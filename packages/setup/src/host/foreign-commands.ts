@@ -46,6 +46,8 @@ const QUESTION =
   /(?:--daemon +status|\bsystemctl(?: +-[\w-]+)* +(?:is-active|status))(?: +-[\w-]+)* +[\w.@-]+(?![\w.@/-])/g
 const CASE_PATTERN = /^\s*[\w"'*-]+(?: *\| *[\w"'*-]+)* *\)/
 const ASSIGNMENT = /(?<=^|[\s;])(\w+)(\+?)=("[^"]*"|'[^']*'|`[^`]*`|\$\(.*\)|\([^)]*\)|[^\s;]*)/g
+const WORD = /[^\s"'`;&|()<>,[\]]+/g
+const PATH_WORDS_MAX = 8
 const VARIABLE = /\$(?:(\w+)|\{(\w+)(?:\[.\])?(?::?[-=]([^}]*))?\})/g
 
 export interface UnitCommand {
@@ -87,10 +89,10 @@ export async function findForeignCommand(
   }
   for (const line of linesOf(unit.environment)) expand(line, search.variables)
   for (const { setting, program, line } of unit.commands) {
-    const found = await searchText(
-      search,
-      line.replace(/^\S*/, () => program),
-    )
+    const text = line.startsWith(program) ? line : line.replace(/^\S*/, () => program)
+    const isOwn = isOwnLauncher(search, program, text.match(WORD) ?? [])
+    const found =
+      (await searchText(search, text)) ?? (isOwn ? undefined : await searchScript(search, program))
     if (found) return `${setting}= has ${found}`
     if (setting.startsWith('ExecStop') && (await isOpaque(host, program))) {
       return `${setting}= has the program ${program}, which is no script that Baton could read`
@@ -107,13 +109,16 @@ async function searchText(
   const place = file === undefined ? '' : ` (in ${file})`
   for (const written of linesOf(text)) {
     const line = expand(written, search.variables)
-    const words: readonly string[] = line.match(/[^\s"'`;&|()<>,[\]]+/g) ?? []
+    const words: readonly string[] = line.match(WORD) ?? []
     const foreign = OF_CLUSTER.exec(written)?.[0] ?? foreignIn(search, line, words)
     if (foreign) return `"${foreign}"${place}`
-    for (const [at, word] of words.entries()) {
-      if (LAUNCHER.test(basename(word)) && words.includes(search.kind)) continue
-      const paths = await scriptsFor(search, word, { file, previous: words[at - 1] ?? '' })
-      if (paths.length === 0 && /\$.*\/[^/]*(?:stop|start|shut|kill|ctl)[^/]*\.sh$/i.test(word)) {
+    for (const { word, previous } of possiblePaths(line)) {
+      if (isOwnLauncher(search, word, words)) continue
+      const paths = await scriptsFor(search, word, { file, previous })
+      if (
+        paths.length === 0 &&
+        /\$\S*\/[^/\s]*(?:stop|start|shut|kill|ctl)[^/\s]*\.sh$/i.test(word)
+      ) {
         if (!ZOOKEEPER.test(basename(word)))
           return `"${basename(word)}"${place}, which Baton cannot find`
       }
@@ -124,6 +129,27 @@ async function searchText(
     }
   }
   return undefined
+}
+
+function isOwnLauncher({ kind }: Search, path: string, words: readonly string[]): boolean {
+  return LAUNCHER.test(basename(path)) && words.includes(kind)
+}
+
+/**
+ * Yields each word of a line, alone and together with the next ones. A path may have spaces, and
+ * systemd shows a command without its quotes, so only the disk can tell where a path ends.
+ */
+function* possiblePaths(line: string): Generator<Readonly<Record<'word' | 'previous', string>>> {
+  const words = [...line.matchAll(WORD)]
+  for (const [at, first] of words.entries()) {
+    const previous = words[at - 1]?.[0] ?? ''
+    yield { word: first[0], previous }
+    for (const last of words.slice(at + 1, at + PATH_WORDS_MAX)) {
+      const word = line.slice(first.index, last.index + last[0].length).replace(/["'\\]/g, '')
+      if (/ [/$]/.test(word)) break
+      if (word.includes(' ')) yield { word, previous }
+    }
+  }
 }
 
 async function searchScript(search: Search, path: string): Promise<string | undefined> {
@@ -204,7 +230,7 @@ async function scriptsFor(
   { file, previous }: { readonly file: string | undefined; readonly previous: string },
 ): Promise<readonly string[]> {
   const name = basename(word)
-  if (!/^\w[\w.+@-]*$/.test(name)) return []
+  if (!/^\w[\w .+@-]*$/.test(name)) return []
   const isScript =
     /^(?:\.|source|\S*(?:sh|python[\d.]*|perl))$/.test(previous) || name.endsWith('.sh')
   const path = variables.get('PATH')?.split(':') ?? []
@@ -213,7 +239,7 @@ async function scriptsFor(
     ...(isScript || word !== name ? [directory, ...variables.values()] : []),
     ...path,
     ...LOCAL_FOLDERS,
-  ].filter(one => /^\/\S*$/.test(one) && !SYSTEM_FOLDERS.includes(one) && !one.endsWith('/init.d'))
+  ].filter(one => one.startsWith('/') && !SYSTEM_FOLDERS.includes(one) && !one.endsWith('/init.d'))
   if (isScript || /hadoop|dfs|zoo|zk|cluster/i.test(name)) folders.push('/usr/sbin', '/usr/bin')
   const tail = word.replace(/^.*\$[^/]*\/|^\//, '')
   const candidates = new Set(folders.map(folder => resolve(folder, tail)))

@@ -34,7 +34,7 @@ export type Limit = Readonly<Record<'soft' | 'hard', string>>
 export interface Attributes {
   /** All groups, with the primary one, in ascending order. */
   readonly groups?: readonly number[]
-  /** The names of those groups that a login of the account would not get. */
+  /** The numbers of the groups that a login would not get. A unit cannot hold every name. */
   readonly extraGroups?: readonly string[]
   /** By the names of `prlimit` and limits.conf, such as `memlock`. */
   readonly limits?: Readonly<Record<string, Limit>>

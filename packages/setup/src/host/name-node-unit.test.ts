@@ -21,7 +21,9 @@ test("a NameNode's new unit keeps its account, flags and log file, and has the a
   })
   const { service, env, differences } = await plan(daemon)
   expect(differences).toEqual([])
-  expect(service.text).toMatch(/^User=ada\nExecStart=\S+\/bin\/hdfs namenode$[^]*^Group=staff$/m)
+  expect(service.text).toMatch(
+    /^User=ada\nExecStart=\/usr\/bin\/env \S+\/bin\/hdfs namenode$[^]*^Group=\d+$/m,
+  )
   expect(service.text).not.toContain('hush')
   expect(env).toContain('HADOOP_LOGFILE="nn.log"')
   expect(env).toMatch(/_OPTS=".*-Dpin=hush.* -XX:\+StartAttachListener"/)

@@ -43,8 +43,20 @@ export interface PlannedUnit {
   readonly program?: string
 }
 
-/** Returns a unit like the sample in deploy/init, which explains the settings. */
+/**
+ * SELinux lets systemd run env, but not a program in a place such as a home directory. env would take
+ * a path with an equals sign for a variable.
+ */
+export function throughEnv(command: readonly string[]): readonly string[] {
+  return command[0]?.includes('=') ? command : ['/usr/bin/env', ...command]
+}
+
+/**
+ * Returns a unit like the sample in deploy/init, which explains the settings. The file in
+ * deploy/needrestart recognizes both by their first lines.
+ */
 export function serviceFile(unit: string, { user, command, lines }: Service): HostFile {
+  const words = throughEnv(command).map(word => (HIDDEN_WORD.test(word) ? word : commandWord(word)))
   const text = `# Written by Baton. Change it with: systemctl edit ${unit}
 [Unit]
 Description=Hadoop HDFS NameNode
@@ -54,7 +66,7 @@ StartLimitIntervalSec=0
 
 [Service]
 User=${user}
-ExecStart=${command.map(word => (HIDDEN_WORD.test(word) ? word : commandWord(word))).join(' ')}
+ExecStart=${words.join(' ')}
 SyslogIdentifier=namenode
 SuccessExitStatus=143
 ${[...RESTART_LINES, `LimitNOFILE=${OPEN_FILES_MIN}`, ...lines].join('\n')}
@@ -98,15 +110,12 @@ function attachVariable(jvm: Jvm): Variables {
 }
 
 /** Returns the settings that the process has inherited from whatever started it. */
-export async function inheritedLines(
-  host: Host,
-  { process, group }: Daemon,
-): Promise<readonly string[]> {
+export async function inheritedLines(host: Host, { process }: Daemon): Promise<readonly string[]> {
   const attributes = await host.attributes(process.pid)
   const { nofile, ...others } = attributes.limits ?? {}
   const isHigher = nofile !== undefined && !(Number(nofile.soft) <= OPEN_FILES_MIN)
   return [
-    `Group=${group}`,
+    `Group=${process.gid}`,
     workingDirectoryLine(process.cwd),
     ...attributeLines({ ...attributes, limits: { ...others, ...(isHigher && { nofile }) } }),
   ]

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { FakeHost, javaCommand } from '../../test/fake-host.ts'
+import { sideEffectsOf } from './side-effects.ts'
 import { startAsRecorded, startProblems } from './start-record.ts'
 import { stopDaemon } from './stop.ts'
 
@@ -42,4 +43,46 @@ test('a unit that may start the cluster is not started', async () => {
   expect(await startProblems(host, record)).toEqual([expect.stringContaining('"start-dfs.sh"')])
   await expect(startAsRecorded(host, record)).rejects.toThrow('"start-dfs.sh"')
   expect(changes).toEqual([])
+})
+
+const TARGET = { kind: 'namenode', unit: UNIT }
+
+test.each(['Requires', 'BindsTo', 'PartOf'])(
+  'a running service with %s= is an obstacle to the stop',
+  async key => {
+    const host = new FakeHost()
+    host.addUnit(UNIT, javaCommand('namenode'))
+    host.addUnit('hive.service', ['/bin/hive'], `${key}=${UNIT}`)
+    for (const unit of [UNIT, 'hive.service']) host.systemctl('start', unit)
+    expect(await sideEffectsOf(host, TARGET, 'stop')).toMatchObject([
+      { text: `systemd would stop hive.service together with ${UNIT}.` },
+    ])
+  },
+)
+
+test.each([
+  ['/opt/site scripts/end it', '', ''],
+  ['/bin/sh', '/opt/site scripts/end it now', ''],
+  ['/bin/sh', '${SITE}/end it', ''],
+  ['/opt/wrapper', '', '"/opt/site scripts/end it" now'],
+  ['/opt/wrapper', '', '/opt/site\\ scripts/end\\ it'],
+  ['/opt/wrapper', '', 'cd "$SITE" && "./end it"'],
+  ['/opt/site scripts/wrapper', '', '"$(dirname "$0")/end it"'],
+])('a script with spaces in its path is read behind %s %s %s', async (program, args, wrapper) => {
+  const stop = `ExecStop={ path=${program} ; argv[]=${program} ${args} ; }`
+  const { host } = hostWith(`${stop}\nEnvironmentFiles=/etc/site (ignore_errors=no)`)
+  host.put('/etc/site', 'SITE=/opt/site scripts\n')
+  host.put(program, wrapper)
+  host.put('/opt/site scripts/end it', 'stop-dfs.sh')
+  const [found] = await sideEffectsOf(host, TARGET, 'stop')
+  expect(found?.text).toContain('"stop-dfs.sh" (in /opt/site scripts/end it)')
+})
+
+test("a unit does not count as startable if Hadoop's script behind env is missing", async () => {
+  const { host } = hostWith(
+    'ExecStart={ path=/usr/bin/env ; argv[]=/usr/bin/env /my hadoop/bin/hdfs namenode ; }',
+  )
+  expect(await startProblems(host, { ...TARGET, by: 'unit' })).toEqual([
+    `${UNIT} runs /my hadoop/bin/hdfs, which does not exist.`,
+  ])
 })

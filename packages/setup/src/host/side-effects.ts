@@ -146,7 +146,9 @@ async function foreignCommandOf(host: Host, shown: Shown): Promise<string | unde
   )
   const variables = [value('Environment').replace(/"(\w+)=/g, '$1="')]
   for (const [, path = ''] of text.matchAll(/^EnvironmentFiles=(.*) \(/gm)) {
-    if ((await host.stat(path))?.type === 'file') variables.push((await host.read(path)) ?? '')
+    const lines = (await host.stat(path))?.type === 'file' ? await host.read(path) : undefined
+    // Unlike a shell, systemd needs no quotes around a path with spaces.
+    variables.push(lines?.replace(/^(\w+)=(\/[^"'#\n]*[^"'#\s])$/gm, '$1="$2"') ?? '')
   }
   const directory = value('WorkingDirectory').replace(/^[!-]/, '') || '/'
   return findForeignCommand(host, {

@@ -31,7 +31,7 @@ export interface Unit {
   readonly type: string
   /** The value of `Restart=`. */
   readonly restart: string
-  /** The program of the first `ExecStart=`. */
+  /** The program of the first `ExecStart=`, or Hadoop's script if env only passes on to that. */
   readonly program: string
   /** The services that systemd stops together with this unit. */
   readonly dependents: readonly string[]
@@ -66,11 +66,17 @@ export async function unitOf(host: Host, name: string): Promise<Unit> {
     restarts: Number(value('NRestarts')),
     type: value('Type'),
     restart: value('Restart'),
-    program: /path=([^;]*) ;/.exec(value('ExecStart'))?.[1] ?? '',
+    program: programOf(value('ExecStart')),
     dependents: ['RequiredBy', 'BoundBy', 'ConsistsOf']
       .flatMap(key => value(key).split(' '))
       .filter(one => one.endsWith('.service')),
   }
+}
+
+/** systemd shows the arguments without quotes, so a space ends a path only before another path. */
+function programOf(shown: string): string {
+  const behindEnv = /argv\[\]=\/usr\/bin\/env (\/(?:[^;$ ]| (?!\/))*\/hdfs) namenode /.exec(shown)
+  return (behindEnv ?? /path=([^;]*) ;/.exec(shown))?.[1] ?? ''
 }
 
 /**

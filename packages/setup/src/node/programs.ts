@@ -25,6 +25,8 @@ function throughShell(command: readonly string[], options: RunOptions) {
   const script = [
     `cd ${shellWord(cwd)} 2>/dev/null`,
     'unset OLDPWD',
+    // The modes of new files must not depend on the operator's shell.
+    ...(attributes?.umask ? [] : ['umask 022']),
     ...exports.filter(line => !/^export (?:SHELLOPTS|BASHOPTS|E?UID|PPID|PWD)=/.test(line)),
     `exec ${command.map(shellWord).join(' ')}`,
   ].join('\n')

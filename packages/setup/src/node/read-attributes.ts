@@ -67,7 +67,7 @@ async function groupsIn(status: string): Promise<Pick<Attributes, 'groups' | 'ex
   const usual = [gid, ...numbers((await run(['id', '-G', `${uid}`])).stdout)]
   const extra = groups.filter(one => !usual.includes(one)).map(String)
   const entries = extra.length > 0 ? (await run(['getent', 'group', ...extra])).stdout : ''
-  return { groups, extraGroups: entries.match(/^[^:\n]+/gm) ?? [] }
+  return { groups, extraGroups: entries.match(/(?<=^[^:\n]+:[^:\n]*:)\d+/gm) ?? [] }
 }
 
 async function ioPriorityOf(pid: number): Promise<string | undefined> {

@@ -19,7 +19,7 @@ export async function writeDirectory(
 ): Promise<void> {
   let draft: string | undefined
   try {
-    await mkdir(dirname(directory), { recursive: true })
+    await createParents(directory)
     draft = await mkdtemp(`${directory}.part-`)
     for (const [name, { bytes, mode }] of files) {
       const path = join(draft, name)
@@ -49,4 +49,12 @@ export async function writeDirectory(
       `${directory} cannot be written (${code}): name another one with --out`,
     )
   }
+}
+
+/** The owner must reach the directory, whatever the umask of root is. */
+async function createParents(directory: string): Promise<void> {
+  const first = await mkdir(dirname(directory), { recursive: true })
+  if (first === undefined) return
+  for (let path = dirname(directory); path.startsWith(first); path = dirname(path))
+    await chmod(path, 0o755)
 }

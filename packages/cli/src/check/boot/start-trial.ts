@@ -130,7 +130,9 @@ export class StartTrial {
       this.unit.words(key).map(name => `${parent}/${name}`),
     )
     if (managed.includes(path) || (path.startsWith('/run/') && managed.some(isWithin))) return true
-    const lines = (await this.site.temporaryFiles()).matchAll(/^[dDvqQ]\S*\s+"?(\/[^\s"]+)/gm)
+    const lines = (await this.site.temporaryFiles()).matchAll(
+      /^[dDvqQ]\S*\s+"?((?<=")\/[^\n"]+|\/\S+)/gm,
+    )
     const listed = [...lines].map(([, one = '']) => plain(one))
     return listed.some(one => one === path || (one.startsWith('/run/') && isWithin(one)))
   }

@@ -139,8 +139,8 @@ async function installJournalFiles(step: Step): Promise<void> {
     `RequiresMountsFor=${(await step.realDirectories('journal')).map(unitWord).join(' ')}`,
     '[Service]',
     `User=${account}`,
-    `Group=${(await must(step.host, ['id', '-gn', account])).trim()}`,
-    `Environment=HADOOP_CONF_DIR=${conf}`,
+    `Group=${step.given.login.gid}`,
+    `Environment=${unitWord(`HADOOP_CONF_DIR=${conf}`)}`,
   ])
 }
 

@@ -8,7 +8,6 @@ import {
   UNIT_PATH,
 } from '../plan/environment.ts'
 import { lostAtRestart } from '../../host/attributes.ts'
-import { must } from '../../host/commands.ts'
 import type { Daemon } from '../../host/daemons.ts'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '../../host/flags.ts'
 import { tryScript } from '../../host/hadoop-script.ts'
@@ -18,6 +17,7 @@ import {
   RESTART_LINES,
   serviceFile,
   temporaryFileLines,
+  throughEnv,
 } from '../../host/name-node-unit.ts'
 import { keepOutOfJournal } from '../../host/start-record.ts'
 import { unitsFor } from '../../host/starter.ts'
@@ -192,7 +192,8 @@ async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
       : []),
   ].map(line => `--property=${line}`)
   const options = ['--quiet', '--wait', '--collect', `--unit=${unit}`, ...properties]
-  if ((await step.run(['systemd-run', ...options, hdfsOf(step), 'version'])).code === 0) return
+  const command = throughEnv([hdfsOf(step), 'version'])
+  if ((await step.run(['systemd-run', ...options, ...command])).code === 0) return
   step.refuse(
     `systemd cannot run ${hdfsOf(step)} as ${plan.account}: see journalctl -u ${unit}. With SELinux, give that file the type bin_t.`,
   )
@@ -239,15 +240,14 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
   await step.systemctl('daemon-reload')
   await host.write({ path: `${STATE}/namenode-unit`, text: `${unit}\n`, mode: 0o600 })
   // The controller can freeze the NameNode only with the same user and group.
-  const group =
-    (await property(step, unit, 'Group')) || (await must(host, ['id', '-gn', account])).trim()
+  const group = (await property(step, unit, 'Group')) || step.given.login.gid
   await putDropIn(step, 'baton-zkfc.service', [
     '[Unit]',
     `After=${unit}`,
     '[Service]',
     `User=${account}`,
     `Group=${group}`,
-    `Environment=HADOOP_CONF_DIR=${conf}`,
+    `Environment=${unitWord(`HADOOP_CONF_DIR=${conf}`)}`,
   ])
 }
 
