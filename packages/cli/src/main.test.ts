@@ -323,6 +323,18 @@ describe('zkfc', () => {
     expect((await zkfc('-formatZK', gone)).rc, 'no ZooKeeper').toBe(6)
   })
 
+  test('-formatZK -force clears only its own nameservice, and only with automatic failover', async () => {
+    const zkcli = async (...line) => (await run(['zkcli', '-server', server.address, ...line])).rc
+    const keys = { 'ha.zookeeper.parent-znode': '/forced' }
+    const paths = [`/forced/${KEYS['dfs.nameservices']}/child`, '/forced/other']
+    const statCodes = () => Promise.all(paths.map(path => zkcli('stat', path)))
+    await zkfc('-formatZK', keys)
+    for (const path of paths) await zkcli('create', path)
+    const manual = { ...keys, 'dfs.ha.automatic-failover.enabled': 'false' }
+    expect([(await zkfc('-formatZK -force', manual)).rc, await statCodes()]).toEqual([5, [0, 0]])
+    expect([(await zkfc('-formatZK -force', keys)).rc, await statCodes()]).toEqual([0, [1, 0]])
+  })
+
   test.each<readonly [Readonly<Record<string, string>>, RegExp]>([
     [{ 'hadoop.security.authentication': 'kerberos' }, /dfs\.namenode\.keytab\.file \(not set\)/],
     [{ 'hadoop.zk.ssl.enabled': 'true' }, /hadoop\.zk\.ssl\.truststore\.location \(not set\)/],

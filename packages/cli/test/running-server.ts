@@ -7,6 +7,7 @@ import { join } from 'node:path'
 export interface RunningServer {
   /** The client address as `host:port`. */
   readonly address: string
+  readonly directory: string
   stop(): Promise<void>
 }
 
@@ -22,6 +23,7 @@ export async function startServer(sasl?: ServerConfig['auth']['sasl']): Promise<
   const server = await start({ runtime: createNodeRuntime(), config })
   return {
     address: `127.0.0.1:${server.clientAddress.port}`,
+    directory,
     stop: async () => {
       await server.stop()
       await rm(directory, { recursive: true })

@@ -200,6 +200,10 @@ export class SimulatedHdfs {
     }
   }
 
+  runtimeOf(host: HadoopHost) {
+    return { disk: diskOf(host), network: this.#networkOf(host) }
+  }
+
   /** Runs a step, as in `h2 prepare`. `fateOf` gets the number and the text of each operation. */
   async run(
     typed: string,
@@ -239,7 +243,7 @@ export class SimulatedHdfs {
     })
     const around = {
       host,
-      runtime: { disk: diskOf(own), network: this.#networkOf(own) },
+      runtime: this.runtimeOf(own),
       env: { PATH: '/usr/bin' },
       print: (more: string) => void (text += more),
       interrupted: interrupt.signal,

@@ -100,6 +100,23 @@ describe('manual transitions', () => {
     expect(cluster.calls[0]).toBe('nn1 transitionToStandby userForced')
   })
 
+  test.each([
+    ['--forcemanual', /nn1 is already active/],
+    ['--forceactive', /Refusing to manually manage HA state/],
+  ])(
+    'with automatic failover, %s alone does not permit a second active NameNode',
+    async (flag, why) => {
+      cluster.nn1.state = 'active'
+      const { rc, stderr } = await automatic(
+        `-transitionToActive ${flag} nn2`,
+        {},
+        { stdin: ['y'] },
+      )
+      expect([rc, stderr]).toEqual([255, expect.stringMatching(why)])
+      expect(cluster.calls.join()).not.toContain('transitionToActive')
+    },
+  )
+
   test('--forcemanual aborts without sending anything if standard input is closed', async () => {
     const found = await automatic('-transitionToStandby --forcemanual nn1')
     expect(found.rc).toBe(255)
@@ -283,6 +300,10 @@ describe('-failover without controllers', () => {
 
   test('-failover --forceactive skips the check that the target is ready to become active, but no other check', async () => {
     cluster.nn2.notReadyReason = 'in safe mode'
+    expect((await manual('-failover --forcefence nn1 nn2', FENCER)).rc).toBe(255)
+    cluster.nn2.failures.set('monitorHealth', failure(HEALTH_FAILED))
+    expect((await manual('-failover --forceactive nn1 nn2', FENCER)).rc).toBe(255)
+    cluster.nn2.failures.clear()
     const found = await manual('-failover --forceactive nn1 nn2', FENCER)
     expect(found.rc).toBe(0)
     expect(found.stderr).toMatch(/not ready to become active, but forcing: in safe mode/)

@@ -47,3 +47,9 @@ test.each([
 test('baton resume sends no request to a controller that has not reported its pauses', async () => {
   expect(await resume({ kind: 'silent', why: 'no answer' })).toMatchObject({ rc: 1, sentCount: 0 })
 })
+
+test('--force does not extend baton resume to the pauses of other NameNodes', async () => {
+  await resume(reporting(BY_GUARD), 'nn2', '--force')
+  const requests = ControlClient.prototype.resume.mock.calls.map(([, request]) => request)
+  expect(requests).toMatchObject([{ namenodeId: 'nn2' }, { namenodeId: 'nn2' }])
+})

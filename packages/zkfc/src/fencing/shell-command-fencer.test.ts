@@ -211,8 +211,16 @@ describe('with a real bash', () => {
   test('a warning is logged if a fencing command runs for a long time', async () => {
     const lines: LogLine[] = []
     const keys = { 'baton.fencing.shell.warn-after.ms': '20' }
-    await fencer('sleep 0.2', new NodeExec(), keys, lines).fence()
-    expect(lines.some(line => /still running after/.test(line.message))).toBe(true)
+    const file = join(directory, 'warned')
+    const fenced = fencer(
+      `until test -e ${file}; do sleep 0.01; done`,
+      new NodeExec(),
+      keys,
+      lines,
+    ).fence()
+    await expect.poll(() => lines.some(line => /still running after/.test(line.message))).toBe(true)
+    await fencer(`touch ${file}`, new NodeExec()).fence()
+    await fenced
   })
 })
 

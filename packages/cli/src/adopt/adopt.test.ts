@@ -1,0 +1,75 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { FakeCluster } from '../../../setup/test/fake-cluster.ts'
+import { run } from '../../test/test-io.ts'
+import * as clusters from './cluster.ts'
+import * as hostLock from './host-lock.ts'
+
+let cluster: FakeCluster
+beforeEach(() => {
+  cluster = new FakeCluster()
+  vi.spyOn(clusters, 'openCluster').mockReturnValue(Object.assign(cluster, { close() {} }))
+  vi.spyOn(hostLock, 'holdHost').mockResolvedValue(() => {})
+})
+afterEach(() => void vi.restoreAllMocks())
+
+const DONE = { rc: 0, hasChanged: true }
+const REFUSED = { rc: 1, hasChanged: false }
+
+async function adopt(line: string, stdin = []) {
+  const before = cluster.daemons().join()
+  const io = { processUser: 'root', host: async () => cluster.host }
+  const { rc } = await run(['adopt', ...line.split(' ')], { io, stdin })
+  return { rc, hasChanged: cluster.daemons().join() !== before }
+}
+
+test.each([
+  ['journalnode', ['y'], DONE],
+  ['journalnode', ['n'], REFUSED],
+  ['journalnode', [], REFUSED],
+  ['journalnode --yes', [], DONE],
+  ['journalnode --yes --dry-run', [], { rc: 0, hasChanged: false }],
+])('baton adopt %s with the answers %j ends with %j', async (line, answers, outcome) => {
+  expect(await adopt(line, answers)).toEqual(outcome)
+})
+
+/** Each function causes its risk, and returns the arguments that run into it. */
+const RISKS = {
+  'no-restart': () => 'zkfc',
+  'no-lock'() {
+    cluster.locked = { failure: 'no server answers' }
+    return 'journalnode'
+  },
+  unverified() {
+    cluster.changes.jn3 = { fault: 'refuses this account', isRefusing: true }
+    return 'journalnode'
+  },
+  async 'no-fencing'() {
+    await cluster.adopt({ parts: ['namenode', 'zkfc'] })
+    cluster.tried = {
+      hadoopFencing: [{ text: 'It has no key.', remedy: 'Add one.', isFatal: true }],
+    }
+    return 'zkfc --undo'
+  },
+}
+const NAMES = Object.keys(RISKS)
+
+test.each(NAMES)('baton adopt takes the risk %s only if --accept names it', async risk => {
+  const line = `${await RISKS[risk]()} --yes --accept`
+  expect(await adopt(`${line} ${NAMES.filter(name => name !== risk)}`)).toEqual(REFUSED)
+  expect(await adopt(`${line} ${risk}`)).toEqual(DONE)
+})
+
+test.each([
+  ['namenode', { nn1: { state: 'active' }, nn2: { state: 'standby' } }],
+  ['journalnode', { jn3: { fault: 'is down' } }],
+  ['server', { zk3: { fault: 'is down' } }],
+])('no flag lets baton adopt stop a %s that the cluster needs', async (part, changes) => {
+  Object.assign(cluster.changes, changes)
+  expect(await adopt(`${part} --yes --accept ${NAMES}`)).toEqual(REFUSED)
+})
+
+test('no flag lets baton adopt --undo stop a JournalNode that the cluster needs', async () => {
+  await cluster.adopt({ parts: ['journalnode'] })
+  cluster.changes.jn3 = { fault: 'is down' }
+  expect(await adopt(`journalnode --undo --yes --accept ${NAMES}`)).toEqual(REFUSED)
+})
