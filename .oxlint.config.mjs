@@ -168,7 +168,7 @@ const PARSERS = [
   'packages/cli/src/shared/command-line/help-format.ts',
   'packages/diagnosis/src/status/{answer-of,ask-controller,ask-coordination-server,ask-name-node}.ts',
   'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
-  'packages/setup/src/host/start-record.ts',
+  'packages/setup/src/host/{start-record,systemd}.ts',
   'packages/setup/src/node/programs.ts',
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',

@@ -39,7 +39,7 @@ test("a restore replaces a stopped server's data only with --replace, and keeps 
 
 test('--replace does not permit a restore into the directory of a running server', async () => {
   const { rc, stderr } = await restoreInto(server.directory, '--replace')
-  expect([rc, stderr]).toEqual([1, expect.stringContaining('another server uses it')])
+  expect([rc, stderr]).toEqual([1, expect.stringContaining('is locked by another process')])
 })
 
 test('in a running service, only --replace permits a change of existing data', async () => {
