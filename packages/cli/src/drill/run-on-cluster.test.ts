@@ -62,7 +62,15 @@ test.each([
   ['the active NameNode cannot step down', ALLOW, 1, { isSaving: true }],
 ])('if %s, baton drill with %j exits with %i', async (_, flags, code, state) => {
   const causeFault = pretend(state)
-  const argv = [...cluster.argv(true), 'drill', 'switchover', '-ns', 'mycluster', '--json', ...flags]
+  const argv = [
+    ...cluster.argv(true),
+    'drill',
+    'switchover',
+    '-ns',
+    'mycluster',
+    '--json',
+    ...flags,
+  ]
   const { rc, stderr } = await run(argv, { stdin: [state.reply ?? 'y'] })
   expect([rc, stderr.includes('Nothing was done')], stderr).toEqual([code, code === 1])
   expect(causeFault).toHaveBeenCalledTimes(code === 0 ? 1 : 0)

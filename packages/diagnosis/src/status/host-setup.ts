@@ -39,8 +39,10 @@ const SHOW = [
     name => `${name}.service`,
   ),
 ]
-const LOG_DIRECTORY = /(?:(?:HADOOP|ZOO)_LOG_DIR|-D(?:hadoop|zookeeper)\.log\.dir)=(\/[^\s"']+)/g
-const INSTALLATION = /[\s=](\/[^\s"'=]+)\/s?bin\/(?:hdfs|hadoop-daemon\.sh|zkServer\.sh)\b/g
+const LOG_DIRECTORY =
+  /(?:(?:HADOOP|ZOO)_LOG_DIR|-D(?:hadoop|zookeeper)\.log\.dir)=((?<="\w+=)\/[^"]+|\/[^\s"']+)/g
+const INSTALLATION =
+  /[\s=](\/(?:[^\s"'=;]| (?![/-]))+)\/s?bin\/(?:hdfs|hadoop-daemon\.sh|zkServer\.sh)\b/g
 /** After `baton adopt`, the old unit runs only this program, and passes commands on to the new one. */
 const FORWARDER = /\bpath=\/bin\/true\s/
 

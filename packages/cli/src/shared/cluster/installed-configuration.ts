@@ -31,7 +31,9 @@ export async function findUnitConfiguration(io: CliIo, unit: string): Promise<st
     'Environment',
   ])
   const [, word, quoted] =
-    / --conf(?:ig)?[ =](\/\S+)/.exec(ExecStart) ??
+    / --conf(?:ig)?[ =](\/.*?)(?= (?:[-;]|(?:zkfc|journalnode|console|client-agent)(?!\S))|$)/m.exec(
+      ExecStart,
+    ) ??
     /(?:^| )(?:HADOOP_CONF_DIR=(\S+)|"HADOOP_CONF_DIR=([^"]+)")/.exec(Environment) ??
     []
   const directory = word ?? quoted

@@ -18,6 +18,7 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024
 /** No NameNode reads these files, unless a setting names them, as dfs.hosts may name `workers`. */
 const UNRELATED_FILE =
   /^(?:\.|yarn|mapred|kms-|httpfs-|(?:capacity|fair)-scheduler|container-|workers$|slaves$)|(?:\.(?:cmd|example|template|xsl|bak|orig)|~)$/
+const NAMED_PATH = /(?<=^|[\s=:,@]|file:\/\/|:\/\/file)\/\w[\w./+-]*(?=((?: +\w[\w./+-]*)*))/g
 /** These files may hold the identity of a host, so they never leave it. */
 const KEY_FILE = /keytab|keystore|^id_|\.(?:jks|jceks|p12|pfx|pem|key)$/
 /** The first bytes of a keytab, of JKS, of JCEKS, and of ASN.1 as in PKCS #12. */
@@ -40,10 +41,9 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
   const values = [...keysOf(site).keys()]
     .filter(key => !isSecret(key) && !/\.dir\b|^dfs\.datanode\./.test(key))
     .map(key => ownValue(conf, key))
-  const named: readonly string[] =
-    [...values, ...environment.flags, ...Object.values(environment.variables)]
-      .join(' ')
-      .match(/(?<=^|[\s=:,@]|file:\/\/|:\/\/file)\/\w[\w./+-]*/g) ?? []
+  const text = [...values, ...environment.flags, ...Object.values(environment.variables)].join('\n')
+  // A space may end a path or belong to it, so both readings count.
+  const named = [...text.matchAll(NAMED_PATH)].flatMap(([word, rest]) => [word, `${word}${rest}`])
   const packed = new Map<string, FileContent>()
   const files: string[] = []
   const paths: string[] = []
