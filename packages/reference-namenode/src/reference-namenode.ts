@@ -8,6 +8,7 @@
  * of JournalNodes, or if a newer writer fences it.
  */
 import {
+  ClientProtocol,
   effectiveKey,
   HAServiceProtocol,
   httpAddress,
@@ -18,6 +19,7 @@ import {
   NamenodeProtocol,
   NAMENODE_RPC_PORT_DEFAULT,
   promoteKeys,
+  SAFEMODE_GET,
   serviceRpcAddress,
   STAND_IN_KEYS,
   type CallContext,
@@ -242,6 +244,13 @@ export class ReferenceNameNode {
         return { info: this.#shared.namespace }
       }),
       rollEditLog: implement(rollEditLog, (_, context) => this.#roll(context, rollEditLog.name)),
+    })
+    server.register(ClientProtocol.name, {
+      setSafeMode: implement(ClientProtocol.setSafeMode, ({ action }) => {
+        if (action !== SAFEMODE_GET)
+          throw new Error('the reference NameNode supports only SAFEMODE_GET')
+        return { result: Boolean(this.#facts.safeModeTip) }
+      }),
     })
     server.register(NamespaceProtocol.name, {
       mkdir: implement(NamespaceProtocol.mkdir, request => this.#mkdir(request)),

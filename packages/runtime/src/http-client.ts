@@ -60,6 +60,8 @@ export interface HttpQuestion {
    */
   readonly withinMs?: number
   readonly silenceMs?: number
+  /** Limits the connection attempt with its TLS handshake. Default: 10,000 ms. */
+  readonly connectMs?: number | undefined
   readonly signal?: AbortSignal
 }
 
@@ -128,7 +130,7 @@ export async function requestHttp<T>(
     const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
     const wait = { isDemanded, limitMs, signal }
     const ticket = { ...login, ...(await getTicket(access, address.host, wait)) }
-    const timeoutMs = Math.min(leftMs(), CONNECT_TIMEOUT_MS)
+    const timeoutMs = Math.min(leftMs(), question.connectMs ?? CONNECT_TIMEOUT_MS)
     let connection: Connection
     try {
       connection = await network.connect(address, { timeoutMs, ...(signal && { signal }) })

@@ -1,3 +1,4 @@
+export * from './backlog-guard.ts'
 export * from './data-node-contact.ts'
 export * from './edit-log-tailer.ts'
 export * from './held-lock.ts'

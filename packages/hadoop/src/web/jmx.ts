@@ -22,6 +22,11 @@ export interface WebAccess extends HttpAccess {
   readonly recent?:
     | { read(url: string, query: BeanQuery, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> }
     | undefined
+  /** Hold requests back while a port is silent, by the port's URL: see `BacklogGuard`. */
+  readonly guards?: ReadonlyMap<
+    string,
+    { read(withinMs: number, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> }
+  >
 }
 
 export interface WebEndpoint {
@@ -30,6 +35,8 @@ export interface WebEndpoint {
   readonly url: string
   /** Ends the pending requests. */
   readonly signal?: AbortSignal
+  /** See `HttpQuestion`. */
+  readonly connectMs?: number
 }
 
 /** The reasons for which a running web port stays unreadable until an operator acts. */
@@ -63,7 +70,8 @@ export async function readBean(
   withinMs: number,
 ): Promise<BeanAnswer> {
   const ask = async (): Promise<BeanAnswer> => {
-    const answer = await request(web, query, withinMs)
+    const send = (): Promise<BeanAnswer> => request(web, query, withinMs)
+    const answer = await (web.access.guards?.get(web.url)?.read(withinMs, send) ?? send())
     web.access.onRead?.(web.url, answer.failure)
     return answer
   }
@@ -71,13 +79,13 @@ export async function readBean(
 }
 
 async function request(
-  { access, url, signal }: WebEndpoint,
+  { access, url, signal, connectMs }: WebEndpoint,
   query: BeanQuery,
   withinMs: number,
 ): Promise<BeanAnswer> {
   const fail = (kind: JmxFailure['kind'], detail: string) => ({ failure: { kind, detail } })
   try {
-    const limits = { withinMs, bytesMax: BYTES_MAX, ...(signal && { signal }) }
+    const limits = { withinMs, connectMs, bytesMax: BYTES_MAX, ...(signal && { signal }) }
     const { status, text } = await askHttp(access, beanUrl(url, query), limits)
     if (status !== 200) return fail(REFUSALS[status] ?? 'status', `HTTP status ${status}`)
     const beans = parseBeans(text)

@@ -1,5 +1,5 @@
 import type { SessionCredentials } from '@baton/client'
-import { IpcClient, NameNodeSampler, type serviceAuthorization } from '@baton/hadoop'
+import { BacklogGuard, IpcClient, NameNodeSampler, type serviceAuthorization } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService, WebAccess } from '@baton/hadoop'
 import type { Address, NetworkError, Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -178,19 +178,24 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     expectsLease: () => lease !== undefined && process.freezeProblem === undefined,
     hungPath: () => heartbeat.hungPath,
   })
-  const webAccess: WebAccess = {
+  const unguarded: WebAccess = {
     clock,
     network: runtime.network,
     httpsNetwork: config.webTls && runtime.network.secured(config.webTls),
     ticketFor: kerberos?.webTicket,
     onRead: (url, failure) => protections.onRead(url, failure),
   }
+  const guards = new Map(
+    allTargets.map(({ web: url }) => [url, new BacklogGuard({ access: unguarded, url })]),
+  )
+  const webAccess: WebAccess = { ...unguarded, guards }
   const nameNodePort = { access: webAccess, url: targets.local.web }
   const sources = {
     ...targets,
     runtime,
     ipc,
     access: webAccess,
+    guards,
     journal,
     parentPath,
     checkpointPeriodMs: config.checkpointPeriodMs,
@@ -345,6 +350,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     remoteNodes,
     process,
     protections,
+    guards,
     sampler,
     stalls,
     survey,

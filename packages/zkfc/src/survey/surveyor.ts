@@ -25,7 +25,7 @@ import {
   SAFE_MODE,
   unlessOfPeer,
 } from '@baton/hadoop'
-import type { IpcClient, WebAccess } from '@baton/hadoop'
+import type { BacklogGuard, IpcClient, WebAccess } from '@baton/hadoop'
 import { fail, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
@@ -63,6 +63,8 @@ export interface Sources extends Targets {
   readonly runtime: Pick<Runtime, 'clock' | 'network'>
   readonly ipc: IpcClient
   readonly access: WebAccess
+  /** By the URL of a NameNode's web port. */
+  readonly guards: ReadonlyMap<string, BacklogGuard>
   readonly journal: SurveyedQuorum | undefined
   readonly parentPath: string
   readonly checkpointPeriodMs: number
@@ -152,6 +154,11 @@ function fetchStatus(
     { ...target, web: webOf(s, target) },
     limitMs,
   )
+  const guard = s.guards.get(target.web)
+  asked.then(
+    () => guard?.onCalled(),
+    (error: unknown) => guard?.onCalled(error),
+  )
   return within(clock, limitMs + OTHER_PORTS_AFTER_MS, asked.catch(unlessOfPeer))
 }
 
@@ -198,7 +205,8 @@ function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
   const sourceOf = (target: HaServiceTarget) => ({
     id: target.ref.namenodeId,
     web: webOf(s, target),
-    fetchStatus: () => fetchStatus(s, target, QUERY_MS),
+    fetchStatus: async () =>
+      s.guards.get(target.web)?.hasUnansweredCall ? undefined : fetchStatus(s, target, QUERY_MS),
   })
   const staleIntervalMs = readStaleIntervalMs(s.local.conf)
   return fetchServingFacts(sourceOf(s.local), s.others.map(sourceOf), staleIntervalMs)

@@ -1,6 +1,6 @@
 import { ZooKeeper } from '@baton/client'
 import { HAServiceProtocol, ZKFCProtocol } from '@baton/hadoop'
-import { describeEvent, znodeData } from '@baton/zkfc'
+import { ControlClient, describeEvent, znodeData } from '@baton/zkfc'
 import { PARENT, RPC_PORT, ZKFC_PORT } from '../../worlds/controllers/cluster-conf.ts'
 import { readCautiousSettings } from '../../../support/cautious-settings.ts'
 import { Cluster } from '../../worlds/controllers/cluster.ts'
@@ -97,6 +97,15 @@ export async function openControllers(text) {
             error => told.push(`operator: ${what} failed: ${error.message.split('\n')[0]}`),
           ),
       ),
+    /** An operator runs `baton pause`. */
+    'pause-failover': () =>
+      cluster.ask('pause', ipc => {
+        const control = new ControlClient(ipc, { ...ASK_OPTIONS, connectTimeoutMs: 1000 })
+        const request = { reason: 'maintenance', untilMs: sim.wallTimeAtStartMs + 3_600_000 }
+        return Promise.all(
+          cluster.nodes.map(host => control.pause({ host, port: ZKFC_PORT }, request)),
+        )
+      }),
     /** The host loses its power, and stays off. */
     'power-off': ([id]) => sim.host(id).crash(),
     /**

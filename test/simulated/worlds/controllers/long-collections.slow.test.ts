@@ -1,5 +1,7 @@
 import { roleChanges } from '@baton/zkfc'
 import { afterEach, expect, test } from 'vitest'
+import { intercept } from '../intercept.ts'
+import { RPC_PORT } from './cluster-conf.ts'
 import { collectGarbage } from './jvm.ts'
 import { FAILURES, HINDRANCES, TakeoverCluster } from './takeover-cluster.ts'
 
@@ -49,9 +51,8 @@ test.each(['nameNodeDown', 'controllerDown', 'cutFromTwoJournalNodes', 'safeMode
   },
 )
 
-test('a NameNode in safe mode keeps its role', async () => {
-  // The stand-in tells its safe mode only on its web port, which is surveyed every 10 s.
-  const before = () => HINDRANCES.safeMode(cluster, 'nn1').then(() => cluster.sim.runFor(11_000))
+test('a NameNode that has just entered safe mode keeps its role', async () => {
+  const before = () => HINDRANCES.safeMode(cluster, 'nn1')
   const outcome = await collect({ before })
   expect(outcome).toMatchObject({ hasResigned: false, isAlive: true, active: ['nn1'] })
 })
@@ -64,4 +65,36 @@ test.each([
   ['the next collection begins', 'nn2', false, () => collectGarbage(cluster, 'nn1', 60_000)],
 ])('if %s during the step-down, %s becomes active', async (_, id, isAlive, onResigning) => {
   expect(await collect({ onResigning })).toMatchObject({ hasResigned: true, isAlive, active: [id] })
+})
+
+/** Lists the ports of nn1 to which the controllers connect. */
+class CountingCluster extends TakeoverCluster {
+  ports = []
+
+  wrap(runtime, label) {
+    const connect = (proceed, { host, port }) => {
+      if (label.endsWith('/zkfc') && host === 'nn1') this.ports.push(port)
+      return proceed()
+    }
+    return super.wrap({ ...runtime, network: intercept(runtime.network, { connect }) }, label)
+  }
+
+  conf(id) {
+    return super.conf(id).with([['ha.health-monitor.rpc-timeout.ms', '200000']])
+  }
+}
+
+test('few connections wait for a JVM that stands still for four minutes', async () => {
+  cluster = new CountingCluster({ seed: 1, nodes: ['nn1', 'nn2'], first: 'nn1', hasJvms: true })
+  await cluster.start()
+  await cluster.untilCalm()
+  cluster.writer.process.pause()
+  cluster.ports = []
+  collectGarbage(cluster, 'nn1', 240_000)
+  await cluster.sim.runFor(239_000)
+  const counts = [9870, RPC_PORT].map(port => cluster.ports.filter(one => one === port).length)
+  expect(Math.min(...counts)).toBeGreaterThan(0)
+  expect(Math.max(...counts)).toBeLessThanOrEqual(12)
+  await cluster.sim.runFor(5000)
+  expect(cluster.activeNameNodes()).toEqual(['nn2'])
 })

@@ -215,7 +215,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     // role, so they must see that change.
     this.#followPauses(this.pauses.changesSince(holding), wasPaused)
     // This can leave the election too, so it also comes before the lease.
-    this.#standstill.advance(this.#hangFacts.canFailOver)
+    this.#standstill.advance(this.#hangFacts.canFailOver, () => this.#mayResign)
     this.lease.advance(this.#roleFacts)
     // The lease may just have frozen the NameNode, whose silence is then no failure.
     this.health.setFrozen(this.lease.isFrozen)
@@ -357,6 +357,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#stopGuard.onSurveyed(facts)
       case 'standstill':
         return this.#standstill.onSurveyed(input, this.#mayResign)
+      case 'duringStandstill':
+        return this.#standstill.onEarlyAnswer(input)
       case 'refusal':
         this.#refusals.onSurveyed(input)
         return this.#candidacy.onRefusalsKnown(facts)

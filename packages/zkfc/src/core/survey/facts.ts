@@ -91,6 +91,7 @@ export type Purpose =
   | 'stopGuard'
   | 'successor'
   | 'standstill'
+  | 'duringStandstill'
   | 'refusal'
 
 export interface Surveyed {

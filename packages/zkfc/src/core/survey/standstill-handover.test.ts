@@ -7,17 +7,24 @@ function open({ endedMs = 50_000, canFailOver = true, busyLimitMs = 300_000, ...
   const done = []
   const note = what => void done.push(what)
   const settings = { healthTimeoutMs: 45_000, gracefulFenceTimeoutMs: 5000, busyLimitMs }
-  const context = { now: given.checkedMs ?? 0, event: note }
+  const context = { now: given.checkedMs ?? 0, event: note, isCurrent: askedMs => askedMs > 0 }
+  const ends = [endedMs]
   const handover = new StandstillHandover(settings, {
     context,
-    watch: { takeEndedStandstillMs: () => endedMs, standstillMs, transitionAt: () => transition },
+    watch: {
+      takeEndedStandstillMs: () => ends.pop() ?? 0,
+      standstillMs,
+      transitionAt: () => transition,
+    },
     surveys: { ask: (purpose, wanted) => note(`${purpose}: ${Object.keys(wanted)}`) },
     successors: { isAnyReady: ({ firstPeers }, purpose) => firstPeers[0] && purpose === 'stop' },
     cedes: { isResigning, resign: () => note('resign'), stopWaiting: note },
   })
   handover.remember({ firstPeers: [isReady] })
+  context.now = given.answeredMs ?? 20_000
+  if (given.early) handover.onEarlyAnswer({ facts: given.early, askedMs: given.askedMs ?? 1 })
   context.now = 20_000
-  handover.advance(canFailOver)
+  handover.advance(canFailOver, () => given.mayResign ?? true)
   return { handover, done }
 }
 
@@ -65,6 +72,38 @@ test.each([
   handover.remember({})
   handover.onSurveyed({ facts: { ...protection }, askedMs }, mayResign)
   expect(done.slice(1)).toEqual(expected)
+})
+
+test.each([
+  [45_000, []],
+  [45_001, ['duringStandstill: safeMode']],
+])(
+  'a standstill of %d ms so far starts the surveys %j, and decides nothing',
+  (standstillMs, expected) => {
+    const { handover, done } = open({ endedMs: 0, standstillMs, checkedMs: 20_000, early: OFF })
+    handover.advance(true, () => true)
+    expect(done).toEqual(expected)
+  },
+)
+
+test.each([
+  ['is new', { answeredMs: 19_000 }, RESIGNS],
+  ['shows safe mode', { early: ON }, stays('it is in safe mode')],
+  ['comes while the role is changing', { mayResign: false }, []],
+  ['is old', { answeredMs: 18_999 }, ['standstill: safeMode']],
+  ['is a failure', { early: {} }, ['standstill: safeMode']],
+  ['may have waited for a stalled controller', { askedMs: 0 }, ['standstill: safeMode']],
+  ['finds no ready successor', { isReady: false }, ['standstill: safeMode,firstPeers']],
+])('what follows a standstill if the early answer %s', (_, given, expected) => {
+  expect(open({ checkedMs: 19_000, early: OFF, ...given }).done).toEqual(expected)
+})
+
+test('an early answer just after the health answer decides, and the second call does not', () => {
+  const { handover, done } = open({ checkedMs: 20_000 })
+  handover.onEarlyAnswer({ facts: OFF, askedMs: 1 })
+  handover.advance(true, () => true)
+  handover.onSurveyed({ facts: ON, askedMs: 20_000 }, true)
+  expect(done).toEqual(['standstill: safeMode', ...RESIGNS])
 })
 
 test.each([

@@ -13,8 +13,11 @@ import type { Surveys } from './surveys.ts'
  * Gives the active role away once the NameNode answers again after its JVM was entirely silent for longer
  * than the health timeout. Another such collection is likely, and would get the NameNode killed.
  *
- * The JVM may run for only a second or two, in which its web port works off a backlog. So the successor
- * is checked during the standstill, and only one call, for the safe mode, precedes the step-down.
+ * The JVM may run for only a second or two. So the successor is checked during the standstill, and the
+ * question for the safe mode already waits in the JVM, beside the health call. The step-down leaves as
+ * soon as both are answered. Hadoop's controller first waits for a thread dump, which takes longer.
+ * If the early question fails or is late, one more call decides. `BacklogGuard` keeps the rest of our
+ * requests out of the way.
  *
  * This is safe, and ends no worse than with Hadoop, for these reasons:
  *
@@ -26,12 +29,27 @@ import type { Surveys } from './surveys.ts'
  * 4. If the next collection begins before the step-down ends, Hadoop's controllers fence after their
  *    timeout for a step-down. Ours then leaves the election and keeps the breadcrumb, so that clients
  *    do not wait for a second collection. A step-down that is merely slow gets far more time.
+ *
+ * The step-down itself is not sent ahead, because Hadoop cannot take a call back. Only a question
+ * waits, so nothing is decided until the JVM runs:
+ *
+ * | during the standstill         | what follows                                                     |
+ * | the collection never ends     | No transition has begun that would earn time. The health monitor |
+ * |                               | gives up at its usual limit, and the NameNode is fenced.         |
+ * | the successor fails           | The NameNode stays active. A waiting step-down would leave the   |
+ * | a pause begins                | cluster without an active NameNode for the cede period.          |
+ * | safe mode had just begun      | The answer dates from after the standstill, so it shows that.    |
+ * |                               | The last survey would not, and the successor could delete blocks.|
+ * | the controller restarts       | No call of the old process can change the NameNode's state.      |
  */
 
 /** A survey takes less, unless the controller has stalled. */
 const FACTS_AGE_MS_MAX = 10_000
 const PEERS_AGE_MS_MAX = 2500
+/** The limit of the call after a standstill, and the age up to which the early answer replaces it. */
 const SAFE_MODE_MS = 1000
+/** The early question must outlast the standstill. The end of the NameNode's process ends it too. */
+const EARLY_QUESTION_MS = 3_600_000
 
 interface Parts {
   readonly context: StepContext
@@ -44,7 +62,10 @@ interface Parts {
 export class StandstillHandover {
   readonly #settings: FailoverSettings
   readonly #parts: Parts
-  #standstillMs = 0
+  /** The length of the standstill that has ended, until it is decided what follows. */
+  #endedMs: number | undefined
+  #hasAskedEarly = false
+  #earlyAnswer: (Surveyed & { readonly atMs: number }) | undefined
   /** The last survey that our NameNode has answered. It may stand still again during the next one. */
   #known: Facts['nameNodes']
   #peers: { readonly facts: Facts; readonly atMs: number } = { facts: {}, atMs: -Infinity }
@@ -60,27 +81,65 @@ export class StandstillHandover {
     if (nameNodes?.own.safeMode !== undefined) this.#known = nameNodes
   }
 
-  /** Is called after every input. `canFailOver` is false during a pause, or without the role. */
-  advance(canFailOver: boolean): void {
-    const { context, watch, surveys, cedes } = this.#parts
+  /**
+   * Is called after every input. `canFailOver` is false during a pause, or without the role.
+   * `mayResign` says whether our healthy NameNode has the role, and nothing else is changing that.
+   */
+  advance(canFailOver: boolean, mayResign: () => boolean): void {
+    const { watch, surveys, cedes } = this.#parts
     const endedMs = watch.takeEndedStandstillMs()
     if (!canFailOver) return
     if (cedes.isResigning) {
       const why = this.#whyStopWaiting()
       if (why !== undefined) cedes.stopWaiting(why)
-    } else if (endedMs > this.#settings.healthTimeoutMs) {
-      this.#standstillMs = Math.round(endedMs)
-      const isChecked = context.now - this.#peers.atMs <= PEERS_AGE_MS_MAX && this.#hasSuccessor()
-      const peers = !isChecked && { firstPeers: TAKEOVER_ANSWER_MS }
-      surveys.ask('standstill', { safeMode: SAFE_MODE_MS, ...peers })
+      return
     }
+    this.#askEarly()
+    const hasJustEnded = endedMs > this.#settings.healthTimeoutMs
+    if (hasJustEnded) this.#endedMs = Math.round(endedMs)
+    if (this.#endedMs === undefined) return
+    const facts = this.#earlyFacts
+    if (facts !== undefined && this.#isSuccessorChecked()) return this.#decide(facts, mayResign())
+    if (!hasJustEnded) return
+    const peers = !this.#isSuccessorChecked() && { firstPeers: TAKEOVER_ANSWER_MS }
+    surveys.ask('standstill', { safeMode: SAFE_MODE_MS, ...peers })
   }
 
-  /** `mayResign` is true if our healthy NameNode has the role, and nothing else is changing that. */
+  onEarlyAnswer(answer: Surveyed): void {
+    this.#earlyAnswer = { ...answer, atMs: this.#parts.context.now }
+  }
+
   onSurveyed({ facts, askedMs }: Surveyed, mayResign: boolean): void {
+    this.#decide(facts, mayResign && this.#parts.context.now - askedMs <= FACTS_AGE_MS_MAX)
+  }
+
+  /** Asks once in each standstill, because the NameNode audits the call. */
+  #askEarly(): void {
+    const { watch, surveys } = this.#parts
+    const isLong = watch.standstillMs > this.#settings.healthTimeoutMs
+    if (isLong && !this.#hasAskedEarly) {
+      surveys.ask('duringStandstill', { safeMode: EARLY_QUESTION_MS })
+    }
+    this.#hasAskedEarly = isLong
+  }
+
+  /** The early answer, if it is new. After a stall of the controller, its age is unknown. */
+  get #earlyFacts(): Facts | undefined {
+    const { context } = this.#parts
+    if (this.#earlyAnswer?.facts.safeMode === undefined) return undefined
+    const { facts, askedMs, atMs } = this.#earlyAnswer
+    return context.now - atMs <= SAFE_MODE_MS && context.isCurrent(askedMs) ? facts : undefined
+  }
+
+  #isSuccessorChecked(): boolean {
+    return this.#parts.context.now - this.#peers.atMs <= PEERS_AGE_MS_MAX && this.#hasSuccessor()
+  }
+
+  #decide(facts: Facts, mayResign: boolean): void {
     const { context, cedes } = this.#parts
-    if (!mayResign || context.now - askedMs > FACTS_AGE_MS_MAX) return
-    const standstillMs = this.#standstillMs
+    const standstillMs = this.#endedMs
+    this.#endedMs = undefined
+    if (standstillMs === undefined || !mayResign) return
     const what = `its NameNode was entirely silent for ${durationText(standstillMs)}, as in a garbage collection`
     const why = this.#whyKeepRole(facts)
     if (why !== undefined) {

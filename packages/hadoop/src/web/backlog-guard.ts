@@ -1,0 +1,107 @@
+/*
+ * Keeps a program that polls from filling the backlog of a JVM that stands still. The kernel accepts
+ * each connection, and the JVM works on it when it wakes up, even if the request was given up. That
+ * work competes with a step-down, which may have only a second before the next collection.
+ *
+ * So once a request to the web port has timed out, one probe waits there, and further requests wait
+ * here for its end. The probe reads a bean of the JVM itself, which no lock of Hadoop can delay.
+ *
+ * A network fault or a reboot can lose the probe without notice. It is therefore replaced at growing
+ * intervals, and dropped as soon as the RPC port responds.
+ */
+import { NetworkError, within, type Clock } from '@baton/runtime'
+import { IpcError } from '../ipc/index.ts'
+import { readBean, type BeanAnswer, type WebEndpoint } from './jmx.ts'
+
+const UPTIME = { name: 'java.lang:type=Runtime', attribute: 'Uptime' }
+const FIRST_PROBE_MS = 15_000
+const PROBE_GROWTH = 4
+const PROBE_MS_MAX = 600_000
+const STILL_SILENT: BeanAnswer = {
+  failure: { kind: 'silent', detail: 'an earlier request is still unanswered' },
+}
+
+interface Silence {
+  readonly abort: AbortController
+  /** Each function lets one waiting request go on. */
+  readonly waiters: Set<() => void>
+  hasUnansweredCall: boolean
+}
+
+export class BacklogGuard {
+  readonly #web: WebEndpoint
+  readonly #clock: Pick<Clock, 'after' | 'now'>
+  #silence: Silence | undefined
+  #isClosed = false
+
+  /** `web` is the port without its guard. */
+  constructor(web: WebEndpoint) {
+    this.#web = web
+    this.#clock = web.access.clock
+  }
+
+  /** True if the RPC port is silent too, so that a routine call would only join an earlier one. */
+  get hasUnansweredCall(): boolean {
+    return this.#silence?.hasUnansweredCall === true
+  }
+
+  /** Waits up to `withinMs` for a silence to end. `ask` then gets its whole time, as the port may be slow. */
+  async read(withinMs: number, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> {
+    if (this.#silence && !(await this.#awaitEnd(this.#silence, withinMs))) return STILL_SILENT
+    const askedMs = this.#clock.now()
+    const answer = await ask()
+    if (this.#hasTimedOut(answer, askedMs, withinMs)) void this.#probe()
+    return answer
+  }
+
+  /** Takes the outcome of a call to the RPC port of the same JVM. `error` is absent after an answer. */
+  onCalled(error?: unknown): void {
+    if (this.#silence === undefined) return
+    if (!(error instanceof IpcError) || error.code === 'refused') return this.#endSilence()
+    // A connection that was never made waits in no backlog.
+    const isTimeout = error.code === 'timeout' || error.code === 'connectTimeout'
+    this.#silence.hasUnansweredCall = isTimeout && !(error.cause instanceof NetworkError)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#endSilence()
+  }
+
+  async #awaitEnd({ waiters }: Silence, withinMs: number): Promise<boolean> {
+    let wake = (): void => {}
+    const ended = new Promise<true>(resolve => (wake = () => resolve(true)))
+    waiters.add(wake)
+    const hasEnded = await within(this.#clock, withinMs, ended)
+    waiters.delete(wake)
+    return hasEnded === true
+  }
+
+  async #probe(): Promise<void> {
+    if (this.#silence !== undefined || this.#isClosed) return
+    const abort = new AbortController()
+    const silence: Silence = { abort, waiters: new Set(), hasUnansweredCall: false }
+    this.#silence = silence
+    for (let limitMs = FIRST_PROBE_MS; ; limitMs = Math.min(PROBE_GROWTH * limitMs, PROBE_MS_MAX)) {
+      // A TLS handshake waits for the JVM too, so it gets the whole time.
+      const web = { ...this.#web, signal: abort.signal, connectMs: limitMs }
+      const askedMs = this.#clock.now()
+      const answer = await readBean(web, UPTIME, limitMs)
+      if (abort.signal.aborted) return
+      if (!this.#hasTimedOut(answer, askedMs, limitMs)) return this.#endSilence()
+      silence.hasUnansweredCall = false
+    }
+  }
+
+  /** A reset or a missing route counts as `silent` too, but fails early and leaves nothing waiting. */
+  #hasTimedOut({ failure }: BeanAnswer, askedMs: number, limitMs: number): boolean {
+    return failure?.kind === 'silent' && this.#clock.now() - askedMs > limitMs / 2
+  }
+
+  #endSilence(): void {
+    const silence = this.#silence
+    this.#silence = undefined
+    silence?.abort.abort()
+    for (const wake of silence?.waiters ?? []) wake()
+  }
+}
