@@ -57,6 +57,7 @@ interface Limits {
 
 interface Pooled {
   readonly connection: ClientConnection
+  readonly openedMs: number
   /** The unanswered calls of `poll`, by method and request. */
   readonly polls: Map<
     string,
@@ -193,6 +194,11 @@ export class IpcClient {
     })
   }
 
+  /** Returns when the pooled connection was opened, or Infinity if there is none. */
+  connectedSinceMs(address: Address, protocol: string): number {
+    return this.#pool.get(poolKey(address, protocol))?.openedMs ?? Infinity
+  }
+
   /** Opens a dedicated connection, which is not pooled and is never closed for being idle. */
   async open(
     address: Address,
@@ -249,7 +255,8 @@ export class IpcClient {
   }
 
   #enterPool(key: string, connection: ClientConnection): Pooled {
-    const pooled: Pooled = { connection, polls: new Map(), cancelIdle: undefined }
+    const openedMs = this.#runtime.clock.now()
+    const pooled: Pooled = { connection, openedMs, polls: new Map(), cancelIdle: undefined }
     this.#pool.set(key, pooled)
     connection.onEnded = () => {
       pooled.cancelIdle?.()

@@ -19,6 +19,7 @@ import {
   NamenodeProtocol,
   OTHER_PORTS_AFTER_MS,
   pairChannels,
+  QJournalProtocol,
   readStaleIntervalMs,
   RemoteException,
   revealBlocksFromFuture,
@@ -26,7 +27,7 @@ import {
   unlessOfPeer,
 } from '@baton/hadoop'
 import type { BacklogGuard, IpcClient, WebAccess } from '@baton/hadoop'
-import { fail, NetworkError, succeed, within } from '@baton/runtime'
+import { fail, maxOf, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
@@ -121,6 +122,9 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
     })
     return (await Promise.all(asked)).flat()
   },
+  journalConnectedMs: async ({ journal, ipc }) =>
+    journal &&
+    maxOf(journal.journalNodes.map(at => ipc.connectedSinceMs(at, QJournalProtocol.name))),
   journalNodes: async ({ journal, ipc, access }, limitMs) => {
     const states = await journal?.survey(ipc, access, { limitMs })
     return journal?.journalNodes.map((address, at) => ({ address, state: states?.[at] }))

@@ -76,6 +76,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #stopGuard: StopGuard
   readonly #standstill: StandstillHandover
   readonly #settings: FailoverSettings
+  #wakeAt = Infinity
 
   constructor(settings: FailoverSettings) {
     const context = this.#context
@@ -134,7 +135,12 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#settings = settings
   }
 
+  /** Only a step moves a deadline, so each step finds the earliest one once. */
   get wakeAt(): number {
+    return this.#wakeAt
+  }
+
+  #findDeadline(): number {
     return Math.min(
       this.process.deadline,
       this.health.deadline(this.#hangFacts),
@@ -230,6 +236,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
 
     // 4. The assertion comes last, so that it judges the state from which the effects are sent.
     this.lease.assertInvariant(this.#roleFacts)
+    this.#wakeAt = this.#findDeadline()
     return effects
   }
 

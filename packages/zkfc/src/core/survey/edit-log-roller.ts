@@ -5,10 +5,13 @@ import type { Called } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Standing } from './standing.ts'
 import { QUERY_MS } from './facts.ts'
-import type { Surveyed } from './facts.ts'
+import type { Facts, Surveyed, Wanted } from './facts.ts'
 import type { Surveys } from './surveys.ts'
 
-/** Each round opens a connection to the web port of every JournalNode. */
+/**
+ * A restart of a JournalNode ends the connection of the lease probes. So while those connections last
+ * and all was well, a round sends no request. Otherwise it asks the web port of every JournalNode.
+ */
 const EVERY_MS = 5_000
 /**
  * A NameNode logs every request to `/jmx`. So unless a JournalNode was restarted, it is asked only
@@ -23,6 +26,8 @@ export class EditLogRoller {
   /** By the index of the JournalNode. */
   readonly #rolls = new Map<number, Rolls>()
   #nameNodeDueMs = -Infinity
+  /** When the last survey began, if it has shown that no JournalNode is silent or restarted. */
+  #wellMs = -Infinity
   #rollId: number | undefined
 
   constructor(context: StepContext, surveys: Surveys) {
@@ -31,16 +36,18 @@ export class EditLogRoller {
   }
 
   askLater({ role }: Standing): void {
-    this.#surveys.ask('roll', role === 'active' ? { journalNodes: QUERY_MS } : {}, EVERY_MS)
+    this.#surveys.ask('roll', role === 'active' ? { journalConnectedMs: QUERY_MS } : {}, EVERY_MS)
   }
 
   onSurveyed({ facts, askedMs }: Surveyed, report: Standing): void {
     const { now } = this.#context
     const { journalNodes: found = [], editLog } = facts
+    if (facts.journalNodes !== undefined) {
+      this.#wellMs = found.every(({ state }) => state?.wasRestarted === false) ? askedMs : -Infinity
+    }
     if (editLog === undefined) {
-      const isDue = now >= this.#nameNodeDueMs || found.some(({ state }) => state?.wasRestarted)
-      if (!isDue || report.role !== 'active') return this.askLater(report)
-      return this.#surveys.ask('roll', { journalNodes: QUERY_MS, editLog: QUERY_MS })
+      const wanted = report.role === 'active' && this.#wantedAfter(facts)
+      return wanted ? this.#surveys.ask('roll', wanted) : this.askLater(report)
     }
     this.#nameNodeDueMs = askedMs + NAMENODE_EVERY_MS
     const journalNodes = found.map(({ state }, at) => ({
@@ -58,6 +65,16 @@ export class EditLogRoller {
     this.#context.event({ kind: 'decision', text })
     this.#rollId = this.#context.nextId()
     this.#context.emit({ kind: 'rollEditLog', id: this.#rollId })
+  }
+
+  /** Returns the facts that this round needs next, if any. */
+  #wantedAfter({ journalNodes = [], journalConnectedMs }: Facts): Wanted | undefined {
+    const isDue = this.#context.now >= this.#nameNodeDueMs
+    if (isDue || journalNodes.some(({ state }) => state?.wasRestarted)) {
+      return { journalNodes: QUERY_MS, editLog: QUERY_MS }
+    }
+    const mayHaveRestarted = journalConnectedMs !== undefined && journalConnectedMs >= this.#wellMs
+    return mayHaveRestarted ? { journalNodes: QUERY_MS } : undefined
   }
 
   onCalled({ id, outcome }: Called, standing: Standing): void {
