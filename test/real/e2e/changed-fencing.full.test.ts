@@ -19,14 +19,15 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-const methodsAre = command => {
+const methodsAre = (...commands) => {
+  const methods = commands.map(command => `shell(${command})`).join('\n')
   const file = join(rig.conf, 'hdfs-site.xml')
   const text = readFileSync(file, 'utf8')
   const value = /(<name>dfs\.ha\.fencing\.methods<\/name>\s*<value>)[^<]*/
   expect(text).toMatch(value)
   writeFileSync(
     file,
-    text.replace(value, (_all, before) => `${before}shell(${command})`),
+    text.replace(value, (_all, before) => before + methods),
   )
 }
 
@@ -56,4 +57,21 @@ test('after the operator has fixed a failing fencing method, baton retry makes a
   const { exitCode, stdout } = await rig.baton(['retry'])
   expect(stdout).toMatch(/^nn1: it is active/m)
   expect(exitCode).toBe(0)
+})
+
+test('baton status shows that a script has failed in a failover, also after a restart of the controller', async () => {
+  rig.startNameNode('nn2')
+  await rig.untilSettled()
+  const script = join(rig.directory, 'windows.sh')
+  writeFileSync(script, '#!/bin/sh\r\n', { mode: 0o755 })
+  methodsAre(script, 'true')
+  await rig.nameNode('nn1').kill()
+  await rig.untilActive('nn2')
+  const line =
+    /last real run of shell\(.*windows.sh\) from nn2 against nn1, .* FAILED, exit code 12/
+  const isShown = async () => line.test((await rig.baton(['status'])).stdout)
+  await until('the status shows the run', isShown)
+  await rig.controller('nn2').kill()
+  rig.startController('nn2')
+  await until('the status shows the run again', isShown)
 })

@@ -75,11 +75,14 @@ export async function runCheck({
   const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
   const paths = [...confs.filter(isNamed), ...others, ...args]
   const own = { conf: ownConf, overrides, skipsInstalled: paths.length > 0 }
-  const named = await readFiles(io, own, paths)
+  // Named paths may include a copy of the unit's zoo.cfg, which would seem to be a second server.
+  const ownUnits = paths.length === 0 && !client ? await readBoot(io) : undefined
+  const start = ownUnits?.find(({ serverStart }) => serverStart)?.serverStart
+  const named = await readFiles(io, own, paths, start)
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
-  const isAboutThisHost = paths.length === 0 || files.sites.some(({ isHere }) => isHere)
-  const atBoot = isAboutThisHost && !client ? await readBoot(io) : []
+  const isAboutThisHost = files.sites.some(({ isHere }) => isHere)
+  const atBoot = ownUnits ?? (isAboutThisHost && !client ? await readBoot(io) : [])
   // The host of an adopted coordination server may have no other files than those of its unit.
   if (isEmpty(files) && !(atBoot.length > 0 && atBoot.every(({ unit }) => unit === SERVER_UNIT))) {
     throw new InputError((await missingConfigurationHint(io, own)).trim())

@@ -11,7 +11,7 @@ import {
 } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
-import type { Files, Found, Refusal, Server, Site } from '@baton/diagnosis/check'
+import type { Files, Found, Refusal, Server, ServerStart, Site } from '@baton/diagnosis/check'
 import { resolveHosts } from './resolve-hosts.ts'
 import { locate } from './this-host.ts'
 import { listProblems, SERVER } from './try-daemons.ts'
@@ -32,6 +32,7 @@ export interface NamedPath {
   readonly isHere?: boolean
   readonly name: string
   readonly path: string
+  readonly start?: ServerStart
 }
 
 interface Draft {
@@ -45,9 +46,15 @@ interface Draft {
 
 /**
  * Reads all configuration files that `baton check` compares. `own` selects this host's
- * configuration, and `named` lists further paths from the command line.
+ * configuration, and `named` lists further paths from the command line. `start` takes the place of
+ * the default zoo.cfg.
  */
-export async function readFiles(io: CliIo, own: Named, named: readonly string[]): Promise<Files> {
+export async function readFiles(
+  io: CliIo,
+  own: Named,
+  named: readonly string[],
+  start?: ServerStart,
+): Promise<Files> {
   const { disk } = await io.runtime()
   const draft: Draft = { io, disk, sites: [], servers: [], refusals: [], problems: [] }
   const { directory, files = [] } = await findConfiguration(disk, io, own)
@@ -57,10 +64,7 @@ export async function readFiles(io: CliIo, own: Named, named: readonly string[])
     await readSite(draft, { name: 'this host', path: shown }, own, true)
   }
   const locations = (await Promise.all(named.map(arg => expandArgument(disk, arg)))).flat()
-  const isServed = await isEdited(disk, io.defaultZooCfg)
-  const zooCfgs: NamedPath[] = isServed
-    ? [{ name: 'this host', path: io.defaultZooCfg, isHere: true }]
-    : []
+  const zooCfgs = await findOwnZooCfg(draft, start)
   const directories: NamedPath[] = []
   for (const location of locations) {
     const isDirectory = (await disk.stat(location.path))?.isDirectory === true
@@ -75,6 +79,12 @@ export async function readFiles(io: CliIo, own: Named, named: readonly string[])
   }
   await readServers(draft, distinct(zooCfgs))
   return { ...draft, addresses: await resolveHosts(await io.runtime(), listHosts(draft)) }
+}
+
+async function findOwnZooCfg({ io, disk }: Draft, start?: ServerStart): Promise<NamedPath[]> {
+  const own = { name: 'this host', isHere: true }
+  if (start !== undefined) return [{ ...own, path: start.path, start }]
+  return (await isEdited(disk, io.defaultZooCfg)) ? [{ ...own, path: io.defaultZooCfg }] : []
 }
 
 function listHosts(draft: Draft): readonly string[] {
@@ -132,7 +142,11 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
     const { path, isHere: mayBeHere = named.length === 1 } = location
     try {
       const environment = mayBeHere ? draft.io.env : {}
-      const config = await readZooCfg(draft.disk, path, { isCopy: true, environment })
+      const config = await readZooCfg(draft.disk, path, {
+        isCopy: true,
+        environment,
+        ...location.start,
+      })
       found.push({ ...location, config })
     } catch (error) {
       const isKnown = error instanceof ConfigError || error instanceof DiskError
@@ -150,7 +164,7 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
       }
     }
   }
-  for (const { name, config, isHere: isKnownHere } of found) {
+  for (const { name, config, start, isHere: isKnownHere } of found) {
     const sharing = found.filter(one => one.config.dataDir === config.dataDir)
     // The files being checked may come from several hosts, and several zoo.cfg files may name the
     // same dataDir. It is then unknown which server the local directory at that path belongs to. So
@@ -167,7 +181,7 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
     const myId = beside ?? (isOnly ? stored : undefined)
     for (const refusal of myId?.refusals ?? []) draft.refusals.push(refusal)
     const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
-    draft.servers.push({ name, config, isHere, changedMembership, myId: myId?.id })
+    draft.servers.push({ name, config, start, isHere, changedMembership, myId: myId?.id })
   }
 }
 

@@ -170,11 +170,16 @@ async function tryOwnJournalNode(io: CliIo, runtime: Runtime, conf: Configuratio
 function serverTrial(
   io: CliIo,
   runtime: Runtime,
-  { config: { file, mayLackFlags } }: Server,
+  { config: { file, mayLackFlags }, start }: Server,
   overrides: GenericOptions['overrides'],
 ): Trial {
   const run = async (): Promise<void> => {
-    const options = { environment: io.env, overrides, guessesJaas: true }
+    const options = {
+      environment: io.env,
+      ...start,
+      overrides: [...(start?.overrides ?? []), ...overrides],
+      guessesJaas: true,
+    }
     const config = await readZooCfg(runtime.disk, file, options)
     const { metricsAddress, auditEnabled, auditLogFile } = config
     try {
@@ -196,7 +201,8 @@ function serverTrial(
     if (metricsAddress !== undefined) await requireOwnAddress(runtime.network, metricsAddress)
     if (auditEnabled && auditLogFile !== '') await requireWritable(auditLogFile, 'file')
   }
-  const doubt = mayLackFlags === true ? 'unrunScript' : undefined
+  const doubtOfFlags = mayLackFlags === true ? 'unrunScript' : undefined
+  const doubt = start?.lacksVariables ? 'otherUser' : doubtOfFlags
   return { daemon: SERVER, isHere: true, filesOf: () => [file], doubt, run }
 }
 

@@ -4,6 +4,7 @@ import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/dia
 import { renderLogs } from '../logs/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { paint, wrap, type Page } from '../shared/io/text-page.ts'
+import { renderFencingRuns } from './render-fencing-runs.ts'
 import { describeAction, render, renderAdvice, renderVerdict } from './render.ts'
 
 const SCREEN_LINES = 23
@@ -64,6 +65,7 @@ function renderRest(
       .slice(-1)
       .filter(action => atMs - action.atMs < RECENT_ACTION_MS)
       .map(action => `last automatic action: ${describeAction(action, atMs)}`),
+    ...renderFencingRuns(status, RECENT_ACTION_MS),
     ...(spared.length === 0 ? [] : [`no fault found in: ${spared.join(', ')}`]),
     ...locateManual(faults.map(({ remedy }) => remedy)),
   ]

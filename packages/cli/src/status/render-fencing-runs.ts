@@ -2,11 +2,16 @@ import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { ageText } from '@baton/runtime'
 
 /** Says how each fencing method has ended in its last failover, which no check can show. */
-export function renderFencingRuns({ nameNodes }: NameserviceStatus): readonly string[] {
+export function renderFencingRuns(
+  { nameNodes }: NameserviceStatus,
+  ageMsMax = Infinity,
+): readonly string[] {
   return nameNodes.flatMap(({ id, fencingRuns = [] }) =>
-    fencingRuns.map(({ method, by, ageMs, ok, cause }) => {
-      const result = ok ? 'reported success' : `FAILED, ${cause}`
-      return `last real run of ${method} from ${by} against ${id}, ${ageText(ageMs)} ago: ${result}`
-    }),
+    fencingRuns
+      .filter(({ ageMs }) => ageMs < ageMsMax)
+      .map(({ method, by, ageMs, ok, cause }) => {
+        const result = ok ? 'reported success' : `FAILED, ${cause}`
+        return `last real run of ${method} from ${by} against ${id}, ${ageText(ageMs)} ago: ${result}`
+      }),
   )
 }

@@ -205,11 +205,12 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     const serving = servers.filter(one => one.mode !== null && !one.isDiskFull && !one.isDiskHung)
     const leader = serving.find(({ mode }) => mode === 'leader')
     const led = leader === undefined ? '' : `, led by ${leader.address}`
+    const isSplit = status.findings.some(({ rule }) => rule === 'not-one-ensemble')
     const lateCount = servers.filter(({ isLate }) => isLate).length
     const late = lateCount === 0 ? '' : `, no answer from ${lateCount} of ${servers.length}`
     lines.push(
       '',
-      `coordination service: ${serving.length} of ${servers.length} servers serve${led}${late}`,
+      `coordination service: ${serving.length} of ${servers.length} servers serve${isSplit ? ', but not as one ensemble' : led}${late}`,
     )
   }
   if (journalNodes.length > 0) {

@@ -35,9 +35,16 @@ const INSTALLED = {
 
 /**
  * In all texts, ROOT stands for the directory and ACCOUNT for the daemons' user. A file without a text
- * is missing. `units` has the properties that differ from those of an enabled unit.
+ * is missing. `units` has the properties that differ from those of an enabled unit. `shown` selects
+ * the rules to return.
  */
-export async function checkBootedHost({ files, units = {}, processes = [], hidden = [] }) {
+export async function checkBootedHost({
+  files,
+  units = {},
+  processes = [],
+  hidden = [],
+  shown = /boot|profile/,
+}) {
   const { path: root, remove } = temporaryDirectory('boot')
   onTestFinished(() => void remove())
   const fill = text => text.replaceAll('ROOT', root).replaceAll('ACCOUNT', ACCOUNT.username)
@@ -83,7 +90,7 @@ export async function checkBootedHost({ files, units = {}, processes = [], hidde
   const { boot, findings } = JSON.parse(stdout.replaceAll(root, 'ROOT'))
   return {
     boot,
-    rules: findings.map(({ rule }) => rule).filter(rule => /boot|profile/.test(rule)),
+    rules: findings.map(({ rule }) => rule).filter(rule => shown.test(rule)),
     hasStarted: existsSync(join(root, 'data/started')),
   }
 }

@@ -136,7 +136,7 @@ function lockFacts(lock: Znode): LockFacts | undefined {
   const named = decode(lock)
   if (named === undefined) return undefined
   const { ephemeralOwner, ctime } = lock.stat
-  const session = `0x${ephemeralOwner.toString(16)}`
+  const session = `0x${BigInt.asUintN(64, ephemeralOwner).toString(16)}`
   const { namenodeId, hostname, zkfcPort } = named
   const controllerAddress = formatAddress({ host: hostname, port: zkfcPort })
   return { namenodeId, session, sinceMs: Number(ctime), controllerAddress }

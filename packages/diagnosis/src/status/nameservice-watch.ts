@@ -61,6 +61,7 @@ import type {
   NameNodeFacts,
   NameserviceFacts,
 } from '../core/status/facts.ts'
+import { EnsembleComparison } from './ensemble-comparison.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
 import type { Finding } from '../core/status/rules/index.ts'
@@ -435,10 +436,10 @@ export class NameserviceWatch {
   }
 
   async #askCoordination(): Promise<
-    Pick<NameserviceFacts, 'election' | 'coordinationServers' | 'staleQuorum'>
+    Pick<NameserviceFacts, 'election' | 'coordinationServers' | 'staleQuorum' | 'ensemble'>
   > {
     if (this.#coordination === undefined) return { election: undefined, coordinationServers: [] }
-    const { servers, chroot, tls, askElection } = this.#coordination
+    const { servers, chroot, tls, askElection, ensemble } = this.#coordination
     const { runtime } = this.#options
     const { lastAnswers } = this.#tools
     const ask = async (server: Address): Promise<CoordinationServerFacts> => {
@@ -463,6 +464,9 @@ export class NameserviceWatch {
     return {
       election,
       coordinationServers: [...kept, ...(await Promise.all(changed.added.map(ask)))],
+      // Without a session for the election, the sessions of a comparison would fail too.
+      ensemble:
+        election.kind === 'answered' ? await ensemble?.compare(configured) : { listed: configured },
       staleQuorum: {
         removed,
         added: changed.added.map(formatAddress),
@@ -667,6 +671,7 @@ interface Coordination {
   readonly deleteBreadcrumbCommand?: string
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly string[]>
+  readonly ensemble?: EnsembleComparison
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
   close(): Promise<void>
@@ -725,6 +730,7 @@ async function openCoordination(
         : `baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,
+      ensemble: new EnsembleComparison(runtime, withLogin),
       askElection: () => election.ask(),
       askMembers: () => election.askMembers(),
       close: () => election.close(),

@@ -29,6 +29,8 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
   readonly isCopy?: boolean
   /** If true, the JAAS file is read even if the flag that names it is only a guess. */
   readonly guessesJaas?: boolean
+  /** True if the server has further variables, which this user may not read. */
+  readonly lacksVariables?: boolean
 }
 
 const FILE_BYTES_MAX = 1_048_576
@@ -50,6 +52,7 @@ export async function readZooCfg(
     exec,
     isCopy = false,
     guessesJaas = false,
+    lacksVariables = false,
   }: ReadZooCfgOptions = {},
 ): Promise<ServerConfig> {
   const text = await readText(disk, file)
@@ -60,13 +63,14 @@ export async function readZooCfg(
   const configName = file.replace(/^.*\//, '')
   const flags = await readJvmFlags({ directory, configName, scripts, environment, exec })
   const serverList = await readServerList(disk, file, text, isCopy)
-  const others = { jvmFlags: flags.properties, mayLackFlags: !flags.isExact, overrides, serverList }
+  const mayLackFlags = lacksVariables || !flags.isExact
+  const others = { jvmFlags: flags.properties, mayLackFlags, overrides, serverList }
   const parsed = parseZooCfg(text, file, others)
   const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
   const config = {
     ...parsed,
     heapFlag: flags.heapFlag,
-    mayLackFlags: !flags.isExact,
+    mayLackFlags,
     warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
   }
   if (isCopy) return config

@@ -1,9 +1,9 @@
 /** Checks the configuration that a unit's daemon would read, and the directories that it names. */
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { BootDaemon } from '@baton/diagnosis/check'
 import { Configuration, ConfigurationError, hadoopDefault } from '@baton/hadoop'
 import { DiskError, type Disk } from '@baton/runtime'
-import { ConfigError, readZooCfg } from '@baton/server'
+import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../../shared/cluster/installed-configuration.ts'
 import type { DaemonSettings } from './follow-program.ts'
 import type { Launch } from './follow-unit.ts'
@@ -40,17 +40,38 @@ export async function followConfiguration(
   }
 }
 
-async function followZooCfg({ trial, launch, disk }: Trail, path: string): Promise<void> {
+async function followZooCfg(trail: Trail, path: string): Promise<void> {
+  const { trial, launch } = trail
   const isUnsure = !launch.isComplete && !trial.unit.words('ExecStart').includes(path)
   if (!(await trial.require({ use: 'read', path, what: 'the configuration', isUnsure }))) return
-  const { dataDir, quorum } = await readZooCfg(disk, path, {
-    isCopy: true,
-    environment: launch.env,
-  })
+  const { dataDir, quorum } = await readAsServer(trail, path)
   if (!dataDir.startsWith('/')) throw new CannotFollow(`dataDir in ${path} is a relative path`)
   const exists = await trial.require({ use: 'create', path: dataDir, what: 'the dataDir' })
   if (quorum === undefined || (!exists && trial.failures.length > 0)) return
   await trial.require({ use: 'read', path: join(dataDir, 'myid'), what: "the server's id" })
+}
+
+/** Baton's server reads the file with the same code, so for that server a mistake is a proof. */
+async function readAsServer({ trial, launch, disk }: Trail, path: string): Promise<ServerConfig> {
+  const options = { isCopy: true, environment: launch.env }
+  if (basename(launch.program) !== 'baton') return readZooCfg(disk, path, options)
+  const start = {
+    path,
+    environment: launch.env,
+    overrides: definitions(launch.args),
+    lacksVariables: !launch.isComplete,
+  }
+  try {
+    const config = await readZooCfg(disk, path, { ...options, ...start })
+    trial.serverStart = start
+    return config
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    trial.serverStart = start
+    // A program that runs first may write the file anew.
+    if (!trial.unit.has('ExecStartPre')) trial.fail(`${path} has a mistake`, path)
+    throw error
+  }
 }
 
 async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettings): Promise<void> {
@@ -88,16 +109,19 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   }
 }
 
+/** Returns the keys and values of the options `-D`. */
+function definitions(words: readonly string[]) {
+  return words
+    .map((word, at) => (words[at - 1] === '-D' ? `-D${word}` : word))
+    .filter(word => /^-D.+=/.test(word))
+    .map(word => toVariable(word.slice(2)))
+}
+
 /** Loads the site files with the daemon's account, variables and flags, and none of the caller's. */
 function loadAsDaemon(
   { trial, launch, disk }: Trail,
   { path, env, jvmFlags }: DaemonSettings,
 ): Promise<Configuration> {
-  const definitions = (words: readonly string[]) =>
-    words
-      .map((word, at) => (words[at - 1] === '-D' ? `-D${word}` : word))
-      .filter(word => /^-D.+=/.test(word))
-      .map(word => toVariable(word.slice(2)))
   const systemProperties = {
     'user.name': trial.account.name,
     ...Object.fromEntries(definitions(jvmFlags)),

@@ -169,6 +169,29 @@ test.each([
   expectBoot(host, { starts: 'unknown', why }),
 )
 
+const zooCfg = line => ({
+  'zk/zoo.cfg': `dataDir=ROOT/data\nclientPort=2181\nclientPortAddress=127.0.0.1\n${line}`,
+})
+const shown = /boot|unreadable|refused|zoo-cfg/
+
+test.each([
+  ['tickTime=2s', { starts: 'no', why: 'has a mistake', rules: ['fails-at-boot', 'unreadable'] }],
+  ['tikTime=2000', { starts: 'yes', rules: ['zoo-cfg'] }],
+  ['tickTime=2000', { starts: 'yes' }],
+])("baton check finds the adopted server's zoo.cfg by itself, and judges %s", (line, expected) =>
+  expectBoot({ files: server(zooCfg(line)), shown }, expected),
+)
+
+test("baton check reports no error for a zoo.cfg that the unit's hidden variables may complete", () => {
+  const files = server({
+    ...zooCfg('secureClientPort=2281'),
+    [`${SERVER_FILE}.d/own.conf`]: '[Service]\nEnvironmentFile=/etc/baton/server.env',
+    'etc/baton/server.env': 'JVMFLAGS=-Dzookeeper.ssl.keyStore.location=ROOT/keys',
+  })
+  const host = { files, hidden: ['/etc/baton/server.env'], shown: /boot|unreadable|refused/ }
+  return expectBoot(host, { starts: 'unknown' })
+})
+
 test('baton check notices that an adopted host has lost the shell profile', () =>
   expectBoot({ files: nameNode(ADOPTED) }, { starts: 'yes', rules: ['shell-profile-lost'] }))
 

@@ -112,12 +112,18 @@ async function examineUnit(
   { kind, daemon }: { readonly kind: BootDaemon; readonly daemon: Daemon | undefined },
   { unit, enablement }: Candidate,
 ): Promise<BootFacts> {
-  const { failures, unknowns, conf = daemon?.conf } = await tryStart(site, unit, { kind, daemon })
+  const {
+    failures,
+    unknowns,
+    serverStart,
+    conf = daemon?.conf,
+  } = await tryStart(site, unit, { kind, daemon })
   return {
     daemon: kind,
     unit: unit.name,
     notStarted: 'obstacle' in enablement ? enablement.obstacle : undefined,
     failures,
+    serverStart,
     unknowns: enablement.is === 'unknown' ? [enablement.why, ...unknowns] : unknowns,
     lostProfile: conf ? await findLostProfile(site, kind, conf) : undefined,
   }
@@ -127,7 +133,9 @@ async function tryStart(
   site: Site,
   unit: UnitFiles,
   { kind, daemon }: { readonly kind: BootDaemon; readonly daemon: Daemon | undefined },
-): Promise<Pick<BootFacts, 'failures' | 'unknowns'> & { readonly conf?: string | undefined }> {
+): Promise<
+  Pick<BootFacts, 'failures' | 'unknowns' | 'serverStart'> & { readonly conf?: string | undefined }
+> {
   const trial = new StartTrial(site, unit)
   let conf: string | undefined
   try {
@@ -142,7 +150,12 @@ async function tryStart(
     if (!(error instanceof CannotFollow)) throw error
     trial.unknowns.push(error.message)
   }
-  return { failures: trial.failures, unknowns: trial.unknowns, conf }
+  return {
+    failures: trial.failures,
+    unknowns: trial.unknowns,
+    serverStart: trial.serverStart,
+    conf,
+  }
 }
 
 /** `baton adopt` writes the name of the unit for the profile, and only if it installs the profile. */

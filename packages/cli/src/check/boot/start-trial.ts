@@ -1,5 +1,5 @@
 /** Tries, as a unit's account and without a change, the files and directories that its start needs. */
-import type { BootObstacle } from '@baton/diagnosis/check'
+import type { BootObstacle, ServerStart } from '@baton/diagnosis/check'
 import type { Host } from '@baton/setup'
 import type { UnitFiles } from './unit-files.ts'
 
@@ -71,6 +71,7 @@ export class StartTrial {
   readonly unit: UnitFiles
   /** systemd begins as root, and then changes to the account of the unit. */
   account: Account = { name: 'root', uid: 0, gid: 0 }
+  serverStart: ServerStart | undefined
 
   constructor(site: TrialSite, unit: UnitFiles) {
     this.site = site

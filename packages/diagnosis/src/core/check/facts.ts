@@ -18,12 +18,23 @@ export interface Site {
   readonly conf: Configuration
 }
 
+/** The `zoo.cfg` with which a unit starts Baton's server, and the settings that the unit adds. */
+export interface ServerStart {
+  readonly path: string
+  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly overrides: readonly (readonly [string, string])[]
+  /** True if this user may not read all of the unit's variables. */
+  readonly lacksVariables: boolean
+}
+
 /** The `zoo.cfg` of one coordination server. */
 export interface Server {
   readonly name: string
   /** True if this host's server uses the file, so that its paths refer to local files. */
   readonly isHere: boolean
   readonly config: ServerConfig
+  /** Present if the file was found through a unit of this host. */
+  readonly start?: ServerStart | undefined
   readonly myId: number | undefined
   /**
    * The ensemble's current membership, if a `reconfig` has made it differ from the membership in

@@ -11,6 +11,7 @@ import { about } from './name-nodes.ts'
 import { findRequestLog } from './request-log.ts'
 import { repeat, repeatStatus } from './status-findings.ts'
 import { findOddLines } from './host-spellings.ts'
+import { JOURNAL_ID_RULES } from './journal-id-rules.ts'
 import { formatValuesByHost } from './difference-rules.ts'
 
 export interface Compared extends Running {
@@ -32,6 +33,7 @@ export function judgeRunning(running: Compared): readonly Finding[] {
   const { site, statuses } = running
   return [
     ...statuses.flatMap(status => repeatStatus(site.conf, status)),
+    ...applyRules(JOURNAL_ID_RULES, running),
     ...applyRules(RUNNING_RULES, running),
   ]
 }

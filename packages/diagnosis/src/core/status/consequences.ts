@@ -50,6 +50,18 @@ const IDENTITY: Link = {
   },
 }
 
+/** The findings that rest on the znodes of one server, or that lead to a second lock. */
+const ELECTION_SYMPTOMS: readonly Finding['rule'][] = [
+  ...['lock-of-other', 'no-lock', 'lock-of-stranger', 'breadcrumb-of-other', 'foreign-election'],
+  ...['not-formatted', 'wrong-coordination', 'quorum-out-of-date', 'coordination-server-down'],
+  'no-active',
+] as const
+
+const SEPARATE_ENSEMBLES: Link = {
+  causes: ['not-one-ensemble'],
+  applies: ({ rule }) => ELECTION_SYMPTOMS.includes(rule),
+}
+
 /** The possible causes of a finding, by the name of its rule. */
 const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'nothing-answers': [{ causes: ['slow-lookups'] }],
@@ -58,6 +70,8 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'heap-nearly-full': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
   'not-told': [{ causes: ['namenode-stalls'], applies: isSameCollecting }],
   'controller-down': [{ causes: ['still-manual'], applies: isAboutUnguardedManual }, BLANK_JOURNAL],
+  'coordination-server-down': [{ causes: ['standalone-in-list'] }],
+  'lock-of-other': [{ causes: ['lock-of-stranger'] }],
   'not-formatted': [BLANK_JOURNAL],
   'host-loss': [
     { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
@@ -107,10 +121,11 @@ function findRoot(findings: readonly Finding[], finding: Finding): Finding {
 }
 
 function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
-  return [IDENTITY, ...(LINKS[effect.rule] ?? [])].flatMap(({ causes, applies = () => true }) =>
-    findings.filter(
-      one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, view),
-    ),
+  return [IDENTITY, SEPARATE_ENSEMBLES, ...(LINKS[effect.rule] ?? [])].flatMap(
+    ({ causes, applies = () => true }) =>
+      findings.filter(
+        one => causes.includes(one.rule) && isUnique(findings, one) && applies(effect, one, view),
+      ),
   )[0]
 }
 

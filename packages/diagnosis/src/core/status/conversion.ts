@@ -80,7 +80,7 @@ export function awaitsFirstEdits(view: View): boolean {
 export function adviseOnBlankJournal(view: View): string {
   const onLoss =
     'they are running, but have no data. If they have held edits before, their disks are lost or not mounted, or' +
-    ' dfs.journalnode.edits.dir names another directory: correct that, and do not format. Only if the edits are lost,' +
+    ' dfs.journalnode.edits.dir or the id in dfs.namenode.shared.edits.dir names another directory: correct that, and do not format. Only if the edits are lost,' +
     ' follow "Lost journals" in deploy/runbook.md, and stop no NameNode before that'
   if (!awaitsFirstEdits(view)) return onLoss
   return (

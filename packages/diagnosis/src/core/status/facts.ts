@@ -121,6 +121,7 @@ export interface NameserviceFacts {
     /** True if the controllers use the new list by themselves, as after a dynamic reconfiguration. */
     readonly isFollowed: boolean
   }
+  readonly ensemble?: EnsembleFacts | undefined
   /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
   /**
@@ -320,6 +321,22 @@ export interface EnsembleMembers {
   readonly isReconfigured: boolean
   /** Absent for a standalone server, and before ZooKeeper 3.5. */
   readonly voterCount?: number
+}
+
+/** Says whether the servers of `ha.zookeeper.quorum` share their writes. */
+export interface EnsembleFacts {
+  /** All servers of that key, even if the ensemble does not count them as members. */
+  readonly listed: readonly CoordinationServerFacts[]
+  /** Present if servers have lacked another one's write even after a `sync`. */
+  readonly gap?: Gap
+  /** True if a write was seen at all serving addresses. */
+  readonly areInStep?: boolean
+}
+
+/** The address of a server, and those of the servers that lack its newest write. */
+export interface Gap {
+  readonly ahead: string
+  readonly behind: readonly string[]
 }
 
 export interface LockFacts {

@@ -1,4 +1,7 @@
+import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { applyRules } from '../check/findings.ts'
+import { JOURNAL_ID_RULES } from '../check/journal-id-rules.ts'
 import { repeatStatus } from '../check/status-findings.ts'
 import { listCauses } from '../findings.ts'
 import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
@@ -46,8 +49,8 @@ const hostsWith = ownIp =>
   }))
 const lock = { namenodeId: 'nn1', session: '0x1', sinceMs: 0, controllerAddress: 'h1:8019' }
 
-function screenOf(changes) {
-  const { verdict, findings } = buildStatus({
+function statusOf(changes) {
+  return buildStatus({
     ...{ nameservice: 'ns', atMs: 0, adviceOnRights: '', misconfigured: '' },
     ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
     nameNodes: [nameNode(1), nameNode(2)],
@@ -60,6 +63,10 @@ function screenOf(changes) {
     listeners: [],
     ...changes,
   })
+}
+
+function screenOf(changes) {
+  const { verdict, findings } = statusOf(changes)
   const shown = listCauses(findings).map(({ rule, remedy }) => `${rule}: ${remedy}`)
   return [verdict.text, ...shown].join('\n')
 }
@@ -327,4 +334,82 @@ test.each(['warning', 'error'])('baton check repeats a %s about loopback as such
     { rule: 'loopback', severity, about: 'h2', why: 'why', remedy: 'remedy', never: 'harm' },
   ]
   expect(repeatStatus(undefined, { findings })).toMatchObject([{ severity, never: 'harm' }])
+})
+
+const ALONE = tell({ mode: 'standalone', zxid: '0x1' })
+
+test.each([
+  ['another standalone server', ALONE, {}, /not safe.*\nnot-one-ensemble: .*$/],
+  ['a server without a leader', tell(null), {}, /not safe.*\nnot-one-ensemble: .*$/],
+  ['a stopped server', REFUSED, {}, /can take over.*\nstandalone-in-list: .*$/],
+  ['its own second address', ALONE, { areInStep: true }, /can take over.*$/],
+])(
+  'a standalone server that is listed with %s gets the right verdict',
+  (_, answer, proof, screen) => {
+    const listed = [
+      { address: 'h3:2181', answer: ALONE },
+      { address: 'h2:2181', answer },
+    ]
+    expect(screenOf({ coordinationServers: listed, ensemble: { listed, ...proof } })).toMatch(
+      screen,
+    )
+  },
+)
+
+/** Returns a standby with Baton's controller, whose session has not changed since the time 0. */
+function withSession(n, changes) {
+  const report = {
+    ...{ namenodeId: `nn${n}`, atMs: 60_000, pauses: [], problems: [], fencingProofs: [] },
+    ...{ role: 'standby', health: { state: 'healthy' }, nameNode: { reported: 'standby' } },
+    ...{ session: { state: 'connected', id: `0xa${n}` }, sessionSinceMs: 0 },
+    ...changes,
+  }
+  const status = tell({ state: 'standby', readyToBecomeActive: true })
+  return nameNode(n, { status, controller: { address: `h${n}:8019`, answer: tell(report) } })
+}
+const WAITS = { role: 'waiting' }
+const OUT = { role: 'init', session: { state: 'none', id: null } }
+const JUST_NOW = { sessionSinceMs: 50_000 }
+
+test.each([
+  ['its controller has long had another session', { own: WAITS }, true],
+  ['its controller has long had no session', { own: OUT }, true],
+  ['it has no session', { own: JUST_NOW, held: { session: '0x0' } }, true],
+  ['its controller has just restarted', { own: { ...WAITS, ...JUST_NOW } }, false],
+  [
+    'its controller is of an older release',
+    { own: { ...WAITS, sessionSinceMs: undefined } },
+    false,
+  ],
+  ['the ensemble has just come back', { own: OUT, other: JUST_NOW }, false],
+  ['it may be newer than the report', { own: OUT, held: { sinceMs: 59_000 } }, false],
+  ['its controller holds it', { held: { session: '0xa1' } }, false],
+])("a lock counts as a stranger's only with a proof: %s", (_, { own, other, held }, isStray) => {
+  const screen = screenOf({
+    atMs: 60_000,
+    nameNodes: [withSession(1, own), withSession(2, other)],
+    election: tell({
+      isFormatted: true,
+      lock: { ...lock, ...held },
+      breadcrumb: 'nn1',
+      pauses: [],
+    }),
+  })
+  expect(screen.includes('lock-of-stranger')).toBe(isStray)
+  if (isStray || own?.role === 'waiting') expect(screen).not.toContain('takes over')
+})
+
+const BLANK = { journalNodes: [1, 2, 3].map(n => ({ address: `h${n}:8485`, answer: tell(null) })) }
+const UNUSED = {
+  nameNodes: [nameNode(1, STOPPED), nameNode(2, STOPPED)],
+  election: tell({ isFormatted: false, pauses: [] }),
+}
+
+test.each([
+  ['no JournalNode of a running cluster has', BLANK, ['error']],
+  ['is not formatted yet', { ...BLANK, ...UNUSED }, ['notice']],
+  ['only a new JournalNode lacks', withThirdJournalNode(tell(null)), []],
+])('baton check judges a journal that %s', (_, changes, severities) => {
+  const running = { site: { conf: Configuration.fromEntries([]) }, statuses: [statusOf(changes)] }
+  expect(applyRules(JOURNAL_ID_RULES, running).map(one => one.severity)).toEqual(severities)
 })

@@ -38,6 +38,7 @@ import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from '
 import { withoutForeignIds } from './rules/foreign-election.ts'
 import type { Finding } from './rules/index.ts'
 import { putFaultsFirst } from './standing-advice.ts'
+import { describeStrayLock } from './rules/one-election.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -183,7 +184,10 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     atMs: facts.atMs,
     verdict,
     findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))),
-    hostLoss: allowsTakeover ? hostLossStatus(view) : null,
+    hostLoss:
+      allowsTakeover && !findings.some(({ rule }) => rule === 'not-one-ensemble')
+        ? hostLossStatus(view)
+        : null,
     lastActive:
       view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
     actions: listRecentActions(view.nameNodes),
@@ -253,7 +257,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const obstacle = whyNotReady(node, view) ?? null
   const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
   const lock = view.electionState?.lock
-  const isOwner = lock?.namenodeId === id
+  const isOwner = lock?.namenodeId === id && describeStrayLock(view) === undefined
   return {
     id,
     address,

@@ -51,6 +51,8 @@ export interface ControllerReport {
   /** The name of the elector's current task or phase, such as `backoff`. */
   readonly task: string
   readonly session: { readonly state: string; readonly id: string | null }
+  /** `session` has not changed since this time. Since 0.9. */
+  readonly sessionSinceMs?: number
   /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
   readonly lockHolder: string | null
   /** Why the NameNode is or is not active, and what the operator can do. */
@@ -228,6 +230,7 @@ export class Reporter {
   #view: ControllerView | undefined
   #lastFailover: LastFailover | null = null
   #actions: AutomaticAction[] = []
+  #session = { key: '', sinceMs: 0 }
   #fencingRuns: readonly FencingRun[] = []
 
   constructor(identity: Identity, sources: ReportSources) {
@@ -237,6 +240,7 @@ export class Reporter {
   }
 
   take(event: ControllerEvent): void {
+    this.#followSession()
     const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
     this.#view = updateView(this.#view, event, { [event.nameserviceId]: nodes })
     if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
@@ -288,6 +292,7 @@ export class Reporter {
       role,
       task,
       session: { state: session.link, id: session.isIdentified ? session.name : null },
+      sessionSinceMs: Math.round(wallTime() - this.#followSession()),
       lockHolder: election.isActive ? namenodeId : (otherHolder ?? null),
       why: { sinceMs: since, ...why },
       ...(breadcrumb && { breadcrumb }),
@@ -313,6 +318,14 @@ export class Reporter {
       fencingRuns: this.#fencingRuns,
       lease: this.#lease(),
     }
+  }
+
+  /** Notes a change of the session, and returns for how many ms it has been the same. */
+  #followSession(): number {
+    const { core, now } = this.#sources
+    const key = `${core.session.link} ${core.session.name}`
+    if (key !== this.#session.key) this.#session = { key, sinceMs: now() }
+    return now() - this.#session.sinceMs
   }
 
   /**

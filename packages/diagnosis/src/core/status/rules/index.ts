@@ -9,6 +9,7 @@ import { IDENTITY_RULES } from './identity.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
 import { NAME_SERVER_RULE } from './name-servers.ts'
+import { ONE_ELECTION_RULES } from './one-election.ts'
 import { OUTAGE_RULES } from './outage.ts'
 import { PAUSE_RULES } from './pauses.ts'
 import { ACTIVE_SERVICE_RULES, READINESS_RULES } from './readiness.ts'
@@ -22,6 +23,7 @@ import { NOTICE_RULES, UNCLEAR_RULES } from './unclear.ts'
 export const RULES = [
   ...DANGER_RULES,
   ...IDENTITY_RULES,
+  ...ONE_ELECTION_RULES,
   FOREIGN_ELECTION_RULE,
   ...OUTAGE_RULES,
   ...PAUSE_RULES,

@@ -28,6 +28,7 @@ import {
   type Failing,
 } from './failed-activation.ts'
 import { adviseOnObserver } from './observers.ts'
+import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import { defineRules, type FindingOf, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController, waitForDump } from './silent-name-node.ts'
@@ -457,6 +458,7 @@ function adviseOnOutage(view: View): string | undefined {
   const firstStart = adviseFirstStart(view)
   if (firstStart !== undefined) return firstStart
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return undefined
+  if (describeStrayLock(view) !== undefined) return undefined
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
   // The lock of a controller that runs does not expire.
@@ -474,12 +476,15 @@ function adviseOnOutage(view: View): string | undefined {
   if (isHeld) {
     return `the controller of ${owner.id} still holds the lock, and releases it if ${owner.id} has failed. Check again in a few seconds. If nothing has changed, ${adviseStatusOn(view, owner.host)}, because ${owner.id} may be silent only for this host`
   }
-  return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then`
+  return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then. If the lock stays, see ${STRAY_LOCK}`
 }
 
 /** Only Baton's controller reports its progress. Without that, an old lock promises no takeover. */
 function adviseOnIdleLock(view: View, { id, host, controller }: NameNodeFacts): string | undefined {
   const { session, sinceMs = Infinity } = view.electionState?.lock ?? {}
+  if (reportOf(controller)?.role === 'waiting') {
+    return `the controller of ${id} waits for the session ${session}, which holds the lock in its name. Check again in ${ageText(view.sessionTimeoutMs)}. If the lock stays, see ${STRAY_LOCK}`
+  }
   const ageMs = view.atMs - sinceMs
   if (ageMs <= view.sessionTimeoutMs || !controller || valueOf(controller.answer) !== null)
     return undefined

@@ -1,0 +1,124 @@
+/*
+ * Finds out whether the servers of `ha.zookeeper.quorum` share their writes. Names cannot show that,
+ * because one server may have several addresses. Modes cannot either, because the list may omit a
+ * leader, and a deposed leader keeps its mode for a while.
+ *
+ * The proof is that after a `sync`, a server has every zxid that its ensemble had before. That needs
+ * a session at each server, so it is tried only if the answers to `srvr` raise a doubt.
+ */
+import { parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { formatAddress, sleep, type Address, type Runtime } from '@baton/runtime'
+import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
+import { isServing, valueOf } from '../core/status/answers.ts'
+import { findGap, hasRivalModes } from '../core/status/ensemble.ts'
+import {
+  ANSWER_WITHIN_MS,
+  type CoordinationServerFacts,
+  type EnsembleFacts,
+  type Gap,
+} from '../core/status/facts.ts'
+import { askCoordinationServer } from './ask-coordination-server.ts'
+
+/** A leader answers `sync` at once, and may apply a txn a moment after its followers. */
+const APPLY_MS = 200
+const CLOSE_WITHIN_MS = 500
+/** Repeated polls reuse a proof for this long, unless a server changes its mode. */
+const REUSE_MS = 30_000
+
+type Proof = Omit<EnsembleFacts, 'listed'>
+
+interface Session {
+  readonly server: Address
+  readonly zookeeper: ZooKeeper
+}
+
+export class EnsembleComparison {
+  readonly #runtime: Runtime
+  readonly #access: ZooKeeperAccess
+  readonly #servers: readonly Address[]
+  #last: { modes: string; untilMs: number; proof: Promise<Proof> } | undefined
+
+  constructor(runtime: Runtime, access: ZooKeeperAccess) {
+    this.#runtime = runtime
+    this.#access = access
+    this.#servers = parseConnectString(access.quorum).servers
+  }
+
+  /** `listed` has the answers that the servers have just given. */
+  async compare(listed: readonly CoordinationServerFacts[]): Promise<EnsembleFacts> {
+    const serving = listed.filter(isServing)
+    const modes = serving.map(({ address, answer }) => address + valueOf(answer)?.mode).join()
+    const now = this.#runtime.clock.now()
+    if (this.#last?.modes !== modes || now > this.#last.untilMs) {
+      const servers = this.#servers.filter(one =>
+        serving.some(({ address }) => address === formatAddress(one)),
+      )
+      if (!(await this.#isInDoubt(servers, serving))) return { listed }
+      this.#last = { modes, untilMs: now + REUSE_MS, proof: this.#prove(servers) }
+    }
+    return { listed, ...(await this.#last.proof) }
+  }
+
+  async #isInDoubt(
+    servers: readonly Address[],
+    answers: readonly CoordinationServerFacts[],
+  ): Promise<boolean> {
+    if (hasRivalModes(answers)) return true
+    if (findGap(answers, answers) === undefined) return false
+    return findGap(answers, await this.#ask(servers)) !== undefined
+  }
+
+  async #prove(servers: readonly Address[]): Promise<Proof> {
+    const sessions = servers.map(server => ({ server, zookeeper: this.#open(server) }))
+    try {
+      const [first, ...others] = await keepSynced(sessions)
+      if (first === undefined || others.length === 0) return {}
+      const gap = await this.#findGapAfterSync(servers, [first, ...others])
+      if (gap !== undefined) return { gap }
+      // Copies of one database may have the same zxid. The end of a session is a write to one of them.
+      await first.zookeeper.close()
+      const later = await this.#findGapAfterSync(servers, others)
+      return later === undefined
+        ? { areInStep: others.length + 1 === servers.length }
+        : { gap: later }
+    } finally {
+      await Promise.all(sessions.map(({ zookeeper }) => zookeeper.close()))
+    }
+  }
+
+  async #findGapAfterSync(
+    servers: readonly Address[],
+    sessions: readonly Session[],
+  ): Promise<Gap | undefined> {
+    const before = await this.#ask(servers)
+    const [synced] = await Promise.all([keepSynced(sessions), sleep(this.#runtime.clock, APPLY_MS)])
+    return findGap(before, await this.#ask(synced.map(({ server }) => server)))
+  }
+
+  #ask(servers: readonly Address[]): Promise<readonly CoordinationServerFacts[]> {
+    const runtime = withTls(this.#runtime, this.#access.tls)
+    return Promise.all(servers.map(server => askCoordinationServer(runtime, server)))
+  }
+
+  #open(server: Address): ZooKeeper {
+    return new ZooKeeper({
+      runtime: this.#runtime,
+      ...zooKeeperAccess({ ...this.#access, quorum: formatAddress(server) }),
+      closeTimeoutMs: CLOSE_WITHIN_MS,
+    })
+  }
+}
+
+/** Returns the sessions whose `sync` has succeeded. The other servers prove nothing. */
+async function keepSynced(sessions: readonly Session[]): Promise<readonly Session[]> {
+  const synced = sessions.map(async session => {
+    try {
+      await session.zookeeper.sync('/', { timeoutMs: ANSWER_WITHIN_MS })
+      return [session]
+    } catch (error) {
+      if (error instanceof ZooKeeperError) return []
+      throw error
+    }
+  })
+  return (await Promise.all(synced)).flat()
+}
