@@ -1,14 +1,13 @@
 import { describe, expect, test } from 'vitest'
+import { allCommands, everyHelp, overflowingLines } from '../test/terminal.ts'
 import { run } from '../test/test-io.ts'
-import { declareProgram } from './main.ts'
+import { secondsParser } from './shared/command-line/common-options.ts'
 import { visibleOptions } from './shared/command-line/help-format.ts'
 
 const baton = line => run(line.split(' '))
-const withSubcommands = command => [command, ...command.commands.flatMap(withSubcommands)]
 
 test('every command runs under its declared name, and its help shows its options, examples and exit codes', async () => {
-  const { commands } = await declareProgram()
-  for (const command of commands.flatMap(withSubcommands).filter(one => one.hasOwnHelp)) {
+  for (const command of (await allCommands()).filter(one => one.hasOwnHelp)) {
     const { fullName, documentation } = command
     const { rc, stdout } = await baton(`${fullName.replace('baton ', '')} --help`)
     expect([rc, stdout]).toEqual([0, expect.stringContaining(`Usage: ${fullName}`)])
@@ -20,6 +19,12 @@ test('every command runs under its declared name, and its help shows its options
       expect(stdout).toContain(`-${option.name()} `)
     }
   }
+})
+
+test('every help fits a terminal of 80 columns, and has the same words as in a pipe', async () => {
+  const text = await everyHelp(80)
+  expect(overflowingLines(text, 80)).toEqual([])
+  expect(text.split(/\s+/)).toEqual((await everyHelp(undefined)).split(/\s+/))
 })
 
 test.each(['version', '-v'])('baton %s prints the same as baton --version', async line => {
@@ -44,11 +49,36 @@ test.each([
   ['txnlog show /none -path app', 'txnlog show /none --path app'],
   ['journal tail -from x', 'journal tail --from x'],
   ['drill power-off --cluster a', 'drill power-off -ns a'],
+  ['status -ns b -D dfs.nameservices=a', '-D dfs.nameservices=a status -ns b'],
+  [
+    '-Ddfs.nameservices=c journal ls -ns b -Ddfs.nameservices=a',
+    '-D dfs.nameservices=a journal ls -ns b',
+  ],
+  ['ok-to-stop --wait 5m', 'ok-to-stop --wait 300'],
   ['status --conf=/none', '-conf /none status'],
 ])('baton %s means the same as baton %s', async (line, other) => {
   const found = await baton(line)
   expect(found.stderr).not.toContain('unknown option')
   expect(found).toEqual(await baton(other))
+})
+
+test("a word like -D or --json is no option where it is another option's value", async () => {
+  for (const value of ['-Da=b', '--json']) {
+    const found = await baton(`-D dfs.nameservices=a status -ns ${value}`)
+    expect(found).toMatchObject({ stdout: '', stderr: expect.stringContaining(`name ${value}`) })
+  }
+})
+
+test("a malformed -D after the command ends with that command's exit code", async () => {
+  const stderr = 'baton status: -D needs key=value (see --help)\n'
+  expect(await baton('status -ns a -D key')).toEqual({ rc: 3, stdout: '', stderr })
+})
+
+test('a duration is a number of seconds, or has a unit', () => {
+  const parse = secondsParser('--wait')
+  expect(['300', '90s', '5m', '2h'].map(parse)).toEqual([300, 90, 300, 7_200])
+  for (const text of ['0', '0s', '5ms', '1.5m', ''])
+    expect(() => parse(text)).toThrow('expected 90s')
 })
 
 test('a command does not run after --conf= with an empty value', async () => {

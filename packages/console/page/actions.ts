@@ -1,5 +1,6 @@
 /** Renders each stall, freeze, kill and takeover by the lease, with its time and reason. */
 import type { ConsoleHistory, Failover } from '@baton/console/web'
+import { withCode } from './advice.ts'
 import { element, folded, type Child, type Toggled } from './dom.ts'
 import { countText, dayOf, sentence, timeOfDay } from './words.ts'
 
@@ -58,7 +59,7 @@ function list(all: readonly Entry[]): Element {
   const rows = all.map(({ atMs, text }) => {
     const datetime = new Date(atMs).toISOString()
     const time = element('time', { datetime }, `${dayOf(atMs)} ${timeOfDay(atMs)}`)
-    return element('li', {}, time, element('p', {}, sentence(text)))
+    return element('li', {}, time, element('p', {}, withCode(sentence(text))))
   })
   return element('ol', {}, rows)
 }

@@ -1,16 +1,9 @@
 /** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
 import { durationText, maxOf } from '@baton/runtime'
+import { withCode } from './advice.ts'
 import { drawing, element, type Child } from './dom.ts'
-import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'
-
-const PHASES: Readonly<Record<Phase['name'], string>> = {
-  seen: 'detecting the failure',
-  locked: 'acquiring the lock',
-  steppedDown: 'stepping down',
-  fenced: 'fencing',
-  activated: 'becoming active',
-}
+import { capital, countText, dayOf, sentence, timeOfDay } from './words.ts'
 
 /** The shortest span of the time axis, so that a short outage does not fill the whole width. */
 const SCALE_MIN_MS = 10_000
@@ -36,12 +29,12 @@ export function failovers({ failovers: all, problems, open, soFar }: Shown): Ele
     const isNow = at === 0 && !one.isOver && soFar !== undefined
     return { one, outage: isNow ? { ...soFar, seenMs: soFar.durationMs } : one.outage }
   })
-  const longestMs = Math.max(SCALE_MIN_MS, maxOf(rows.map(({ outage }) => outage?.durationMs ?? 0)))
+  const longestMs = Math.max(SCALE_MIN_MS, maxOf(rows.map(({ outage }) => lengthMsOf(outage))))
   return element(
     'section',
     { class: 'failovers' },
     element('h2', {}, 'Failovers, and how long no NameNode was active'),
-    problems.map(text => element('p', { class: 'problem' }, sentence(text))),
+    problems.map(text => element('p', { class: 'problem' }, withCode(sentence(text)))),
     all.some(({ from }) => from !== null) ? undefined : noneYet(problems),
     all.length === 0
       ? undefined
@@ -101,12 +94,11 @@ function failover(
           ' ',
           element('time', { datetime: new Date(atMs).toISOString() }, time),
         ),
-        element('p', { class: 'why' }, whyText(one)),
+        element('p', { class: 'why' }, sentence(sentencesOf(one.why)[0] ?? '')),
         element('span', { class: 'outage' }, outage?.text ?? (one.isOver ? '' : 'in progress')),
         outage === null ? undefined : bar(one.phases, outage, longestMs),
-        element('span', { class: 'phases' }, phasesText(one.phases)),
       ),
-      isOpen ? steps(one) : undefined,
+      isOpen ? [story(one), steps(one)] : undefined,
     ),
   )
 }
@@ -116,25 +108,23 @@ function moveText({ from, to, isOver }: Failover): string {
   return `${from ?? 'none'} → ${to ?? (isOver ? 'none' : '…')}`
 }
 
-function whyText({ why, fencing, failedCount, clientWait }: Failover): string {
-  const more = [
-    fencing ?? '',
-    failedCount === 0 ? '' : `${countText(failedCount, 'attempt')} failed`,
-    clientWait ?? '',
-  ]
-  return [why, ...more]
-    .filter(text => text !== '')
-    .map(sentence)
-    .join(' ')
+/** Renders what the row leaves out until it is opened. */
+function story({ why, fencing, failedCount, clientWait, phasesText }: Failover): Child {
+  const failed = failedCount === 0 ? null : `${countText(failedCount, 'attempt')} failed`
+  const texts = [...sentencesOf(why).slice(1), fencing, failed, phasesText, clientWait]
+  const sentences = texts.flatMap(text => (text ? sentence(text) : []))
+  if (sentences.length === 0) return undefined
+  return element('p', { class: 'story' }, withCode(sentences.join(' ')))
 }
 
-const LIST = new Intl.ListFormat('en')
+/** A period inside parentheses, as in an operator's reason, ends no sentence. */
+function sentencesOf(text: string): readonly string[] {
+  return text.split(/\. (?![^(]*\))/)
+}
 
-function phasesText(phases: readonly Phase[]): string {
-  const texts = phases
-    .filter(({ durationMs }) => durationMs > 0)
-    .map(({ name, text }) => `${PHASES[name]} took ${unbroken(text)}`)
-  return texts.length === 0 ? '' : sentence(LIST.format(texts))
+/** Returns the duration that the bar of an outage shows, which is the longest one in its text. */
+function lengthMsOf(outage: Failover['outage']): number {
+  return outage?.estimatedMs ?? outage?.durationMs ?? 0
 }
 
 /**
@@ -143,9 +133,11 @@ function phasesText(phases: readonly Phase[]): string {
  */
 function bar(
   phases: readonly Phase[],
-  { durationMs, seenMs }: NonNullable<Failover['outage']>,
+  outage: NonNullable<Failover['outage']>,
   longestMs: number,
 ): Element {
+  const { seenMs } = outage
+  const durationMs = lengthMsOf(outage)
   const percentOf = (ms: number): number => (ms / longestMs) * 100
   const part = (name: string, x: number, width: number): Element =>
     drawing('rect', { class: name, x: `${x.toFixed(2)}%`, width: `${width.toFixed(2)}%` })
@@ -174,7 +166,9 @@ function steps({ steps: all, omittedCount }: Failover): Element {
     'ol',
     { class: 'steps' },
     all.map(({ atMs, who, what, output }, at) => [
-      at === half ? element('li', {}, `… ${omittedCount} more: baton explain --json …`) : undefined,
+      at === half
+        ? element('li', {}, withCode(`… ${omittedCount} more, which baton explain --json shows …`))
+        : undefined,
       element(
         'li',
         {},
@@ -183,7 +177,7 @@ function steps({ steps: all, omittedCount }: Failover): Element {
         element(
           'span',
           {},
-          capital(what),
+          withCode(capital(what)),
           output.length === 0 ? undefined : element('pre', {}, output.join('\n')),
         ),
       ),

@@ -1,6 +1,7 @@
 /** Renders the problems and their remedies. The consequences of a problem are folded under it. */
 import { listCauses } from '@baton/diagnosis/findings'
 import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
+import { withCode } from './advice.ts'
 import { element, folded, type Child, type Toggled } from './dom.ts'
 import { countText, sentence } from './words.ts'
 
@@ -56,9 +57,9 @@ function finding(one: ShownFinding, toggled: Toggled): Element {
     'li',
     { class: severity },
     element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
-    element('p', { class: 'why' }, withOptions(sentence(why))),
-    remedy === null ? undefined : element('p', { class: 'remedy' }, withOptions(`→ ${remedy}`)),
-    never && element('p', { class: 'never' }, withOptions(`Never: ${never}`)),
+    element('p', { class: 'why' }, withCode(sentence(why))),
+    remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
+    never && element('p', { class: 'never' }, withCode(`Never: ${never}`)),
     consequences &&
       folded(
         { id: consequences.id, title: countText(consequences.all.length, 'consequence'), toggled },
@@ -68,12 +69,5 @@ function finding(one: ShownFinding, toggled: Toggled): Element {
 }
 
 function consequence({ about, why }: ShownFinding): Element {
-  return element('li', {}, element('b', {}, `${about}: `), withOptions(why))
-}
-
-/** Keeps an option such as `--json` on one line, so that a command can be copied correctly. */
-function withOptions(text: string): Child {
-  return text
-    .split(/(?<= )(--?[a-zA-Z]{1,20})/)
-    .map((piece, at) => (at % 2 === 0 ? piece : element('span', { class: 'option' }, piece)))
+  return element('li', {}, element('b', {}, `${about}: `), withCode(why))
 }

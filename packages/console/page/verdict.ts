@@ -1,6 +1,7 @@
 /** Renders the top of the page: whether HDFS is available, and whether a failover would work. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { Failover, HeardNameservice } from '@baton/console/web'
+import { withCode } from './advice.ts'
 import { element } from './dom.ts'
 import { sentence } from './words.ts'
 
@@ -101,7 +102,9 @@ function header({ name, tone, says, more, hostLoss }: Summary): Element {
     { class: `verdict ${tone}` },
     element('p', { class: 'name' }, name),
     element('h1', {}, sentence(news)),
-    [reason && sentence(reason), more].map(text => text && element('p', { class: 'more' }, text)),
-    hostLoss && element('p', { class: 'host' }, sentence(hostLoss)),
+    [reason && sentence(reason), more].map(
+      text => text && element('p', { class: 'more' }, withCode(text)),
+    ),
+    hostLoss && element('p', { class: 'host' }, withCode(sentence(hostLoss))),
   )
 }

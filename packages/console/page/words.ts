@@ -1,3 +1,5 @@
+import { findCommands } from '@baton/runtime/command-spans'
+
 /** Formats a time in UTC, like all other output of Baton. */
 export function timeOfDay(atMs: number): string {
   return new Date(atMs).toISOString().slice(11, 19)
@@ -24,8 +26,9 @@ export function countText(count: number, noun: string): string {
   return `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
-/** Capitalizes the first word, unless it is a name, as in `nn1`, `root at ops` or `shell(…)`. */
+/** Capitalizes the first word, unless it is a command or a name, as in `nn1` or `root at ops`. */
 export function capital(text: string): string {
+  if (findCommands(text)[0]?.start === 0) return text
   return /^(?!sshfence|systemd)[a-z]+(?![\w.@/(-]|:\d| at )/.test(text)
     ? text.slice(0, 1).toUpperCase() + text.slice(1)
     : text

@@ -1,4 +1,4 @@
-import { describeEvent, type ControllerEvent } from '@baton/zkfc'
+import { narrateEvent, type ControllerEvent } from '@baton/zkfc'
 import { stamped } from '@baton/drill'
 
 interface Reader {
@@ -43,7 +43,8 @@ export class Narrator {
   }
 
   event(event: ControllerEvent): void {
-    if (!QUIET.has(event.kind)) this.#print({ verbose: this.#stamped(describeEvent(event)) })
+    if (QUIET.has(event.kind)) return
+    this.#print({ verbose: this.#stamped(`${event.namenodeId}: ${narrateEvent(event)}`) })
   }
 
   active(id = 'no NameNode'): void {

@@ -2,6 +2,7 @@ export type { ClusterDrillKind, DrillKind } from './core/drill-kinds.ts'
 export {
   findSessionLosses,
   judge,
+  measurePhases,
   type TourFindings,
   type TourResult,
   type TourRow,

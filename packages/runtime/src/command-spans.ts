@@ -34,11 +34,12 @@ const OPTION_WITH_NAME = /^(?:-u|--?ns|--conf|--config|--to|--reason|--id|--acce
 const COMMAND_WITHOUT_NAMES = /^(?:status|check|history|explain|console|demo|client-\w+)$/
 
 const ENGLISH_WORDS: ReadonlySet<string> = new Set(
-  `after afterwards again also and are as at because before but by can cannot changes checks could
-  creates did does ends exits fails finds first for from gives has here if in instead is it itself
-  later lists makes may moves must names needs now of on once only or prints quotes refuses removes
-  repeats replaces reports runs says shows so starts still stops that the then there to too unless
-  until uses was when where which while will with without works would`.split(/\s+/),
+  `after afterwards again also and are as at because before but by can cannot changes checks
+  could creates did does ends exits fails finds first for from gives has here if ignores in
+  instead is it itself later lists makes may moves must names needs no now of on once only or
+  prints quotes refuses removes repeats replaces reports runs says shows so starts still stops
+  that the then there to too unless until uses was when where which while will with without
+  works would writes`.split(/\s+/),
 )
 
 /** Returns the commands in one line of text. The span of a command includes its backticks. */

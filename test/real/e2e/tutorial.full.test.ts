@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellWord } from '@baton/runtime'
 import { expect, onTestFinished, test } from 'vitest'
+import { everyHelp, overflowingLines } from '../../../packages/cli/test/terminal.ts'
 import { mustRun, run, Teardown, until } from '../../support/child.ts'
 import { BATON, ROOT, temporaryDirectory } from '../../support/paths.ts'
 
@@ -12,12 +14,19 @@ const STEPS = [
   quotes: [...paragraph.matchAll(/`(.*?)`/g)].map(([, words]) => words),
 }))
 
-test("the tutorial's commands work on the playground, and print what the page quotes", async () => {
+const COLUMNS = 80
+
+function inTerminal(command) {
+  const line = `stty cols ${COLUMNS} rows 40; ${command.map(shellWord).join(' ')}`
+  return ['script', '--quiet', '--return', '--command', line, '/dev/null']
+}
+
+test("the tutorial's commands work on the playground, print what the page quotes, and fit 80 columns like every help", async () => {
   const teardown = new Teardown()
   onTestFinished(() => teardown.run())
   const { path, remove } = temporaryDirectory('tutorial')
   teardown.add(remove)
-  const env = { TMPDIR: path }
+  const env = { TMPDIR: path, NO_COLOR: '1' }
   const start = (name, command) =>
     teardown.start({ name, command, env, logFile: join(path, `${name}.log`) })
   const demo = start('playground', [...BATON, 'demo', '--playground'])
@@ -27,15 +36,18 @@ test("the tutorial's commands work on the playground, and print what the page qu
   })
   const inShell = commands => ['bash', '-ec', `${enter}\ncd "$PLAYGROUND"\n${commands}`]
   const type = async (commands: string): Promise<string> => {
-    const { exitCode, text } = await run(inShell(commands), { env })
+    const { exitCode, text } = await run(inTerminal(inShell(commands)), { env })
     expect(exitCode, `${commands}\n${text}`).toBe(0)
-    return text
+    expect(overflowingLines(text, COLUMNS), commands).toEqual([])
+    return text.replaceAll(/\s+/g, ' ')
   }
 
   for (const { commands, quotes } of STEPS.slice(0, -1)) {
     const text = await type(commands)
     for (const words of quotes) expect(text).toContain(words)
   }
+
+  expect(overflowingLines(await everyHelp(COLUMNS), COLUMNS)).toEqual([])
 
   // The console keeps running, and the page names a command for another terminal.
   const last = STEPS.at(-1)
@@ -44,7 +56,7 @@ test("the tutorial's commands work on the playground, and print what the page qu
   const url = await until('the console listens', () => /http:\S+/.exec(page.log)?.[0], {
     watch: [page],
   })
-  await type(last.quotes[0])
+  expect(await type(last.quotes[0]), 'internal names').not.toMatch(/ [a-z]+[A-Z]/)
   const status = await (await fetch(new URL('status.json', url))).json()
   expect(status.nameservices).toMatchObject([{ nameservice: 'demo' }])
 

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import type { AdoptionPlan, Overview } from '@baton/setup'
 import { table } from '../shared/io/print.ts'
 
@@ -25,9 +26,11 @@ export function overviewText({ host, daemons, next }: Overview): string {
   return `${listing}${notes.length > 0 ? `\n${notes.join('')}` : ''}\nNext: ${next}\n`
 }
 
+/** Only a dry run lists every file. */
 export function planLines(
   host: string,
   { isUndo, steps, refusals, warnings }: AdoptionPlan,
+  { isDryRun }: { readonly isDryRun: boolean },
 ): readonly string[] {
   if (refusals.length > 0) {
     const reasons = refusals.flatMap(({ text, remedy, risk }) => [
@@ -38,12 +41,26 @@ export function planLines(
   }
   const notes = warnings.map(text => `WARNING ${text}`)
   if (steps.length === 0) return [`Nothing to ${isUndo ? 'undo' : 'adopt'} on ${host}.`, ...notes]
-  const numbered = steps.flatMap(({ action, text, adoption }, at) => [
-    `${at + 1}. ${text}`,
-    ...adoption.files.map(({ path }) => `     ${VERBS[action]} ${path}`),
-    ...(action === 'undo' ? [] : (adoption.obsolete ?? [])).map(path => `     removes ${path}`),
-  ])
-  return [...notes, ...(notes.length > 0 ? [''] : []), `The plan for ${host}:`, ...numbered, '']
+  const describe = isDryRun ? listFiles : sumUpFiles
+  const numbered = steps.flatMap(({ action, text, adoption }, at) => {
+    const paths = adoption.files.map(({ path }) => path)
+    const obsolete = action === 'undo' ? [] : (adoption.obsolete ?? [])
+    const files = [...describe(VERBS[action], paths), ...describe('removes', obsolete)]
+    return [`${at + 1}. ${text}`, ...files.map(line => `     ${line}`)]
+  })
+  const title = `The plan for ${host}${isDryRun ? '' : ' (--dry-run lists every file)'}:`
+  return [...notes, ...(notes.length > 0 ? [''] : []), title, ...numbered, '']
+}
+
+function listFiles(verb: string, paths: readonly string[]): readonly string[] {
+  return paths.map(path => `${verb} ${path}`)
+}
+
+/** Counts the files, and names the first two levels of their directories, such as /etc/systemd. */
+function sumUpFiles(verb: string, paths: readonly string[]): readonly string[] {
+  if (paths.length < 2) return listFiles(verb, paths)
+  const places = new Set(paths.map(path => dirname(path).split('/', 3).join('/')))
+  return [`${verb} ${paths.length} files below ${[...places].join(', ')}`]
 }
 
 export function planJson(

@@ -13,7 +13,10 @@ test("the demo's report lists a controller whose session expired or that left th
     { ...base, at: 12, kind: 'sessionChanged', state: 'expired' },
     { ...base, at: 13, kind: 'electionLeft', needFence: true },
   ]
-  expect(findSessionLosses(events, 10)).toEqual(['nn1: sessionChanged', 'nn1: electionLeft'])
+  expect(findSessionLosses(events, 10)).toEqual([
+    'nn1: ZooKeeper session expired',
+    'nn1: left the election; the next active must fence this NameNode',
+  ])
   expect(findSessionLosses(events.slice(0, 3), 10)).toEqual([])
 })
 

@@ -57,8 +57,6 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
     const result = await playDemo(plan, over)
     return result === undefined ? EXIT.interrupted : exitCodeOf(result)
   } catch (error) {
-    if (!(error instanceof RunFailure)) throw error
-    io.stderr(`${error.message}\n`)
-    return EXIT.problem
+    throw error instanceof RunFailure ? new CommandFailure(error.message) : error
   }
 }

@@ -1,5 +1,6 @@
 /** Formats the result of a drill as text. */
-import { time, type TourResult } from '@baton/drill'
+import type { TourResult } from '@baton/drill'
+import { durationText } from '@baton/runtime'
 import { moveText } from '../demo/demo-report.ts'
 
 const WIDTH = 30
@@ -16,11 +17,11 @@ export function formatDrillResult({
     .flatMap(row => {
       const hasEvents = row.activationMs !== undefined
       const phase = (ms: number | undefined, otherwise: string): string =>
-        ms === undefined ? (hasEvents ? otherwise : NOT_REPORTED) : time(ms)
+        ms === undefined ? (hasEvents ? otherwise : NOT_REPORTED) : durationText(ms)
       const lines: readonly (readonly [string, string])[] = [
         ['drill', row.event],
         ['active role', moveText(row)],
-        ['outage', `${time(row.writeOutageMs)} without an acknowledged write`],
+        ['outage', `${durationText(row.writeOutageMs)} without an acknowledged write`],
         ['  to detect the failure', phase(row.detectionMs, 'none: the failover was requested')],
         ['  to fence the old NameNode', phase(row.fencingMs, 'none: no fencing was needed')],
         ['  to activate the new one', phase(row.activationMs, '')],

@@ -6,10 +6,9 @@ import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../demo/demo-report.ts'
 import { runDemo } from '../demo/run-demo.ts'
-import { InputError } from '../shared/command-line/errors.ts'
+import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
-import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { formatDrillResult } from './card.ts'
 import { parseDrillKind } from './drill-kind.ts'
 
@@ -64,8 +63,7 @@ async function drillKeptDemo(
 ): Promise<number> {
   const end = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
   if ('refused' in end) {
-    io.stderr(`the running demo cluster could not be used: ${end.refused}\n`)
-    return EXIT.problem
+    throw new CommandFailure(`the running demo cluster could not be used: ${end.refused}`)
   }
   return printResult(io, end.result, json, formatDrillResult)
 }

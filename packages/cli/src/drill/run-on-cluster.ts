@@ -9,6 +9,7 @@ import { runPreflight, type Overrides } from '../switchover/run-preflight.ts'
 import { renderPreflight } from '../switchover/render-preflight.ts'
 import { moveRole } from '../switchover/move-role.ts'
 import { fetchAllEvents, type Tools } from '../switchover/tools.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { formatDrillResult } from './card.ts'
@@ -27,12 +28,11 @@ export async function runOnCluster(
   } catch (error) {
     if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
     const isBefore = error instanceof Refusal
-    io.stderr(
+    throw new CommandFailure(
       tools.completeCommands(
-        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status\n`,
+        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status`,
       ),
     )
-    return EXIT.problem
   }
 }
 

@@ -1,6 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buildConsoleHistory } from '@baton/console/web'
+import { measurePhases } from '@baton/drill'
 import { ControlClient } from '@baton/zkfc'
 import { afterAll, afterEach, expect, test, vi } from 'vitest'
 import { run } from '../../test/test-io.ts'
@@ -78,9 +80,9 @@ test('a failover that was really called off is not credited to the lease', async
   expect(stdout).toMatch(/Nothing fenced nn1[^]*called off/)
 })
 
-test('explain and history show the freeze, the takeover and the later kill', async () => {
+test('history shows the freeze, the takeover and the later kill', async () => {
   const rows = [FROZEN, ...takeover(FENCING), KILLED]
-  for (const command of ['explain', 'history', 'history --since 2026-12-21T03:01']) {
+  for (const command of ['history', 'history --since 2026-12-21T03:01']) {
     const { stdout } = await baton(command, rows)
     expect(stdout).toMatch(/03:00:03 +the controller of nn1 froze its NameNode: the lease ran out/)
     expect(stdout).toMatch(/03:00:11 +the controller of nn2 fenced nn1 by the lease: its lease/)
@@ -88,6 +90,30 @@ test('explain and history show the freeze, the takeover and the later kill', asy
   }
   const { advice } = JSON.parse((await baton('explain --json', rows)).stdout)
   expect(advice).toEqual([expect.stringContaining('start nn1')])
+})
+
+test('explain names the freeze, the takeover and the later kill once each', async () => {
+  const { stdout } = await baton('explain', [FROZEN, ...takeover(FENCING), KILLED])
+  for (const words of ['the lease ran out', 'its lease has expired', 'it was replaced']) {
+    expect(stdout.split(words), words).toHaveLength(2)
+  }
+  expect(stdout).toMatch(/03:00:03.500 +nn1 +its NameNode is frozen/)
+  expect(stdout).toContain('03:01:30, the controller of nn1 killed its NameNode')
+})
+
+test('explain, the console and a drill agree on a fence that itself ends the NameNode', async () => {
+  const frozen = FROZEN.with(3, { ...FROZEN[3], durationMs: 3_500 })
+  const dead = [11_000, 'nn1', 'healthChanged', { from: 'healthy', to: 'notResponding' }]
+  const rows = [frozen, ...takeover([dead, SCRIPT])]
+  const sentence = 'Detection took between 6.5 s and 10.0 s, fencing 1.1 s, and activation 100 ms'
+  expect((await baton('explain', rows)).stdout).toContain(sentence)
+  const { events } = JSON.parse((await baton('explain --json', rows)).stdout)
+  expect(buildConsoleHistory(events, {}, []).failovers[0].phasesText).toBe(sentence)
+  expect(measurePhases(events, T0)).toEqual({
+    detectionMs: 10_000,
+    fencingMs: 1_100,
+    activationMs: 100,
+  })
 })
 
 test('the advice ends when the killed NameNode runs again', async () => {

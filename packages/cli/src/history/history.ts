@@ -13,13 +13,8 @@ import { queryStatusOnce } from '../status/watches.ts'
 import { adviseAfter } from './advice.ts'
 import { askControllers, describeGaps, type Asked } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
-import {
-  renderChange,
-  renderHistory,
-  renderStalls,
-  timeText,
-  type Numbered,
-} from './render-history.ts'
+import { renderChange } from './render-change.ts'
+import { renderHistory, renderStalls, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
 
 interface Options {

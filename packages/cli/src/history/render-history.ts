@@ -1,13 +1,7 @@
 import { durationText } from '@baton/runtime'
-import { describeChange, describeWithoutId, fencingOutput, withoutActiveText } from '@baton/zkfc'
-import type {
-  AutomaticAction,
-  ControllerEvent,
-  PastStall,
-  RoleExplanation,
-  RoleChange,
-} from '@baton/zkfc'
-import { linesText, table } from '../shared/io/print.ts'
+import { withoutActiveText } from '@baton/zkfc'
+import type { AutomaticAction, PastStall, RoleExplanation, RoleChange } from '@baton/zkfc'
+import { table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
 
 export interface Numbered {
@@ -89,50 +83,6 @@ function moveText({ from, to, withoutActive }: RoleChange): string {
 function actionText({ text, namenodeId, restartedAtMs }: AutomaticAction): string {
   if (restartedAtMs === undefined) return text
   return `${text}. ${namenodeId} ran again at ${timeText(restartedAtMs)}`
-}
-
-/**
- * Describes one change of the active NameNode: a summary, the automatic actions, what is left to do,
- * and each step. `gaps` say whose events may be missing.
- */
-export function renderChange(
-  change: RoleChange,
-  { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
-): string {
-  const { at, endedAt, events, actions } = change
-  const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
-  const actionRows = actions.map(one => [timeText(one.atMs), actionText(one)])
-  return [
-    linesText([`${timeText(at)} UTC${took}`, plain(`${describeChange(change)}.`)]),
-    actions.length === 0 ? '' : table([['TIME (UTC)', 'AUTOMATIC ACTION'], ...actionRows]),
-    linesText(advice.map(text => plain(`-> ${text}`))),
-    table([['TIME (UTC)', 'WHO', 'WHAT'], ...buildStepRows(events)]),
-    linesText(gaps.map(text => plain(`Note: ${text}.`))),
-  ]
-    .filter(part => part !== '')
-    .join('\n')
-}
-
-/**
- * Returns one table row per event of a failover. If the failover took three or more attempts, only
- * the events of the first and the last attempt are shown.
- */
-function buildStepRows(events: readonly ControllerEvent[]): readonly (readonly string[])[] {
-  const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
-  const [, second = 0] = tries
-  const last = tries.at(-1) ?? 0
-  if (tries.length < 3) return events.flatMap(stepRows)
-  return [
-    ...events.slice(0, second).flatMap(stepRows),
-    ['', '', `… ${tries.length - 2} more tries, which --json shows …`],
-    ...events.slice(last).flatMap(stepRows),
-  ]
-}
-
-function stepRows(event: ControllerEvent): readonly (readonly string[])[] {
-  const time = new Date(event.at).toISOString().slice(11, 23)
-  const outputRows = fencingOutput(event).map(line => ['', '', `  | ${line}`])
-  return [[time, event.namenodeId, describeWithoutId(event)], ...outputRows]
 }
 
 export function renderWhyNot(findings: readonly RoleExplanation[]): string {

@@ -24,7 +24,7 @@ export async function recover(run: JournalRun): Promise<number> {
   const majority = majorityOf(peers.all.length)
   if (answered.length < majority) {
     io.stderr(
-      `${answered.length} of ${peers.all.length} JournalNodes answered, but ${majority} are needed\n`,
+      `${answered.length} of ${peers.all.length} JournalNodes answered, but ${majority} are needed. Start the others, or correct their addresses\n`,
     )
     return EXIT.problem
   }

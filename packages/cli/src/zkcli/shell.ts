@@ -7,6 +7,7 @@ import {
   type ZooKeeper,
 } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
+import { asksForJson, codeOfExit, printJsonFailure } from '../shared/command-line/json-failure.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { BACKLOG_BYTES_MAX } from '../shared/io/output.ts'
 import { ArgumentError, CommandError } from '../shared/zookeeper/errors.ts'
@@ -141,7 +142,9 @@ export class ZkShell implements CommandContext {
       const exitCode = exitCodeOf(error)
       if (exitCode === undefined) throw error
       const path = line.find(arg => arg.startsWith('/'))
-      this.note(errorText(error as Error, path))
+      const message = errorText(error as Error, path)
+      this.note(message)
+      if (asksForJson(line)) printJsonFailure(this.#io, { code: codeOfExit(exitCode), message })
       return exitCode
     }
   }

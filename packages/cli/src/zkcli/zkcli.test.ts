@@ -97,6 +97,12 @@ describe('one command', () => {
     expect(await json('sync', '/')).toEqual({ path: '/', synced: true })
   })
 
+  test('in the shell, a command with --json prints its failure as JSON', async () => {
+    const { stdout } = await zkcli([], ['sync --json /', 'ls --json /nope'])
+    const { error } = JSON.parse(stdout.split('\n')[1])
+    expect(error).toMatchObject({ code: 'failed', message: 'Node does not exist: /nope' })
+  })
+
   test.each<readonly [readonly string[], string]>([
     [['create', '/zookeeper'], 'Node already exists: /zookeeper'],
     [['create', '/no/where'], 'Node does not exist: /no/where'],

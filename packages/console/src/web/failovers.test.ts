@@ -42,6 +42,29 @@ test('the phases of a failover add up to the time without an active NameNode', (
   ])
 })
 
+test('a failed fence and the wait after it count as fencing', () => {
+  const failed = [
+    [5300, 'nn2', 'fencingEnded', { target: NN1, ok: false }],
+    [5301, 'nn2', 'retryScheduled', { delayMs: 500, attempt: 1 }],
+    [5800, 'nn2', 'lockAcquired'],
+  ]
+  const [last] = historyFrom([
+    ...NN1_ACTIVE,
+    ...FENCED.slice(0, 5),
+    ...failed,
+    ...FENCED.slice(5),
+  ]).failovers
+  expect(last.phasesText).toBe('Detection took 150 ms, fencing 850 ms, and activation 250 ms')
+})
+
+test('the outage after a lost host has an estimate, whose unseen part counts as detection', () => {
+  const locked = [5150, 'nn2', 'lockAcquired', { sessionTimeoutMs: 4000 }]
+  const waits = [20, 'nn2', 'lockHeldByOther']
+  const [last] = historyFrom([...NN1_ACTIVE, waits, locked, ...FENCED.slice(3)]).failovers
+  expect(last.outage).toMatchObject({ durationMs: 1100, estimatedMs: 5100 })
+  expect(last.phasesText).toMatch(/^Detection took about 4.0 s, fencing 850 ms/)
+})
+
 test('a failover says that the lease fenced the old NameNode, and has the later kill', () => {
   const attempt = { method: 'lease', ok: true, cause: 'it has expired', output: '' }
   const rows = FENCED.toSpliced(5, 0, [5900, 'nn2', 'fencingAttempt', { target: NN1, attempt }])

@@ -3,8 +3,10 @@ import { durationText } from '@baton/runtime'
 import {
   describeChange,
   describeClientWait,
-  describeWithoutId,
   describeFencing,
+  describePhases,
+  narrateEvent,
+  dividePhases,
   fencingOutput,
   listStalls,
   roleChanges,
@@ -14,6 +16,7 @@ import {
 import type {
   AutomaticAction,
   ControllerEvent,
+  FailoverPhase,
   NameNodeIds,
   PastStall,
   RoleChange,
@@ -89,6 +92,8 @@ export interface Failover {
   /** How long no NameNode was active. */
   readonly outage: Outage | null
   readonly phases: readonly Phase[]
+  /** The sentence about the phases that `baton explain` prints too. Null if they are unknown. */
+  readonly phasesText: string | null
   readonly steps: readonly Step[]
   /** How many steps are omitted from the middle of `steps`. */
   readonly omittedCount: number
@@ -102,13 +107,12 @@ export interface Outage {
   readonly durationMs: number
   /** The part of `durationMs` that a controller observed. */
   readonly seenMs: number
+  /** About how long the outage lasted if a host has failed. `durationMs` is then a lower bound. */
+  readonly estimatedMs?: number
   readonly text: string
 }
 
-/** One phase of an outage, named after the event that ends it. */
-export interface Phase {
-  readonly name: 'seen' | 'locked' | 'steppedDown' | 'fenced' | 'activated'
-  readonly durationMs: number
+export interface Phase extends FailoverPhase {
   readonly text: string
 }
 
@@ -191,11 +195,12 @@ function toFailover(change: RoleChange): Failover {
     failedCount,
     isOver: to !== null || endedAt !== undefined,
     outage: toOutage(change),
-    phases: splitIntoPhases(change),
+    phases: dividePhases(change).map(phase => ({ ...phase, text: durationText(phase.durationMs) })),
+    phasesText: describePhases(change) ?? null,
     steps: shown.map(event => ({
       atMs: event.at,
       who: event.namenodeId,
-      what: describeWithoutId(event),
+      what: narrateEvent(event),
       output: fencingOutput(event),
     })),
     omittedCount: events.length - shown.length,
@@ -214,46 +219,11 @@ function isRequest(event: ControllerEvent): boolean {
 
 function toOutage({ withoutActive }: RoleChange): Outage | null {
   if (withoutActive === undefined) return null
-  const { durationMs, leastMs: seenMs } = withoutActive
-  return { durationMs, seenMs, text: withoutActiveText(withoutActive) }
+  const { durationMs, leastMs: seenMs, ifHostFailed } = withoutActive
+  const estimate = ifHostFailed && { estimatedMs: ifHostFailed.durationMs }
+  return { durationMs, seenMs, ...estimate, text: withoutActiveText(withoutActive) }
 }
 
 function keepFirstAndLast(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
   return [...events.slice(0, STEPS_MAX / 2), ...events.slice(-STEPS_MAX / 2)]
-}
-
-type Mark = readonly [name: Phase['name'], isIt: (event: ControllerEvent) => boolean]
-
-/** Lists the phases of a failover, each with a function that recognizes the event that ends it. */
-function listPhaseEnds({ from, to }: RoleChange): readonly Mark[] {
-  const isNext = (event: ControllerEvent): boolean => event.namenodeId === to
-  return [
-    ['seen', e => e.kind === 'healthChanged' && e.namenodeId === from && e.to !== 'healthy'],
-    ['locked', e => e.kind === 'lockAcquired' && isNext(e)],
-    ['steppedDown', e => e.kind === 'gracefulFenceEnded' && e.ok && isNext(e)],
-    ['fenced', e => e.kind === 'fencingEnded' && e.ok && isNext(e)],
-    ['activated', e => e.kind === 'activationEnded' && e.outcome === 'active' && isNext(e)],
-  ]
-}
-
-/**
- * Splits an outage into phases. The events come from hosts whose clocks may differ, so a phase can
- * seem to have a negative duration. Such a duration is set to zero.
- */
-function splitIntoPhases(change: RoleChange): readonly Phase[] {
-  const { withoutActive, events } = change
-  const found = listPhaseEnds(change).flatMap(([name, isIt]) => {
-    const event = name === 'seen' ? events.find(isIt) : events.findLast(isIt)
-    return event === undefined ? [] : [{ name, at: event.at }]
-  })
-  const end = found.at(-1)
-  if (end?.name !== 'activated' || withoutActive === undefined) return []
-  // Only the observed part of the outage is split into phases.
-  const { precision, durationMs, leastMs } = withoutActive
-  let last = end.at - (precision === 'between' ? leastMs : durationMs)
-  return found.map(mark => {
-    const durationMs = Math.max(0, Math.min(mark.at, end.at) - last)
-    last += durationMs
-    return { name: mark.name, durationMs, text: durationText(durationMs) }
-  })
 }

@@ -1,5 +1,6 @@
 /** Judges the measurements of a demo or drill: did the guarantees hold? */
-import type { ControllerEvent } from '@baton/zkfc'
+import { narrateEvent, dividePhases, roleChanges, totalPhases } from '@baton/zkfc'
+import type { ControllerEvent, PhaseTotals } from '@baton/zkfc'
 
 /**
  * One row of the demo's result table, which describes one fault. A duration is undefined if the
@@ -69,25 +70,19 @@ function brokenIn({ row, expected, losses }: StepFindings): string[] {
   return [...moved, ...extra, ...losses].map(text => `${row.event}: ${text}`)
 }
 
-/** Computes the duration of each failover phase from the controllers' events after `faultAt`. */
-export function measurePhases(
-  events: readonly ControllerEvent[],
-  faultAt: number,
-): Pick<TourRow, 'detectionMs' | 'fencingMs' | 'activationMs'> {
-  const later = events.filter(event => event.at >= faultAt)
-  const detected = later.find(event => DETECTIONS.has(event.kind))
-  const done = later.findLast(event => event.kind === 'failoverEnded' && event.ok)
-  const steps = done?.kind === 'failoverEnded' ? done.steps : []
-  const sum = (...names: readonly string[]): number | undefined => {
-    const found = steps.filter(step => names.includes(step.name))
-    if (found.length === 0) return undefined
-    return Math.round(found.reduce((ms, step) => ms + step.durationMs, 0))
-  }
-  return {
-    detectionMs: detected === undefined ? undefined : detected.at - faultAt,
-    fencingMs: sum('gracefulFence', 'fencing'),
-    activationMs: sum('activation'),
-  }
+/**
+ * Measures the phases of the failover after `faultAt` as `baton explain` does. Only a drill knows the
+ * moment of the fault, so its detection is exact.
+ */
+export function measurePhases(events: readonly ControllerEvent[], faultAt: number): PhaseTotals {
+  const change = roleChanges(events).findLast(({ events: steps }) =>
+    steps.some(({ kind, at }) => kind === 'activationEnded' && at >= faultAt),
+  )
+  const sinceFault = totalPhases(change === undefined ? [] : dividePhases(change, faultAt))
+  const recorded = change?.withoutActive ? totalPhases(dividePhases(change)) : sinceFault
+  // Hadoop's controller records no takeover, but the old controller may have noticed the fault.
+  const noticed = events.find(({ kind, at }) => at >= faultAt && DETECTIONS.has(kind))
+  return { ...recorded, detectionMs: sinceFault.detectionMs ?? (noticed && noticed.at - faultAt) }
 }
 
 /**
@@ -104,7 +99,7 @@ export function findSessionLosses(
   return events
     .filter(event => event.at >= faultAt)
     .filter(event => LOSSES.has(event.kind === 'sessionChanged' ? event.state : event.kind))
-    .map(event => `${event.namenodeId}: ${event.kind}`)
+    .map(event => `${event.namenodeId}: ${narrateEvent(event)}`)
 }
 
 const LOSSES: ReadonlySet<string> = new Set([

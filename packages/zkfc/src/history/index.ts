@@ -1,6 +1,8 @@
 export { actionIn, type AutomaticAction } from '../core/history/automatic-actions.ts'
 export { ControllerStory } from '../core/history/controller-story.ts'
 export * from '../core/history/describe-change.ts'
+export { narrateEvent } from '../core/history/narrate-event.ts'
+export * from '../core/history/phases.ts'
 export { listStalls, stallIn, type PastStall } from '../core/history/stalls.ts'
 export { mergeEvents } from '../core/history/merge-events.ts'
 export { EventFile, parseEventLine, readEventFiles } from './event-file.ts'

@@ -104,16 +104,18 @@ test('the console draws each failover as a bar whose length is proportional to t
     ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },
     verdict: { outcome: 'ready', severity: null, serving: 'it is well', survival: 'it stays so' },
   }
-  const lengthsMs = [28_000, 13_000, 700]
+  const lengthsMs = [28_000, 13_000, 700, 17_000]
+  const outages = [
+    ...lengthsMs.slice(0, -1).map(durationMs => ({ durationMs, seenMs: durationMs })),
+    { durationMs: 7_000, seenMs: 7_000, estimatedMs: 17_000 },
+  ]
   const page = await openWith(
     [status],
-    lengthsMs.map((durationMs, at) =>
-      failover({ atMs: at, outage: { durationMs, seenMs: durationMs, text: `${durationMs}` } }),
-    ),
+    outages.map((outage, atMs) => failover({ atMs, outage })),
   )
   await page.locator('.bar').first().waitFor()
   const widths = await page
-    .locator('.bar .sure')
+    .locator('.bar .perhaps')
     .evaluateAll(bars => bars.map(bar => bar.getBoundingClientRect().width))
   const pixelsPerMs = widths[0] / 28_000
   expect(widths.map(width => Math.round(width / pixelsPerMs / 100) * 100)).toEqual(lengthsMs)
@@ -125,7 +127,8 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
   const status = { ...hostLost(), actions: [lease] }
   const fencing = 'shell(/bin/true) fenced nothing'
   const page = await openWith([status], [failover({ actions: [freeze, lease], fencing })])
-  await page.getByText(`It died. ${fencing}.`, { exact: true }).waitFor()
+  await page.getByText('It died.', { exact: true }).waitFor()
+  expect(await page.getByText(fencing).count()).toBe(0)
   await page.locator('.topology').waitFor()
   expect(await page.locator('.actions li').allTextContents()).toEqual([
     '1 Jan 00:00:09The reason of leaseTakeover.',
@@ -139,7 +142,12 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
     const { y, height } = await page.locator('.topology').boundingBox()
     expect(y + height, `at ${size.width} pixels`).toBeLessThan(size.height)
   }
-  expect(await page.locator('.findings .remedy').allTextContents()).toEqual(['→ check the power'])
+  expect(await page.locator('.findings .remedy').allTextContents()).toEqual([
+    '→ check the power, and run baton status -ns prod on m2',
+  ])
+  expect(await page.locator('.remedy code').allTextContents()).toEqual(['baton status -ns prod'])
+  await page.getByText('It died.').click()
+  await page.getByText(fencing).waitFor()
   await page.getByText('2 consequences').click()
   await page.getByText('controller of nn1: it does not answer').waitFor()
   expect(await page.getByRole('link', { name: 'nn2' }).getAttribute('href')).toBe('http://m2:9870')
@@ -227,7 +235,12 @@ function hostLost() {
       survival: 'nn1 was the last active NameNode, until 04:25:45 UTC, 4 s ago',
     },
     findings: [
-      { ...cause, severity: 'error', why: 'that host is down', remedy: 'check the power' },
+      {
+        ...cause,
+        severity: 'error',
+        why: 'that host is down',
+        remedy: 'check the power, and run baton status -ns prod on m2',
+      },
       ...['nn1', 'controller of nn1'].map(consequence),
     ],
     nameNodes: [nameNode(1, null, { sinceMs: atMs - 15_000 }), nameNode(2, 'standby', null)],

@@ -197,7 +197,9 @@ describe('after a start from an old image, with block reports only at the standb
     expect(JSON.stringify(await findings())).not.toContain('switchover')
     await expectRefusedSwitchover(UNKNOWN_BLOCKS)
     const drill = await lab.baton('drill kill -ns mycluster', 'y\n')
-    expect(drill.stderr).toMatch(/^Nothing was done: a failover would end the protection/)
+    expect(drill.stderr).toMatch(
+      /^baton drill: Nothing was done: a failover would end the protection/,
+    )
     expect(drill.exitCode).toBe(1)
   })
 

@@ -36,6 +36,11 @@ export function asksForJson(argv: readonly string[]): boolean {
   return first !== undefined && first !== '--'
 }
 
+export function codeOfExit(exitCode: number): FailureCode {
+  if (exitCode === EXIT.interrupted) return 'interrupted'
+  return exitCode === EXIT.usage ? 'usage' : 'failed'
+}
+
 /** Describes an error for which no command is responsible: a wrong generic option, or a bug. */
 export function describeUnhandled(error: unknown): Failure {
   const exitCode = EXIT.problem
@@ -90,6 +95,6 @@ export class Transcript {
       return { code: 'interrupted', message: `The command was interrupted.\n${printed}` }
     }
     const message = printed || `The command ended with exit code ${exitCode}.`
-    return { code: exitCode === EXIT.usage ? 'usage' : 'failed', message }
+    return { code: codeOfExit(exitCode), message }
   }
 }

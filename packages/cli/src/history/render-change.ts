@@ -1,0 +1,71 @@
+/** Formats the output of `baton explain`: a summary, what is left to do, and one timeline. */
+import { durationText } from '@baton/runtime'
+import { actionIn, describeChange, describePhases, narrateEvent, fencingOutput } from '@baton/zkfc'
+import type { ControllerEvent, RoleChange } from '@baton/zkfc'
+import { linesText, table } from '../shared/io/print.ts'
+import { plain } from '../shared/io/text-page.ts'
+import { timeText } from './render-history.ts'
+
+type Row = readonly [time: string, who: string, what: string]
+
+/** `gaps` say whose events may be missing. */
+export function renderChange(
+  change: RoleChange,
+  { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
+): string {
+  const { at, endedAt } = change
+  const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
+  const summary = [describeChange(change), describePhases(change) ?? []].flat()
+  return [
+    linesText([`${timeText(at)} UTC${took}`, ...summary.map(text => plain(`${text}.`))]),
+    linesText(advice.map(text => plain(`-> ${text}`))),
+    table([['TIME (UTC)', 'WHO', 'WHAT'], ...listSteps(change)]),
+    linesText(listLaterActions(change).map(plain)),
+    linesText(gaps.map(text => plain(`Note: ${text}.`))),
+  ]
+    .filter(part => part !== '')
+    .join('\n')
+}
+
+/** If the failover took three or more attempts, only the first and the last one are listed. */
+function listSteps({ events: all, why }: RoleChange): readonly Row[] {
+  const events = all.filter((event, index) => !repeats(event, all[index - 1]))
+  const rowsOf = (some: readonly ControllerEvent[]): readonly Row[] =>
+    some.flatMap(event => stepRows(withoutCauseIn(why, event)))
+  const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
+  if (tries.length < 3) return rowsOf(events)
+  return [
+    ...rowsOf(events.slice(0, tries[1])),
+    ['', '', `… ${tries.length - 2} more tries, which --json shows …`],
+    ...rowsOf(events.slice(tries.at(-1))),
+  ]
+}
+
+/** Returns true if an event only confirms the success that the event before it has reported. */
+function repeats(event: ControllerEvent, before: ControllerEvent | undefined): boolean {
+  if (event.kind === 'failoverEnded') return event.ok && before?.kind === 'activationEnded'
+  const isFenced = before?.kind === 'fencingAttempt' && before.attempt.ok
+  return event.kind === 'fencingEnded' && event.ok && isFenced
+}
+
+function withoutCauseIn(summary: string, event: ControllerEvent): ControllerEvent {
+  const { cause, ...rest } = event
+  return cause !== undefined && summary.includes(cause) ? rest : event
+}
+
+function stepRows(event: ControllerEvent): readonly Row[] {
+  const time = new Date(event.at).toISOString().slice(11, 23)
+  const outputRows = fencingOutput(event).map((line): Row => ['', '', `  | ${line}`])
+  return [[time, event.namenodeId, narrateEvent(event)], ...outputRows]
+}
+
+/** Lists the automatic actions that are no step of the change, and the restarts after a kill. */
+function listLaterActions({ events, actions }: RoleChange): readonly string[] {
+  const steps = events.flatMap(event => actionIn(event) ?? [])
+  return actions.flatMap(({ kind, atMs, namenodeId, text, restartedAtMs }) => {
+    const isStep = steps.some(step => step.kind === kind && step.atMs === atMs)
+    const lines = isStep ? [] : [`At ${timeText(atMs)}, ${text}.`]
+    if (restartedAtMs === undefined) return lines
+    return [...lines, `${namenodeId} ran again at ${timeText(restartedAtMs)}.`]
+  })
+}
