@@ -2,15 +2,11 @@
  * `baton fence test --really`: fences a standby. The methods run in this process, with the rights of
  * its user. No daemon takes part, so nobody can request this over the network.
  */
-import {
-  groupByHost,
-  judgeSpareHost,
-  listHostNames,
-  type NameserviceStatus,
-} from '@baton/diagnosis/status'
+import { judgeTestFence, type ClusterView } from '@baton/diagnosis/spare'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
-import { fail, NetworkError, sleep, type Result } from '@baton/runtime'
+import { fail, formatAddress, NetworkError, sleep, type Result } from '@baton/runtime'
+import { surveyWatches } from '../shared/cluster/survey-watches.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../status/watches.ts'
@@ -19,6 +15,8 @@ import type { Subject, TestSite } from './test-subjects.ts'
 
 /** A killed process with a large heap keeps its port open while the kernel frees its memory. */
 const CLOSES_WITHIN_MS = 3_000
+/** Where `/jmx` is closed, only an edit between two surveys shows that a JournalNode counts. */
+const EDIT_WITHIN_MS = 3_000
 const POLL_INTERVAL_MS = 100
 /** Allows for one lost SYN. */
 const CONNECT_TIMEOUT_MS = 2_000
@@ -31,7 +29,7 @@ export async function fenceStandby(
   const { io, conf } = site
   requireOffered(conf, ['rpc'])
   const beside = await judge(site, subject)
-  if (!beside.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${beside.reason}.`)
+  if (!beside.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${beside.reason}`)
   if (!(await confirm(io, buildQuestion(subject, beside.value)))) {
     return report.conclude(EXIT.problem, 'Nothing was fenced: you did not agree.')
   }
@@ -64,7 +62,7 @@ async function runMethods(
     const again = await judge(site, subject)
     signal.throwIfAborted()
     if (!again.ok)
-      return report.conclude(EXIT.problem, `Method ${trial.number} was not run: ${again.reason}.`)
+      return report.conclude(EXIT.problem, `Method ${trial.number} was not run: ${again.reason}`)
     const { outcome } = await report.measure(subject, trial, async () => {
       const { ok, cause, output } = await trial.fence(signal)
       signal.throwIfAborted()
@@ -92,21 +90,26 @@ async function runMethods(
   )
 }
 
-/** Queries all nameservices through new watches, because a used one may repeat an earlier answer. */
-function queryCluster({ io, conf }: TestSite): Promise<readonly NameserviceStatus[]> {
-  return withWatches(io, conf, undefined, watches => queryStatuses(watches))
+function survey(
+  { io, conf }: TestSite,
+  { address }: Subject,
+  before?: ClusterView,
+): Promise<ClusterView> {
+  const options = { conf, beside: formatAddress(address), before }
+  return withWatches(io, conf, undefined, watches => surveyWatches(io, watches, options))
 }
 
-async function judge(
-  site: TestSite,
-  { target, from }: Subject,
-): Promise<Result<readonly string[]>> {
-  const statuses = await queryCluster(site)
-  const hosts = await groupByHost(site.runtime, site.io.localAddresses(), listHostNames(statuses))
-  const verdict = judgeSpareHost(statuses, hosts, target)
+async function judge(site: TestSite, subject: Subject): Promise<Result<readonly string[]>> {
+  const { target, from } = subject
+  let cluster = await survey(site, subject)
+  if (cluster.nameservices.some(({ journalnode }) => journalnode?.some(({ doubt }) => doubt))) {
+    await sleep(site.runtime.clock, EDIT_WITHIN_MS)
+    cluster = await survey(site, subject, cluster)
+  }
+  const verdict = judgeTestFence(cluster, target)
   if (!verdict.ok || from !== undefined) return verdict
   return fail(
-    `no controller on this host would fence ${target.namenodeId}. Run this on another NameNode's host`,
+    `no controller on this host would fence ${target.namenodeId}. Run this on another NameNode's host.`,
   )
 }
 
@@ -114,7 +117,9 @@ async function judge(
 async function findDoubt(site: TestSite, subject: Subject): Promise<string | undefined> {
   if (await staysOpen(site, subject))
     return `${subject.target.namenodeId} still accepts connections`
-  const status = (await queryCluster(site)).find(one => one.nameservice === site.nameservice)
+  const [status] = await withWatches(site.io, site.conf, site.nameservice, all =>
+    queryStatuses(all),
+  )
   return status?.nameNodes.some(({ state }) => state === 'active')
     ? undefined
     : 'no NameNode answers as active now'

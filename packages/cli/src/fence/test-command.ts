@@ -23,7 +23,7 @@ and checks get the environment variables of this host's controller, if it runs. 
 systemd unit and its -D options do not apply. "Rehearsals" in deploy/fencing.md explains the results.
 
 --really refuses the active NameNode, its host, and a host without which the JournalNodes or the
-coordination servers have no majority. The command starts nothing again afterwards.`)
+coordination servers have no majority, or no live DataNode remains. The command starts nothing again afterwards.`)
     .exitCodes(`
 0 a check has passed and none has failed (with --really: the standby is fenced); 1 a method has failed
 (with --really: the fence has failed or was refused); 2 for wrong arguments or configuration; 3 no method

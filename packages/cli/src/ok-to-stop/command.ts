@@ -18,8 +18,9 @@ export function okToStopCommand(): BatonCommand {
     )
     .notes(`
 In every nameservice, a serving NameNode, a majority of the JournalNodes and a majority of the coordination
-servers must be seen to remain. The command changes and reserves nothing, so ask on one host at a time. It
-does not judge DataNodes. Run it like baton status: as the NameNodes' account, with their site files.
+servers must be seen to remain, and so must the majority of every other journal of this host. The host of the
+last live DataNode is refused, but replicas are not judged. The command changes and reserves nothing, so ask
+on one host at a time. Run it as the account of this host's NameNode or JournalNode, with the NameNodes' site files.
 See "Rolling restart" in deploy/maintenance.md.`)
     .exitCodes(`
 0 the cluster can do without these parts; 1 it cannot, or that was not seen; 2 for wrong arguments or

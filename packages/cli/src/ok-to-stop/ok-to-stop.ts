@@ -1,17 +1,17 @@
-/** `baton ok-to-stop`: asks the cluster as `baton status` does, and judges by the rules of `baton adopt`. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+/** `baton ok-to-stop`: asks the cluster until it can spare this host, and prints the answer. */
+import { judgeStop, PARTS } from '@baton/diagnosis/spare'
+import type { ClusterView, Obstacle, Part, StopVerdict } from '@baton/diagnosis/spare'
 import { commandCompleter, type Configuration } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
-import { isPart, judgeStop, PARTS, type Part, type StopVerdict } from '@baton/setup'
-import { processesOf } from '@baton/setup/daemons'
+import { listRunning } from '@baton/setup/daemons'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { surveyWatches } from '../shared/cluster/survey-watches.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { queryStatuses, withWatches } from '../status/watches.ts'
-import { viewNameservice } from './view.ts'
+import { withWatches } from '../status/watches.ts'
 
 interface Options {
   readonly wait?: number
@@ -27,7 +27,7 @@ export async function runOkToStop(given: Invocation<Options>): Promise<number> {
   const verdict = await awaitVerdict(io, conf, { named, waitMs: (options.wait ?? 0) * 1000 })
   if (verdict === undefined) return EXIT.interrupted
   const { host } = io.process
-  const { parts, remaining } = verdict
+  const { parts, remaining, notJudged } = verdict
   const obstacles = verdict.obstacles.map(({ kind = 'other', nameservice, text, remedy }) => ({
     kind,
     nameservice: nameservice ?? null,
@@ -41,18 +41,18 @@ export async function runOkToStop(given: Invocation<Options>): Promise<number> {
     `  -> ${remedy}`,
   ])
   const head = isOk ? `It is OK to stop ${subject}.` : `Do NOT stop ${subject} now.`
-  if (options.json) printJson(io, { host, parts, isOk, obstacles, remaining })
-  else io.stdout(linesText([head, ...remaining, ...reasons]))
+  if (options.json) printJson(io, { host, parts, isOk, obstacles, remaining, notJudged })
+  else io.stdout(linesText([head, ...remaining, ...reasons, ...notJudged]))
   return isOk ? EXIT.ok : EXIT.problem
 }
 
 /** Accepts the same words as `baton adopt`. The result is empty for the whole host. */
 function parseParts(args: readonly string[]): readonly Part[] {
   const words = args.map(word => (word === 'zookeeper' ? 'server' : word))
-  const unknown = words.find(word => word !== 'all' && !isPart(word))
+  const unknown = words.find(word => word !== 'all' && !PARTS.some(part => part === word))
   if (unknown !== undefined)
     throw new UsageError(`"${unknown}" is no part: name ${PARTS.join(', ')} or all`)
-  return words.includes('all') ? [] : words.filter(isPart)
+  return words.includes('all') ? [] : PARTS.filter(part => words.includes(part))
 }
 
 /** Returns the first verdict without an obstacle, or the last one. Returns undefined after a signal. */
@@ -63,27 +63,23 @@ async function awaitVerdict(
 ): Promise<StopVerdict | undefined> {
   const { clock } = await io.runtime()
   const untilMs = clock.now() + waitMs
-  const running = await findRunningParts(io)
   const over = new AbortController()
   const cancel = io.onSignal(INTERRUPTS, () => over.abort())
-  let previous: readonly NameserviceStatus[] = []
+  let before: ClusterView | undefined
   let said: string | undefined
   try {
     while (!over.signal.aborted) {
-      // A watch that is kept would put an earlier answer in the place of a slow one.
-      const statuses = await withWatches(io, conf, undefined, watches =>
-        queryStatuses(watches, { isPatient: true, mayDump: false }),
+      const cluster = await withWatches(io, conf, undefined, watches =>
+        surveyWatches(io, watches, { conf, before, stalls: { isPatient: true, mayDump: false } }),
       )
-      const views = statuses.map((status, at) =>
-        viewNameservice(io, conf, { status, before: previous[at] }),
-      )
-      const verdict = judgeStop(await Promise.all(views), { named, running })
+      const running = (await listRunning(await io.host())).map(({ kind }) => kind)
+      const verdict = judgeStop(cluster, { named, running })
       const [obstacle] = verdict.obstacles
       if (over.signal.aborted) break
       if (obstacle === undefined || clock.now() >= untilMs) return verdict
       if (obstacle.text !== said) io.stderr(describeWait(conf, obstacle))
       said = obstacle.text
-      previous = statuses
+      before = cluster
       await sleep(clock, POLL_INTERVAL_MS, over.signal)
     }
     return undefined
@@ -93,17 +89,8 @@ async function awaitVerdict(
 }
 
 /** Waiting does not move the active role, so the operator gets that remedy at once. */
-export function describeWait(
-  conf: Configuration,
-  obstacle: StopVerdict['obstacles'][number],
-): string {
+export function describeWait(conf: Configuration, obstacle: Obstacle): string {
   const { kind, text, remedy, nameservice } = obstacle
   if (kind !== 'active') return `Waiting: ${text}\n`
   return `Waiting: ${text} ${commandCompleter(conf, nameservice)(remedy)}\n`
-}
-
-async function findRunningParts(io: CliIo): Promise<readonly Part[]> {
-  const host = await io.host()
-  const found = await Promise.all(PARTS.map(part => processesOf(host, part)))
-  return PARTS.filter((_, at) => found[at]?.length)
 }

@@ -27,6 +27,13 @@ export const NOTIFY = row('baton.zkfc.notify', text, undefined, {
   reason: 'Where notifications go: a shell command, an HTTP(S) URL, or `@FILE` that holds either',
 })
 
+export const ABANDONED_JOURNALS = row('baton.journalnode.abandoned-journals', text, undefined, {
+  unit: 'text',
+  since: '0.9',
+  reason:
+    'The ids of journals that no NameNode uses any more, with commas. They do not keep `ok-to-stop`, `adopt` or `fence test` from stopping a JournalNode',
+})
+
 export const CLIENT_AGENT_KEYS = {
   agentKeytab: row('baton.client-agent.keytab.file', text, undefined, {
     unit: 'path',
@@ -45,6 +52,7 @@ export const SITE_SETTINGS: readonly Setting[] = [
   NOTIFY,
   LOG_LEVEL,
   TRUSTS_USER_NAME,
+  ABANDONED_JOURNALS,
   REDIS_URL,
   ...Object.values(REDIS_KEYS),
   ...Object.values(CLIENT_AGENT_KEYS),

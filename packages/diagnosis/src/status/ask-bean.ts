@@ -9,11 +9,11 @@ import { NotInAnswer } from './answer-of.ts'
  */
 export async function askBean(web: WebEndpoint, query: BeanQuery): Promise<Bean> {
   const { bean, failure } = await readBean(web, query, ANSWER_WITHIN_MS)
-  if (failure !== undefined) throw toError(failure)
+  if (failure !== undefined) throw toBeanError(failure)
   return bean
 }
 
-function toError({ kind, detail }: JmxFailure): NotInAnswer {
+export function toBeanError({ kind, detail }: JmxFailure): NotInAnswer {
   switch (kind) {
     case 'closed':
     case 'silent':

@@ -1,12 +1,34 @@
 /** Reads what an active NameNode says about its JournalNodes. */
+import { formatAddress } from '@baton/runtime'
 
 /** What the active NameNode says about a JournalNode. */
 export type Channel = 'inSync' | 'slow' | 'skipped'
 
+export interface ReportedChannel {
+  /** `IP:port`, with brackets around an IPv6 address. */
+  readonly address: string
+  /** The last txid that the JournalNode has acknowledged. */
+  readonly writtenTxid: number
+  readonly state: Channel
+}
+
 /** One JournalNode in `NameJournalStatus` (Hadoop 3.4 `IPCLoggerChannel.appendReport`). */
 const CHANNEL =
-  /([\d.a-f:]*) \(Written txid -?\d+(?: \(\d+ txns\/(\d+)ms behind\)|( \(never written))?( \(will try to re-sync)?/g
+  /([^\s"]*) \(Written txid (-?\d+)(?: \(\d+ txns\/(\d+)ms behind\)|( \(never written))?( \(will try to re-sync)?/g
 const LAG_MS_MAX = 1_000
+
+/** Parses `NameJournalStatus`. The list is empty unless the NameNode has an open segment. */
+export function parseChannels(status: string): readonly ReportedChannel[] {
+  return [...status.replaceAll('\\n', ' ').matchAll(CHANNEL)].map(found => {
+    const [, name = '', txid, lagMs = 0, neverWritten, skipped] = found
+    const isSlow = neverWritten !== undefined || Number(lagMs) > LAG_MS_MAX
+    return {
+      address: name.replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2'),
+      writtenTxid: Number(txid),
+      state: skipped !== undefined ? 'skipped' : isSlow ? 'slow' : 'inSync',
+    }
+  })
+}
 
 /**
  * Returns the channel of each JournalNode, or undefined where it is unknown. The report is in the
@@ -18,13 +40,10 @@ export function pairChannels(
   status: string,
   journalNodes: readonly { readonly ips?: readonly string[] | undefined; readonly port: number }[],
 ): readonly (Channel | undefined)[] {
-  const found = [...status.replaceAll('\\n', ' ').matchAll(CHANNEL)]
+  const found = parseChannels(status)
   if (found.length !== journalNodes.length) return []
   return journalNodes.map(({ ips, port }, at) => {
-    const own = ips ? found.find(([, name]) => ips.some(ip => name === `${ip}:${port}`)) : found[at]
-    if (own === undefined) return undefined
-    const [, , lagMs = 0, neverWritten, skipped] = own
-    if (skipped !== undefined) return 'skipped'
-    return neverWritten !== undefined || Number(lagMs) > LAG_MS_MAX ? 'slow' : 'inSync'
+    const addresses = ips?.map(host => formatAddress({ host, port }))
+    return (addresses ? found.find(({ address }) => addresses.includes(address)) : found[at])?.state
   })
 }

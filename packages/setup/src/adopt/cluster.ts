@@ -1,6 +1,9 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
+import type { ClusterView, Member, NameNodeView } from '@baton/diagnosis/spare'
 import type { Account, Host, Variables } from '../host/host.ts'
 import type { Part } from './parts.ts'
+
+export type { Member, NameNodeView }
 
 /** How to run `baton` with the account, files and settings of a daemon. */
 export interface Identity {
@@ -15,45 +18,6 @@ export interface Identity {
   readonly options: readonly string[]
 }
 
-/** A JournalNode or a coordination server. */
-export interface Member {
-  readonly address: string
-  readonly isHere: boolean
-  readonly isBaton: boolean
-  readonly isVoter: boolean
-  /** Why the member does not count for a majority. Absent if it counts. */
-  readonly fault?: string
-  /** The member runs, but does not tell this account its state. */
-  readonly isRefusing?: boolean
-  /** The fault of this JournalNode should end when the next segment of the edit log begins. */
-  readonly isJoining?: boolean
-  /** The server was not asked, because its address for clients is unknown. */
-  readonly isUnlisted?: boolean
-  readonly lastTxid?: number
-}
-
-export interface NameNodeView {
-  readonly id: string
-  readonly address: string
-  readonly isHere: boolean
-  /** Absent if the NameNode has not reported its state. */
-  readonly state?: string
-  /** Why the NameNode could not take over now. Absent if it could, or is active. */
-  readonly fault?: string
-  /** Why the NameNode would not serve clients if it is active. Only `baton ok-to-stop` asks that. */
-  readonly whyNotServing?: string
-  readonly isInSafeMode: boolean
-  readonly isUpgrading: boolean
-  /** Its controller has reported that nothing would restart it. */
-  readonly isUnsupervised: boolean
-  /** Absent if automatic failover is off. `fault` says why it is not in the election. */
-  readonly controller?: {
-    readonly isBaton: boolean
-    readonly holdsLock: boolean
-    readonly fault?: string
-  }
-}
-
 /** A nameservice with its JournalNodes, or an ensemble, which has no NameNodes. */
 export interface Group {
   readonly nameNodes: readonly NameNodeView[]
@@ -62,6 +26,7 @@ export interface Group {
 
 export interface View {
   readonly groups: readonly Group[]
+  readonly otherJournals?: ClusterView['otherJournals']
   /** The coordination servers that the daemon's files name. */
   readonly servers: readonly Member[]
 }

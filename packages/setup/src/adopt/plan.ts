@@ -1,4 +1,5 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
+import { UPGRADING } from '@baton/diagnosis/spare'
 import { restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '../host/daemons.ts'
 import type { SideEffect } from '../host/side-effects.ts'
@@ -8,7 +9,7 @@ import { coupledUnitOf } from './old-names.ts'
 import { restartsInUpdate } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
-import { reasonsToKeep, UPGRADING } from './quorum.ts'
+import { reasonsToKeep } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
 import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
 

@@ -153,6 +153,7 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
     OutOfUse: outOfUse === undefined ? 0 : 1,
     DiskFull: journal.isDiskFull ? 1 : 0,
     DiskHung: journal.hungDisk === undefined ? 0 : 1,
+    LeaseProbeAgeMillis: journal.leaseProbeAgeMs,
     TicketsOverdue: node.options.kerberos?.whyOverdue() === undefined ? 0 : 1,
     WebUnprotected: node.options.isWebUnprotected === true ? 1 : 0,
     Blank: state.info === undefined && isExpected(node, journal) ? 1 : 0,

@@ -1,0 +1,128 @@
+/** The view of a cluster by which the loss of one host is judged. `isHere` means "on that host". */
+
+/** The order of an adoption. The controller is last, because it may kill the NameNode. */
+export const PARTS = ['journalnode', 'server', 'namenode', 'zkfc'] as const
+export type Part = (typeof PARTS)[number]
+
+export const QUORUMS = ['journalnode', 'server'] as const
+export type QuorumPart = (typeof QUORUMS)[number]
+
+export const NOUNS: Readonly<Record<Part, string>> = {
+  journalnode: 'JournalNode',
+  server: 'coordination server',
+  namenode: 'NameNode',
+  zkfc: 'controller',
+}
+
+/** A JournalNode or a coordination server. `fault` and `doubt` complete a sentence about it. */
+export interface Member {
+  readonly address: string
+  readonly isHere: boolean
+  /** Undefined if the member runs, but hides its software from the caller. */
+  readonly isBaton: boolean | undefined
+  readonly isVoter: boolean
+  /** Why the member does not count for a majority. Absent if it counts. */
+  readonly fault?: string
+  /** Why a JournalNode without a fault may still miss the next edit. A write would settle that. */
+  readonly doubt?: string
+  /** The member does not tell the caller its state. `fault` then describes the denial. */
+  readonly isRefusing?: boolean
+  /** The fault or doubt should end when the next segment of the edit log begins. */
+  readonly isJoining?: boolean
+  /** The site files and the ensemble's configuration may disagree about this server. */
+  readonly isUnlisted?: boolean
+  /** The server's address for clients is unknown, and `address` is only a description. */
+  readonly isUnasked?: boolean
+  readonly lastTxid?: number
+}
+
+export interface NameNodeView {
+  readonly id: string
+  readonly address: string
+  readonly isHere: boolean
+  /** Absent if the NameNode has not reported its state. */
+  readonly state?: string
+  /** Why the NameNode could not take over now. Absent if it could, or is active. */
+  readonly fault?: string
+  /** The message with which the caller was denied the state. */
+  readonly denial?: string
+  /** Why the NameNode would not serve clients if it is active. */
+  readonly whyNotServing?: string
+  /** The caller may not run its health check. */
+  readonly isHealthHidden?: boolean
+  readonly isBusy?: boolean
+  readonly isInSafeMode: boolean
+  readonly isUpgrading: boolean
+  /** Its controller has reported that nothing would restart it. */
+  readonly isUnsupervised: boolean
+  /** Absent if automatic failover is off. `fault` says why it is not in the election. */
+  readonly controller?: {
+    readonly isBaton: boolean | undefined
+    readonly holdsLock: boolean
+    readonly fault?: string
+  }
+}
+
+/** A nameservice with both its quorums. A quorum is absent if the nameservice works without it. */
+export interface Nameservice {
+  readonly name: string
+  readonly nameNodes: readonly NameNodeView[]
+  readonly journalnode?: readonly Member[]
+  readonly server?: readonly Member[]
+  /** The DataNodes that the active NameNode hears. Absent if they are many, or unknown. */
+  readonly dataNodes?: readonly { readonly isHere: boolean }[]
+}
+
+/** A journal that the host's JournalNode keeps for none of the cluster's `nameservices`. */
+export interface OtherJournal {
+  readonly id: string
+  readonly members: readonly Member[]
+  /** `asked`: its active NameNode has reported. `unknown`: only the JournalNodes have. */
+  readonly writer: 'asked' | 'unknown' | 'abandoned'
+}
+
+export interface ClusterView {
+  readonly nameservices: readonly Nameservice[]
+  readonly otherJournals: readonly OtherJournal[]
+  /** The host's JournalNode runs, but has not listed its journals, so it may keep further ones. */
+  readonly mayKeepMore?: boolean
+}
+
+export interface Loss {
+  /**
+   * - `stop`: an operator stops the parts for an unknown time.
+   * - `fence`: a fencing method is tested, and may switch the host off.
+   * - `restart`: `baton adopt` replaces a daemon. It rolls the edit log first, and then asks again.
+   * - `rescue`: like `restart`, but HDFS need not serve, because the restart may be the remedy.
+   */
+  readonly purpose: 'stop' | 'fence' | 'restart' | 'rescue'
+  readonly parts: readonly Part[]
+  /** Everything on the host stops, also its DataNodes. */
+  readonly isWholeHost?: boolean
+  /** The kinds of the daemons in the host's process table, one for each process. */
+  readonly running?: readonly string[]
+}
+
+/** Programs such as the playbooks decide by these words, so they must keep their meaning. */
+type ObstacleKind =
+  /** The stop would cost a quorum its majority, or might. */
+  | 'majority'
+  /** The host has the active NameNode. */
+  | 'active'
+  /** The daemon's files do not show the cluster. */
+  | 'unseen'
+  /** `adopt` cannot handle this daemon, but its stop would harm no other daemon. */
+  | 'unsupported'
+  /** The host has the last live DataNode. */
+  | 'datanode'
+
+export interface Obstacle {
+  readonly kind?: ObstacleKind
+  readonly nameservice?: string
+  readonly text: string
+  readonly remedy: string
+  /** Present if no fault was seen, but the caller could not make a check. */
+  readonly risk?: 'unverified'
+}
+
+export const SEE_STATUS = 'Repair what baton status reports, and run this command again.'

@@ -1,0 +1,42 @@
+/** Decides whether an operator may fence a NameNode as a test. Any method may switch its host off. */
+import type { Identity } from '@baton/hadoop'
+import { fail, succeed, type Result } from '@baton/runtime'
+import { NOUNS, PARTS, SEE_STATUS, type ClusterView, type NameNodeView } from './cluster.ts'
+import { ADVICE_ON_RIGHTS, findObstacles } from './obstacles.ts'
+
+/** Returns the other daemons that are known to run on the target's host, or the sentences against it. */
+export function judgeTestFence(
+  cluster: ClusterView,
+  { nameserviceId, namenodeId: id }: Identity,
+): Result<readonly string[]> {
+  const nodes = cluster.nameservices.find(({ name }) => name === nameserviceId)?.nameNodes ?? []
+  const target = nodes.find(node => node.id === id)
+  if (target?.state === 'active') return fail(`${id} is the active NameNode. Name a standby.`)
+  if (target?.state !== 'standby') {
+    const remedy = target?.denial ? ADVICE_ON_RIGHTS.fence : SEE_STATUS
+    const why = target?.fault ?? `is ${target?.state ?? 'in another cluster'}`
+    return fail(`${id} is not known to be a standby: it ${why}. ${remedy}`)
+  }
+  if (target.controller?.holdsLock) return fail(`${id} is about to become active. Name a standby.`)
+  // The state of a busy NameNode may be that of an unfinished transition.
+  const busy = nodes.find(({ isBusy }) => isBusy)
+  if (busy !== undefined) return fail(`${busy.id} is busy. Try again later.`)
+  const [obstacle] = findObstacles(cluster, { purpose: 'fence', parts: PARTS, isWholeHost: true })
+  if (obstacle === undefined) return succeed(listBeside(cluster, target))
+  const { nameservice = 'HDFS', text, remedy } = obstacle
+  return fail(`${nameservice} may need the host of ${id}. ${text} ${remedy}`)
+}
+
+function listBeside({ nameservices }: ClusterView, target: NameNodeView): readonly string[] {
+  const name = (noun: string, all: readonly Pick<NameNodeView, 'address' | 'isHere'>[] = []) =>
+    all.filter(one => one.isHere && one !== target).map(({ address }) => `the ${noun} ${address}`)
+  const names = nameservices.flatMap(one => [
+    ...name(NOUNS.namenode, one.nameNodes),
+    ...name(NOUNS.server, one.server),
+    ...name(NOUNS.journalnode, one.journalnode),
+    ...(one.dataNodes?.some(({ isHere }) => isHere)
+      ? ['a DataNode, whose replicas were not judged']
+      : []),
+  ])
+  return [...new Set(names)]
+}

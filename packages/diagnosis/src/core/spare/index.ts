@@ -1,0 +1,5 @@
+export { NOUNS, PARTS } from './cluster.ts'
+export type { ClusterView, Member, NameNodeView, Obstacle, Part } from './cluster.ts'
+export { judgeTestFence } from './fence-verdict.ts'
+export { findObstacles, UPGRADING } from './obstacles.ts'
+export { judgeStop, type StopVerdict } from './stop-verdict.ts'

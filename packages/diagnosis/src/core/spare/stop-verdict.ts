@@ -1,0 +1,121 @@
+/** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
+import { NOUNS, PARTS, QUORUMS } from './cluster.ts'
+import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal, Part } from './cluster.ts'
+import { tally, type Quorum } from './majority.ts'
+import { canTakeOver, findObstacles, listActive, stopsRole } from './obstacles.ts'
+
+export interface StopRequest extends Required<Pick<Loss, 'running'>> {
+  /** Empty for the whole host. */
+  readonly named: readonly Part[]
+}
+
+export interface StopVerdict {
+  /** The parts that were judged. */
+  readonly parts: readonly Part[]
+  readonly obstacles: readonly Obstacle[]
+  /** What remains of each nameservice and journal, as sentences. Empty if there is an obstacle. */
+  readonly remaining: readonly string[]
+  /** The limits of the answer, as sentences. */
+  readonly notJudged: readonly string[]
+}
+
+export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
+  const { named, running } = request
+  const isWholeHost = named.length === 0
+  const parts = PARTS.filter(part =>
+    isWholeHost ? countHere(cluster, part) > 0 || running.includes(part) : named.includes(part),
+  )
+  const loss: Loss = { purpose: 'stop', parts, isWholeHost, running }
+  const obstacles = [...findUnnamed(cluster, loss), ...findObstacles(cluster, loss)]
+  const journals = parts.includes('journalnode') ? cluster.otherJournals : []
+  const remaining = [
+    ...cluster.nameservices.map(one => describeRest(one, loss)),
+    ...journals.flatMap(one => (one.writer === 'abandoned' ? [] : describeJournal(one, loss))),
+  ]
+  const notJudged = [...listLimits(cluster, loss), ...journals.flatMap(describeUnjudged)]
+  return { parts, obstacles, remaining: obstacles.length > 0 ? [] : remaining, notJudged }
+}
+
+/** Counts how often the cluster names a daemon of this kind with an address of this host. */
+function countHere({ nameservices, otherJournals }: ClusterView, part: Part): number {
+  const nameNodes = nameservices.flatMap(one => one.nameNodes)
+  const daemons = {
+    namenode: nameNodes,
+    zkfc: nameNodes.filter(({ controller }) => controller),
+    server: nameservices.flatMap(one => one.server ?? []),
+    journalnode: [
+      ...nameservices.flatMap(one => one.journalnode ?? []),
+      ...otherJournals.flatMap(one => one.members),
+    ],
+  }
+  return daemons[part].filter(({ isHere }) => isHere).length
+}
+
+/** The stop of a daemon that the cluster does not name would count for nothing. */
+function findUnnamed(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
+  const { parts, isWholeHost, running = [] } = loss
+  const unnamed = (noun: string): Obstacle => ({
+    kind: 'unseen',
+    text: `The site files name no ${noun} with an address of this host.`,
+    remedy:
+      "Run this command on the host that is to stop, with the site files of its NameNodes. If they use a translated address, give this host's own with -D.",
+  })
+  // An unnamed ZooKeeper may belong to another application. `tally` counts it as a lost member.
+  const expected = parts.filter(part => !isWholeHost || part !== 'server')
+  const missing = expected.filter(part => countHere(cluster, part) === 0)
+  if (missing.length > 0) return missing.map(part => unnamed(NOUNS[part]))
+  const isKnown = hasDataNode(cluster, loss) || parts.some(part => countHere(cluster, part) > 0)
+  if (!isKnown) return [unnamed('part of HDFS')]
+  const runningCount = running.filter(kind => kind === 'namenode').length
+  if (!parts.includes('namenode') || runningCount <= countHere(cluster, 'namenode')) return []
+  const text = `This host runs ${runningCount} NameNodes, and not all belong to a nameservice with a standby in the site files.`
+  const remedy =
+    'Use site files that name all of them. A NameNode without a standby cannot be spared: stop it first, in a planned outage.'
+  return [{ kind: 'unseen', text, remedy }]
+}
+
+function hasDataNode({ nameservices }: ClusterView, { running = [] }: Loss): boolean {
+  const listed = nameservices.flatMap(({ dataNodes = [] }) => dataNodes)
+  return running.includes('datanode') || listed.some(({ isHere }) => isHere)
+}
+
+function describeRest(nameservice: Nameservice, loss: Loss): string {
+  const { name, nameNodes } = nameservice
+  const standbys = nameNodes.filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
+  const counts = QUORUMS.flatMap(part => {
+    const members = nameservice[part]
+    return members ? describeCount({ part, members }, loss) : []
+  })
+  const rest = [standbys.map(({ id }) => `the standby ${id}`).join(', ') || 'no standby', ...counts]
+  return `${name}: ${listActive(nameservice)[0]?.id} stays active, with ${rest.join(', ')}.`
+}
+
+function describeJournal({ id, members }: OtherJournal, loss: Loss): string {
+  return `The journal ${id} keeps ${describeCount({ part: 'journalnode', members }, loss)}.`
+}
+
+function describeCount(quorum: Quorum, loss: Loss): string {
+  const { leftCount, voterCount } = tally(quorum, loss)
+  return `${leftCount} of ${voterCount} ${NOUNS[quorum.part]}s`
+}
+
+function listLimits(cluster: ClusterView, loss: Loss): readonly string[] {
+  const hidden = cluster.nameservices.flatMap(listActive).filter(node => node.isHealthHidden)
+  const limits = [
+    hasDataNode(cluster, loss) &&
+      'This host has a DataNode. The replicas of its blocks were not judged: see hdfs fsck /',
+    hidden.length > 0 &&
+      `The health check of ${hidden.map(({ id }) => id).join(' and ')} was not made, because this caller may not run it.`,
+    loss.parts.includes('journalnode') &&
+      cluster.mayKeepMore === true &&
+      "This host's JournalNode has not listed its journals at /jmx. If it keeps further ones, they were not judged.",
+  ]
+  return limits.filter(text => text !== false)
+}
+
+function describeUnjudged({ id, writer }: OtherJournal): readonly string[] {
+  if (writer === 'asked') return []
+  return writer === 'abandoned'
+    ? [`The journal ${id} counts as abandoned, and was not judged.`]
+    : [`No NameNode of the journal ${id} was found, so only its known JournalNodes were asked.`]
+}

@@ -1,0 +1,185 @@
+/** The cases of `baton adopt` are in `setup/src/adopt/quorum.test.ts`. */
+import { expect, test } from 'vitest'
+import { hostOf } from '../status/answers.ts'
+import { REFUSED } from '../status/facts.ts'
+import { judgeTestFence } from './fence-verdict.ts'
+import { viewJournalNodes } from './journal-members.ts'
+import { pairWithChannels } from './journal-seats.ts'
+import { viewNameNode } from './name-node-view.ts'
+import { findObstacles } from './obstacles.ts'
+import { viewServers } from './server-members.ts'
+import { judgeStop } from './stop-verdict.ts'
+
+const answered = value => ({ kind: 'answered', value })
+const software = { implementation: 'java' }
+const controller = { software, isAlive: true, lock: null, report: null }
+const SERVING = { controller, isHealthy: true, isInSafeMode: false }
+const DOWN = { silence: 'it refuses connections', state: null, mode: null, answer: REFUSED }
+const DENIED = { kind: 'withheld', cause: 'denied', why: 'access denied' }
+const NOT_TOLD = { state: null, isRefusing: true, silence: DENIED.why }
+const SWAPPED = { nn1: { state: 'standby' }, nn2: { state: 'active' } }
+const TRANSLATED = { address: 'translated:1' }
+
+/** Three hosts with one daemon of each kind. h2 is to be lost. `changes` are by kind or by daemon. */
+function nameservice({ here = 'h2', report = answered([]), before, voterCount, all, ...changes }) {
+  const isHere = address => hostOf(address) === here
+  const three = (kind, common) =>
+    [1, 2, 3].map(at => ({
+      id: kind + at,
+      address: `h${at}:1`,
+      ...common,
+      ...changes[kind],
+      ...changes[kind + at],
+    }))
+  const nameNodes = three('nn', SERVING).map(node => {
+    const { state = node.id === 'nn1' ? 'active' : 'standby', health, address } = node
+    return viewNameNode({ node, state: state ?? undefined, health, isHere: isHere(address) })
+  })
+  const seats = three('jn', { lastTxid: 7, batchCount: 1 }).map(node => ({
+    address: node.address,
+    isHere: isHere(node.address),
+    called: { answer: node.answer ?? answered(node) },
+    metrics: node.metrics ?? answered({ software, journals: new Map([['a', node]]) }),
+    channel: report === DENIED ? undefined : { state: node.channel, writtenTxid: 7 },
+    isBehind: node.isUnacknowledged,
+  }))
+  const earlier = before && three('', { lastTxid: before })
+  const coordinationServers = three('zk', { software, mode: 'follower' })
+  return {
+    name: 'a',
+    nameNodes,
+    journalnode: viewJournalNodes({ id: 'a', seats, report, leaseMs: 3_500 }, earlier),
+    server: viewServers(
+      { coordinationServers, findings: changes.findings ?? [] },
+      { servers: [], voterCount },
+      { isHere },
+    ),
+    ...all,
+  }
+}
+
+const cluster = (...changes) => ({ nameservices: changes.map(nameservice), otherJournals: [] })
+const stop = ({ named = [], running = [], ...changes }) =>
+  judgeStop(cluster(changes), { named, running })
+const fence = (...changes) =>
+  judgeTestFence(cluster(...changes), { nameserviceId: 'a', namenodeId: 'nn2' })
+const dataNodes = (...all) => ({ all: { dataNodes: all.map(isHere => ({ isHere })) } })
+
+test.each([
+  ['all is well', {}],
+  ['the site files name enough of five servers', { named: ['namenode'], voterCount: 5 }],
+  ['its own NameNode is down', { nn2: DOWN }],
+  ['only a server stops while a JournalNode is down', { named: ['server'], jn1: DOWN }],
+  ['a JournalNode without metrics is seen to take edits', { jn1: { metrics: DENIED }, before: 6 }],
+  ['the JournalNodes deny calls, but /jmx shows that they count', { jn: { answer: DENIED } }],
+  ['the others can do without its unnamed server', { zk2: TRANSLATED, running: ['server'] }],
+  ['its last DataNode keeps running', { ...dataNodes(true), named: ['server'] }],
+])('the host may stop if %s', (_, changes) => {
+  expect(stop(changes).obstacles).toEqual([])
+})
+
+test.each([
+  [/JournalNode.*h1:1 does not report its state/, { jn1: DOWN }],
+  [/was restarted.*next segment/, { jn1: { faults: ['restarted'] } }],
+  [/has a full disk.*Repair/, { jn1: { faults: ['diskFull'] } }],
+  [/lags behind/, { jn1: { isBehind: true } }],
+  [/lags behind/, { jn1: { isUnacknowledged: true } }],
+  [/gets no edits from the active NameNode/, { jn1: { channel: 'skipped' } }],
+  [/gets no lease probes/, { jn1: { leaseProbeAgeMs: 4_000 } }],
+  [/not seen to take an edit/, { jn1: { metrics: DENIED } }],
+  [/not seen to take an edit/, { jn1: { metrics: DENIED }, before: 7 }],
+  [/not seen to take an edit.*of the active NameNode/, { report: DENIED }],
+  [/an edit since its start/, { jn1: { answer: DENIED, batchCount: 0 } }],
+  [/cannot write to its disk/, { jn1: { answer: DENIED, hasDiskFault: true } }],
+  [/newer epoch/, { jn1: { answer: DENIED, promisedEpoch: 2, writerEpoch: 1 } }],
+  [
+    /^The majority of the JournalNodes could not be checked/,
+    { jn: { answer: DENIED }, report: DENIED },
+  ],
+  [/^This caller may not.*sudo -u hdfs/, { nn: NOT_TOLD, jn: { answer: DENIED, metrics: DENIED } }],
+  [/could not be checked.*allow srvr/, { zk1: { ...DOWN, isRefusing: true } }],
+  [/h1:1 is not in a quorum/, { zk1: { mode: 'standalone' } }],
+  [/no majority of 5.*Name all servers/, { voterCount: 5 }],
+  [/another ensemble/, { findings: [{ rule: 'not-one-ensemble' }] }],
+  [/no majority of 2/, { zk1: { mode: 'observer' } }],
+  [/servers have no majority/, { named: ['namenode'], zk: DOWN }],
+  [/under another address/, { zk2: TRANSLATED, zk3: DOWN, running: ['server'] }],
+  [/the 3 JournalNodes of this host.*on other hosts/, { jn: { address: 'h2:1' } }],
+  [/dfs.namenode.shared.edits.dir is missing/, { all: { journalnode: [] } }],
+  [/ha.zookeeper.quorum is missing/, { all: { server: [] } }],
+  [/No NameNode says that it is active/, { nn1: DOWN }],
+  [/is in safe mode/, { nn1: { isInSafeMode: true } }],
+  [/does not say whether it is in safe mode/, { nn1: { isInSafeMode: null } }],
+  [/has not passed its health check/, { nn1: { isHealthy: false } }],
+  [/has not answered its health check/, { nn1: { health: REFUSED } }],
+  [/is the active NameNode. First run .*baton switchover/, { here: 'h1' }],
+  [/is the active NameNode. No NameNode on another host/, { here: 'h1', nn2: DOWN, nn3: DOWN }],
+  [/name no part of HDFS/, { here: 'h9' }],
+  [/name no NameNode/, { nn2: TRANSLATED, named: ['namenode'] }],
+  [/name no NameNode/, { nn2: TRANSLATED, running: ['namenode'] }],
+  [/runs 2 NameNodes/, { running: ['namenode', 'namenode'] }],
+  [/last live DataNode/, dataNodes(true)],
+  [/last live DataNode/, { ...dataNodes(false), running: ['datanode'] }],
+])('the host must stay, with the obstacle %s', (obstacle, changes) => {
+  const said = stop(changes).obstacles.map(({ text, remedy }) => `${text} ${remedy}`)
+  expect(said).toEqual([expect.stringMatching(obstacle)])
+})
+
+test.each([
+  [/replicas of its blocks were not judged/, dataNodes(true, false)],
+  [/replicas of its blocks were not judged/, { running: ['datanode'] }],
+  [/health check of nn1 was not made/, { nn1: { health: DENIED, isHealthy: null } }],
+])('a yes names its limit: %s', (limit, changes) => {
+  expect(stop(changes)).toMatchObject({ obstacles: [], notJudged: [expect.stringMatching(limit)] })
+})
+
+test.each([
+  [{ jn: { answer: DENIED } }, []],
+  [{ jn: { metrics: DENIED }, report: DENIED }, []],
+  [{ jn: { answer: DENIED }, report: DENIED }, ['unverified']],
+  [{ jn: { answer: DENIED }, jn1: { batchCount: 0 } }, [undefined]],
+])('a restart is unverified only if both the calls and /jmx are denied: %j', (changes, risks) => {
+  const obstacles = findObstacles(cluster(changes), { purpose: 'restart', parts: ['journalnode'] })
+  expect(obstacles.map(({ risk }) => risk)).toEqual(risks)
+})
+
+test('JournalNodes are paired with channels by address, and only the rest by position', () => {
+  const at = (...all) => all.map(address => ({ address }))
+  const paired = pairWithChannels(at('b', 'a', 'moved'), at('a', 'b', 'c'), Object.is)
+  expect(paired.map(({ channel }) => channel.address)).toEqual(['b', 'a', 'c'])
+})
+
+test.each([{}, { jn2: DOWN }])(
+  'a standby may be fenced if the other hosts keep both majorities: %j',
+  changes => {
+    expect(fence(changes).value).toEqual(['the coordination server h2:1', 'the JournalNode h2:1'])
+  },
+)
+
+test.each([
+  [SWAPPED, 'nn2 is the active NameNode'],
+  [{ nn2: DOWN }, 'not known to be a standby'],
+  [{ nn2: { controller: { ...controller, lock: {} } } }, 'about to become active'],
+  [{ nn1: { isBusy: true } }, 'nn1 is busy'],
+  [{ nn1: DOWN }, 'No NameNode says that it is active'],
+  [{ nn1: { isHealthy: false } }, 'has not passed its health check'],
+  [{ nn1: { health: DENIED } }, 'may not run the health check'],
+  [{ nn3: { state: 'active' } }, 'Several NameNodes'],
+  [{ nn1: { address: 'h2:2' } }, 'nn1 on the same host is the active'],
+  [{ zk3: { mode: null } }, 'h3:1 is not in a quorum'],
+  [{ zk3: { isDiskHung: true } }, 'h3:1 cannot write to its disk'],
+  [{ zk3: { mode: 'observer' } }, 'no majority of 2'],
+  [{ voterCount: 5 }, 'no majority of 5'],
+  [{ jn3: { isBehind: true } }, 'h3:1 lags behind'],
+  [{ jn3: { address: 'h2:2' } }, 'the 2 JournalNodes of that host'],
+  [{ jn2: TRANSLATED, jn3: DOWN }, 'under another address'],
+  [dataNodes(true), 'last live DataNode'],
+])('a test fence is refused with %j', (changes, reason) => {
+  expect(fence(changes).reason).toContain(reason)
+})
+
+test('a test fence is refused if the host has the active NameNode of another nameservice', () => {
+  expect(fence({}, { ...SWAPPED, all: { name: 'b' } }).reason).toMatch(
+    /^b may need.*active NameNode/,
+  )
+})

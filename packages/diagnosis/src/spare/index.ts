@@ -1,0 +1,1 @@
+export { surveyCluster, type SurveyOptions } from './survey-cluster.ts'

@@ -1,0 +1,63 @@
+/** Reads from a JournalNode's `/jmx` which journals it keeps, and what it has written to them. */
+import { httpPolicy, JOURNALNODE_KEYS, journalNodeBean, journalNodeSoftware } from '@baton/hadoop'
+import { readBean, type Bean } from '@baton/hadoop'
+import type { JournalMetrics, JournalNodeMetrics } from '../core/spare/journal-members.ts'
+import { hostOf, portOf } from '../core/status/answers.ts'
+import { ANSWER_WITHIN_MS, type Answer } from '../core/status/facts.ts'
+import { silent } from '../status/answer-of.ts'
+import { toBeanError } from '../status/ask-bean.ts'
+import type { Survey } from './survey.ts'
+
+const JOURNAL_PREFIX = journalNodeBean('Journal-').name
+const INFO = journalNodeBean('JournalNodeInfo').name
+
+/** Without `knownUrl`, the JournalNode is assumed to have the web port of the site files. */
+export async function askMetrics(
+  survey: Survey,
+  { address, knownUrl }: { readonly address: string; readonly knownUrl: string | undefined },
+): Promise<Answer<JournalNodeMetrics>> {
+  const web = { access: survey.web, url: knownUrl ?? guessWebUrl(survey, address) }
+  const { beans, failure } = await readBean(web, journalNodeBean('Journal*'), ANSWER_WITHIN_MS)
+  if (failure !== undefined) {
+    const { message: why } = toBeanError(failure)
+    const isSilent = failure.kind === 'closed' || failure.kind === 'silent'
+    return isSilent ? silent(why) : { kind: 'withheld', why }
+  }
+  const info = beans.find(({ name }) => name === INFO)
+  const isOther = !knownUrl && portOf(String(info?.['HostAndPort'] ?? address)) !== portOf(address)
+  if (info === undefined || isOther)
+    return { kind: 'withheld', why: `it was not found at ${web.url}` }
+  const journals = beans
+    .filter(({ name }) => String(name).startsWith(JOURNAL_PREFIX))
+    .map(bean => [String(bean['name']).slice(JOURNAL_PREFIX.length), readJournal(bean)] as const)
+  const value = {
+    software: journalNodeSoftware(info),
+    startedAtMs: Number(info['JNStartedTimeInMillis']) || undefined,
+    // Hadoop lists every directory, also `lost+found`.
+    journalIds: (String(info['JournalsStatus']).match(/[^"]+(?=":\{)/g) ?? []).filter(isJournalId),
+    journals: new Map(journals),
+  }
+  return { kind: 'answered', value }
+}
+
+export function isJournalId(name: string): boolean {
+  return name !== 'lost+found' && !name.startsWith('.')
+}
+
+function guessWebUrl({ conf }: Survey, address: string): string {
+  const scheme = httpPolicy(conf).http ? 'http' : 'https'
+  return `${scheme}://${hostOf(address)}:${conf.read(JOURNALNODE_KEYS[scheme]).port}`
+}
+
+function readJournal(bean: Bean): JournalMetrics {
+  const numberOf = (name: string): number => Number(bean[name]) || 0
+  return {
+    lastTxid: numberOf('LastWrittenTxId'),
+    batchCount: numberOf('BatchesWritten'),
+    writtenAtMs: numberOf('LastJournalTimestamp'),
+    writerEpoch: numberOf('LastWriterEpoch'),
+    promisedEpoch: numberOf('LastPromisedEpoch'),
+    hasDiskFault: ['OutOfUse', 'DiskFull', 'DiskHung'].some(name => numberOf(name) === 1),
+    leaseProbeAgeMs: numberOf('LeaseProbeAgeMillis'),
+  }
+}

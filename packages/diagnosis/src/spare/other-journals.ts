@@ -1,0 +1,101 @@
+/** Finds and reads the journals that the host's JournalNode keeps beside those of the status. */
+import { ConfigurationError, getNameNodeIds, webUrl } from '@baton/hadoop'
+import { peersOf, readEditsDirectories, type JournalPeers } from '@baton/journal'
+import { DiskError, formatAddress } from '@baton/runtime'
+import { ABANDONED_JOURNALS } from '../core/known-keys.ts'
+import type { ClusterView, OtherJournal } from '../core/spare/cluster.ts'
+import { isAbandoned, viewJournalNodes } from '../core/spare/journal-members.ts'
+import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
+import { isRefused, valueOf } from '../core/status/answers.ts'
+import { isJournalId } from './journal-metrics.ts'
+import { askChannels, compareTxids, readJournal, type JournalSource } from './read-journal.ts'
+import { locate, type Survey } from './survey.ts'
+
+export async function findOtherJournals(
+  survey: Survey,
+  judged: readonly JournalReading[],
+  webUrls: JournalSource['webUrls'],
+): Promise<Pick<ClusterView, 'otherJournals' | 'mayKeepMore'>> {
+  const seats = listSeats(judged)
+  const own = seats.filter(({ isHere, called }) => isHere && !(called && isRefused(called.answer)))
+  const mayKeepMore = own.some(({ metrics }) => metrics.kind !== 'answered')
+  const configured = await listConfigured(survey)
+  const ids = new Set([
+    ...configured.map(({ journalId }) => journalId),
+    ...(mayKeepMore ? seats : own).flatMap(({ metrics }) => valueOf(metrics)?.journalIds ?? []),
+    ...(mayKeepMore ? await listStored(survey) : []),
+  ])
+  for (const { id } of judged) ids.delete(id)
+  const journals = [...ids].map(async id => {
+    const peers = configured.find(({ journalId }) => journalId === id)
+    // A JournalNode that does not list its journals may be a member, and so enlarges the majority.
+    const keepers = seats.filter(({ metrics }) => valueOf(metrics)?.journalIds.includes(id) ?? true)
+    const addresses = peers?.all.map(formatAddress) ?? keepers.map(({ address }) => address)
+    const named = addresses.map(address => ({ address }))
+    const writerUrl = await findWriter(survey, peers?.nameServiceId)
+    return viewJournal(survey, { id, named, writerUrl, webUrls })
+  })
+  return { otherJournals: await Promise.all(journals), mayKeepMore }
+}
+
+/** Lists each JournalNode once, without the silent addresses to which no NameNode writes. */
+function listSeats(journals: readonly JournalReading[]): readonly Seat[] {
+  const seats = journals.flatMap(({ seats, report }) =>
+    seats.filter(
+      one => report?.kind !== 'answered' || one.channel || one.metrics.kind !== 'silent',
+    ),
+  )
+  return [...new Map(seats.map(seat => [seat.channel?.address ?? seat.address, seat])).values()]
+}
+
+async function viewJournal(survey: Survey, source: JournalSource): Promise<OtherJournal> {
+  const { conf, runtime } = survey
+  const { id } = source
+  const journal = await readJournal(survey, source)
+  if (journal.report !== undefined)
+    return { id, writer: 'asked', members: viewJournalNodes(journal) }
+  const isDeclared = conf.getTrimmedStrings(ABANDONED_JOURNALS.key).includes(id)
+  if (isDeclared || isAbandoned(journal, runtime.clock.wallTime()))
+    return { id, writer: 'abandoned', members: viewJournalNodes(journal) }
+  const seats = await compareTxids(survey, source, journal.seats)
+  return { id, writer: 'unknown', members: viewJournalNodes({ ...journal, seats }) }
+}
+
+/** Lists the journals of the site files that have a JournalNode on the host. */
+async function listConfigured(survey: Survey): Promise<readonly JournalPeers[]> {
+  // `baton check` reports an invalid URI. One name for all JournalNodes does not list them.
+  const journals = peersOf(survey.conf, () => {}).filter(({ isResolved }) => !isResolved)
+  const { isHere } = await locate(
+    survey,
+    journals.flatMap(({ all }) => all.map(formatAddress)),
+  )
+  return journals.filter(({ all }) => all.map(formatAddress).some(isHere))
+}
+
+/** Lists the journals on this host's disk. If the caller may not, the answer names that limit. */
+async function listStored({ conf, runtime, beside }: Survey): Promise<readonly string[]> {
+  if (beside !== undefined) return []
+  try {
+    const { common, own } = readEditsDirectories(conf)
+    const names = await Promise.all([common, ...own.values()].map(path => runtime.disk.list(path)))
+    return names.flat().filter(isJournalId)
+  } catch (error) {
+    if (error instanceof DiskError || error instanceof ConfigurationError) return []
+    throw error
+  }
+}
+
+/** Returns the web port of the NameNode that writes. A nameservice may lack a standby. */
+async function findWriter(survey: Survey, name: string | undefined): Promise<string | undefined> {
+  if (name === undefined) return undefined
+  const ids = getNameNodeIds(survey.conf, name)
+  try {
+    const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(survey.conf, name, id))
+    const reports = await Promise.all(urls.map(url => askChannels(survey, url)))
+    return urls.find((_, at) => reports[at]?.kind === 'answered')
+  } catch (error) {
+    // The files of a JournalNode need not name the addresses of the NameNodes.
+    if (error instanceof ConfigurationError) return undefined
+    throw error
+  }
+}

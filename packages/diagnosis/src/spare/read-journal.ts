@@ -1,0 +1,107 @@
+/** Asks the active NameNode and the JournalNodes who takes the edits of a journal. */
+import { JOURNAL_STATUS, parseChannels, type ReportedChannel } from '@baton/hadoop'
+import { maxOf, sleep } from '@baton/runtime'
+import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
+import { pairWithChannels, type NamedJournalNode } from '../core/spare/journal-seats.ts'
+import { portOf, valueOf } from '../core/status/answers.ts'
+import type { Answer } from '../core/status/facts.ts'
+import { NotInAnswer, toAnswer } from '../status/answer-of.ts'
+import { askBean } from '../status/ask-bean.ts'
+import { askMetrics } from './journal-metrics.ts'
+import { locate, type Survey } from './survey.ts'
+
+export interface JournalSource {
+  readonly id: string
+  readonly named: readonly NamedJournalNode[]
+  /** The web port of the active NameNode, if one is known. */
+  readonly writerUrl: string | undefined
+  /** The web ports that JournalNodes have named, by their addresses. */
+  readonly webUrls: ReadonlyMap<string, string | undefined>
+}
+
+const POLL_MS = 250
+/** An edit reaches all working JournalNodes within this time, even on a busy host. */
+const CATCH_UP_MS = 2_000
+/** The default period for which Hadoop caches its metrics. */
+const CACHED_MS = 10_000
+
+export async function readJournal(survey: Survey, source: JournalSource): Promise<JournalReading> {
+  const { id, named, writerUrl, webUrls } = source
+  const settled = writerUrl === undefined ? undefined : await awaitChannels(survey, writerUrl)
+  const channels = (settled && valueOf(settled.report)) ?? []
+  const { isHere, isSameHost } = await locate(
+    survey,
+    [...named, ...channels].map(one => one.address),
+  )
+  const isSame = (address: string, other: string): boolean =>
+    isSameHost(address, other) && portOf(address) === portOf(other)
+  // The metrics are read after the report, so that they show every restart since its last write.
+  const seats = pairWithChannels(named, channels, isSame).map(async (node): Promise<Seat> => {
+    const { address, channel } = node
+    return {
+      ...node,
+      isHere: isHere(address) || isHere(channel?.address ?? address),
+      isBehind: channel !== undefined && channel.writtenTxid < (settled?.dueTxid ?? 0),
+      metrics: await askMetrics(survey, { address, knownUrl: webUrls.get(address) }),
+    }
+  })
+  return { id, report: settled?.report, seats: await Promise.all(seats) }
+}
+
+export function askChannels(
+  { web }: Survey,
+  url: string,
+): Promise<Answer<readonly ReportedChannel[]>> {
+  const asked = askBean({ access: web, url }, JOURNAL_STATUS).then(bean => {
+    const channels = parseChannels(String(bean[JOURNAL_STATUS.attribute]))
+    if (channels.length === 0) throw new NotInAnswer('it reports no open segment', 'starting')
+    return channels
+  })
+  return toAnswer(asked)
+}
+
+/** Repeats the question while the log is being rolled, or a JournalNode lacks `dueTxid`. */
+async function awaitChannels(
+  survey: Survey,
+  url: string,
+): Promise<{ readonly report: Answer<readonly ReportedChannel[]>; readonly dueTxid: number }> {
+  const { clock } = survey.runtime
+  const untilMs = clock.now() + CATCH_UP_MS
+  let dueTxid = 0
+  for (;;) {
+    const report = await askChannels(survey, url)
+    const used = valueOf(report)?.filter(({ state }) => state !== 'skipped') ?? []
+    dueTxid ||= Math.max(0, maxOf(used.map(({ writtenTxid }) => writtenTxid)))
+    const isRolling = report.kind === 'withheld' && report.cause === 'starting'
+    const isSettled = !isRolling && used.every(({ writtenTxid }) => writtenTxid >= dueTxid)
+    if (isSettled || clock.now() >= untilMs) return { report, dueTxid }
+    await sleep(clock, POLL_MS)
+  }
+}
+
+/** Without a NameNode's report, only the JournalNodes' txids show which of them is left behind. */
+export function compareTxids(
+  survey: Survey,
+  { id, webUrls }: JournalSource,
+  seats: readonly Seat[],
+): Promise<readonly Seat[]> {
+  const { clock } = survey.runtime
+  const journalIn = (metrics: Seat['metrics']) => valueOf(metrics)?.journals.get(id)
+  const dueTxid = maxOf(seats.map(({ metrics }) => journalIn(metrics)?.lastTxid ?? 0))
+  const lags = (metrics: Seat['metrics']): boolean => {
+    const journal = journalIn(metrics)
+    return journal !== undefined && journal.batchCount > 0 && journal.lastTxid < dueTxid
+  }
+  const compared = seats.map(async seat => {
+    const { address } = seat
+    let { metrics } = seat
+    const isCached = valueOf(metrics)?.software.implementation === 'java'
+    const untilMs = clock.now() + CATCH_UP_MS + (isCached ? CACHED_MS : 0)
+    while (!seat.isHere && lags(metrics) && clock.now() < untilMs) {
+      await sleep(clock, POLL_MS)
+      metrics = await askMetrics(survey, { address, knownUrl: webUrls.get(address) })
+    }
+    return { ...seat, metrics, isBehind: lags(metrics) }
+  })
+  return Promise.all(compared)
+}

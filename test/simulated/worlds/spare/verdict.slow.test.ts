@@ -1,0 +1,152 @@
+/** Compares the verdict on a stop with what happens when the host really stops. */
+import { judgeStop, judgeTestFence, PARTS } from '@baton/diagnosis/spare'
+import { NameserviceWatch } from '@baton/diagnosis/status'
+import { surveyCluster } from '@baton/diagnosis/survey'
+import { Configuration } from '@baton/hadoop'
+import { NamespaceProtocol } from '@baton/reference-namenode'
+import { expect, test } from 'vitest'
+import { NAMESERVICE } from '../controllers/cluster-conf.ts'
+import { HOSTS, SECOND, SECOND_SITE, SITE, ThreeHosts } from './three-hosts.ts'
+
+const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 40)
+/** The JournalNodes and the health checks deny the second user. */
+const USERS = ['hdfs', 'operator']
+/** An idle NameNode does not notice a cut link. The lease probes of its controller take this long. */
+const NOTICED_AFTER_MS = 4_000
+const NAMING_BOTH = [
+  ...SECOND_SITE,
+  ['dfs.nameservices', `${NAMESERVICE},${SECOND.nameservice}`],
+  ['dfs.internal.nameservices', NAMESERVICE],
+]
+
+function survey(cluster, host, { user = 'hdfs', entries = [], beside = undefined } = {}) {
+  return cluster.run(host, async runtime => {
+    const conf = Configuration.fromEntries([...SITE, ...entries])
+    const options = { runtime, conf, localAddresses: [cluster.sim.host(host).ip], beside }
+    const watch = await NameserviceWatch.create({
+      ...options,
+      nameservice: NAMESERVICE,
+      user,
+      environment: {},
+    })
+    return surveyCluster([await watch.inspect()], options)
+  })
+}
+
+async function obstaclesOn(cluster, host, caller = {}) {
+  const running = PARTS.filter(part => cluster.processOf(host, part))
+  return judgeStop(await survey(cluster, host, caller), { named: [], running }).obstacles
+}
+
+/** Breaks the connection to a JournalNode during a write. With `oneWay`, only the reply is lost. */
+async function dropJournalNode(cluster, { host, writer, oneWay = false }) {
+  const { network } = cluster.sim
+  if (host === writer) return
+  network.cut(host, writer, { oneWay })
+  await cluster.write(writer)
+  await cluster.sim.runFor(100)
+  network.reset(host, writer)
+  network.heal(host, writer)
+}
+
+/** Each event gets a random host, and the host of a random active NameNode. */
+const EVENTS = {
+  killJournalNode: (cluster, { host }) => cluster.processOf(host, 'journalnode')?.kill(),
+  pauseJournalNode: (cluster, { host }) => cluster.processOf(host, 'journalnode')?.pause(),
+  restartJournalNode: (cluster, { host }) => cluster.start(host, 'journalnode'),
+  async rejoinOneJournal(cluster, { host, writer }) {
+    cluster.start(host, 'journalnode')
+    await cluster.sim.runFor(1_000)
+    await cluster.call(writer, NamespaceProtocol.rollEdits)
+  },
+  loseEdit: dropJournalNode,
+  // Only the NameNode knows of a lost reply, so the site files must name it.
+  loseReply: (cluster, { host, writer, namesBoth }) =>
+    dropJournalNode(cluster, { host, writer: namesBoth ? writer : 'h1', oneWay: true }),
+  cutFromActive: (cluster, { host }) => host !== 'h1' && cluster.sim.network.cut('h1', host),
+  killServer: (cluster, { host }) => cluster.processOf(host, 'server')?.kill(),
+  restartServer: (cluster, { host }) => cluster.start(host, 'server'),
+  killStandby: cluster => cluster.processOf('h2', 'namenode')?.kill(),
+  write: (cluster, { writer }) => cluster.write(writer),
+}
+
+/** Returns whether the stop was allowed. */
+async function damageAndStop(seed: number): Promise<boolean> {
+  const cluster = await ThreeHosts.start(seed)
+  const { sim } = cluster
+  const random = sim.random.fork('damage')
+  const pick = all => all[random.int(all.length)]
+  const hasSecond = pick([true, false])
+  const namesBoth = hasSecond && pick([true, false])
+  if (hasSecond) await cluster.addSecondJournal()
+  const writers = hasSecond ? ['h1', SECOND.host] : ['h1']
+  const story = [`seed ${seed}`]
+  for (let left = 1 + random.int(3); left > 0; left--) {
+    const [name, host, writer] = [pick(Object.keys(EVENTS)), pick(HOSTS), pick(writers)]
+    story.push(`${name} of ${host} and ${writer}`)
+    await EVENTS[name](cluster, { host, writer, namesBoth })
+    await sim.runFor(name === 'cutFromActive' ? NOTICED_AFTER_MS : random.int(1_000))
+  }
+  const host = pick(['h2', 'h3'])
+  const caller = { user: pick(USERS), entries: namesBoth ? NAMING_BOTH : [] }
+  const isFence = host === 'h2' && caller.user === 'hdfs' && pick([true, false])
+  const target = { nameserviceId: NAMESERVICE, namenodeId: host }
+  const isAllowed = isFence
+    ? judgeTestFence(await survey(cluster, 'h1', { ...caller, beside: 'h2:8020' }), target).ok
+    : (await obstaclesOn(cluster, host, caller)).length === 0
+  if (!isAllowed) return false
+  const told = `${story.join(', ')}; ${caller.user} stops ${host}`
+  const hadSecond = cluster.processOf(SECOND.host, 'namenode') !== undefined
+  sim.host(host).crash()
+  expect((await cluster.write('h1')) || (await cluster.write('h2')), told).toBe(true)
+  if (hadSecond) expect(await cluster.write(SECOND.host), `${told}; second journal`).toBe(true)
+  await cluster.until(() => cluster.hasServingMajority())
+  return true
+}
+
+test('after a yes in a damaged cluster, writes succeed and both majorities remain', async () => {
+  let allowedCount = 0
+  for (let seed = 1; seed <= SEED_COUNT; seed++) if (await damageAndStop(seed)) allowedCount++
+  expect(allowedCount / SEED_COUNT).toBeGreaterThan(0.2)
+  expect(allowedCount / SEED_COUNT).toBeLessThan(0.8)
+}, 600_000)
+
+test.each(USERS)(
+  'an idle, healthy cluster lets %s stop each host but the active one',
+  async user => {
+    const cluster = await ThreeHosts.start(1)
+    await cluster.addSecondJournal()
+    await cluster.sim.runFor(20_000)
+    expect(await obstaclesOn(cluster, 'h1', { user })).toMatchObject([{ kind: 'active' }])
+    expect(await obstaclesOn(cluster, 'h2', { user })).toEqual([])
+    expect(await obstaclesOn(cluster, 'h3', { user, entries: NAMING_BOTH })).toEqual([])
+  },
+)
+
+test('an abandoned journal blocks a stop only until it is declared, or a day has passed', async () => {
+  const cluster = await ThreeHosts.start(1)
+  await cluster.addSecondJournal()
+  cluster.processOf(SECOND.host, 'namenode').kill()
+  await EVENTS.rejoinOneJournal(cluster, { host: 'h2', writer: 'h1' })
+  const key = 'baton.journalnode.abandoned-journals'
+  expect(await obstaclesOn(cluster, 'h3')).toMatchObject([
+    { remedy: expect.stringContaining(`add second to ${key}`) },
+  ])
+  expect(await obstaclesOn(cluster, 'h3', { entries: [[key, 'second']] })).toEqual([])
+  for (const host of HOSTS) cluster.sim.host(host).stepWallClock(25 * 3_600_000)
+  expect(await obstaclesOn(cluster, 'h3')).toEqual([])
+})
+
+test.each([
+  ['ha.zookeeper.quorum', 'h1:2181,h2:2181,h3:2181,retired:2181'],
+  [`dfs.namenode.shared.edits.dir.${NAMESERVICE}`, `qjournal://h3;h1;retired/${NAMESERVICE}`],
+])('a retired address in %s blocks no stop, and hides no loss', async (key, value) => {
+  const cluster = await ThreeHosts.start(1)
+  const caller = { entries: [[key, value]] }
+  expect(await obstaclesOn(cluster, 'h3', caller)).toEqual([])
+  cluster.sim.host('h2').crash()
+  expect(await obstaclesOn(cluster, 'h3', caller)).toMatchObject([
+    { kind: 'majority' },
+    { kind: 'majority' },
+  ])
+})
