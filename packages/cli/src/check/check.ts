@@ -13,6 +13,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import {
   applyRules,
   BOOT_RULES,
+  CERTIFICATE_RULES,
   forecastBoot,
   differences,
   IDENTITY_RULES,
@@ -41,6 +42,7 @@ import { readBoot } from './boot/read-boot.ts'
 import { clientFindings, clientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
 import { findDetachedNameNodes } from './name-node-processes.ts'
+import { readCertificates } from './read-certificates.ts'
 import { readFiles } from './read-files.ts'
 import { readStorage } from './read-storage.ts'
 import { render } from './render.ts'
@@ -170,6 +172,7 @@ async function checkFiles(io: CliIo, files: Files, tried: Tried): Promise<readon
     ...differences(files),
     ...applyRules(SERVER_RULES, files),
     ...applyRules(RIGHTS_RULES, await findSensitiveFiles(io, files)),
+    ...applyRules(CERTIFICATE_RULES, await readCertificates(await io.runtime(), files)),
     ...(here === undefined ? [] : applyRules(KDC_RULES, await readKdcFiles(here, io))),
     ...(here === undefined || nameNodesOf(here.conf).length === 0
       ? []

@@ -1,4 +1,5 @@
 export * from './boot-rules.ts'
+export * from './certificate-rules.ts'
 export * from './client-rules.ts'
 export * from './client-wait.ts'
 export * from './difference-rules.ts'
