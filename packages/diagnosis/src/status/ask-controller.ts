@@ -29,5 +29,5 @@ function softwareIn(reply: Reply): Software {
 
 /** Baton's first builds do not know the control protocol either, but only Java adds a stack trace. */
 function isFromJava(error: RemoteException): boolean {
-  return isUnknownProtocol(error) || error.message.includes('\n\tat org.apache.hadoop.')
+  return isUnknownProtocol(error) || error.hasHadoopStack
 }

@@ -12,10 +12,11 @@ import {
   type Address,
   type Clock,
   type HttpAccess,
+  type Software,
 } from '@baton/runtime'
 import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import { askJournalBeans } from './ask-journal-beans.ts'
-import type { Answer, JournalNodeFacts, Namespace } from '../core/status/facts.ts'
+import type { JournalNodeFacts, Namespace } from '../core/status/facts.ts'
 import { valueOf } from '../core/status/answers.ts'
 import {
   agreeOnNamespaces,
@@ -24,7 +25,7 @@ import {
   JOURNAL_FAULTS,
   judgeJournalNodes,
 } from '../core/status/journal-faults.ts'
-import type { JournalSample } from '../core/status/journal-faults.ts'
+import type { JournalSample, SampledJournalNode } from '../core/status/journal-faults.ts'
 
 export interface JournalTools {
   readonly client: IpcClient
@@ -51,8 +52,8 @@ export async function askJournalNodes(
   writer: PendingWriter,
 ): Promise<readonly JournalNodeFacts[]> {
   const sample = async (at: Address) => {
-    const first = await askOne(tools, at, peers)
-    return { at, address: formatAddress(at), first, last: first }
+    const asked = await askOne(tools, at, peers)
+    return { at, address: formatAddress(at), first: asked.last, ...asked }
   }
   const nodes = await Promise.all(peers.all.map(sample))
   const namespace = chooseNamespace(nodes, await writer.askNamespaces(!agreeOnNamespaces(nodes)))
@@ -63,7 +64,7 @@ export async function askJournalNodes(
   // have answered in the middle of a failover. So query it again, after the NameNodes have answered.
   const [isActive] = await Promise.all([writer.isActive, sleep(tools.clock, CATCH_UP_MS)])
   const again = nodes.map(async node =>
-    suspects.has(node.address) ? { ...node, last: await askOne(tools, node.at, peers) } : node,
+    suspects.has(node.address) ? { ...node, ...(await askOne(tools, node.at, peers)) } : node,
   )
   return judgeJournalNodes(await Promise.all(again), { namespace, isActive })
 }
@@ -77,18 +78,21 @@ async function askOne(
   tools: JournalTools,
   address: Address,
   peers: JournalPeers,
-): Promise<Answer<JournalSample | null>> {
+): Promise<Pick<SampledJournalNode, 'last' | 'software'>> {
   const named = withNameService(tools.conf, peers)
-  if (!named.ok) return { kind: 'withheld', cause: 'notAsked', why: named.reason }
-  return toAnswer(askJournal(tools, address, named.value).catch(nullIfUnformatted))
-}
-
-function nullIfUnformatted(error: unknown): null {
-  const { className = '', shortMessage = '' } = error instanceof RemoteException ? error : {}
-  if (className === NOT_FORMATTED) return null
-  // The JournalNode answers but accepts no edits, for example because its disk has failed.
-  if (className !== '' && !FORBIDDEN.test(className)) throw new NotWorking(shortMessage)
-  throw error
+  if (!named.ok) return { last: { kind: 'withheld', cause: 'notAsked', why: named.reason } }
+  let software: Software | undefined
+  const asked = askJournal(tools, address, named.value).catch((error: unknown) => {
+    if (!(error instanceof RemoteException) || FORBIDDEN.test(error.className)) throw error
+    // Without a journal, a JournalNode does not name its web port, so only the error identifies it.
+    if (!error.fatal)
+      software = { implementation: error.hasHadoopStack ? 'java' : 'baton', version: null }
+    if (error.className === NOT_FORMATTED) return null
+    // The JournalNode answers but accepts no edits, for example because its disk has failed.
+    throw new NotWorking(error.shortMessage)
+  })
+  const last = await toAnswer(asked)
+  return { last, software }
 }
 
 async function askJournal(

@@ -59,6 +59,11 @@ export class RemoteException extends Error {
     this.fatal = details.fatal
   }
 
+  /** True if the message has a stack trace of Hadoop. Baton's servers send none. */
+  get hasHadoopStack(): boolean {
+    return this.message.includes('\n\tat org.apache.hadoop.')
+  }
+
   /** The first line of the message, which is the error text without the stack trace. */
   get shortMessage(): string {
     const end = this.message.indexOf('\n')

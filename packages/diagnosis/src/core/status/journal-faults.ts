@@ -71,6 +71,8 @@ export interface JournalBeans {
 
 export interface SampledJournalNode {
   readonly address: string
+  /** Known if the JournalNode has answered with an error about its journal. */
+  readonly software?: Software | undefined
   readonly first: Answer<JournalSample | null>
   /** A later answer if the JournalNode was queried again. Otherwise the first answer. */
   readonly last: Answer<JournalSample | null>
@@ -97,9 +99,10 @@ export function judgeJournalNodes(
     txids[majority - 1] ?? 0,
     maxOf(ours.map(one => one.committedTxid)),
   )
-  return nodes.map(({ address, first, last }): JournalNodeFacts => {
-    if (last.kind !== 'answered') return { address, answer: last }
-    if (last.value === null) return { address, answer: { kind: 'answered', value: null } }
+  return nodes.map(({ address, first, last, software }): JournalNodeFacts => {
+    const identity = { address, ...(software && { software }) }
+    if (last.kind !== 'answered') return { ...identity, answer: last }
+    if (last.value === null) return { ...identity, answer: { kind: 'answered', value: null } }
     const sample = last.value
     const { beans, isInProgress, lastTxid, epoch, reportsLeaseProbes = false } = sample
     const jmx = valueOf(beans)

@@ -193,7 +193,7 @@ export const JOURNAL_NODE_RULES = defineRules([
 
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)
-    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again`
+    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again. Or run sudo baton adopt journalnode there, because Baton's JournalNode fetches the edits itself`
     : 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
 }
 
