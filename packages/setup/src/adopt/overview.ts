@@ -3,7 +3,7 @@ import { shellWord } from '@baton/runtime'
 import { findDaemons, type Daemon } from '../host/daemons.ts'
 import { allFlags, ATTACH_FLAG } from '../host/flags.ts'
 import type { Host } from '../host/host.ts'
-import type { Cluster, View } from './cluster.ts'
+import type { Cluster, Member, View } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { isPart, PARTS, type Part } from './parts.ts'
 import { findOutdated } from './outdated.ts'
@@ -118,23 +118,46 @@ async function findNextStep(
   return nextStep(view, asker, { hasWorkHere, isUndo })
 }
 
+type Progress = Readonly<Record<'hasWorkHere' | 'isUndo', boolean>>
+type Placed = Pick<Member, 'address' | 'isHere' | 'isBaton'>
+
+const hostOf = ({ address }: Pick<Member, 'address'>): string => address.replace(/:\d+$/, '')
+
+function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): readonly string[] {
+  return [...new Set(daemons.filter(({ isHere }) => !isHere).map(hostOf))]
+}
+
+/** Lists the cluster's controllers, JournalNodes and coordination servers. */
+function partsOf({ groups, servers }: View): readonly Placed[] {
+  const controllers = groups
+    .flatMap(group => group.nameNodes)
+    .flatMap(({ address, isHere, controller }) =>
+      controller === undefined ? [] : { address, isHere, isBaton: controller.isBaton },
+    )
+  return [...controllers, ...groups.flatMap(group => group.members), ...servers]
+}
+
+/** A daemon that hides its software counts neither as done nor as left. */
+function nextStep(view: View, asker: Daemon, progress: Progress): string {
+  const step = findHostStep(view, asker, progress)
+  if (step !== undefined) return step
+  const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
+  if (unknown.length === 0) return describeEnd(view, progress)
+  return `This host is done, but cannot see which software runs on ${unknown.join(' and ')}. There, sudo baton adopt lists the daemons.`
+}
+
 /** The hosts without an active NameNode come first, and this host before the others. */
-function nextStep(
-  { groups, servers }: View,
+function findHostStep(
+  view: View,
   { user, conf }: Daemon,
-  { hasWorkHere, isUndo }: Readonly<Record<'hasWorkHere' | 'isUndo', boolean>>,
-): string {
-  const nameNodes = groups.flatMap(group => group.nameNodes)
-  const members = [...groups.flatMap(group => group.members), ...servers]
-  const hostOf = ({ address }: { readonly address: string }): string => address.replace(/:\d+$/, '')
+  { hasWorkHere, isUndo }: Progress,
+): string | undefined {
+  const nameNodes = view.groups.flatMap(group => group.nameNodes)
   const left = [
-    ...nameNodes.filter(
-      ({ controller, isUnsupervised }) =>
-        controller?.isBaton === isUndo || (isUnsupervised && !isUndo),
-    ),
-    ...members.filter(({ isBaton }) => isBaton === isUndo),
+    ...nameNodes.filter(({ isUnsupervised }) => isUnsupervised && !isUndo),
+    ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo),
   ]
-  const hosts = [...new Set(left.filter(({ isHere }) => !isHere).map(hostOf))]
+  const hosts = otherHostsOf(left)
   const active = nameNodes.filter(({ state }) => state === 'active')
   const free = hosts.filter(name => !active.some(one => hostOf(one) === name))
   // An undo leaves a daemon alone that Baton has not adopted.
@@ -142,20 +165,23 @@ function nextStep(
   const command = `run as root: baton adopt all${isUndo ? ' --undo' : ''}`
   if (isWorkHere && !active.some(({ isHere }) => isHere)) return `On this host, ${command}`
   if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
-  if (isWorkHere || hosts.length > 0) {
-    const switchover = `sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
-    const last = isWorkHere ? 'this host' : hosts.join(', then on ')
-    return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
-  }
+  if (!isWorkHere && hosts.length === 0) return undefined
+  const switchover = `sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
+  const last = isWorkHere ? 'this host' : hosts.join(', then on ')
+  return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
+}
+
+function describeEnd(view: View, { isUndo }: Progress): string {
+  const seesHdfs = view.groups.some(({ nameNodes }) => nameNodes.length > 0)
   const parts = 'controllers, JournalNodes and coordination servers'
   if (!isUndo) {
-    return nameNodes.length === 0
-      ? "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
-      : `Nothing is left to adopt: all ${parts} are Baton's.`
+    return seesHdfs
+      ? `Nothing is left to adopt: all ${parts} are Baton's.`
+      : "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
   }
-  if (left.length > 0)
+  if (partsOf(view).some(({ isBaton }) => isBaton))
     return 'Baton\'s remaining daemons were not adopted. Follow "By hand" in deploy/migrate.md.'
-  return nameNodes.length === 0
-    ? "No coordination server that answers is Baton's. For HDFS, run baton status on the host of a NameNode."
-    : `Nothing is left to undo: all ${parts} that answer are Java's.`
+  return seesHdfs
+    ? `Nothing is left to undo: all ${parts} that answer are Java's.`
+    : "No coordination server that answers is Baton's. For HDFS, run baton status on the host of a NameNode."
 }

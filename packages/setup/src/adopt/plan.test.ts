@@ -259,6 +259,8 @@ test("the next step takes the active NameNode's host last", async () => {
   )
   finish(2)
   expect(await next()).toMatch(/^Nothing is left to adopt/)
+  Object.assign(cluster.changes, { jn1: { isBaton: undefined }, jn3: { isBaton: undefined } })
+  expect(await next()).toMatch(/^This host is done, but cannot see which software runs on host3\./)
 })
 
 const plannedParts = async (cluster: FakeCluster, request = {}) =>

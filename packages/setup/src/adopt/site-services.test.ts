@@ -245,6 +245,8 @@ test("the next step of the way back takes the active NameNode's host last, and t
   expect(await next()).toMatch(/switchover"\. Then, on host2, run as root: baton adopt all --undo$/)
   cluster.changes.nn2 = {}
   expect(await next()).toMatch(/^Nothing is left to undo/)
+  cluster.changes.jn3 = { isBaton: undefined }
+  expect(await next()).toMatch(/^This host is done, but cannot see which software runs on host3\./)
 })
 
 test("if ZooKeeper's recorded command is outdated, the advice of the refusal completes the undo", async () => {
