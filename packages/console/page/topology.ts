@@ -144,10 +144,17 @@ function talk(to: 'left' | 'right', what: string, left: Column, right: Column): 
   )
 }
 
+const NOT_CHECKED = {
+  grade: 'unknown',
+  state: 'not checked',
+  facts: ["it denies the console's user"],
+} as const
+
 function nameNode(node: NameNodeStatus): Part {
   const { id: name, address, webUrl, software, state, silence } = node
   const { isHealthy, isInSafeMode, obstacle } = node
   const known = { name, address, webUrl, software }
+  if (node.isDenied) return { ...known, ...NOT_CHECKED }
   if (state === null) {
     return { ...known, grade: 'missing', state: 'no answer', facts: [silence] }
   }
@@ -222,7 +229,8 @@ function coordinationServers({ coordinationServers: all }: NameserviceStatus): r
 
 function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {
   const newest = Math.max(0, maxOf(all.map(({ lastTxid }) => lastTxid ?? 0)))
-  return all.map(({ address, software, lastTxid, isBehind, faults, silence }) => {
+  return all.map(({ address, software, lastTxid, isBehind, faults, silence, isDenied }) => {
+    if (isDenied) return { address, software, ...NOT_CHECKED }
     const isHere = lastTxid !== null
     const behind = isBehind === true && isHere ? newest - lastTxid : 0
     return {

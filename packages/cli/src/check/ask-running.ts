@@ -3,10 +3,10 @@
  * compares their answers with the configuration files.
  */
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
-import type { NameserviceWatch } from '@baton/diagnosis/status'
+import { readElectionConfig, type NameserviceWatch } from '@baton/diagnosis/status'
 import { isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
-import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
+import { withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import { LogQuoter } from '../logs/log-quoter.ts'
 import type { Login } from '../shared/cluster/command-login.ts'
@@ -34,7 +34,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const [node] = nameNodesOf(conf)
-  const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
+  const config = node && (await readElectionConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
   const ask = (watches: readonly NameserviceWatch[], { credential }: Login) =>
     Promise.all([

@@ -102,5 +102,9 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     }
   }
   const login = await callerLogin(io, conf)
-  return withWatches(io, conf, nameservice, serveWatches, { reusesBeans: true, login })
+  return withWatches(io, conf, nameservice, serveWatches, {
+    reusesBeans: true,
+    login,
+    command: 'console',
+  })
 }

@@ -75,7 +75,7 @@ function formatRow(
 ): readonly string[] {
   const address = formatAddress(answer.address)
   if ('why' in answer) {
-    if (answer.isDenied && hasLongReason(answer)) return [address, 'denied, see below']
+    if (answer.isDenied && hasLongReason(answer)) return [address, 'not checked, see below']
     const why = isWaiting ? 'blank, to be restored' : answer.why.replace(`${address}: `, '')
     return [address, hasLongReason(answer) ? 'error, see below' : why]
   }

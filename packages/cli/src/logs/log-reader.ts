@@ -30,11 +30,14 @@ const TAIL_BYTES = 512 * 1024
 const JOURNAL_LINES = 500
 const OUTPUT_BYTES_MAX = 8 * 1024 * 1024
 const LATE = `it did not answer within ${WITHIN_MS / 1_000} s`
+export const FORBIDDEN = 'this user may not read it'
+/** The hint of `journalctl` to a user who is in none of the groups that may read everything. */
+const JOURNAL_HINT = /^Hint:|insufficient/
 
 /** The exit codes of both scripts. */
 const ABSENT = 10
 const REASONS: Readonly<Record<number, string>> = {
-  11: 'this user may not read it',
+  11: FORBIDDEN,
   12: 'it is a symbolic link',
   13: 'it is not a regular file',
 }
@@ -145,5 +148,6 @@ export class LogReader {
 
 function toUnread(place: string, output: Output | undefined): readonly Unread[] {
   if (output === undefined) return [{ place, why: LATE }]
+  if (JOURNAL_HINT.test(output.errors)) return [{ place, why: FORBIDDEN }]
   return output.code === ABSENT ? [] : [{ place, why: REASONS[output.code ?? 0] ?? output.errors }]
 }

@@ -1,6 +1,7 @@
 /** Formats the lines that a finding quotes from logs. */
 import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
 import { wrap, type Page } from '../shared/io/text-page.ts'
+import { FORBIDDEN } from './log-reader.ts'
 
 const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
 const NO_SHUTDOWN =
@@ -8,9 +9,12 @@ const NO_SHUTDOWN =
 
 export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
   const lines = logs.flatMap(log => renderLog(log, page))
-  if (logHosts.length === 0) return lines
-  const advice = `for the logs on ${logHosts.join(', ')}, run baton status there`
-  return [...lines, ...wrap(`  ${advice}`, page, '     ')]
+  const needsRoot = logs.some(({ unread }) => unread.some(({ why }) => why === FORBIDDEN))
+  const advice = [
+    needsRoot ? 'for the logs that this user may not read, run baton status as root' : [],
+    logHosts.length > 0 ? `for the logs on ${logHosts.join(', ')}, run baton status there` : [],
+  ]
+  return [...lines, ...advice.flat().flatMap(line => wrap(`  ${line}`, page, '     '))]
 }
 
 function renderLog(log: DaemonLog, page: Page): readonly string[] {
@@ -18,7 +22,9 @@ function renderLog(log: DaemonLog, page: Page): readonly string[] {
   const say = (text: string): readonly string[] => wrap(`  ${daemon}: ${text}`, page, '     ')
   if (howToFind !== undefined) return say(`no log was found on this host. ${howToFind}`)
   const end = lacksShutdown ? say(NO_SHUTDOWN) : []
-  const problems = unread.flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
+  const problems = unread
+    .filter(({ why }) => why !== FORBIDDEN)
+    .flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
   const quotes = putLastErrorFirst(log.quotes)
   if (read.length > 0 && quotes.length === 0 && !lacksShutdown)
     return [...say(`no recent warning or error at the end of ${read.join(', ')}`), ...problems]

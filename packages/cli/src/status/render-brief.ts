@@ -90,7 +90,9 @@ function listUnaffected(status: NameserviceStatus): readonly string[] {
     controllers: nameNodes.flatMap(({ id, controller }) =>
       controller === null
         ? []
-        : controller.isAlive && isSpared(`controller of ${id}`, 'controllers', status.nameservice),
+        : controller.isAlive &&
+          !controller.isDenied &&
+          isSpared(`controller of ${id}`, 'controllers', status.nameservice),
     ),
     JournalNodes: journalNodes.map(
       ({ address, lastTxid, faults }) =>

@@ -72,6 +72,8 @@ export function renderJudgement(status: NameserviceStatus, page: Page): readonly
 }
 
 function renderOne(status: NameserviceStatus, page: Page): readonly string[] {
+  // The tables would show only what this user may not see.
+  if (status.nameNodes.every(({ isDenied }) => isDenied)) return renderJudgement(status, page)
   return [
     ...renderJudgement(status, page),
     '',
@@ -151,7 +153,9 @@ function formatTable(columns: readonly Column[], status: NameserviceStatus): rea
   ])
 }
 
-function stateText({ state, isInSafeMode, isReady, isBusy, isWithoutHa }: NameNodeStatus): string {
+function stateText(node: NameNodeStatus): string {
+  const { state, isInSafeMode, isReady, isBusy, isWithoutHa, isDenied } = node
+  if (isDenied) return 'not checked'
   if (state === null) return isWithoutHa ? 'without HA' : 'NO ANSWER'
   if (isInSafeMode === true) return `${state}, safe mode`
   if (state === 'standby' && isReady === false) return 'standby, not ready'
@@ -225,8 +229,10 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
       one => one.lastTxid === null && one.silence === undefined,
     ).length
     const blank = blankCount === 0 ? '' : `, ${blankCount} without data`
-    const count = `${answering.length + blankCount} of ${journalNodes.length}`
-    lines.push(`JournalNodes: ${count} answer${blank}${usable}${held}`)
+    const deniedCount = journalNodes.filter(({ isDenied }) => isDenied).length
+    const denied = deniedCount === 0 ? '' : `, ${deniedCount} not checked for this user`
+    const count = `${answering.length + blankCount + deniedCount} of ${journalNodes.length}`
+    lines.push(`JournalNodes: ${count} answer${denied}${blank}${usable}${held}`)
   }
   if (hostLoss !== null) {
     const active = nameNodes.find(({ state }) => state === 'active')?.id

@@ -1,5 +1,5 @@
 import { completeFields } from '@baton/hadoop'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { sleep } from '@baton/runtime'
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
 import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
 import {
@@ -53,7 +53,7 @@ export async function runPreflight(
   tools.io.stderr(
     `${plan.from.id} is in safe mode, so the checks are repeated in ${PENDING_COUNT_AGE_MS_MAX / 1000} s, when ${plan.to.id} has updated its metrics\n`,
   )
-  await sleep(PENDING_COUNT_AGE_MS_MAX)
+  await sleep(tools.runtime.clock, PENDING_COUNT_AGE_MS_MAX)
   return checkRepeatedly(tools, plan.to.id, overrides)
 }
 
@@ -89,13 +89,26 @@ async function checkRepeatedly(
     const isFinal = pauses.length > 0 || isDenied || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || attempt === ATTEMPTS_MAX) {
       tools.watch.stopSampling()
-      return withLogs(tools, { status, plan: withCompleteCommands(tools, plan), events })
+      return withLogs(tools, {
+        status: withOwnAdvice(tools, status),
+        plan: withCompleteCommands(tools, plan),
+        events,
+      })
     }
     const needed = 'obstacle' in plan ? [] : listNeeded(plan)
     const busy = needed.filter(node => node.isBusy && !isHeldUpByStall(node))
     if (busy.length > 0 && !isSaving) answeredIds ??= await awaitAnswers(tools, busy)
-    await sleep(PAUSE_MS)
+    await sleep(tools.runtime.clock, PAUSE_MS)
   }
+}
+
+/** A caller who may not even ask the NameNodes has to repeat this command, and not the status. */
+function withOwnAdvice(tools: Tools, status: NameserviceStatus): NameserviceStatus {
+  const remedy = tools.completeCommands(tools.adviceOnDenial)
+  const findings = status.findings.map(one =>
+    one.rule === 'not-let-in' && status.denied ? { ...one, remedy } : one,
+  )
+  return { ...status, findings }
 }
 
 function withRightCheck(tools: Tools, plan: Preflight, refusal: string | undefined): Preflight {

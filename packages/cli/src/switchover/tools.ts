@@ -7,7 +7,6 @@ import {
 import {
   commandCompleter,
   type CompleteCommands,
-  isDenial,
   requireOffered,
   zkfcAddress,
   type Configuration,
@@ -59,7 +58,7 @@ export async function withTools<T>(
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const nameservice = oneNameservice(conf, ns)
-  const run = async ([watch]: readonly NameserviceWatch[]): Promise<T> => {
+  return withWatches(io, conf, nameservice, async ([watch]) => {
     assert(watch !== undefined, 'a nameservice that was selected by name must have a watch')
     const login = await openLogin(io, conf)
     const openClient = await ipcClients(io, conf, login, formatCallerContext(reason))
@@ -81,8 +80,7 @@ export async function withTools<T>(
     } finally {
       client.close()
     }
-  }
-  return withWatches(io, conf, nameservice, run, { command })
+  })
 }
 
 /** Returns the events from all reachable controllers and from this host's files, oldest first. */
@@ -112,9 +110,11 @@ export async function probeAccess(
 ): Promise<string | undefined> {
   const address = zkfcAddress(conf, nameservice, namenodeId)
   const answer = await new ControlClient(client, CONTROL_LIMITS).resume(address, { namenodeId: '' })
-  if (answer.kind === 'answered') return undefined
+  if (answer.kind === 'answered' || answer.kind === 'foreign') return undefined
   const isDenied =
-    answer.kind === 'refused' ? answer.error.className !== ILLEGAL_ARGUMENT : isDenial(answer.error)
+    answer.kind === 'refused'
+      ? answer.error.className !== ILLEGAL_ARGUMENT
+      : answer.error.code === 'login'
   return isDenied ? answer.why : undefined
 }
 

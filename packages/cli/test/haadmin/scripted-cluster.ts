@@ -25,7 +25,7 @@ export class ScriptedNode {
   notReadyReason: string | undefined
   /**
    * Maps the name of an RPC method to the exception with which the fake NameNode or controller
-   * answers calls of that method.
+   * answers calls of that method. The name of a protocol makes the controller refuse all of it.
    */
   readonly failures = new Map<string, ServiceException>()
   /** If false, the NameNode acknowledges a transition request but keeps its old HA state. */
@@ -49,7 +49,10 @@ export class ScriptedNode {
     this.#nameNode = new IpcServer(runtime, { address })
     this.#nameNode.register(HAServiceProtocol.name, this.#handlers())
     this.address = await this.#nameNode.listen()
-    this.#controller = new IpcServer(runtime, { address })
+    const authorize = async (protocol: string) => {
+      if (this.failures.has(protocol)) throw this.failures.get(protocol)
+    }
+    this.#controller = new IpcServer(runtime, { address, authorize })
     const graceful = implement(ZKFCProtocol.gracefulFailover, () => {
       this.#enter('gracefulFailover')
       this.onGracefulFailover()

@@ -101,9 +101,9 @@ export class NotInAnswer extends Error {
   }
 }
 
-const REFUSALS: ReadonlySet<string> = new Set(['noAuth', 'authFailed'])
-
 function zooKeeperErrorToAnswer({ codeName, message }: ZooKeeperError): Answer<never> {
-  if (REFUSALS.has(codeName)) return { kind: 'withheld', cause: 'denied', why: message }
+  if (codeName === 'noAuth') return { kind: 'withheld', cause: 'denied', why: message }
+  // A login also fails while no KDC answers.
+  if (codeName === 'authFailed') return { kind: 'withheld', why: message }
   return silent('no server accepts a session')
 }

@@ -1,4 +1,5 @@
 export { atMostEvery } from './at-most-every.ts'
+export { readElectionConfig } from './election-config.ts'
 export { NameserviceWatch, type NameserviceWatchOptions } from './nameservice-watch.ts'
 export type { Severity } from '../core/findings.ts'
 export type { Finding } from '../core/status/rules/index.ts'

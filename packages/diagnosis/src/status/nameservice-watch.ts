@@ -26,7 +26,6 @@ import {
   ControlClient,
   createTarget,
   mayProtectBlocks,
-  readZkfcConfig,
   stateDirectories,
   TAKEOVER_ANSWER_MS,
   withTicketLogin,
@@ -51,6 +50,7 @@ import {
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
+import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
   Answer,
@@ -699,16 +699,8 @@ async function openCoordination(
   targets: readonly HaServiceTarget[],
 ): Promise<Coordination> {
   const own = targets[0]?.conf ?? conf
-  const read = (from: Configuration) => readZkfcConfig(from, nameservice, runtime)
   try {
-    // The current user may not be allowed to read the file in `ha.zookeeper.auth`. Continue without
-    // credentials then, because most znodes are readable without them.
-    const config = await read(own).catch((error: unknown) => {
-      const isForbidden =
-        error instanceof ConfigurationError && error.details.some(({ code }) => code === 'EACCES')
-      if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))
-      throw error
-    })
+    const config = await readElectionConfig(own, nameservice, runtime)
     const withLogin = logIn === undefined ? config : withTicketLogin(config, credential)
     const election = new ElectionWatch(runtime, withLogin, targets)
     const findPrincipals = async (): Promise<readonly string[]> => {

@@ -19,14 +19,17 @@ function asksForLogin({ acl, auth }: ZkfcConfig): boolean {
 
 /**
  * Adds a ZooKeeper login with a command's Kerberos ticket to `config`, if the ACL requires a
- * login and none is configured. It is for commands that only read the znodes.
+ * login and none is configured, or if the JAAS file asks for the ticket.
+ * It is for commands that only read the znodes.
  */
 export function withTicketLogin(
   config: ZkfcConfig,
   credential: InitiatorCredential = 'ticketCache',
 ): ZkfcConfig {
-  if (config.sasl !== undefined || !asksForLogin(config)) return config
-  return { ...config, sasl: kerberosLogin({ credential }) }
+  const configured = config.sasl?.kerberos
+  const usesTicket =
+    config.sasl === undefined ? asksForLogin(config) : configured?.credential === 'ticketCache'
+  return usesTicket ? { ...config, sasl: kerberosLogin({ ...configured, credential }) } : config
 }
 
 /**

@@ -41,6 +41,6 @@ test('the logs, status and check name the refusal and its remedy, and promise no
   expect(await said('status', '--json')).toMatch(/controller of nn1.*not authorized/)
   const check = await said('check', ...override)
   expect(check).toMatch(/the JournalNodes refuse.*hadoop-policy/)
-  expect(check).toContain('but refuses this command')
+  expect(check).toContain('the JournalNodes could not be checked')
   expect(check).not.toContain('tell a stopped daemon from a firewall')
 })

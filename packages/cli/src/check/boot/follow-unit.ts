@@ -91,7 +91,9 @@ async function readVariables(
     isComplete = false
     const need = { use: 'read', path, what: 'the file of variables', isOfSystemd: true } as const
     if (path === line) await trial.require(need)
-    trial.unknowns.push(`this user cannot read the unit's variables in ${path}`)
+    trial.unknowns.push(
+      `this user cannot read the unit's variables in ${path}; sudo baton check can`,
+    )
   }
   return { env, isComplete }
 }

@@ -159,7 +159,7 @@ export function refused(plan: Preflight, why: string, remedy: string): Preflight
     rule: 'not-allowed',
     severity: 'error',
     about: ABOUT_CALLER,
-    why: `the controller of ${plan.to.id} refuses its requests: ${why}`,
+    why: `it may not command the controller of ${plan.to.id}: ${why}`,
     remedy,
   }
   const check = { name: RIGHT, value: 'refused', isOk: false }
