@@ -3,7 +3,7 @@ import type { Failover, Phase } from '@baton/console/web'
 import { durationText, maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { drawing, element, type Child } from './dom.ts'
-import { capital, countText, dayOf, sentence, timeOfDay } from './words.ts'
+import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'
 
 /** The shortest span of the time axis, so that a short outage does not fill the whole width. */
 const SCALE_MIN_MS = 10_000
@@ -111,7 +111,13 @@ function moveText({ from, to, isOver }: Failover): string {
 /** Renders what the row leaves out until it is opened. */
 function story({ why, fencing, failedCount, clientWait, phasesText }: Failover): Child {
   const failed = failedCount === 0 ? null : `${countText(failedCount, 'attempt')} failed`
-  const texts = [...sentencesOf(why).slice(1), fencing, failed, phasesText, clientWait]
+  const texts = [
+    ...sentencesOf(why).slice(1),
+    fencing,
+    failed,
+    phasesText?.replaceAll(/\d m?s/g, unbroken),
+    clientWait,
+  ]
   const sentences = texts.flatMap(text => (text ? sentence(text) : []))
   if (sentences.length === 0) return undefined
   return element('p', { class: 'story' }, withCode(sentences.join(' ')))

@@ -1,6 +1,13 @@
 /** Formats the output of `baton explain`: a summary, what is left to do, and one timeline. */
 import { durationText } from '@baton/runtime'
-import { actionIn, describeChange, describePhases, narrateEvent, fencingOutput } from '@baton/zkfc'
+import {
+  actionIn,
+  describeChange,
+  describePhases,
+  narrateEvent,
+  fencingOutput,
+  HANG_PROOFS,
+} from '@baton/zkfc'
 import type { ControllerEvent, RoleChange } from '@baton/zkfc'
 import { linesText, table } from '../shared/io/print.ts'
 import { plain } from '../shared/io/text-page.ts'
@@ -31,7 +38,7 @@ export function renderChange(
 function listSteps({ events: all, why }: RoleChange): readonly Row[] {
   const events = all.filter((event, index) => !repeats(event, all[index - 1]))
   const rowsOf = (some: readonly ControllerEvent[]): readonly Row[] =>
-    some.flatMap(event => stepRows(withoutCauseIn(why, event)))
+    some.flatMap((event, index) => stepRows(event, `${why}\n${some[index - 1]?.cause ?? ''}`))
   const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
   if (tries.length < 3) return rowsOf(events)
   return [
@@ -48,15 +55,18 @@ function repeats(event: ControllerEvent, before: ControllerEvent | undefined): b
   return event.kind === 'fencingEnded' && event.ok && isFenced
 }
 
-function withoutCauseIn(summary: string, event: ControllerEvent): ControllerEvent {
-  const { cause, ...rest } = event
-  return cause !== undefined && summary.includes(cause) ? rest : event
+/** Describes an event without a reason that the text `said` has given already. */
+function narrateOnce(event: ControllerEvent, said: string): string {
+  const reasons = [event.cause ?? [], Object.values(HANG_PROOFS)].flat()
+  const text = narrateEvent(event)
+  const repeated = reasons.find(reason => said.includes(reason) && text.includes(reason))
+  return repeated ? text.replace(`: ${repeated}`, '') : text
 }
 
-function stepRows(event: ControllerEvent): readonly Row[] {
+function stepRows(event: ControllerEvent, said: string): readonly Row[] {
   const time = new Date(event.at).toISOString().slice(11, 23)
   const outputRows = fencingOutput(event).map((line): Row => ['', '', `  | ${line}`])
-  return [[time, event.namenodeId, narrateEvent(event)], ...outputRows]
+  return [[time, event.namenodeId, narrateOnce(event, said)], ...outputRows]
 }
 
 /** Lists the automatic actions that are no step of the change, and the restarts after a kill. */

@@ -203,7 +203,7 @@ describe('baton journal', () => {
 
   test('every subcommand shows the same help', async () => {
     const help = await baton('--help')
-    expect(help.stdout).toContain('baton journal --conf ./conf ls')
+    expect(help.stdout).toContain('baton journal ls --segments')
     expect(await baton('ls', '--help')).toEqual(help)
   })
 

@@ -64,10 +64,16 @@ export function wrap(text: string, { columns }: Page, indent: string): readonly 
     const gainsRoom = shownWidth(line) > indent.length
     if (gainsRoom && shownWidth(line + piece) > columns) {
       lines.push(line)
-      line = indent + piece.trimStart()
+      line = indented(piece.trimStart(), indent, columns)
     } else line += piece
   }
   return [...lines, line]
+}
+
+/** Shortens a blank indent if a long word or command fits the page only in that way. */
+function indented(piece: string, indent: string, columns: number): string {
+  const room = columns - shownWidth(piece)
+  return (room >= 0 && indent.trim() === '' ? indent.slice(0, room) : indent) + piece
 }
 
 /** Splits text before the spaces at which a line may end. */

@@ -8,6 +8,11 @@ const PATH = '/long'.repeat(12)
 
 test.each([
   ['a remedy', `  -> run ${COMMAND} on nn2`, ['  -> run', `     ${COMMAND}`, '     on nn2']],
+  [
+    'a path in a row',
+    `03:00  nn1  ran ${PATH.slice(15)}`,
+    ['03:00  nn1  ran', `     ${PATH.slice(15)}`],
+  ],
   ['a path', `- ${PATH} is full`, [`- ${PATH}`, '  is full']],
   [
     'a question',

@@ -1,3 +1,4 @@
+import { durationText } from '@baton/runtime'
 import { describeWithoutId, type ControllerEvent, type HealthState } from '../events.ts'
 import { because } from './outage-recorder.ts'
 
@@ -15,8 +16,18 @@ const HEALTH_SENTENCES: Readonly<Record<HealthState, string>> = {
  */
 export function narrateEvent(event: ControllerEvent): string {
   const cause = because(event.cause)
-  if (event.kind === 'healthChanged') return HEALTH_SENTENCES[event.to] + cause
-  if (event.kind === 'failoverEnded')
-    return `the failover ${event.ok ? 'is done' : 'failed'}${cause}`
-  return describeWithoutId(event)
+  switch (event.kind) {
+    case 'healthChanged':
+      return HEALTH_SENTENCES[event.to] + (event.to === 'healthy' ? '' : cause)
+    case 'cedeRequested':
+      return event.periodMs > 0
+        ? `${event.caller} asks it to stay out of the election for ${durationText(event.periodMs)}`
+        : `${event.caller} lets it join the election again`
+    case 'fencingEnded':
+      return event.ok ? `${event.target.namenodeId} is fenced` : describeWithoutId(event)
+    case 'failoverEnded':
+      return event.ok ? 'the failover is done' : `the failover failed${cause}`
+    default:
+      return describeWithoutId(event)
+  }
 }
