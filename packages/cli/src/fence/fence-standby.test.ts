@@ -1,23 +1,29 @@
-import { expect, test } from 'vitest'
+import { NamespaceProtocol } from '@baton/reference-namenode'
+import { afterEach, beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { runOn } from '../../test/simulated-site.ts'
 
-const restartJournalNode = (cluster: ThreeHosts) => cluster.start('h3', 'journalnode')
+let cluster: ThreeHosts
+beforeAll(async () => {
+  cluster = await ThreeHosts.start(1)
+})
+afterEach(() => cluster.call('h1', NamespaceProtocol.rollEdits))
+
+const restartJournalNode = () => cluster.start('h3', 'journalnode')
 
 test.each([
-  { words: 'h2 --really', answer: 'y', rc: 0, said: 'has fenced h2' },
   { words: 'h2 --really', answer: 'n', rc: 1, said: 'you did not agree' },
   { words: 'h2 --really', answer: 'y', rc: 1, said: 'no majority', meanwhile: restartJournalNode },
   { words: 'h1 --really --method 1', answer: 'y', rc: 1, said: 'h1 is the active NameNode' },
   { words: 'h2', answer: 'y', rc: 3, said: 'Nothing was fenced' },
+  { words: 'h2 --really', answer: 'y', rc: 0, said: 'has fenced h2' },
 ])('fence test $words exits with $rc: $said', async ({ words, answer, rc, said, meanwhile }) => {
-  const cluster = await ThreeHosts.start(1)
   cluster.sim.host('h1').onExec(command => {
     if (command.at(-1) === 'power-off') cluster.processOf('h2', 'namenode')?.kill()
     return { exitCode: 0, stdout: '', stderr: '', timedOut: false }
   })
   const readLine = async () => {
-    meanwhile?.(cluster)
+    meanwhile?.()
     return answer
   }
   const ran = await runOn(cluster, 'h1', `fence test ${words}`, { io: { readLine } })

@@ -1,9 +1,14 @@
 import { Configuration } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { runOn } from '../../test/simulated-site.ts'
 import { describeWait } from './ok-to-stop.ts'
+
+let cluster: ThreeHosts
+beforeAll(async () => {
+  cluster = await ThreeHosts.start(1)
+})
 
 test('a waiting ok-to-stop gives a complete command for the active role, and no other remedy', () => {
   const conf = Configuration.fromEntries([['dfs.nameservices', 'a,b']])
@@ -16,7 +21,6 @@ test('a waiting ok-to-stop gives a complete command for the active role, and no 
 })
 
 test('ok-to-stop exits with 0 beside a standby, and with 1 beside the active NameNode', async () => {
-  const cluster = await ThreeHosts.start(1)
   expect(await runOn(cluster, 'h2', 'ok-to-stop')).toMatchObject({
     rc: 0,
     stdout: expect.stringMatching(/^It is OK to stop[^]*h1 stays active.*2 of 3 JournalNodes/),
@@ -29,7 +33,6 @@ test('ok-to-stop exits with 0 beside a standby, and with 1 beside the active Nam
 })
 
 test('naming parts permits only those, and --wait permits nothing before the obstacle has gone', async () => {
-  const cluster = await ThreeHosts.start(1)
   const ask = async (words: string) => (await runOn(cluster, 'h3', `ok-to-stop ${words}`)).rc
   cluster.start('h2', 'journalnode')
   expect([await ask('server'), await ask('journalnode --wait 1')]).toEqual([0, 1])

@@ -7,6 +7,7 @@ import { portOf, valueOf } from '../core/status/answers.ts'
 import type { Answer } from '../core/status/facts.ts'
 import { NotInAnswer, toAnswer } from '../status/answer-of.ts'
 import { askBean } from '../status/ask-bean.ts'
+import { groupByHost } from '../status/shared-hosts.ts'
 import { askMetrics } from './journal-metrics.ts'
 import { locate, type Survey } from './survey.ts'
 
@@ -28,7 +29,8 @@ const CACHED_MS = 10_000
 export async function readJournal(survey: Survey, source: JournalSource): Promise<JournalReading> {
   const { id, named, writerUrl, webUrls } = source
   const settled = writerUrl === undefined ? undefined : await awaitChannels(survey, writerUrl)
-  const channels = (settled && valueOf(settled.report)) ?? []
+  const reported = (settled && valueOf(settled.report)) ?? []
+  const channels = writerUrl === undefined ? [] : await replaceLoopback(survey, reported, writerUrl)
   const { isHere, isSameHost } = await locate(
     survey,
     [...named, ...channels].map(one => one.address),
@@ -46,6 +48,18 @@ export async function readJournal(survey: Survey, source: JournalSource): Promis
     }
   })
   return { id, report: settled?.report, seats: await Promise.all(seats) }
+}
+
+/** In the report of another host, a loopback address means that host, as with Debian's 127.0.1.1. */
+async function replaceLoopback(
+  { runtime, localAddresses }: Survey,
+  channels: readonly ReportedChannel[],
+  writerUrl: string,
+): Promise<readonly ReportedChannel[]> {
+  const { hostname } = new URL(writerUrl)
+  const [host] = await groupByHost(runtime, localAddresses, [hostname])
+  if (host?.isLocal) return channels
+  return channels.map(one => ({ ...one, address: one.address.replace(/^127\.[\d.]+/, hostname) }))
 }
 
 export function askChannels(

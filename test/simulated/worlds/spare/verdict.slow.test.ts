@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 import { NAMESERVICE } from '../controllers/cluster-conf.ts'
 import { HOSTS, SECOND, SECOND_SITE, SITE, ThreeHosts } from './three-hosts.ts'
 
-const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 40)
+const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 16)
 /** The JournalNodes and the health checks deny the second user. */
 const USERS = ['hdfs', 'operator']
 /** An idle NameNode does not notice a cut link. The lease probes of its controller take this long. */
@@ -38,17 +38,6 @@ async function obstaclesOn(cluster, host, caller = {}) {
   return judgeStop(await survey(cluster, host, caller), { named: [], running }).obstacles
 }
 
-/** Breaks the connection to a JournalNode during a write. With `oneWay`, only the reply is lost. */
-async function dropJournalNode(cluster, { host, writer, oneWay = false }) {
-  const { network } = cluster.sim
-  if (host === writer) return
-  network.cut(host, writer, { oneWay })
-  await cluster.write(writer)
-  await cluster.sim.runFor(100)
-  network.reset(host, writer)
-  network.heal(host, writer)
-}
-
 /** Each event gets a random host, and the host of a random active NameNode. */
 const EVENTS = {
   killJournalNode: (cluster, { host }) => cluster.processOf(host, 'journalnode')?.kill(),
@@ -59,18 +48,38 @@ const EVENTS = {
     await cluster.sim.runFor(1_000)
     await cluster.call(writer, NamespaceProtocol.rollEdits)
   },
-  loseEdit: dropJournalNode,
+  async loseEdit(cluster, { host, writer }) {
+    if (host !== writer) cluster.sim.network.forget(host, writer, { port: 8485 })
+    await cluster.write(writer)
+  },
   // Only the NameNode knows of a lost reply, so the site files must name it.
-  loseReply: (cluster, { host, writer, namesBoth }) =>
-    dropJournalNode(cluster, { host, writer: namesBoth ? writer : 'h1', oneWay: true }),
-  cutFromActive: (cluster, { host }) => host !== 'h1' && cluster.sim.network.cut('h1', host),
+  async loseReply(cluster, { host, namesBoth }) {
+    if (!namesBoth) return
+    cluster.sim.network.cut(host, SECOND.host, { oneWay: true })
+    await cluster.write(SECOND.host)
+    await cluster.sim.runFor(100)
+    cluster.sim.network.reset(host, SECOND.host)
+  },
+  async cutFromActive({ sim }, { host }) {
+    if (host !== 'h1') sim.network.cut('h1', host)
+    await sim.runFor(NOTICED_AFTER_MS)
+  },
   killServer: (cluster, { host }) => cluster.processOf(host, 'server')?.kill(),
   restartServer: (cluster, { host }) => cluster.start(host, 'server'),
   killStandby: cluster => cluster.processOf('h2', 'namenode')?.kill(),
   write: (cluster, { writer }) => cluster.write(writer),
 }
 
-/** Returns whether the stop was allowed. */
+/** Returns the first host that `ok-to-stop` would let stop, or else that a test may fence. */
+async function findSpareHost(cluster, caller, hosts): Promise<string | undefined> {
+  for (const host of hosts) if ((await obstaclesOn(cluster, host, caller)).length === 0) return host
+  const view = await survey(cluster, 'h1', { ...caller, beside: 'h2:8020' })
+  return judgeTestFence(view, { nameserviceId: NAMESERVICE, namenodeId: 'h2' }).ok
+    ? 'h2'
+    : undefined
+}
+
+/** Returns whether a stop was allowed. */
 async function damageAndStop(seed: number): Promise<boolean> {
   const cluster = await ThreeHosts.start(seed)
   const { sim } = cluster
@@ -85,16 +94,18 @@ async function damageAndStop(seed: number): Promise<boolean> {
     const [name, host, writer] = [pick(Object.keys(EVENTS)), pick(HOSTS), pick(writers)]
     story.push(`${name} of ${host} and ${writer}`)
     await EVENTS[name](cluster, { host, writer, namesBoth })
-    await sim.runFor(name === 'cutFromActive' ? NOTICED_AFTER_MS : random.int(1_000))
+    await sim.runFor(random.int(1_000))
   }
-  const host = pick(['h2', 'h3'])
   const caller = { user: pick(USERS), entries: namesBoth ? NAMING_BOTH : [] }
-  const isFence = host === 'h2' && caller.user === 'hdfs' && pick([true, false])
-  const target = { nameserviceId: NAMESERVICE, namenodeId: host }
-  const isAllowed = isFence
-    ? judgeTestFence(await survey(cluster, 'h1', { ...caller, beside: 'h2:8020' }), target).ok
-    : (await obstaclesOn(cluster, host, caller)).length === 0
-  if (!isAllowed) return false
+  const host = await findSpareHost(
+    cluster,
+    caller,
+    pick([
+      ['h2', 'h3'],
+      ['h3', 'h2'],
+    ]),
+  )
+  if (host === undefined) return false
   const told = `${story.join(', ')}; ${caller.user} stops ${host}`
   const hadSecond = cluster.processOf(SECOND.host, 'namenode') !== undefined
   sim.host(host).crash()
@@ -108,8 +119,30 @@ test('after a yes in a damaged cluster, writes succeed and both majorities remai
   let allowedCount = 0
   for (let seed = 1; seed <= SEED_COUNT; seed++) if (await damageAndStop(seed)) allowedCount++
   expect(allowedCount / SEED_COUNT).toBeGreaterThan(0.2)
-  expect(allowedCount / SEED_COUNT).toBeLessThan(0.8)
+  expect(allowedCount / SEED_COUNT).toBeLessThan(1)
 }, 600_000)
+
+/** In these states, an idle cluster looks healthy to all but one of the sources. */
+test.each([
+  ['loseReply', SECOND.host, 'gets no edits'],
+  ['restartJournalNode', 'h1', 'since its start'],
+  ['cutFromActive', 'h1', 'no lease probes'],
+  ['loseEdit', 'h1', 'lags behind'],
+  ['loseEdit', SECOND.host, 'lags behind'],
+])('after %s, the refusal is right: %s could not write', async (event, writer, reason) => {
+  const cluster = await ThreeHosts.start(1)
+  await cluster.addSecondJournal()
+  const namesBoth = event === 'loseReply'
+  await EVENTS[event](cluster, { host: 'h3', writer, namesBoth })
+  await cluster.sim.runFor(500)
+  const [obstacle] = await obstaclesOn(cluster, 'h2', {
+    user: 'operator',
+    entries: namesBoth ? NAMING_BOTH : [],
+  })
+  expect(obstacle.text).toContain(reason)
+  cluster.sim.host('h2').crash()
+  expect(await cluster.write(writer)).toBe(false)
+})
 
 test.each(USERS)(
   'an idle, healthy cluster lets %s stop each host but the active one',

@@ -127,8 +127,12 @@ function findMissingProof(seat: Seat, journal: JournalReading, hasGrown: boolean
     const why = `${NO_EDIT} since its start`
     return { ...(told ? { doubt: why } : { fault: why }), isJoining: true }
   }
-  const isPromised = !told && own.promisedEpoch > own.writerEpoch
-  return isPromised ? { fault: JOURNAL_FAULTS.newerEpoch.text } : {}
+  if (told) return {}
+  if (own.promisedEpoch > own.writerEpoch) return { fault: JOURNAL_FAULTS.newerEpoch.text }
+  // Baton's metrics are never cached, so they must confirm the report, which was read before them.
+  const isCurrent = valueOf(seat.metrics)?.software.implementation === 'baton'
+  const lacksEdits = isCurrent && own.lastTxid < (seat.channel?.writtenTxid ?? 0)
+  return lacksEdits ? { fault: LAGS, isJoining: true } : {}
 }
 
 function describeHidden({ metrics }: Seat, { report }: JournalReading): string | undefined {

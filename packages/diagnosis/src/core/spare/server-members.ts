@@ -27,7 +27,8 @@ export function viewServers(
   places: Places,
 ): readonly Member[] {
   const listed = servers.filter(({ mode }) => mode !== 'observer')
-  const voters = (ensemble && identifyVoters(listed, ensemble, places)) ?? listed
+  const identified = ensemble && identifyVoters(listed, ensemble, places)
+  const voters = identified ?? listed
   const voterCount = ensemble?.voterCount ?? voters.length
   const isSplit = findings.some(({ rule }) => String(rule) === 'not-one-ensemble')
   const members = servers.map((server): Member => {
@@ -39,7 +40,7 @@ export function viewServers(
       isBaton: isRefusing ? undefined : software.implementation === 'baton',
       isVoter: voters.includes(server),
       isRefusing,
-      isUnlisted: voters.length > voterCount,
+      isUnlisted: identified === undefined && ensemble?.voterCount !== undefined,
       ...(fault && { fault }),
     }
   })

@@ -36,7 +36,7 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   return { parts, obstacles, remaining: obstacles.length > 0 ? [] : remaining, notJudged }
 }
 
-/** Counts how often the cluster names a daemon of this kind with an address of this host. */
+/** Counts the daemons of this kind that the cluster names with an address of this host. */
 function countHere({ nameservices, otherJournals }: ClusterView, part: Part): number {
   const nameNodes = nameservices.flatMap(one => one.nameNodes)
   const daemons = {
@@ -48,7 +48,7 @@ function countHere({ nameservices, otherJournals }: ClusterView, part: Part): nu
       ...otherJournals.flatMap(one => one.members),
     ],
   }
-  return daemons[part].filter(({ isHere }) => isHere).length
+  return new Set(daemons[part].filter(({ isHere }) => isHere).map(({ address }) => address)).size
 }
 
 /** The stop of a daemon that the cluster does not name would count for nothing. */
@@ -66,12 +66,18 @@ function findUnnamed(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
   if (missing.length > 0) return missing.map(part => unnamed(NOUNS[part]))
   const isKnown = hasDataNode(cluster, loss) || parts.some(part => countHere(cluster, part) > 0)
   if (!isKnown) return [unnamed('part of HDFS')]
-  const runningCount = running.filter(kind => kind === 'namenode').length
-  if (!parts.includes('namenode') || runningCount <= countHere(cluster, 'namenode')) return []
-  const text = `This host runs ${runningCount} NameNodes, and not all belong to a nameservice with a standby in the site files.`
-  const remedy =
-    'Use site files that name all of them. A NameNode without a standby cannot be spared: stop it first, in a planned outage.'
-  return [{ kind: 'unseen', text, remedy }]
+  // A host may run daemons of several clusters. Named parts mean the JournalNode of these files.
+  const counted = parts.filter(
+    part => part === 'namenode' || (part === 'journalnode' && isWholeHost),
+  )
+  return counted.flatMap((part): readonly Obstacle[] => {
+    const count = running.filter(kind => kind === part).length
+    if (count <= countHere(cluster, part)) return []
+    const text = `This host runs ${count} ${NOUNS[part]}s, and not all belong to a nameservice with a standby in the site files.`
+    const remedy =
+      'Use site files that name all of them. Or stop the others first, which is an outage for a nameservice without a standby.'
+    return [{ kind: 'unseen', text, remedy }]
+  })
 }
 
 function hasDataNode({ nameservices }: ClusterView, { running = [] }: Loss): boolean {

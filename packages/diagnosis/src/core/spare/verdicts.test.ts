@@ -117,6 +117,7 @@ test.each([
   [/name no part of HDFS/, { here: 'h9' }],
   [/name no NameNode/, { nn2: TRANSLATED, named: ['namenode'] }],
   [/name no NameNode/, { nn2: TRANSLATED, running: ['namenode'] }],
+  [/runs 2 JournalNodes/, { running: ['journalnode', 'journalnode'] }],
   [/runs 2 NameNodes/, { running: ['namenode', 'namenode'] }],
   [/last live DataNode/, dataNodes(true)],
   [/last live DataNode/, { ...dataNodes(false), running: ['datanode'] }],
