@@ -6,9 +6,9 @@ import { readZooCfg, type ServerConfig } from '@baton/server'
 import type { Member, View } from '@baton/setup'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
-import { surveyWatches } from '../shared/cluster/survey-watches.ts'
+import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { queryStatuses, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 
 const CALL_MS = 20_000
 
@@ -75,9 +75,7 @@ async function askServer(
 }
 
 export async function viewHdfs(io: CliIo, conf: Configuration): Promise<View> {
-  const { nameservices, otherJournals } = await withWatches(io, conf, undefined, watches =>
-    surveyWatches(io, watches, { conf, asksForUpgrade: true }),
-  )
+  const { nameservices, otherJournals } = await viewCluster(io, { conf, asksForUpgrade: true })
   const own = await findOwnNameNodes(io, await io.runtime(), conf)
   const groups = nameservices.map(({ name, nameNodes, journalnode = [] }) => ({
     nameNodes: nameNodes.map(node => ({

@@ -12,7 +12,7 @@ import { LogQuoter } from '../logs/log-quoter.ts'
 import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { read } from '../shared/io/readable-files.ts'
-import { queryStatuses, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import { askClocks } from './ask-clocks.ts'
 import { resolveHosts } from './resolve-hosts.ts'
 import {

@@ -13,7 +13,7 @@ import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import type { NameserviceWatch } from '@baton/diagnosis/status'
-import { queryStatuses, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
 import { HistoryReader } from './history-reader.ts'
 

@@ -2,14 +2,14 @@
  * `baton fence test --really`: fences a standby. The methods run in this process, with the rights of
  * its user. No daemon takes part, so nobody can request this over the network.
  */
-import { judgeTestFence, type ClusterView } from '@baton/diagnosis/spare'
+import { judgeTestFence } from '@baton/diagnosis/spare'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
 import { fail, formatAddress, NetworkError, sleep, type Result } from '@baton/runtime'
-import { surveyWatches } from '../shared/cluster/survey-watches.ts'
+import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
-import { queryStatuses, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import type { TestReport } from './test-report.ts'
 import type { Subject, TestSite } from './test-subjects.ts'
 
@@ -90,21 +90,13 @@ async function runMethods(
   )
 }
 
-function survey(
-  { io, conf }: TestSite,
-  { address }: Subject,
-  before?: ClusterView,
-): Promise<ClusterView> {
-  const options = { conf, beside: formatAddress(address), before }
-  return withWatches(io, conf, undefined, watches => surveyWatches(io, watches, options))
-}
-
 async function judge(site: TestSite, subject: Subject): Promise<Result<readonly string[]>> {
-  const { target, from } = subject
-  let cluster = await survey(site, subject)
+  const { target, from, address } = subject
+  const options = { conf: site.conf, beside: formatAddress(address) }
+  let cluster = await viewCluster(site.io, options)
   if (cluster.nameservices.some(({ journalnode }) => journalnode?.some(({ doubt }) => doubt))) {
     await sleep(site.runtime.clock, EDIT_WITHIN_MS)
-    cluster = await survey(site, subject, cluster)
+    cluster = await viewCluster(site.io, { ...options, before: cluster })
   }
   const verdict = judgeTestFence(cluster, target)
   if (!verdict.ok || from !== undefined) return verdict

@@ -4,7 +4,7 @@ import { formatAddress, maxOf, softwareText, UNKNOWN_SOFTWARE, type Software } f
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { findUnusableJournalNodes } from '@baton/diagnosis/status'
-import { queryStatusOnce } from '../status/watches.ts'
+import { queryStatusOnce } from '../status/query-once.ts'
 import { askSoftware } from './ask-software.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'

@@ -5,13 +5,12 @@ import { commandCompleter, type Configuration } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { listRunning } from '@baton/setup/daemons'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { surveyWatches } from '../shared/cluster/survey-watches.ts'
+import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { withWatches } from '../status/watches.ts'
 
 interface Options {
   readonly wait?: number
@@ -69,9 +68,11 @@ async function awaitVerdict(
   let said: string | undefined
   try {
     while (!over.signal.aborted) {
-      const cluster = await withWatches(io, conf, undefined, watches =>
-        surveyWatches(io, watches, { conf, before, stalls: { isPatient: true, mayDump: false } }),
-      )
+      const cluster = await viewCluster(io, {
+        conf,
+        before,
+        stalls: { isPatient: true, mayDump: false },
+      })
       const running = (await listRunning(await io.host())).map(({ kind }) => kind)
       const verdict = judgeStop(cluster, { named, running })
       const [obstacle] = verdict.obstacles

@@ -21,7 +21,7 @@ import { openLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
-import { withWatches } from '../status/watches.ts'
+import { withWatches } from '../shared/cluster/watches.ts'
 
 export const CONTROL_LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
 

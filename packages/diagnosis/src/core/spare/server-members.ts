@@ -30,7 +30,7 @@ export function viewServers(
   const identified = ensemble && identifyVoters(listed, ensemble, places)
   const voters = identified ?? listed
   const voterCount = ensemble?.voterCount ?? voters.length
-  const isSplit = findings.some(({ rule }) => String(rule) === 'not-one-ensemble')
+  const isSplit = findings.some(({ rule }) => rule === 'not-one-ensemble')
   const members = servers.map((server): Member => {
     const { address, software, isRefusing = false } = server
     const fault = findFault(server, voters.length) ?? (isSplit && 'may belong to another ensemble')

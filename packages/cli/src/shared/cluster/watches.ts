@@ -8,7 +8,6 @@ import {
   ConfigurationError,
   getNameNodeIds,
   getNameServiceIds,
-  GssError,
   isKerberosOn,
   openKerberosLogIn,
   openWebTickets,
@@ -16,10 +15,9 @@ import {
 } from '@baton/hadoop'
 import { limitLookups } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
-import { LogQuoter } from '../logs/log-quoter.ts'
-import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { LOOKUPS_MS, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
-import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
+import { userName, type CliIo } from '../io/cli-io.ts'
+import { LOOKUPS_MS, openReadingLogin, type Login } from './command-login.ts'
+import { problemOfNameservice } from './named-nameservice.ts'
 
 /** How long the lookups and the Kerberos tickets together may delay the first status. */
 const TICKETS_MS = 8_000
@@ -94,30 +92,7 @@ export function queryStatuses(
   return Promise.all(watches.map(watch => watch.poll(stalls)))
 }
 
-/**
- * Queries the cluster's status once. The findings quote this host's logs. Returns an empty list if the configuration is incomplete or
- * this host cannot use Kerberos.
- */
-export async function queryStatusOnce(
-  io: CliIo,
-  conf: Configuration,
-  named: string | undefined,
-  stalls?: StallQuery,
-): Promise<readonly NameserviceStatus[]> {
-  try {
-    return await withWatches(io, conf, named, async watches =>
-      new LogQuoter(io, conf).quoteAll(watches, await queryStatuses(watches, stalls)),
-    )
-  } catch (error) {
-    if (error instanceof ConfigurationError || error instanceof GssError) return []
-    throw error
-  }
-}
-
-export function selectNameservices(
-  conf: Configuration,
-  named: string | undefined,
-): readonly string[] {
+function selectNameservices(conf: Configuration, named: string | undefined): readonly string[] {
   const known = getNameServiceIds(conf)
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown
