@@ -110,7 +110,7 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     const { io, conf, said } = await newCommand({ service: 'stale' })
     await openLogin(io, conf)
     expect((await openLogin(io, conf)).credential).toBe('ticketCache')
-    expect(said).toEqual([expect.stringContaining('cannot log in as stale/localhost')])
+    expect(said).toEqual([expect.stringMatching(/cannot log in as stale.*(integrity|Preauth)/)])
     expect(kdc.requestsOf('stale/localhost')).toEqual(['AS_REQ'])
   })
 

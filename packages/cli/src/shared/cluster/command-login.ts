@@ -144,12 +144,12 @@ async function logIn(
   if (!path.ok) return refuse(path.reason)
   const credential = { keytab: path.value, principal: daemon.principal }
   const { clock } = await io.runtime()
-  try {
-    const tickets = await within(clock, KDC_MS, (await LibGssapi.load()).renew(credential))
-    if (!tickets) return refuse(`no answer from the KDC (see krb5.conf) within ${KDC_MS} ms`)
-  } catch (error) {
-    if (!(error instanceof GssError)) throw error
-    return fail(error.message.replaceAll(path.value, daemon.keytab))
+  const renewal = (await LibGssapi.load()).renew(credential)
+  const [ended] = (await within(clock, KDC_MS, Promise.allSettled([renewal]))) ?? []
+  if (!ended) return refuse(`no answer from the KDC (see krb5.conf) within ${KDC_MS} ms`)
+  if (ended.status === 'rejected') {
+    if (!(ended.reason instanceof GssError)) throw ended.reason
+    return fail(ended.reason.message.replaceAll(path.value, daemon.keytab))
   }
   const caller = {
     name: daemon.principal,

@@ -1867,6 +1867,24 @@ test('a report of lost JournalNodes or ZooKeeper servers does not mention an act
   for (const { why } of missing.slice(0, 2)) expect(why).toContain('no NameNode becomes active')
 })
 
+test.each([
+  ['active', true, 'ready'],
+  ['active', false, 'cannotTell'],
+  ['standby', true, 'cannotTell'],
+])(
+  'with the lock denied, the role %s and isConfirmed=%s from the controllers mean %s',
+  (role, isConfirmed, outcome) => {
+    const takeover = { isPossible: true, isConfirmed, obstacles: [] }
+    const nameNodes = [
+      { ...nn1, ...told('nn1', { role, session: { state: 'connected' } }) },
+      { ...nn2, controller: { ...nn2.controller, takeover } },
+    ]
+    const caller = { name: 'hdfs@EXAMPLE.COM', usesKerberos: true, isNameNode: false }
+    const { verdict, findings } = buildStatus({ ...well, caller, nameNodes, election: withheld })
+    expect([verdict.outcome, findings]).toMatchObject([outcome, [{ rule: 'caller-denied' }]])
+  },
+)
+
 test('the cluster status is unknown if every NameNode denies access', () => {
   const more = { status: withheld, health: withheld }
   const nameNodes = [nameNode('nn1', 'active', more), nameNode('nn2', 'standby', more)]
