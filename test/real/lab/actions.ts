@@ -25,6 +25,8 @@ const OPERATOR_HOST = 2
 /** The orders to `TroubledNameNode.java` that end by themselves, by action. */
 const PASSING_TROUBLES = { lock: 'work', 'long-gc': 'pause' }
 
+const MAIN_PORTS = { nn: PORTS.rpc, zkfc: PORTS.zkfc, jn: PORTS.journal, zk: PORTS.zookeeper }
+
 export interface Rig {
   readonly cluster: Cluster
   readonly clients: Clients
@@ -152,6 +154,19 @@ const ACTIONS: Readonly<Record<string, (rig: Rig, ...args: string[]) => ReturnTy
     async 'until-listening'({ cluster }, name) {
       const address = cluster.address(partOf(cluster, name).host)
       await until(`${name} listens`, () => canConnect(address, PORTS.journal), { everyMs: 250 })
+    },
+
+    async 'until-booted'({ cluster }, place) {
+      for (const { name, host } of cluster.partsOf(place)) {
+        const port = MAIN_PORTS[name.slice(0, -1)]
+        if (port === undefined) continue
+        const listens = (): Promise<boolean> => canConnect(cluster.address(host), port)
+        await until(`${name} listens`, listens, { everyMs: 500 })
+        if (port !== PORTS.rpc) continue
+        const isReady = async (): Promise<boolean> =>
+          (await cluster.bean(host, 'FSNamesystemState')).FSState === 'Operational'
+        await until(`${name} leaves safe mode`, isReady, { everyMs: 1000 })
+      }
     },
 
     async 'until-written'({ clients: { writer } }, seconds) {

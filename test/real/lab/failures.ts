@@ -5,6 +5,7 @@ import type { Cluster } from './cluster.ts'
 import { hold } from './hold.ts'
 import type { Undo } from './hold.ts'
 import { PORTS } from './schedule.ts'
+import { changeKeys } from './secrets.ts'
 import { SURROUNDINGS } from './surroundings.ts'
 import { MORE_PORTS } from './traits.ts'
 
@@ -47,6 +48,14 @@ export const FAILURES: Readonly<Record<string, Failure>> = {
     return async () => {
       await plugIn()
       boot()
+    }
+  },
+
+  async rekey(cluster, host) {
+    const boot = await FAILURES['power-off'](cluster, host)
+    return async () => {
+      await changeKeys(cluster.hosts, cluster.hostsOf(host)[0])
+      await boot()
     }
   },
 

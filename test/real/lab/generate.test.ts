@@ -1,5 +1,6 @@
+import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import { FIRST_SEED_WITH_NEW_KEYS, generate, SEEDS_PER_CLUSTER } from './generate.ts'
 import { formatSchedule, parseSchedule, SETUPS } from './schedule.ts'
 import { hadoopSetup, TRAITS } from './traits.ts'
 
@@ -24,6 +25,21 @@ test('the seeds cover every random action and every trait, with one to three fai
   }
 })
 
+test('the seeds of recorded results keep their schedules', () => {
+  const texts = [0, 650_000, 10_105_100, 27_010_100].flatMap(first =>
+    Array.from({ length: 150 }, (_, at) => formatSchedule(generate(first + at))),
+  )
+  expect(createHash('sha256').update(texts.join('\n')).digest('hex')).toMatch(/^700e5a1572686b30/)
+})
+
+test('in later seeds, hosts return with new keys, also while the first KDC is silent', () => {
+  const later = Array.from({ length: 60 }, (_, at) => generate(FIRST_SEED_WITH_NEW_KEYS + at))
+  const texts = later.map(formatSchedule)
+  expect(texts.map(parseSchedule)).toEqual(later)
+  const rekeyed = texts.filter(text => text.includes('rekey'))
+  expect(new Set(rekeyed.map(text => text.includes('stop kdc1')))).toEqual(new Set([true, false]))
+})
+
 test('consecutive seeds have the same site', () => {
   for (const [seed, { setup }] of SCHEDULES.entries()) {
     const first = SCHEDULES[seed - (seed % SEEDS_PER_CLUSTER)].setup
@@ -46,6 +62,7 @@ test('at least half of any twenty consecutive seeds have Kerberos', () => {
 
 test.for([
   ['setup dns=apart\nstop dns1', 'hadoop apache'],
+  ['setup kerberos=apart\nrekey host2', 'hadoop apache'],
   ['setup\nfreeze server2', 'hadoop apache'],
   ['setup kerberos=host1\npower-off host1', 'hadoop apache'],
   ['setup dns=host1\ncut host2 all', 'baton baton'],

@@ -8,6 +8,12 @@ import { DELAYS, missingTrait, TRAITS } from './traits.ts'
 export const SEEDS_PER_CLUSTER = 10
 
 /**
+ * From this seed on, hosts return with new keys on every sixth site. Results name their seeds, so a
+ * new kind of failure must leave the schedules of earlier seeds as they are.
+ */
+export const FIRST_SEED_WITH_NEW_KEYS = 1_000_000_000
+
+/**
  * The timeouts around which durations cluster: the host timeout, the lease, the session, the limit
  * for a hang, a write to the JournalNodes, and the health check. Some are listed more often.
  */
@@ -103,15 +109,39 @@ function targetOf({ action, args: [word = ''] }: Step, { servers }: Setup): stri
   return [/clock|forget|root/.exec(action), place.replace(/^(dns|kdc)\d/, '$1')].join()
 }
 
+/** A host returns with new keys, and the next failover needs that host. The first KDC may be silent. */
+function withNewKeys(random: SimRandom): Step[] {
+  const step = (failure: string, when: Pick<Step, 'at' | 'seconds'> = {}): Step => {
+    const [action, ...args] = failure.split(' ')
+    return { ...when, action: action as Action, args }
+  }
+  const host = random.pick(['host1', 'host2', `server${1 + random.int(3)}`])
+  const [active, standby] = host === 'host2' ? [2, 1] : [1, 2]
+  const silence = random.pick(['never', 'at the return', 'at the failover'])
+  const move = random.pick([`kill zkfc${active}`, `kill nn${active}`, `switchover nn${standby}`])
+  return [
+    ...(silence === 'at the return' ? [step('stop kdc1', { at: 0, seconds: 30 })] : []),
+    step(`rekey ${host}`, { at: 0, seconds: 1 + random.int(12) }),
+    step(`until-booted ${host}`),
+    step(`switchover nn${active}`, { seconds: 1 }),
+    ...(silence === 'at the failover' ? [step('stop kdc1')] : []),
+    step(move, { seconds: 20 }),
+  ]
+}
+
 /** Returns the schedule of a seed. */
 export function generate(seed: number): Schedule {
   const random = new SimRandom(`schedule ${seed}`)
+  const site = Math.floor(seed / SEEDS_PER_CLUSTER)
   const setup: Setup = {
-    ...drawSite(Math.floor(seed / SEEDS_PER_CLUSTER)),
+    ...drawSite(site),
     fencing: random.pick(SETUPS.fencing),
     clients: random.chance(0.2) ? 'read' : 'write',
     load: SETUPS.load[seed % 2],
   }
+  // A site with an even number always has Kerberos.
+  const hasNewKeys = seed >= FIRST_SEED_WITH_NEW_KEYS && site % 6 === 0
+  if (hasNewKeys) return { setup, steps: withNewKeys(random) }
   const numbers = setup.namenodes === '3' ? ['1', '2', '3'] : ['1', '2']
   const targets = new Set<string>()
 

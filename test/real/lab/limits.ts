@@ -14,7 +14,7 @@ const AGENT_EXTRA_MS = 45_000
 /** If a NameNode is killed, another one must begin its transition to active within this time. */
 const REPLACED_MS = 10_000
 /** The time of a failover counts from the last of these steps, or else from `measure`. */
-const FAULT = /^(cut|block|power-off|deadlock|collect) |^kill nn/
+const FAULT = /^(cut|block|power-off|rekey|deadlock|collect) |^kill nn/
 
 const allows = (failover: string): boolean => ['allowed', 'required'].includes(failover)
 

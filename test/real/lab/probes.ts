@@ -13,7 +13,7 @@ import { mustRun } from '../../support/child.ts'
 import { temporaryDirectory } from '../../support/paths.ts'
 import { ALL_HOSTS, CLIENT_HOST, fullName, krb5Lines, REALM } from './hosts.ts'
 import { PORTS } from './schedule.ts'
-import { secret } from './secrets.ts'
+import { changeKeys, secret } from './secrets.ts'
 import { nameNodesOf } from './site-files.ts'
 import type { Site } from './site-files.ts'
 import { MORE_PORTS } from './traits.ts'
@@ -31,7 +31,7 @@ export async function logIn(site: Site): Promise<LogIn | undefined> {
   for (const host of [...nameNodes, ...hosts.of('clients')]) {
     await mustRun(hosts.asUser(host, ['sh', '-ec', kinit(host)]))
   }
-  // All clusters of this process have the same keys, and use the latest ticket cache. So that cache
+  // All clusters of this process have the same first keys, and use the latest ticket cache. So that cache
   // has the tickets for every host, and stays until the end of the run.
   const { path: folder } = temporaryDirectory('tickets')
   const [cache, file] = ['tickets', 'krb5.conf'].map(name => join(folder, name))
@@ -40,6 +40,10 @@ export async function logIn(site: Site): Promise<LogIn | undefined> {
   const script = `export KRB5CCNAME='${fetched}'; ${kinit(CLIENT_HOST)}; kvno ${services.join(' ')}`
   await mustRun(hosts.asRoot(CLIENT_HOST, ['sh', '-ec', script]))
   copyFileSync(fetched, cache)
+  // Everybody else gets tickets for other keys, which the step `rekey` can remove.
+  for (const host of new Set([...hosts.of('namenodes'), ...hosts.of('servers')])) {
+    await changeKeys(hosts, host)
+  }
   writeFileSync(file, `${krb5Lines([]).join('\n')}\n`)
   Object.assign(process.env, { KRB5_CONFIG: file, KRB5CCNAME: cache })
 

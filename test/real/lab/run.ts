@@ -7,7 +7,7 @@ import { classesOf } from '../../support/java.ts'
 import { ROOT } from '../../support/paths.ts'
 import { program, someOf, wholeNumber } from '../../support/program.ts'
 import { Campaign, readResults } from './campaign.ts'
-import { generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import { FIRST_SEED_WITH_NEW_KEYS, generate, SEEDS_PER_CLUSTER } from './generate.ts'
 import { formatPrices, formatTable, formatViolations, verdictOf } from './results.ts'
 import { ROWS } from './rows.ts'
 import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
@@ -47,7 +47,7 @@ const command = program('chaos')
 const options = command.opts()
 
 const tell = line => void process.stdout.write(`${line}\n`)
-const { seed = randomInt(1e6), seeds, minutes, replay, rows } = options
+const { seed = FIRST_SEED_WITH_NEW_KEYS + randomInt(1e6), seeds, minutes, replay, rows } = options
 if (!existsSync(join(options.baton, 'packages/cli/dist/program/bin.js'))) {
   command.error(`--baton: ${options.baton} is no checkout in which npm run bundle has run`)
 }

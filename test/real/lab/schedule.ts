@@ -185,6 +185,8 @@ const ACTIONS = {
   'until-active': [NAME_NODES],
   'until-exited': [numbered('zkfc')],
   'until-listening': [numbered('jn')],
+  /** Waits until the daemons of a host listen, and its NameNode has left safe mode. */
+  'until-booted': [HOSTS],
   /** Waits for this many seconds' worth of the writer's changes. */
   'until-written': [SECONDS],
   /** Waits until nn1 has taken a change of each kind from each application since the quiet. */

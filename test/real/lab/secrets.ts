@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import { cpSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execaSync } from 'execa'
+import { mustRun } from '../../support/child.ts'
 import { cached } from '../../support/java.ts'
 import { createSshKey } from '../../support/ssh-server.ts'
 import { ALL_HOSTS, fullName, REALM } from './hosts.ts'
@@ -19,8 +20,10 @@ ${REALM} = {
 kdc = STDERR
 `
 
+const SERVICES = ['nn', 'jn', 'dn', 'HTTP', 'zookeeper', 'baton']
+
 const PRINCIPALS = ALL_HOSTS.flatMap(host =>
-  ['nn', 'jn', 'dn', 'HTTP', 'zookeeper', 'baton'].flatMap(service => [
+  SERVICES.flatMap(service => [
     `addprinc -randkey +requires_preauth ${service}/${fullName(host)}`,
     `ktadd -k host${host}.keytab ${service}/${fullName(host)}`,
   ]),
@@ -49,6 +52,7 @@ export async function writeSecrets(hosts: Hosts, isSecured: boolean): Promise<vo
   const made = cached(name, cwd => execaSync('unshare', ['-n', 'sh', '-ec', SCRIPT], { cwd }))
   cpSync(made, secret(hosts), { recursive: true })
   for (const host of ALL_HOSTS) {
+    copyFileSync(secret(hosts, `host${host}.keytab`), secret(hosts, `host${host}.first.keytab`))
     const section = (title: string, service: string): string =>
       `${title} { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
         keyTab="${secret(hosts, `host${host}.keytab`)}" principal="${service}/${fullName(host)}@${REALM}"; };\n`
@@ -56,4 +60,20 @@ export async function writeSecrets(hosts: Hosts, isSecured: boolean): Promise<vo
     writeFileSync(secret(hosts, `host${host}.jaas`), jaas)
   }
   await hosts.giveToUser(secret(hosts))
+}
+
+/**
+ * Gives the principals of a host new keys, and removes the previous ones from its keytab. The very
+ * first keys stay, because the laboratory's probes, and nobody else, have tickets for them.
+ */
+export async function changeKeys(hosts: Hosts, host: number): Promise<void> {
+  const next = `host${host}.next.keytab`
+  copyFileSync(secret(hosts, `host${host}.first.keytab`), secret(hosts, next))
+  await mustRun([
+    ...['env', '-C', secret(hosts), 'KRB5_KDC_PROFILE=kdc.conf', 'KRB5_CONFIG=/dev/null'],
+    ...['unshare', '-n', '/usr/sbin/kadmin.local', '-r', REALM, 'ktadd', '-k', next],
+    ...SERVICES.map(service => `${service}/${fullName(host)}`),
+  ])
+  // Unlike a rename, this keeps the owner of the file.
+  writeFileSync(secret(hosts, `host${host}.keytab`), readFileSync(secret(hosts, next)))
 }

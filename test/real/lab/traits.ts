@@ -39,6 +39,8 @@ export const surroundingActions = (hosts: readonly string[], places: readonly st
   delay: [SERVICES, DELAYS],
   /** Steps the wall clock of a host's daemons. The repair steps it back. */
   'step-clock': [hosts, ['-1h', '-1m', '+1m', '+1h']],
+  /** Is like `power-off`, but the host returns with new Kerberos keys only, as after a rebuild. */
+  rekey: [hosts],
   /** A firewall around the place forgets the open connections and drops their packets. New ones pass. */
   forget: [places],
   /** These two strike the disk with the data of NameNode, JournalNode and coordination server. */
@@ -52,7 +54,7 @@ export const surroundingActions = (hosts: readonly string[], places: readonly st
 /** Returns the trait that a step needs and the setup lacks. */
 export function missingTrait(setup: Setup, { action, args }: Step): keyof Setup | undefined {
   const service = SERVICES.includes(args[0]) && (args[0].startsWith('dns') ? 'dns' : 'kerberos')
-  const needed = action === 'step-clock' ? 'clocks' : service
+  const needed = { 'step-clock': 'clocks', rekey: 'kerberos' }[action] ?? service
   return needed && setup[needed] === TRAITS[needed][0] ? needed : undefined
 }
 

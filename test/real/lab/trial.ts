@@ -183,7 +183,7 @@ export class Trial {
     await clients.writer.stop()
     const servedAt = Date.now() - QUIET_MS
     const silentHosts = [...this.#lasting.keys()]
-      .filter(step => /^power-off |^cut \S+ all$/.test(failureOf(step)))
+      .filter(step => /^(power-off|rekey) |^cut \S+ all$/.test(failureOf(step)))
       .flatMap(({ args }) => cluster.hostsOf(args[0]))
     const hasAwaitedAll =
       isServing && (silentHosts.length === 0 || this.#schedule.limits.awaits === 'all')
