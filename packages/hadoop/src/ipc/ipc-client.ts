@@ -14,7 +14,7 @@ import {
   type ConnectionCallOptions,
   type IpcConnection,
 } from './client-connection.ts'
-import { IpcError, ipcError, type IpcErrorCode } from './ipc-error.ts'
+import { IpcError, ipcError, RemoteException, type IpcErrorCode } from './ipc-error.ts'
 import { repeatWhileTooBusy, type Patience } from './too-busy.ts'
 
 export interface IpcClientOptions {
@@ -69,6 +69,7 @@ interface Pooled {
 interface Opening {
   readonly result: Promise<Pooled>
   readonly abort: AbortController
+  readonly requestLimitMs: number
   waiterCount: number
 }
 
@@ -234,12 +235,25 @@ export class IpcClient {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     const pooled = this.#pool.get(key)
     if (pooled !== undefined && !pooled.connection.ended) return Promise.resolve(pooled)
-    let opening = this.#opening.get(key)
-    if (opening === undefined) {
-      opening = this.#startOpening(key, address, protocol, options)
-      this.#opening.set(key, opening)
-    }
-    return this.#waitFor(opening, address, options.signal)
+    const opening = this.#opening.get(key) ?? this.#startOpening(key, address, protocol, options)
+    this.#opening.set(key, opening)
+    const result = this.#waitFor(opening, address, options.signal)
+    const { requestLimitMs } = this.#limitsOf(options)
+    if (this.#options.logIn === undefined || requestLimitMs <= opening.requestLimitMs) return result
+    // The shared login waits for a new ticket only as long as the call that began it can.
+    const { clock } = this.#runtime
+    const endMs = clock.now() + requestLimitMs
+    return result.catch((error: unknown) => {
+      const rpcTimeoutMs = Math.round(endMs - clock.now())
+      if (!(error instanceof RemoteException) || rpcTimeoutMs <= 0) throw error
+      return this.#pooled(key, address, protocol, { ...options, rpcTimeoutMs })
+    })
+  }
+
+  #limitsOf(options: CallOptions): Limits {
+    const connectTimeoutMs =
+      options.connectTimeoutMs ?? this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
+    return { connectTimeoutMs, requestLimitMs: options.rpcTimeoutMs || connectTimeoutMs }
   }
 
   #startOpening(key: string, address: Address, protocol: string, options: CallOptions): Opening {
@@ -251,7 +265,7 @@ export class IpcClient {
         release()
         this.#opening.delete(key)
       })
-    return { result, abort, waiterCount: 0 }
+    return { result, abort, requestLimitMs: this.#limitsOf(options).requestLimitMs, waiterCount: 0 }
   }
 
   #enterPool(key: string, connection: ClientConnection): Pooled {
@@ -299,9 +313,7 @@ export class IpcClient {
     options: CallOptions,
     signal: AbortSignal,
   ): Promise<ClientConnection> {
-    const connectTimeoutMs =
-      options.connectTimeoutMs ?? this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
-    const limits = { connectTimeoutMs, requestLimitMs: options.rpcTimeoutMs || connectTimeoutMs }
+    const limits = this.#limitsOf(options)
     for (let triesLeft = options.connectRetriesOnTimeouts ?? 0; ; triesLeft--) {
       try {
         return await this.#connect(address, protocol, limits, signal)

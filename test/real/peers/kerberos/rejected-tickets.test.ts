@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { kerberosLogin, ZooKeeper } from '@baton/client'
 import { Configuration, implement, IpcClient, IpcServer, ZKFCProtocol } from '@baton/hadoop'
 import { openKerberosLogIn, openWebLogIn, openWebTickets } from '@baton/hadoop'
@@ -52,9 +52,12 @@ async function rpc(identity, credential, { closes = false } = {}) {
   const address = await server.listen()
   onTestFinished(() => server.close())
   const logIn = await openKerberosLogIn({ runtime, conf, credential })
-  return async (rpcTimeoutMs = LIMIT_MS) => {
+  return async (rpcTimeoutMs = LIMIT_MS, earlierLimitsMs = []) => {
     const client = new IpcClient(runtime, { user: '', logIn })
-    await client.call(address, method, {}, { rpcTimeoutMs }).finally(() => client.close())
+    const call = limitMs => client.call(address, method, {}, { rpcTimeoutMs: limitMs })
+    const earlier = Promise.allSettled(earlierLimitsMs.map(call))
+    await call(rpcTimeoutMs).finally(() => client.close())
+    return earlier
   }
 }
 
@@ -128,7 +131,7 @@ const identityOf = name => ({ keytab: kdc.keytab(name), principal: `${name}@${RE
 
 /** Starts a server, and a new client that has a ticket for it. */
 async function start(protocol, options = {}) {
-  const [service, name] = ['HTTP/localhost', `client${++clientCount}`]
+  const [service, name] = [options.service ?? 'HTTP/localhost', `client${++clientCount}`]
   const [identity, credential] = [service, name].map(identityOf)
   await gssapi.renew(credential, [identity.principal])
   const logIn = await protocol(identity, options.credential ?? credential, options)
@@ -216,6 +219,12 @@ describe.skipIf(!hasKdc())('a rejected ticket', () => {
     await untilSucceeds(logIn)
   })
 
+  test('does not fail a call that shares its connection with a call that cannot wait', async () => {
+    const { logIn, changeKey } = await start(rpc)
+    changeKey()
+    expect(await logIn(LIMIT_MS, [1])).toMatchObject([{ status: 'rejected' }])
+  })
+
   test("is replaced for a command, and the user's cache stays as it is", async () => {
     await kdc.logIn('alice', kdc.keytab('alice'))
     const { logIn, changeKey } = await start(rpc, { credential: 'ticketCache' })
@@ -227,6 +236,19 @@ describe.skipIf(!hasKdc())('a rejected ticket', () => {
     expect(readFileSync(cache)).toEqual(before)
     rmSync(cache)
     await expect(logIn()).rejects.toThrow('no valid Kerberos ticket')
+  })
+
+  test('is replaced for a monitor that has KRB5_CLIENT_KTNAME', async () => {
+    vi.stubEnv('KRB5_CLIENT_KTNAME', kdc.keytab('monitor'))
+    vi.stubEnv('KRB5CCNAME', 'MEMORY:')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    // The rate limit of the previous test's service may still be in force.
+    const options = { credential: 'ticketCache', service: 'nn/localhost' }
+    const { logIn, changeKey } = await start(rpc, options)
+    await logIn()
+    changeKey()
+    await logIn()
+    expect(kdc.requestsOf('monitor')).toEqual(['AS_REQ', 'TGS_REQ', 'TGS_REQ'])
   })
 
   test('is replaced with the keytab if the KDC refuses the ticket-granting ticket', async () => {
