@@ -163,9 +163,11 @@ const ACTIONS: Readonly<Record<string, (rig: Rig, ...args: string[]) => ReturnTy
         const listens = (): Promise<boolean> => canConnect(cluster.address(host), port)
         await until(`${name} listens`, listens, { everyMs: 500 })
         if (port !== PORTS.rpc) continue
-        const isReady = async (): Promise<boolean> =>
-          (await cluster.bean(host, 'FSNamesystemState')).FSState === 'Operational'
-        await until(`${name} leaves safe mode`, isReady, { everyMs: 1000 })
+        const isReady = async (): Promise<boolean> => {
+          const { FSState, NumLiveDataNodes } = await cluster.bean(host, 'FSNamesystemState')
+          return FSState === 'Operational' && NumLiveDataNodes === DATA_NODES.length
+        }
+        await until(`${name} is ready`, isReady, { everyMs: 1000 })
       }
     },
 

@@ -185,7 +185,7 @@ const ACTIONS = {
   'until-active': [NAME_NODES],
   'until-exited': [numbered('zkfc')],
   'until-listening': [numbered('jn')],
-  /** Waits until the daemons of a host listen, and its NameNode has left safe mode. */
+  /** Waits until the daemons of a host listen, and its NameNode could take over. */
   'until-booted': [HOSTS],
   /** Waits for this many seconds' worth of the writer's changes. */
   'until-written': [SECONDS],
