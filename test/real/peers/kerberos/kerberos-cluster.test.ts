@@ -129,7 +129,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
   test("baton status uses the caller's Kerberos ticket to read which controller holds the lock", async () => {
     const { stdout } = await parts.cluster.baton('status', [])
     expect(stdout).toContain('nn1')
-    expect(stdout).not.toContain('does not say who holds the lock')
+    expect(stdout).toContain('has the lock')
   })
 
   test('baton status shows which daemons are Java and which are Baton', async () => {
@@ -246,8 +246,15 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(failover.stderr).toMatch(message)
     expect(failover.stderr.trim().split('\n')).toHaveLength(1)
     const status = await ask('status')
-    expect(status.exitCode, status.text).toBe(3)
-    expect(status.stdout).toMatch(message)
+    // Unlike haadmin, the status replaces a missing ticket by the NameNode's keytab.
+    expect(status).toMatchObject(
+      cache === undefined
+        ? { exitCode: 3, stdout: expect.stringMatching(message) }
+        : {
+            stdout: expect.stringContaining('nn1 is active'),
+            stderr: expect.stringContaining('Logged in as nn/localhost'),
+          },
+    )
     expect(await cluster.active()).toBe('nn1')
   })
 

@@ -62,14 +62,20 @@ describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
     expect(await haadmin('-checkHealth', 'nn2')).toMatchObject({ exitCode: 0, text: '' })
   })
 
-  test("baton status reads the NameNodes' states, and reports a missing Kerberos ticket", async () => {
+  test("baton status reads the NameNodes' states, and reports that it has neither a ticket nor a keytab", async () => {
     const status = [...BATON, '--conf', cluster.configuration, 'status']
     const withTicket = await run(status)
     expect(withTicket.stdout).toMatch(
       /^mycluster: nn2 is active\. .*shell\(\/bin\/true\) fences nothing\n/,
     )
     expect(withTicket.exitCode).toBe(1)
-    const withoutTicket = await run(status, { env: { KRB5CCNAME: '/no/such/cache' } })
+    const withoutKeytab = [
+      ...status.slice(0, -1),
+      '-D',
+      'dfs.namenode.keytab.file=/no/such/file',
+      'status',
+    ]
+    const withoutTicket = await run(withoutKeytab, { env: { KRB5CCNAME: '/no/such/cache' } })
     expect(withoutTicket.stdout).toMatch(/^mycluster: it is unknown whether HDFS is available/)
     expect(withoutTicket.exitCode).toBe(3)
   })
