@@ -466,7 +466,9 @@ export class NameserviceWatch {
       coordinationServers: [...kept, ...(await Promise.all(changed.added.map(ask)))],
       // Without a session for the election, the sessions of a comparison would fail too.
       ensemble:
-        election.kind === 'answered' ? await ensemble?.compare(configured) : { listed: configured },
+        ensemble && election.kind === 'answered'
+          ? await lastAnswers.orLast('ensemble', ensemble.compare(configured), () => true)
+          : { listed: configured },
       staleQuorum: {
         removed,
         added: changed.added.map(formatAddress),
