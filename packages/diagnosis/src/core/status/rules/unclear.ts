@@ -145,11 +145,12 @@ export const NOTICE_RULES = defineRules([
         const lacksRight = nameNodes.some(({ health }) => isDenied(view, health))
         if (isTried || lacksRight || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
+        const sudo = view.caller?.isOtherAccount ? 'sudo -u hdfs ' : ''
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
           : causeOf(failures) === 'wrongHost' && other !== undefined
             ? `${adviseStatusOn(view, other.host)}, which tests them from there`
-            : 'run baton fence test on the host of the standby: deploy/fencing.md'
+            : `run ${sudo}baton fence test on the host of the standby: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
