@@ -117,6 +117,9 @@ test.runIf(canInstall && canBoot)(
     expect(printed).toContain('/usr/local/bin/baton is used instead')
     expect(printed).toContain('/usr/lib/node_modules/baton-ha is not used any more')
     await host.mustRun('rm /usr/local/bin/baton; runuser -u nobody -- baton demo --json')
+    const files = '/etc/baton/zoo.cfg /etc/needrestart/conf.d/baton-ha.conf'
+    await host.mustRun(`rm ${files}; umask 077; /usr/lib/baton-ha/setup.sh`)
+    await host.mustRun(`runuser -u baton -- cat ${files}`)
 
     await host.write('/etc/baton/zoo.cfg', 'dataDir=/var/lib/baton-server\nclientPort=2181\n')
     await host.mustRun('systemctl start baton-server; baton zkcli create /kept')

@@ -13,6 +13,9 @@ import { finishStop, holds, recall, restartDataNode, retireSecondary } from './r
 import { checkUnit, rememberSecondary, startWithUnit, stop } from './restarts.ts'
 import { failure, type Step } from './step.ts'
 
+/** An exit code of Hadoop's `BootstrapStandby`. It follows a manual activation without the copied edits. */
+const LOGS_UNAVAILABLE = 6
+
 /** Lists what this host's first step would refuse, while no host has been changed. */
 export async function check(step: Step): Promise<void> {
   if ((await step.isDone('prepare')) || (await step.isDone('edits-shared')))
@@ -81,7 +84,9 @@ export async function standby(step: Step): Promise<void> {
     await step.say('Copying the namespace from nn1')
     step.onFailure = abandonCopy
     await step.mark('bootstrapping')
-    await step.require(nameNodeTool(step, ['-bootstrapStandby', '-nonInteractive']))
+    const ran = await nameNodeTool(step, ['-bootstrapStandby', '-nonInteractive'])
+    const remedy = `The JournalNodes have not delivered all edits since nn1's last checkpoint. Write a new one with "hdfs dfsadmin -fs hdfs://${host1}:${step.plan.rpcPort}" and -safemode enter, -saveNamespace and -safemode leave.`
+    await step.require(ran, ran.code === LOGS_UNAVAILABLE ? remedy : '')
   })
   step.onFailure = undefined
   const mark = standbyMark(step)

@@ -155,3 +155,12 @@ test('a new cluster never takes over a znode that has appeared since its check',
   for (const fateOf of [at('zkcli', 'fails'), undefined, undefined])
     expect((await cluster.run('h1 start', fateOf)).text).toContain('If the znode exists')
 })
+
+test("the standby's step advises a checkpoint if the journal lacks edits", async () => {
+  const cluster = await before(BY_HAND, 'h2 standby')
+  const host = cluster.host('h2')
+  const run = host.run.bind(host)
+  host.run = async (words, options) =>
+    words.includes('-bootstrapStandby') ? { code: 6, stdout: '', stderr: '' } : run(words, options)
+  expect((await cluster.run('h2 standby')).text).toContain('-saveNamespace')
+})
