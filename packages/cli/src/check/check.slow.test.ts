@@ -406,6 +406,25 @@ test.each([
   },
 )
 
+test('a private ssl-server.xml leaves the start of the JournalNode unchecked for another user', async () => {
+  const path = join(root, 'nn1/ssl-server.xml')
+  writeFileSync(path, '<configuration/>')
+  const runtime = await NAMES.runtime()
+  const disk = Object.create(runtime.disk)
+  disk.open = (at, ...rest) =>
+    at === path ? Promise.reject(new DiskError('EACCES', at)) : runtime.disk.open(at, ...rest)
+  edit('nn1/hdfs-site.xml', /qjournal:\/\/[^:]+/, 'qjournal://first')
+  const io = {
+    processUser: 'alice',
+    localAddresses: () => ['192.0.2.11'],
+    runtime: async () => ({ ...runtime, disk }),
+  }
+  const site = ['--conf', join(root, 'nn1'), '-D', 'dfs.http.policy=HTTPS_ONLY']
+  const { stdout } = await run([...site, 'check', '--offline'], { io })
+  expect(stdout).toMatch(/NOTICE the start of the JournalNode was not checked.*ssl-server\.xml/)
+  expect(stdout).not.toContain('checked for a start')
+})
+
 test('with Kerberos, a keytab that lacks the key of a local daemon is reported', async () => {
   const keytab = join(root, 'nn.keytab')
   writeFileSync(keytab, 'no key', { mode: 0o600 })

@@ -166,7 +166,7 @@ async function checkFiles(io: CliIo, files: Files, tried: Tried): Promise<readon
     ...files.problems.map(toUnreadable),
     ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
     ...(here === undefined ? [] : applyRules(STORAGE_RULES, await readStorage(io, here.conf))),
-    ...(here === undefined || !tried.daemons.includes(JOURNAL_NODE.name)
+    ...(here === undefined || !tried.localDaemons.includes(JOURNAL_NODE.name)
       ? []
       : applyRules(JOURNAL_RULES, here)),
     ...differences(files),

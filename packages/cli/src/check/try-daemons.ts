@@ -25,7 +25,8 @@ import { openEventSink } from '../zkfc/event-sink.ts'
 import { locate, namesForbiddenFile, requireOwnAddress, requireWritable } from './this-host.ts'
 
 export interface Tried {
-  /** The daemons of this host, whose start was tried. */
+  readonly localDaemons: readonly string[]
+  /** The local daemons whose start this user could try. */
   readonly daemons: readonly string[]
   readonly refusals: readonly Refusal[]
 }
@@ -228,6 +229,7 @@ function filesIn({ conf, directory }: Site): Trial['filesOf'] {
 async function runTrials(io: CliIo, trials: readonly Trial[]): Promise<Tried> {
   const refusals: Refusal[] = []
   const daemons = new Set(trials.filter(({ isHere }) => isHere).map(({ daemon }) => daemon.name))
+  const localDaemons = [...daemons]
   for (const { daemon, filesOf, doubt, run } of trials) {
     try {
       await run()
@@ -237,21 +239,24 @@ async function runTrials(io: CliIo, trials: readonly Trial[]): Promise<Tried> {
           !daemon.accounts.includes(io.processUser) &&
           (code === 'EACCES' || (await namesForbiddenFile(why)))
         const named = files.length === 0 || files[0] === 'default' ? filesOf(key) : files
-        const isSkipped = isOtherUser && error instanceof DiskError
-        if (isSkipped) daemons.delete(daemon.name)
+        // The server's problems name its zoo.cfg, whichever file they are about.
+        const ofFile = key === '' && code === 'EACCES' && daemon !== SERVER ? files[0] : undefined
+        const forbidden = error instanceof DiskError ? error.path : ofFile
+        const isSkipped = isOtherUser && forbidden !== undefined
+        if (isOtherUser) daemons.delete(daemon.name)
         refusals.push({
           daemon: daemon.name,
           key,
           files: named,
           why: isSkipped
-            ? `the start of ${daemon.name} was not checked, because it normally runs as another user, and this one has no access to ${error.path}`
+            ? `the start of ${daemon.name} was not checked, because it normally runs as another user, and this one has no access to ${forbidden}`
             : why,
           doubt: isOtherUser ? 'otherUser' : doubt,
         })
       }
     }
   }
-  return { daemons: [...daemons], refusals }
+  return { localDaemons, daemons: [...daemons], refusals }
 }
 
 type Problem = Pick<Refusal, 'key' | 'files' | 'why'> & { readonly code?: string | undefined }
