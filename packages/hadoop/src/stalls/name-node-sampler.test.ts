@@ -133,6 +133,15 @@ test('no dump is taken during garbage collection, or if there is one already', a
   expect([await run(20, TOO_BUSY), node.dumpCount]).toEqual(['garbageCollection', 0])
 })
 
+test('a JVM that wakes up for a step-down gets no request and no dump for a few seconds', async () => {
+  const { node, host, sampler, run } = await start()
+  await run(10, TOO_BUSY)
+  node.readCount = 0
+  await sampler.observe({ isActive: true, isStepDownNear: true, host })
+  expect([await run(4, TOO_BUSY), node.readCount]).toEqual(['unknown', 0])
+  expect([await run(2, TOO_BUSY), node.dumpCount]).toEqual(['logging', 1])
+})
+
 test('a standby is not called, a refused login is not repeated, and a firewall is no stall', async () => {
   const { node, run } = await start()
   expect([await run(20, TOO_BUSY, false), node.callCount]).toEqual([undefined, 0])

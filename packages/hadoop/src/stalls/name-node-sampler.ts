@@ -55,6 +55,8 @@ export interface Observing {
   readonly isSuperuser?: boolean
   /** True while the NameNode's use of the processor decides how long its controller waits for it. */
   readonly isWorkMeasured?: boolean
+  /** True while the JVM stands still, and will have to step down as soon as it runs. */
+  readonly isStepDownNear?: boolean
 }
 
 /** How often `observe` should be called. */
@@ -78,6 +80,8 @@ const FULL_QUEUE_MIN = 100
 const USUAL_CALL_BYTES = 150
 /** With these causes the NameNode works, whether or not it answers our requests. */
 const BUSY_CAUSES: ReadonlySet<string> = new Set(['fullHeap', 'garbageCollection', 'callQueue'])
+/** A JVM that wakes up for a step-down gets no thread dump and no costly request for this long. */
+const SPARED_MS = 5_000
 const HOUR_MS = 3_600_000
 const DUMPS_PER_HOUR_MAX = 10
 const DUMP_LIMITS = { timeoutMs: 20_000, bytesMax: 4 * 1024 * 1024 }
@@ -97,6 +101,7 @@ export class NameNodeSampler {
     process: -Infinity,
     refusal: -Infinity,
     slow: -Infinity,
+    stepDownNear: -Infinity,
   }
   readonly #lock = { grantCount: 0, askedMs: Infinity }
   #found: Evidence = {}
@@ -214,10 +219,11 @@ export class NameNodeSampler {
     if (nowMs - lastMs > STALL_MS) this.suspend()
     if (nowMs - lastMs > STALL_MS || !isActive) this.#forget({})
     this.#lastMs.observed = nowMs
+    if (observing.isStepDownNear) this.#lastMs.stepDownNear = nowMs
     const readings = Promise.all(this.#beginReadings(observing, nowMs))
     if (!(await within(this.#clock, PROMPT_MS, readings))) this.#lastMs.slow = nowMs
     if (!isActive || this.#closed.signal.aborted) return
-    if (this.#needsDump(this.#clock.now())) {
+    if (!this.#isSpared && this.#needsDump(this.#clock.now())) {
       this.#dumpsMs = [...this.#dumpsMs, this.#clock.now()].slice(-DUMPS_PER_HOUR_MAX)
       const dump = (): Promise<void> =>
         this.#dump(host, () => fetchThreadDump(this.#web, DUMP_LIMITS))
@@ -287,13 +293,17 @@ export class NameNodeSampler {
     const heapMs = isAlert || heapShare >= HIGH_SHARE ? EVERY_MS.explained : EVERY_MS.rare
     const isUnsampled = isActive && host && nowMs - this.#lastMs.process > STALL_SAMPLE_MS
     const readResources = this.#isLate && (() => this.#readResources(host))
-    return [
+    const basic = [
       isUnsampled && this.#read('process', 0, async () => void (await this.#readProcess(host))),
       this.#read('collections', usualMs, () => this.#readCollections(host, webMs)),
-      mayAsk && this.#read('heap', heapMs, () => this.#readHeap()),
       readResources && this.#read('resources', host ? 0 : namespaceMs, readResources),
       this.#isLate && this.#read('life', 0, () => this.#askForLife()),
       isActive && this.#read('call', 0, () => this.#probe.call()),
+    ]
+    if (this.#isSpared) return basic
+    return [
+      ...basic,
+      mayAsk && this.#read('heap', heapMs, () => this.#readHeap()),
       isActive && this.#read('namespace', namespaceMs, () => this.#readNamespace(observing)),
       isActive &&
         mayAsk &&
@@ -500,6 +510,10 @@ export class NameNodeSampler {
     // Without the JVM's counters, only a request can show that a dump is safe.
     const isDumpAwaited = this.#options.mayDump && !this.#found.threads && this.#ticks === undefined
     return !isDumpAwaited && !BUSY_CAUSES.has(stall.cause) && !isAdvancing(this.#found)
+  }
+
+  get #isSpared(): boolean {
+    return this.#clock.now() - this.#lastMs.stepDownNear < SPARED_MS
   }
 
   get #isLate(): boolean {

@@ -34,11 +34,12 @@ export class StallWatch {
       const { reported } = core.nameNode
       const isActive = this.#current ? reported !== 'standby' : reported === 'active'
       const isWorkMeasured = core.health.leftMsAt(runtime.clock.now()) !== null
+      const isStepDownNear = core.health.watch.isStandstillLong
       // The core would take an unread call of a frozen NameNode for a client's, and the work on our
       // requests for progress of a transition.
       const isInTransition = core.health.watch.transitionAt(runtime.clock.now()) !== null
       if (core.lease.isFrozen || isInTransition) sampler.suspend()
-      else await sampler.observe({ isActive, isWorkMeasured, host: process.host })
+      else await sampler.observe({ isActive, isWorkMeasured, isStepDownNear, host: process.host })
       if (!signal.aborted) this.#record(isInTransition)
       await next
     }

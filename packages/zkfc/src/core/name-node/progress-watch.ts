@@ -260,6 +260,11 @@ export class ProgressWatch {
     return this.state.standstill.currentMs
   }
 
+  /** True if the JVM has been standing still for longer than the health timeout. */
+  get isStandstillLong(): boolean {
+    return this.standstillMs > this.#settings.healthTimeoutMs
+  }
+
   /** Counts the whole wait for the pending health call as a standstill. That needs no samples. */
   countAsStandstill(): void {
     const s = this.state
@@ -418,7 +423,7 @@ export class ProgressWatch {
     if (verdictMs > now) s.sampleDueMs = Math.min(s.sampleDueMs, verdictMs)
     if (s.sampleId !== 0) return
     // A long standstill may end at any moment, and the step-down then needs a recent check.
-    const intervalMs = this.standstillMs > this.#settings.healthTimeoutMs ? 0 : THOROUGH_INTERVAL_MS
+    const intervalMs = this.isStandstillLong ? 0 : THOROUGH_INTERVAL_MS
     const isThorough = now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= intervalMs
     if (isThorough) s.lastThoroughMs = now
     s.sampleId = this.#context.nextId()

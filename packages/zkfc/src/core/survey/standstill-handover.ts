@@ -16,8 +16,8 @@ import type { Surveys } from './surveys.ts'
  * The JVM may run for only a second or two. So the successor is checked during the standstill, and the
  * question for the safe mode already waits in the JVM, beside the health call. The step-down leaves as
  * soon as both are answered. Hadoop's controller first waits for a thread dump, which takes longer.
- * If the early question fails or is late, one more call decides. `BacklogGuard` keeps the rest of our
- * requests out of the way.
+ * If the early question fails or is late, one more call decides. `BacklogGuard` and the sampler keep
+ * the rest of our requests out of the way.
  *
  * This is safe, and ends no worse than with Hadoop, for these reasons:
  *
