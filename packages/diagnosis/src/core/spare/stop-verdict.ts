@@ -19,6 +19,9 @@ export interface StopVerdict {
   readonly notJudged: readonly string[]
 }
 
+const REPLICAS =
+  'This host has a DataNode. The replicas of its blocks were not judged: see hdfs fsck /'
+
 export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
   const { named, running } = request
   const isWholeHost = named.length === 0
@@ -27,13 +30,19 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   )
   const loss: Loss = { purpose: 'stop', parts, isWholeHost, running }
   const obstacles = [...findUnnamed(cluster, loss), ...findObstacles(cluster, loss)]
+  const ofReplicas = hasDataNode(cluster, loss) ? [REPLICAS] : []
+  if (obstacles.length > 0) return { parts, obstacles, remaining: [], notJudged: ofReplicas }
   const journals = parts.includes('journalnode') ? cluster.otherJournals : []
   const remaining = [
     ...cluster.nameservices.map(one => describeRest(one, loss)),
     ...journals.flatMap(one => (one.writer === 'abandoned' ? [] : describeJournal(one, loss))),
   ]
-  const notJudged = [...listLimits(cluster, loss), ...journals.flatMap(describeUnjudged)]
-  return { parts, obstacles, remaining: obstacles.length > 0 ? [] : remaining, notJudged }
+  const notJudged = [
+    ...ofReplicas,
+    ...listLimits(cluster, loss),
+    ...journals.flatMap(describeUnjudged),
+  ]
+  return { parts, obstacles, remaining, notJudged }
 }
 
 /** Counts the daemons of this kind that the cluster names with an address of this host. */
@@ -108,13 +117,11 @@ function describeCount(quorum: Quorum, loss: Loss): string {
 function listLimits(cluster: ClusterView, loss: Loss): readonly string[] {
   const hidden = cluster.nameservices.flatMap(listActive).filter(node => node.isHealthHidden)
   const limits = [
-    hasDataNode(cluster, loss) &&
-      'This host has a DataNode. The replicas of its blocks were not judged: see hdfs fsck /',
     hidden.length > 0 &&
       `The health check of ${hidden.map(({ id }) => id).join(' and ')} was not made, because this caller may not run it.`,
     loss.parts.includes('journalnode') &&
       cluster.mayKeepMore === true &&
-      "This host's JournalNode has not listed its journals at /jmx. If it keeps further ones, they were not judged.",
+      "This caller cannot read /jmx of this host's JournalNode. If it keeps further journals, they were not judged.",
   ]
   return limits.filter(text => text !== false)
 }
