@@ -19,7 +19,7 @@ export async function everyHelp(columns) {
 /** Returns the lines that are too long, although they have more than one word or one command. */
 export function overflowingLines(text, columns) {
   return text.split(/\r?\n/).filter(line => {
-    const content = line.replace(/^[ |>-]*/, '').replace(/[.,;:]$/, '')
+    const content = line.replace(/^[ |>-]*(?:\d+\. )?/, '').replace(/[.,;:]$/, '')
     const isCommand = findCommands(content).some(({ start, end }) => end - start === content.length)
     return line.length > columns && content.includes(' ') && !isCommand
   })

@@ -38,7 +38,7 @@ test("the tutorial's commands work on the playground, print what the page quotes
   const type = async (commands: string): Promise<string> => {
     const { exitCode, text } = await run(inTerminal(inShell(commands)), { env })
     expect(exitCode, `${commands}\n${text}`).toBe(0)
-    expect(overflowingLines(text, COLUMNS), commands).toEqual([])
+    expect.soft(overflowingLines(text, COLUMNS), commands).toEqual([])
     return text.replaceAll(/\s+/g, ' ')
   }
 
