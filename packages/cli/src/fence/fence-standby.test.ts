@@ -2,6 +2,8 @@ import { NamespaceProtocol } from '@baton/reference-namenode'
 import { afterEach, beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { runOn } from '../../test/simulated-site.ts'
+// Otherwise the simulation would keep running while the command loads its handler.
+import './run-test.ts'
 
 let cluster: ThreeHosts
 beforeAll(async () => {

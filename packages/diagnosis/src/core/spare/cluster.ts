@@ -29,6 +29,8 @@ export interface Member {
   readonly isRefusing?: boolean
   /** The fault or doubt should end when the next segment of the edit log begins. */
   readonly isJoining?: boolean
+  /** The JournalNode answers here, but the active NameNode's host does not seem to reach it. */
+  readonly isCutOff?: boolean
   /** The site files and the ensemble's configuration may disagree about this server. */
   readonly isUnlisted?: boolean
   /** The server's address for clients is unknown, and `address` is only a description. */

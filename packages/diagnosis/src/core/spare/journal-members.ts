@@ -56,7 +56,7 @@ export interface JournalReading {
   readonly leaseMs?: number | undefined
 }
 
-type Standing = Pick<Member, 'fault' | 'doubt' | 'isJoining' | 'isRefusing'>
+type Standing = Pick<Member, 'fault' | 'doubt' | 'isJoining' | 'isCutOff' | 'isRefusing'>
 
 /** A standby or a SecondaryNameNode rolls the edit log at least every hour, by default. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000
@@ -111,7 +111,7 @@ function findMissingProof(seat: Seat, journal: JournalReading, hasGrown: boolean
   const own = valueOf(seat.metrics)?.journals.get(id)
   if (own?.hasDiskFault) return { fault: 'cannot write to its disk' }
   if (own && own.leaseProbeAgeMs > leaseMs)
-    return { doubt: "gets no lease probes from the active NameNode's host" }
+    return { doubt: "gets no lease probes from the active NameNode's host", isCutOff: true }
   if (told?.isBehind) return { doubt: LAGS, isJoining: true }
   const hidden = describeHidden(seat, journal)
   // Without a writer, there is no edit to miss.

@@ -67,7 +67,7 @@ export function requireMajority(quorum: Quorum, loss: Loss): readonly Obstacle[]
       : `Add or move ${noun}s until a majority of them runs on other hosts.`
     return [{ kind, text: `${head}.${hidden}`, remedy }]
   }
-  const wouldSuffice = (flag: 'isJoining' | 'isRefusing'): boolean =>
+  const wouldSuffice = (flag: 'isJoining' | 'isCutOff' | 'isRefusing'): boolean =>
     out.filter(member => member[flag]).length >= missingCount
   const text = `${head}: ${listReasons(out)}.${hidden}`
   if (wouldSuffice('isJoining')) {
@@ -75,6 +75,10 @@ export function requireMajority(quorum: Quorum, loss: Loss): readonly Obstacle[]
     return [
       { kind, text, remedy: `${NEXT_SEGMENT}${wait}. If that does not help, see baton status.` },
     ]
+  }
+  if (wouldSuffice('isCutOff')) {
+    const remedy = "Run baton status on the active NameNode's host, and repair what it reports."
+    return [{ kind, text, remedy }]
   }
   if (wouldSuffice('isRefusing')) {
     const unchecked = `The majority of the ${noun}s could not be checked: ${listReasons(out)}.`

@@ -85,7 +85,10 @@ test.each([
   [/lags behind/, { jn1: { isBehind: true } }],
   [/lags behind/, { jn1: { isUnacknowledged: true } }],
   [/gets no edits from the active NameNode/, { jn1: { channel: 'skipped' } }],
-  [/gets no lease probes/, { jn1: { leaseProbeAgeMs: 4_000 } }],
+  [
+    /gets no lease probes.*status on the active NameNode's host/,
+    { jn1: { leaseProbeAgeMs: 4_000 } },
+  ],
   [/not seen to take an edit/, { jn1: { metrics: DENIED } }],
   [/not seen to take an edit/, { jn1: { metrics: DENIED }, before: 7 }],
   [/not seen to take an edit.*of the active NameNode/, { report: DENIED }],
