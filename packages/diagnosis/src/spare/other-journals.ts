@@ -6,10 +6,13 @@ import { ABANDONED_JOURNALS } from '../core/known-keys.ts'
 import type { ClusterView, OtherJournal } from '../core/spare/cluster.ts'
 import { isAbandoned, viewJournalNodes } from '../core/spare/journal-members.ts'
 import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
-import { isRefused, valueOf } from '../core/status/answers.ts'
+import { causeOf, isRefused, valueOf } from '../core/status/answers.ts'
 import { isJournalId } from './journal-metrics.ts'
 import { askChannels, compareTxids, readJournal, type JournalSource } from './read-journal.ts'
 import { locate, type Survey } from './survey.ts'
+
+/** The NameNode has no open segment, or its web port is closed. */
+const NOT_WRITING: ReadonlySet<unknown> = new Set(['starting', 'noWeb'])
 
 export async function findOtherJournals(
   survey: Survey,
@@ -52,7 +55,7 @@ async function viewJournal(survey: Survey, source: JournalSource): Promise<Other
   const { conf, runtime } = survey
   const { id } = source
   const journal = await readJournal(survey, source)
-  if (journal.report !== undefined)
+  if (journal.report?.kind === 'answered')
     return { id, writer: 'asked', members: viewJournalNodes(journal) }
   const isDeclared = conf.getTrimmedStrings(ABANDONED_JOURNALS.key).includes(id)
   if (isDeclared || isAbandoned(journal, runtime.clock.wallTime()))
@@ -85,14 +88,16 @@ async function listStored({ conf, runtime, beside }: Survey): Promise<readonly s
   }
 }
 
-/** Returns the web port of the NameNode that writes. A nameservice may lack a standby. */
+/** Returns the web port of the NameNode that writes, or else of one that may. It need have no standby. */
 async function findWriter(survey: Survey, name: string | undefined): Promise<string | undefined> {
   if (name === undefined) return undefined
   const ids = getNameNodeIds(survey.conf, name)
   try {
     const urls = (ids.length === 0 ? [''] : ids).map(id => webUrl(survey.conf, name, id))
     const reports = await Promise.all(urls.map(url => askChannels(survey, url)))
-    return urls.find((_, at) => reports[at]?.kind === 'answered')
+    const writing = reports.findIndex(({ kind }) => kind === 'answered')
+    const unknown = reports.findIndex(report => !NOT_WRITING.has(causeOf(report)))
+    return urls[writing] ?? urls[unknown]
   } catch (error) {
     // The files of a JournalNode need not name the addresses of the NameNodes.
     if (error instanceof ConfigurationError) return undefined

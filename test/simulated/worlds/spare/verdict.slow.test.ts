@@ -156,6 +156,14 @@ test.each(USERS)(
   },
 )
 
+test('a second journal is not vouched for while its named NameNode cannot be asked', async () => {
+  const cluster = await ThreeHosts.start(1)
+  await cluster.addSecondJournal()
+  cluster.sim.network.cut('h3', SECOND.host)
+  const obstacles = await obstaclesOn(cluster, 'h3', { entries: NAMING_BOTH })
+  expect(obstacles).toMatchObject([{ kind: 'majority', risk: 'unverified' }])
+})
+
 test('an abandoned journal blocks a stop only until it is declared, or a day has passed', async () => {
   const cluster = await ThreeHosts.start(1)
   await cluster.addSecondJournal()
