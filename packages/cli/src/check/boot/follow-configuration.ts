@@ -1,5 +1,5 @@
 /** Checks the configuration that a unit's daemon would read, and the directories that it names. */
-import { basename, join } from 'node:path'
+import { basename, isAbsolute, join } from 'node:path'
 import type { BootDaemon } from '@baton/diagnosis/check'
 import { Configuration, ConfigurationError, hadoopDefault } from '@baton/hadoop'
 import { DiskError, type Disk } from '@baton/runtime'
@@ -63,8 +63,12 @@ async function readAsServer({ trial, launch, disk }: Trail, path: string): Promi
   }
   try {
     const config = await readZooCfg(disk, path, { ...options, ...start })
-    trial.serverStart = start
-    return config
+    // The server finds a relative directory from its own working directory, not from the caller's.
+    const resolved = (['dataDir', 'dataLogDir'] as const)
+      .filter(key => !isAbsolute(config[key]))
+      .map(key => [key, join(launch.directory, config[key])] as const)
+    trial.serverStart = { ...start, overrides: [...start.overrides, ...resolved] }
+    return { ...config, ...Object.fromEntries(resolved) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     trial.serverStart = start

@@ -182,6 +182,16 @@ test.each([
   expectBoot({ files: server(zooCfg(line)), shown }, expected),
 )
 
+test("baton check finds a relative dataDir from the unit's working directory", () => {
+  const files = server({
+    'zk/zoo.cfg':
+      'dataDir=data\nclientPort=2181\ninitLimit=5\nsyncLimit=5\nserver.1=127.0.0.1:2888:3888\nserver.2=127.0.0.2:2888:3888\nserver.3=127.0.0.3:2888:3888',
+    'data/myid': '1',
+    [`${SERVER_FILE}.d/own.conf`]: '[Service]\nWorkingDirectory=-ROOT',
+  })
+  return expectBoot({ files, shown: /boot|unreadable|refused/ }, { starts: 'yes' })
+})
+
 test("baton check reports no error for a zoo.cfg that the unit's hidden variables may complete", () => {
   const files = server({
     ...zooCfg('secureClientPort=2281'),
