@@ -203,7 +203,7 @@ function serverTrial(
     if (auditEnabled && auditLogFile !== '') await requireWritable(auditLogFile, 'file')
   }
   const doubtOfFlags = mayLackFlags === true ? 'unrunScript' : undefined
-  const doubt = start?.lacksVariables ? 'otherUser' : doubtOfFlags
+  const doubt = start?.lacksVariables ? 'hiddenVariables' : doubtOfFlags
   return { daemon: SERVER, isHere: true, filesOf: () => [file], doubt, run }
 }
 
@@ -243,7 +243,7 @@ async function runTrials(io: CliIo, trials: readonly Trial[]): Promise<Tried> {
         const ofFile = key === '' && code === 'EACCES' && daemon !== SERVER ? files[0] : undefined
         const forbidden = error instanceof DiskError ? error.path : ofFile
         const isSkipped = isOtherUser && forbidden !== undefined
-        if (isOtherUser) daemons.delete(daemon.name)
+        if (isOtherUser || doubt === 'hiddenVariables') daemons.delete(daemon.name)
         refusals.push({
           daemon: daemon.name,
           key,

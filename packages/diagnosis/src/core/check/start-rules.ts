@@ -9,10 +9,11 @@ export interface Refusal extends Pick<Found, 'key' | 'files' | 'why'> {
    * Why the daemon may start all the same:
    * - `otherUser`: the mistake concerns a file that this user may not open, and the daemon usually
    *   runs as another user.
+   * - `hiddenVariables`: the daemon's unit has variables that only root may read.
    * - `unrunScript`: the daemon gets JVM flags from a script, which `baton check` does not run.
    * - `notSetUp`: the daemon is optional, and the files show that it is not in use.
    */
-  readonly doubt?: 'otherUser' | 'unrunScript' | 'notSetUp' | undefined
+  readonly doubt?: 'otherUser' | 'hiddenVariables' | 'unrunScript' | 'notSetUp' | undefined
 }
 
 /** Scripts know these refusals by their own names. Every other one is called `refused`. */
@@ -48,12 +49,21 @@ export const START_RULES: readonly Rule<readonly Refusal[]>[] = [
   {
     name: 'not-readable',
     severity: 'notice',
-    find: all =>
-      describe(
+    find: all => [
+      ...describe(
         all.filter(({ doubt }) => doubt === 'otherUser'),
         daemons =>
           `run the check as the user of ${daemons}, to see whether it would start. If you are that user, it cannot start until it may read this`,
       ),
+      ...all
+        .filter(({ doubt }) => doubt === 'hiddenVariables')
+        .map(({ daemon, files }) => ({
+          key: '',
+          files,
+          why: `the start of ${daemon} was not checked, because this user cannot read the variables of its unit`,
+          remedy: 'run sudo baton check',
+        })),
+    ],
   },
   {
     name: 'not-set-up',
