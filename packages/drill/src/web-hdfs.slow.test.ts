@@ -23,3 +23,18 @@ test.each([
   const hdfs = new WebHdfs({ access: createNodeRuntime(), nameNodes, user: 'hdfs' })
   expect(await hdfs.makeDirectory('nn1', '/a')).toBe(isWritten)
 })
+
+test('the drill does not name the principal of a keytab, which is no valid user for WebHDFS', async () => {
+  const requests = []
+  const server = createServer(({ url, headers }, response) => {
+    requests.push([url, headers.authorization])
+    answer(response, { FileStatus: {} })
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => server.close().closeAllConnections())
+  await once(server, 'listening')
+  const nameNodes = new Map([['nn1', `http://127.0.0.1:${server.address().port}`]])
+  const ticket = { authorization: 'Negotiate abc', userName: 'nn/h1@EXAMPLE.COM' }
+  const access = { ...createNodeRuntime(), ticketFor: async () => ticket }
+  await new WebHdfs({ access, nameNodes, user: undefined }).probe('nn1')
+  expect(requests).toEqual([['/webhdfs/v1/?op=GETFILESTATUS', 'Negotiate abc']])
+})

@@ -1,6 +1,6 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
-import { askHttp, HttpError, within, RunFailure } from '@baton/runtime'
+import { askHttp, HttpError, within, RunFailure, type GetWebTicket } from '@baton/runtime'
 import type { Namespace } from './node/writer.ts'
 
 /** While a write waits, the drill asks this often whether the NameNode is only busy. */
@@ -104,7 +104,7 @@ export class WebHdfs implements Namespace {
     const name = user === undefined ? '' : `&user.name=${encodeURIComponent(user)}`
     const url = `${web}/webhdfs/v1${encodeURI(path)}?op=${operation}${name}`
     try {
-      const answer = await askHttp(access, url, {
+      const answer = await askHttp(withoutUserName(access), url, {
         ...request,
         withinMs: ANSWER_MS,
         bytesMax: BYTES_MAX,
@@ -119,4 +119,15 @@ export class WebHdfs implements Namespace {
       return { body: {}, problem: `its web port does not answer (${error.message})` }
     }
   }
+}
+
+/** A login from a keytab names its principal as the user, which WebHDFS rejects as invalid. */
+function withoutUserName(access: WebAccess): WebAccess {
+  const { ticketFor } = access
+  if (ticketFor === undefined) return access
+  const unnamed: GetWebTicket = async (host, options) => ({
+    ...(await ticketFor(host, options)),
+    userName: undefined,
+  })
+  return { ...access, ticketFor: unnamed }
 }

@@ -36,7 +36,7 @@ export interface WebTicket {
    * The user name to send in the query parameter `user.name`. With Hadoop's simple authentication,
    * this parameter identifies the user, and no Kerberos ticket is needed.
    */
-  readonly userName?: string
+  readonly userName?: string | undefined
 }
 
 /**
