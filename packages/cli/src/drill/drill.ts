@@ -6,6 +6,7 @@ import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../demo/demo-report.ts'
 import { runDemo } from '../demo/run-demo.ts'
+import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -46,11 +47,9 @@ async function drillRunning(
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../switchover/tools.ts')
-  return withTools(
-    io,
-    generic,
-    { ns, reason: 'drill', command: `drill ${kind} -ns ${ns}` },
-    tools => runOnCluster(tools, kind, options),
+  const command = `${repeatCommand('drill', kind, { ...options, cluster: undefined })} -ns ${ns}`
+  return withTools(io, generic, { ns, reason: 'drill', command }, tools =>
+    runOnCluster(tools, kind, options),
   )
 }
 

@@ -18,7 +18,9 @@ export type CompleteCommands = (text: string) => string
  */
 const COMMANDS = {
   '-ns ':
-    'status|check|switchover|pause|resume|retry|history|explain|haadmin|client-config|fence test|journal (?:ls|verify|compare)',
+    'status|check|switchover|pause|resume|retry|history|explain|haadmin|client-config|console|fence test|journal (?:ls|verify|compare|tail|recover)',
+  // An advised drill names its nameservice itself, and ok-to-stop judges all of them.
+  '': 'drill|ok-to-stop',
   '-D dfs.nameservice.id=': 'zkfc(?= (?:-D \\S+ )?-formatZK)',
   '-fs hdfs://': 'dfsadmin|dfs(?= -)|fsck(?= (?:-conf \\S+ )?(?:-fs \\S+ )?/)',
 }
@@ -41,7 +43,8 @@ export function commandCompleter(
       const rest = text.slice(at + all.length)
       const add = (flag: string, value: string | undefined): string =>
         value === undefined || rest.startsWith(` ${flag}`) ? '' : ` ${flag}${shellWord(value)}`
-      const selection = isImplied(conf, nameservice, program) ? '' : add(option, nameservice)
+      const selection =
+        option === '' || isImplied(conf, nameservice, program) ? '' : add(option, nameservice)
       if (program === 'baton')
         return `${sudo ?? ''}baton${add('--conf ', file ?? named)} ${command}${selection}`
       if (rest.startsWith(' -conf ')) return all
