@@ -16,7 +16,7 @@ import type { CliIo } from '../io/cli-io.ts'
 
 export interface DaemonKeytab extends KeytabCredential {
   readonly daemon: 'namenode' | 'journalnode'
-  /** The files that determine the path and the principal. */
+  /** All site files, because each can include the file that names the keytab, or direct its use. */
   readonly namedIn: readonly string[]
 }
 
@@ -46,7 +46,7 @@ export async function listDaemonKeytabs(
     const keytab = view.getTrimmed(keys.keytab)
     if (!keytab || !view.getTrimmed(keys.principal)) return []
     const principal = await ownPrincipal(view, { keys, host }, runtime.network)
-    return [{ daemon, keytab, principal, namedIn: listSources(view, Object.values(keys)) }]
+    return [{ daemon, keytab, principal, namedIn: listSources(conf) }]
   }
   try {
     const ofNameNodes = (await findOwnNameNodes(io, runtime, conf)).map(async one => {
@@ -70,9 +70,7 @@ async function findJournalHost(io: CliIo, runtime: Runtime, conf: Configuration)
   return isWildcard ? canonicalHostName(io.process.host, runtime.network) : host
 }
 
-/** A variable in a value may come from any file. */
-function listSources(conf: Configuration, keys: readonly string[]): readonly string[] {
-  const hasVariable = keys.some(key => conf.getRaw(key)?.includes('${'))
-  const sources = new Set((hasVariable ? [...conf.keys()] : keys).map(key => conf.fileOf(key)))
+function listSources(conf: Configuration): readonly string[] {
+  const sources = new Set([...conf.keys()].map(key => conf.fileOf(key)))
   return [...sources].filter(source => source !== 'default' && source !== '-D')
 }
