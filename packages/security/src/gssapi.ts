@@ -8,6 +8,8 @@
 export interface KeytabCredential {
   readonly keytab: string
   readonly principal: string
+  /** True if a command uses a daemon's keytab. It never repeats a login with a rejected key. */
+  readonly isBorrowed?: boolean
 }
 
 /**

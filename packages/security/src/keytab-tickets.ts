@@ -35,7 +35,7 @@ export class KeytabTickets {
   constructor(calls: Calls, from: KeytabCredential) {
     this.#calls = calls
     this.#from = from
-    this.#wrongKey = new WrongKeyMemory(from.keytab)
+    this.#wrongKey = new WrongKeyMemory(from)
   }
 
   renew(services: readonly string[] = []): Promise<RenewedTickets> {

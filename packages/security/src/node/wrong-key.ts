@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises'
-import { WrongKeyError } from '../gssapi.ts'
+import { WrongKeyError, type KeytabCredential } from '../gssapi.ts'
 
 /** The default of `hadoop.kerberos.min.seconds.before.relogin`. */
 const RETRY_MS = 60_000
@@ -11,11 +11,13 @@ const RETRY_MS = 60_000
  */
 export class WrongKeyMemory {
   readonly #file: string
+  readonly #isBorrowed: boolean
   #neededAtMs = 0
   #previous: Promise<unknown> = Promise.resolve()
   #last: { readonly error: Error; readonly version: string; readonly atMs: number } | undefined
 
-  constructor(keytab: string) {
+  constructor({ keytab, isBorrowed = false }: KeytabCredential) {
+    this.#isBorrowed = isBorrowed
     this.#file = keytab.replace(/^(?:WR)?FILE:/, '')
   }
 
@@ -35,7 +37,7 @@ export class WrongKeyMemory {
     const last = this.#last
     if (last !== undefined && last.version === (await this.#version())) {
       const isDue = Date.now() >= this.#neededAtMs && performance.now() - last.atMs >= RETRY_MS
-      if (!isDue) throw last.error
+      if (!isDue || this.#isBorrowed) throw last.error
     }
     this.#last = undefined
     try {

@@ -12,8 +12,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
+import { LibGssapi } from '@baton/security'
 import { createNodeHost } from '@baton/setup/node'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   callerLogin,
   openLogin,
@@ -68,7 +69,10 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     directory = mkdtempSync(join(tmpdir(), 'command-login-'))
     teardown.add(() => rmSync(directory, { recursive: true }))
     kdc = await Kdc.start(directory, teardown)
-    const services = ['nn', 'jn', 'stale'].map(name => [name, kdc.keytab(`${name}/localhost`)])
+    const services = ['nn', 'jn', 'stale', 'rotated'].map(name => [
+      name,
+      kdc.keytab(`${name}/localhost`),
+    ])
     keytabs = { ...Object.fromEntries(services), alice: kdc.keytab('alice') }
     cache = process.env['KRB5CCNAME']
   })
@@ -113,6 +117,36 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     expect(said).toEqual([expect.stringMatching(/cannot log in as stale.*(integrity|Preauth)/)])
     expect(kdc.requestsOf('stale/localhost')).toEqual(['AS_REQ'])
   })
+
+  test('locks no daemon out if the key changes while the command keeps running', async () => {
+    kdc.lockAfter('rotated/localhost', 2)
+    const { io, conf } = await newCommand({ service: 'rotated' })
+    const { credential } = await openLogin(io, conf)
+    const gssapi = await LibGssapi.load()
+    kdc.changeKey('rotated/localhost')
+    vi.useFakeTimers({ toFake: ['Date', 'performance'] })
+    onTestFinished(() => void vi.useRealTimers())
+    for (let day = 0; day < 3; day++) {
+      vi.advanceTimersByTime(86_400_000)
+      await expect(gssapi.renew(credential)).rejects.toThrow('Preauthentication failed')
+    }
+    await kdc.logIn('rotated/localhost', kdc.currentKeytab('rotated/localhost'))
+  })
+
+  test.runIf(process.getuid() === 0)(
+    "of root uses no keytab for another account's file that includes the site's",
+    async () => {
+      const { io, said } = await newCommand()
+      const file = join(directory, 'other.xml')
+      const include = `<xi:include xmlns:xi="http://www.w3.org/2001/XInclude" href="${directory}/hdfs-site.xml"/>`
+      writeFileSync(file, configurationXml(include + property('dfs.ha.zkfc.port', '8018')))
+      chownSync(file, NOBODY, -1)
+      const { disk } = await io.runtime()
+      const conf = await Configuration.load({ disk, files: [file], env: {} })
+      expect((await openLogin(io, conf)).credential).toBe('ticketCache')
+      expect(said).toEqual([expect.stringContaining(`others may change ${file}`)])
+    },
+  )
 
   test.runIf(process.getuid() === 0)(
     'of root uses a keytab only if the owner of the site files can read it',

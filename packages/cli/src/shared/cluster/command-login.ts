@@ -142,7 +142,7 @@ async function logIn(
   const path =
     (await forRoot?.openForRoot(await io.host(), daemon, accountOf(conf))) ?? succeed(daemon.keytab)
   if (!path.ok) return refuse(path.reason)
-  const credential = { keytab: path.value, principal: daemon.principal }
+  const credential = { keytab: path.value, principal: daemon.principal, isBorrowed: true }
   const { clock } = await io.runtime()
   const renewal = (await LibGssapi.load()).renew(credential)
   const [ended] = (await within(clock, KDC_MS, Promise.allSettled([renewal]))) ?? []
