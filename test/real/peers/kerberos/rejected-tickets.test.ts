@@ -2,12 +2,14 @@
 import { once } from 'node:events'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { connect, createServer as createTcpServer } from 'node:net'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { kerberosLogin, ZooKeeper } from '@baton/client'
 import { Configuration, implement, IpcClient, IpcServer, ZKFCProtocol } from '@baton/hadoop'
 import { openKerberosLogIn, openWebLogIn, openWebTickets } from '@baton/hadoop'
-import { askHttp, silentLogger } from '@baton/runtime'
+import { askHttp, parseAddress, silentLogger } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { GssapiLogin, KerberosAcceptance, LibGssapi } from '@baton/security'
 import { kerberosServerLogIn } from '../../../../packages/hadoop/src/security/kerberos-server-log-in.ts'
@@ -99,7 +101,7 @@ async function quorum({ keytab, principal }, credential, { closes = false } = {}
   return async () => (await client.connect(listener.address, { timeoutMs: LIMIT_MS })).close()
 }
 
-async function session({ keytab, principal }, credential, { kind = 'baton' } = {}) {
+async function session({ keytab, principal }, credential, { kind = 'baton', closes = false } = {}) {
   const file = join(directory, 'jaas.conf')
   const module =
     'com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true'
@@ -113,11 +115,24 @@ async function session({ keytab, principal }, credential, { kind = 'baton' } = {
   })
   onTestFinished(() => server.stop())
   const sasl = kerberosLogin({ credential, serverPrincipal: principal })
+  const connectString = closes ? await hidingRefusals(server.connectString) : server.connectString
   return async (sessionTimeoutMs = LIMIT_MS) => {
-    const { connectString } = server
     const client = new ZooKeeper({ runtime, connectString, sasl, sessionTimeoutMs })
     await client.whoAmI().finally(() => client.close())
   }
+}
+
+/** Returns the address of a proxy that closes a connection instead of passing `authFailed` on. */
+async function hidingRefusals(server) {
+  const authFailed = Buffer.from('ffffff8d', 'hex')
+  const proxy = createTcpServer(client => {
+    const link = connect(parseAddress(server))
+    link.on('data', bytes => (bytes.includes(authFailed) ? client.destroy() : client.write(bytes)))
+    pipeline(client, link, () => client.destroy())
+  })
+  await once(proxy.listen(ANY_PORT), 'listening')
+  onTestFinished(() => void proxy.close())
+  return `${ANY_PORT.host}:${proxy.address().port}`
 }
 
 /** Makes a connection close instead of sending a message that contains `mark`. */
@@ -194,6 +209,7 @@ describe.skipIf(!hasKdc())('a rejected ticket', () => {
     ['a peer of the quorum refuses it', quorum, {}],
     ['a peer of the quorum closes the connection', quorum, { closes: true }],
     ['an RPC server closes the connection', rpc, { closes: true }],
+    ['a coordination server closes the connection', session, { closes: true }],
     ['a web server closes the connection', spnego, { closes: true }],
   ])('is replaced if %s', async (_, protocol, options) => {
     const { logIn, changeKey, requests } = await start(protocol, options)
