@@ -58,6 +58,8 @@ test.each([
   ['FILE', Buffer.from(BOM + GOOD, 'utf16le'), 'failed', 'UTF-16'],
   ['FILE', `#!/bin/gone\n${BODY}`, 'failed', '/bin/gone does not exist'],
   ['timeout 9 FILE', `#!/usr/bin/env gone\n${BODY}`, 'failed', 'gone is not in the PATH'],
+  ['python1 FILE', GOOD, 'failed', 'python1 is not in the PATH'],
+  ['FILE', `#!/usr/bin/env bash -e\n${BODY}`, 'failed', 'bash -e is not in the PATH'],
   ['/bin/bash -e FILE', undefined, 'failed', 'off does not exist'],
   ['FILE', BOM + GOOD, 'partly', 'byte order mark'],
   ['FILE', `#!/bin/sh\necho begins\r\n${BODY}`, 'partly', 'Windows line ends'],
@@ -80,6 +82,7 @@ test.each([
   ['sudo FILE', GOOD, { mode: 0o100 }, 'proven', 'was not examined'],
   ['sudo FILE', GOOD, { directoryMode: 0 }, 'proven', 'unknown whether'],
   ['FILE', GOOD, { directoryMode: 0 }, 'failed', 'unknown whether.*cannot run it'],
+  ['sudo python1 FILE', GOOD, {}, 'proven', 'PATH is unknown'],
   ['sudo FILE', '#!/usr/bin/env own\n', {}, 'proven', 'PATH is unknown'],
   ['FILE', '#!/usr/bin/env own\n', { isEnvironmentGuessed: true }, 'proven', 'PATH is unknown'],
 ])(

@@ -125,8 +125,9 @@ async function judgeContent(
   if (head === undefined)
     return unknown(`${call.file} was not examined, because this account may not read it`)
   const ofText = judgeScriptText(call, head)
-  if (ofText?.kind === 'broken' || call.interpreter !== undefined) return ofText
-  for (const program of listInterpreters(head)) {
+  // An interpreter with a path has been examined as a file of its own, unless the path is relative.
+  if (ofText?.kind === 'broken' || call.interpreter?.includes('/')) return ofText
+  for (const program of call.interpreter ? [call.interpreter] : listInterpreters(head)) {
     const remark = program.startsWith('/')
       ? judgeAccess({ ...call, file: program }, await readScript(query, program))
       : await searchPath(query, call, program)

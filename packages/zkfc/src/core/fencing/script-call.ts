@@ -54,7 +54,7 @@ export function findScriptCalls(
   const how = { ...outer, hasOtherPath: outer.hasOtherPath || /\bPATH=/.test(assignments) }
   const own = found.word.startsWith('/') ? [{ ...how, file: found.word }] : []
   if (how.interpreter !== undefined) return own
-  return [...own, ...findCallsBehind(nameOf(found.word), found.rest, how)]
+  return [...own, ...findCallsBehind(found.word, found.rest, how)]
 }
 
 function findCallsBehind(
@@ -62,8 +62,8 @@ function findCallsBehind(
   args: string,
   how: Omit<ScriptCall, 'file'>,
 ): readonly ScriptCall[] {
-  if (OTHER_INTERPRETER.test(program))
-    return findScriptCalls(args, { ...how, interpreter: program })
+  const name = nameOf(program)
+  if (OTHER_INTERPRETER.test(name)) return findScriptCalls(args, { ...how, interpreter: program })
   if (isShell(program)) {
     const rest = args.replace(SHELL_OPTIONS, '')
     const inline = splitOff(INLINE_COMMAND, rest)
@@ -71,12 +71,12 @@ function findCallsBehind(
       ? findScriptCalls(rest, { ...how, interpreter: program })
       : findScriptCalls(inline.word, { ...how, hasOtherPath: true })
   }
-  const options = WRAPPERS.get(program)
+  const options = WRAPPERS.get(name)
   if (options === undefined) return []
   return findScriptCalls(args.replace(options, ''), {
     ...how,
-    isOtherUser: how.isOtherUser || program === 'sudo',
-    hasOtherPath: how.hasOtherPath || program === 'sudo' || program === 'env',
+    isOtherUser: how.isOtherUser || name === 'sudo',
+    hasOtherPath: how.hasOtherPath || name === 'sudo' || name === 'env',
   })
 }
 

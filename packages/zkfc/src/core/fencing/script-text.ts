@@ -12,15 +12,17 @@ export interface ScriptRemark {
 
 const BYTE_ORDER_MARK = /^\u00EF\u00BB\u00BF/
 const UTF_16_MARK = /^(?:\u00FF\u00FE|\u00FE\u00FF)/
+const SPLIT_BY_ENV = /^-S[ \t]*([\w/][\w./+-]*\r?)(?:[ \t]|$)/
+const WHOLE_NAME = /^([\w/](?:[^=]*[^= \t])?)[ \t]*$/
 
 /**
  * Returns the program of the `#!` line, followed by the one that `env` would look for. As for the
- * kernel, a carriage return is part of a name.
+ * kernel, a carriage return is part of a name. Without `-S`, so are all further words.
  */
 export function listInterpreters(head: string): readonly string[] {
   const [, program, argument = ''] = /^#![ \t]*([^ \t\n]+)[ \t]*([^\n]*)/.exec(head) ?? []
   if (program === undefined) return []
-  const name = /^(?:-S[ \t]*)?([\w/][\w./+-]*\r?)(?:[ \t]|$)/.exec(argument)?.[1]
+  const name = (SPLIT_BY_ENV.exec(argument) ?? WHOLE_NAME.exec(argument))?.[1]
   return program.endsWith('/env') && name !== undefined ? [program, name] : [program]
 }
 
