@@ -21,6 +21,7 @@ export interface Member {
   /** Undefined if the member runs, but hides its software from the caller. */
   readonly isBaton: boolean | undefined
   readonly isVoter: boolean
+  readonly isLeader?: boolean
   /** Why the member does not count for a majority. Absent if it counts. */
   readonly fault?: string
   /** Why a JournalNode without a fault may still miss the next edit. A write would settle that. */

@@ -39,6 +39,7 @@ export function viewServers(
       isHere: places.isHere(address),
       isBaton: isRefusing ? undefined : software.implementation === 'baton',
       isVoter: voters.includes(server),
+      isLeader: server.mode === 'leader',
       isRefusing,
       isUnlisted: identified === undefined && ensemble?.voterCount !== undefined,
       ...(fault && { fault }),

@@ -116,7 +116,11 @@ function describeCount(quorum: Quorum, loss: Loss): string {
 
 function listLimits(cluster: ClusterView, loss: Loss): readonly string[] {
   const hidden = cluster.nameservices.flatMap(listActive).filter(node => node.isHealthHidden)
+  const servers = cluster.nameservices.flatMap(({ server = [] }) => server)
   const limits = [
+    loss.parts.includes('server') &&
+      servers.some(({ isHere, isLeader }) => isHere && isLeader) &&
+      'The other coordination servers will have to elect a leader. Whether they reach each other was not judged.',
     hidden.length > 0 &&
       `The health check of ${hidden.map(({ id }) => id).join(' and ')} was not made, because this caller may not run it.`,
     loss.parts.includes('journalnode') &&

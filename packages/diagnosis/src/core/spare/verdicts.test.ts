@@ -132,6 +132,7 @@ test.each([
 test.each([
   [/replicas of its blocks were not judged/, dataNodes(true, false)],
   [/replicas of its blocks were not judged/, { running: ['datanode'] }],
+  [/elect a leader.*not judged/, { zk2: { mode: 'leader' } }],
   [/health check of nn1 was not made/, { nn1: { health: DENIED, isHealthy: null } }],
 ])('a yes names its limit: %s', (limit, changes) => {
   expect(stop(changes)).toMatchObject({ obstacles: [], notJudged: [expect.stringMatching(limit)] })
