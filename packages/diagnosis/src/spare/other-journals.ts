@@ -1,7 +1,7 @@
 /** Finds and reads the journals that the host's JournalNode keeps beside those of the status. */
 import { ConfigurationError, getNameNodeIds, webUrl } from '@baton/hadoop'
 import { peersOf, readEditsDirectories, type JournalPeers } from '@baton/journal'
-import { DiskError, formatAddress } from '@baton/runtime'
+import { DiskError, formatAddress, type Disk } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../core/known-keys.ts'
 import type { ClusterView, OtherJournal } from '../core/spare/cluster.ts'
 import { isAbandoned, viewJournalNodes } from '../core/spare/journal-members.ts'
@@ -80,12 +80,25 @@ async function listStored({ conf, runtime, beside }: Survey): Promise<readonly s
   if (beside !== undefined) return []
   try {
     const { common, own } = readEditsDirectories(conf)
-    const names = await Promise.all([common, ...own.values()].map(path => runtime.disk.list(path)))
-    return names.flat().filter(isJournalId)
+    const ids = [common, ...own.values()].map(path => listJournalsIn(runtime.disk, path))
+    return (await Promise.all(ids)).flat()
   } catch (error) {
     if (error instanceof DiskError || error instanceof ConfigurationError) return []
     throw error
   }
+}
+
+/** Leaves out an operator's files. A directory that the caller may not enter may be a journal. */
+async function listJournalsIn(disk: Disk, directory: string): Promise<readonly string[]> {
+  const ids = (await disk.list(directory)).filter(isJournalId).map(async name => {
+    try {
+      return (await disk.stat(`${directory}/${name}/current`)) === undefined ? [] : [name]
+    } catch (error) {
+      if (error instanceof DiskError) return error.code === 'ENOTDIR' ? [] : [name]
+      throw error
+    }
+  })
+  return (await Promise.all(ids)).flat()
 }
 
 /** Returns the web port of the NameNode that writes, or else of one that may. It need have no standby. */

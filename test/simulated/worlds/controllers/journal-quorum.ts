@@ -6,7 +6,7 @@ import { simHttp } from '../journal/sim-http.ts'
 export const JOURNAL_HOSTS = ['j1', 'j2', 'j3']
 const RPC_PORT = 8485
 const HTTP_PORT = 8480
-const EDITS_DIRECTORY = '/data'
+export const EDITS_DIRECTORY = '/data'
 const JOURNAL_ID = 'mycluster'
 /** The configuration entry that points NameNodes to these JournalNodes. */
 export const SHARED_EDITS = [

@@ -98,10 +98,10 @@ export class ThreeHosts {
     await this.until(() => this.write(host))
   }
 
-  /** Starts a daemon, and first kills the one that runs. */
-  start(host: string, part: keyof typeof PROGRAMS): void {
+  /** Starts a daemon, and first kills the one that runs. `entries` override a controller's site files. */
+  start(host: string, part: keyof typeof PROGRAMS, entries = []): void {
     this.processOf(host, part)?.kill()
-    const main = (runtime, self) => PROGRAMS[part]({ cluster: this, host, runtime, self })
+    const main = (runtime, self) => PROGRAMS[part]({ cluster: this, host, runtime, self, entries })
     const process = this.sim.host(host).spawn(part, main)
     this.#processes.set(`${host}/${part}`, process)
     if (part === 'namenode') this.nameNodes.set(host, { process })
@@ -189,12 +189,12 @@ const PROGRAMS = {
     cluster.runningNameNodes.set(host, node)
     self.exit((await node.whenEnded).exitCode)
   },
-  async zkfc({ cluster, host, runtime, self }) {
+  async zkfc({ cluster, host, runtime, self, entries }) {
     const { sim, nameNodes, runningNameNodes } = cluster
     const world = { sim, nameNodes, runningNameNodes, observe() {}, activeNameNodes: () => [] }
     const zkfc = new Zkfc({
       runtime,
-      conf: Configuration.fromEntries(SITE),
+      conf: Configuration.fromEntries([...SITE, ...entries]),
       identity: { nameserviceId: NAMESERVICE, namenodeId: host },
       localProcesses: localProcesses(world, host),
       listeners: [],

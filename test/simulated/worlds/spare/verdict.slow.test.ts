@@ -6,6 +6,7 @@ import { Configuration } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
 import { expect, test } from 'vitest'
 import { NAMESERVICE } from '../controllers/cluster-conf.ts'
+import { EDITS_DIRECTORY } from '../controllers/journal-quorum.ts'
 import { HOSTS, SECOND, SECOND_SITE, SITE, ThreeHosts } from './three-hosts.ts'
 
 const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 16)
@@ -162,6 +163,31 @@ test('a second journal is not vouched for while its named NameNode cannot be ask
   cluster.sim.network.cut('h3', SECOND.host)
   const obstacles = await obstaclesOn(cluster, 'h3', { entries: NAMING_BOTH })
   expect(obstacles).toMatchObject([{ kind: 'majority', risk: 'unverified' }])
+})
+
+test('after the move of a JournalNode, the advised restart of the controller ends the refusal', async () => {
+  const cluster = await ThreeHosts.start(1)
+  cluster.sim.host('retired')
+  const oldList = `qjournal://h1;h2;retired/${NAMESERVICE}`
+  cluster.start('h1', 'zkfc', [[`dfs.namenode.shared.edits.dir.${NAMESERVICE}`, oldList]])
+  await cluster.sim.runFor(2 * NOTICED_AFTER_MS)
+  expect(await obstaclesOn(cluster, 'h2')).toMatchObject([
+    { remedy: expect.stringContaining('restart the controller there') },
+  ])
+  cluster.start('h1', 'zkfc')
+  await cluster.sim.runFor(NOTICED_AFTER_MS)
+  expect(await obstaclesOn(cluster, 'h2')).toEqual([])
+})
+
+test("if the host's JournalNode hangs, its disk shows the journals, and a stray file is none", async () => {
+  const cluster = await ThreeHosts.start(1)
+  cluster.processOf('h3', 'journalnode').pause()
+  for (const path of ['backup.tar', 'old/notes', 'further/current/VERSION'])
+    cluster.sim.host('h3').disk.put(`${EDITS_DIRECTORY}/${path}`, Buffer.from('text'))
+  const entries = [['dfs.journalnode.edits.dir', EDITS_DIRECTORY]]
+  expect(await obstaclesOn(cluster, 'h3', { entries })).toMatchObject([
+    { text: expect.stringContaining('also keeps the journal further') },
+  ])
 })
 
 test('an abandoned journal blocks a stop only until it is declared, or a day has passed', async () => {

@@ -77,7 +77,8 @@ export function requireMajority(quorum: Quorum, loss: Loss): readonly Obstacle[]
     ]
   }
   if (wouldSuffice('isCutOff')) {
-    const remedy = "Run baton status on the active NameNode's host, and repair what it reports."
+    const remedy =
+      "Run baton status on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there."
     return [{ kind, text, remedy }]
   }
   if (wouldSuffice('isRefusing')) {
