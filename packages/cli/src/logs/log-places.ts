@@ -11,8 +11,8 @@ import { chooseByOwner } from './log-names.ts'
 
 export interface LogPlaces {
   readonly process: Recognized['process'] | undefined
-  /** True if neither its process nor its port is there. A host may hide other users' processes. */
-  readonly isGone: boolean
+  /** True if it does not answer at its open port. A host may hide its process, but not that port. */
+  readonly isHanging: boolean
   readonly directories: readonly string[]
   /** Selects the daemon's logs among the names in one of `directories`. */
   readonly choose: (names: readonly string[]) => readonly string[]
@@ -43,7 +43,7 @@ export async function findLogPlaces(
   const named = own && (propertyOf(own, 'hadoop.log.file') ?? propertyOf(own, 'zookeeper.log.file'))
   return {
     process: own?.process,
-    isGone: !own && subject.isSilent && (await findListeners(host, subject)).length === 0,
+    isHanging: subject.isSilent && (await findListeners(host, subject)).length > 0,
     directories: [...new Set(directories.map(path => hostPath(resolve(path))))],
     choose: names => {
       const isNamed = (name: string): boolean =>

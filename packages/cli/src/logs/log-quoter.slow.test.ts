@@ -42,10 +42,12 @@ function install() {
     isTimed = false,
     now = () => 0,
     env = {},
+    sockets = '',
   } = {}) => {
     const runtime = createNodeRuntime()
     const still = { now, wallTime: Date.now, after: () => () => {} }
-    const host = { ...(await emptyHost()), name: 'here', processes: async () => processes }
+    const read = async path => (path === '/proc/net/tcp' ? sockets : undefined)
+    const host = { ...(await emptyHost()), name: 'here', processes: async () => processes, read }
     const io = {
       env: { PATH: `${root}/bin`, ...env },
       defaultConfDirectory: join(root, 'conf'),
@@ -124,6 +126,25 @@ test('a daemon that is gone without a shutdown message is not blamed on an old e
   expect(await quote()).toMatch(/^  nn1: .* no shutdown message.*journalctl -k$/)
   // The daemon answers, so its process is only hidden from this user.
   expect(await quote({ subject: { isSilent: false } })).not.toContain('shutdown')
+})
+
+const LISTENER = '0: 00000000:1F54 00000000:0000 0A 0:0 0:0 0 0 0 77'
+
+test.each([
+  ['has served for long, and hangs', 600_000, LISTENER, ['present']],
+  ['has just started', 5_000, LISTENER, ['no shutdown', 'earlier']],
+  ['has not opened its port yet', 600_000, '', ['no shutdown', 'earlier']],
+])('the right run is quoted of a restarted daemon that %s', async (_, ageMs, sockets, words) => {
+  const { root, put, quote } = install()
+  const start = line('STARTUP_MSG:').replace('ERROR', 'INFO')
+  const earlier = (start + line('earlier')).replaceAll(' 13:', ' 12:')
+  put(`logs/${LOG}`, earlier + start + line('present'))
+  const main = 'org.apache.hadoop.hdfs.server.namenode.NameNode'
+  const args = ['java', `-Dhadoop.log.dir=${root}/logs`, main]
+  const processes = [{ pid: 2 ** 30, args, cwd: '', cgroup: '', startedAtMs: Date.now() - ageMs }]
+  const subject = { unit: { name: 'nn', state: 'restarting', logDirectories: [] } }
+  const text = await quote({ subject, processes, sockets })
+  expect(text.match(/no shutdown|earlier|present/g)).toEqual(words)
 })
 
 test('the last error comes first', async () => {

@@ -34,6 +34,8 @@ interface Settings {
 
 /** `status --watch` reads the logs again after this long, or when other daemons have findings. */
 const REUSED_MS = 5_000
+/** A younger process may have opened its port, and still fail to start. */
+const STARTING_MS = 60_000
 const HADOOP_PLACE = 'Set HADOOP_LOG_DIR to its directory'
 const ZOOKEEPER_PLACE =
   "zkServer.sh writes logs/zookeeper-*.out in ZooKeeper's directory. Set ZOO_LOG_DIR to that place"
@@ -99,10 +101,11 @@ export class LogQuoter {
       const parsed = logs.filter(log => 'entries' in log)
       const isAbsent = daemon === 'datanode' && !places?.process && parsed.length === 0
       if (places === undefined || isAbsent) return []
-      const isRestarting = isSilent && unit?.state === 'restarting'
+      const isRestarting =
+        isSilent && unit?.state === 'restarting' && !hasCompletedStart(places, clock)
       const run = findLastRun(parsed, { startedAtMs: places.process?.startedAtMs, isRestarting })
       const nowMs = run.hasEnded ? undefined : clock.wallTime()
-      const isOver = places.process ? run.hasEnded : places.isGone
+      const isOver = places.process ? run.hasEnded : isSilent && !places.isHanging
       // A file that could not be read may have the shutdown message.
       const unread = logs.filter(log => 'why' in log)
       const isWhole = unread.every(({ place }) => place === places.journal?.place)
@@ -142,6 +145,11 @@ export class LogQuoter {
     const usual = usualLogDirectories(collector, env, real)
     return { secrets, usualDirectories: [...usual, ...guessZooKeeperDirectories(env)] }
   }
+}
+
+/** systemd keeps its count of restarts, so its state alone does not tell a loop from a later hang. */
+function hasCompletedStart({ process, isHanging }: LogPlaces, clock: Clock): boolean {
+  return process !== undefined && isHanging && clock.wallTime() - process.startedAtMs > STARTING_MS
 }
 
 /** `zkServer.sh` logs beside its `bin` and `conf`. ZooKeeper is often unpacked beside Hadoop. */
