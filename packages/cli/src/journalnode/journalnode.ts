@@ -64,7 +64,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const config = readJournalNodeSettings(conf, text => io.stderr(`WARN: ${text}\n`))
   const log = await createLogger({
     level: conf.read(LOG_LEVEL),
-    fields: { component: 'journalnode', pid: io.process.id },
+    fields: { component: 'journalnode', processId: io.process.id },
   })
   const logger = advisingLogger(log, conf, ({ journal }) => nameserviceOfJournal(conf, journal))
   const describeState = await logStateOnQuit(io, 'journalnode')

@@ -186,7 +186,7 @@ function parseTextHead(line: string): Head | undefined {
 
 /** Parses a line of Baton's log. The fields that add something follow its message. */
 function parseJsonHead(line: string): Head | undefined {
-  const { level: word, time, msg, pid, component, ...fields } = parseObject(line) ?? {}
+  const { level: word, time, msg, processId, component, ...fields } = parseObject(line) ?? {}
   const level = typeof word === 'string' ? LEVELS[word.toUpperCase()] : undefined
   if (level === undefined || typeof time !== 'string') return undefined
   const text = typeof msg === 'string' ? msg : ''
@@ -197,7 +197,7 @@ function parseJsonHead(line: string): Head | undefined {
       !(typeof value === 'string' && text.includes(value)),
   )
   const more = added.length === 0 ? '' : ` ${JSON.stringify(Object.fromEntries(added))}`
-  return { level, time, source: '', message: text + more, runId: pid }
+  return { level, time, source: '', message: text + more, runId: processId }
 }
 
 function parseObject(line: string): Readonly<Record<string, unknown>> | undefined {

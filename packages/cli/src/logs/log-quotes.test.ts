@@ -131,7 +131,7 @@ test("a line of Baton's keeps only the fields that add something", () => {
       level: 'warn',
       time: 'x',
       component,
-      pid: 7,
+      processId: 7,
       msg: 'lost /a',
       path: '/a',
       count: 2,

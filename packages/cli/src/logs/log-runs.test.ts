@@ -7,7 +7,7 @@ const line = (minute, level, text) => `2027-03-01 13:0${minute}:00,000 ${level} 
 const started = (minute, error) =>
   line(minute, 'INFO', 'STARTUP_MSG:') + line(minute, 'ERROR', error)
 const failed = (minute, error) => started(minute, error) + line(minute, 'INFO', 'SHUTDOWN_MSG:')
-const json = (pid, level, msg) => `${JSON.stringify({ level, time: 'x', pid, msg })}\n`
+const json = (processId, level, msg) => `${JSON.stringify({ level, time: 'x', processId, msg })}\n`
 const file = (minute, ...texts) => parseLogFile(texts.join(''), atMs(minute))
 const journal = (...rows) =>
   parseJournal(
@@ -45,6 +45,12 @@ test.each([
   const entries = lastRun(logs, options).logs.flatMap(log => log.entries)
   const notable = entries.filter(({ level }) => level !== 'info')
   expect(notable.map(({ message }) => message).join('')).toBe(expected)
+})
+
+test("the NameNode's pid in a line of its controller begins no new run", () => {
+  const frozen = json(7, 'error', 'leaves it frozen').replace('}', ',"pid":99}')
+  const log = file(1, json(7, 'info', 'RECEIVED SIGNAL: SIGTERM'), frozen, json(7, 'info', 'done'))
+  expect(lastRun([log])).toMatchObject({ logs: [{ entries: log }], lacksShutdown: false })
 })
 
 test.each([

@@ -54,7 +54,7 @@ async function runOne(
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({
     level: given.level,
-    fields: { component: 'server', pid: io.process.id },
+    fields: { component: 'server', processId: io.process.id },
   })
   if (config.skipAcl) logger.warn({}, 'skipACL=yes is set, so the server checks no ACLs')
   const runtime = await io.runtime(logger)

@@ -42,7 +42,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const { own, nameservice } = await promoteLocalKeys(conf, io)
   const log = await createLogger({
     level: own.read(LOG_LEVEL),
-    fields: { component: 'zkfc', pid: io.process.id },
+    fields: { component: 'zkfc', processId: io.process.id },
   })
   const logger = advisingLogger(log, conf, () => nameservice)
   // A controller must take over while its disk hangs, on which its log may occupy a thread too.

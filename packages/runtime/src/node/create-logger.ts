@@ -77,5 +77,5 @@ async function prettyStream(
     },
   })
   const translateTime = 'SYS:HH:MM:ss.l'
-  return build({ colorize, translateTime, ignore: 'pid,hostname', destination: sink })
+  return build({ colorize, translateTime, ignore: 'pid,processId,hostname', destination: sink })
 }
