@@ -14,7 +14,9 @@ export interface Span {
 /** A program whose name is also a common word counts only before its usual arguments. */
 const PROGRAMS = [
   'baton|sudo|systemctl|journalctl|kubectl|kinit|klist|dmesg|chmod|chown|mkdir|jstack|jcmd',
-  '/\\S*/step|ssh-keygen|rsync|scp|curl|zkServer\\.sh|hadoop-daemon\\.sh',
+  "(?:~?/\\S*|'/[^']*')/step",
+  'hadoop(?= daemonlog)',
+  'ssh-keygen|rsync|scp|curl|zkServer\\.sh|hadoop-daemon\\.sh',
   'hdfs(?= (?:--|dfs|haadmin|namenode|journalnode|zkfc|fsck|getconf))',
   '(?:kill|ssh|ss|install|mv|cp|rm)(?= [-/])',
   'sysctl(?= \\S+=| -)',
