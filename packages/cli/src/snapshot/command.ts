@@ -73,6 +73,7 @@ function summaryCommand(): BatonCommand {
     .exitCodes(
       '0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.',
     )
+    .printsData()
     .runsLazily(async () => (await import('./snapshot.ts')).runSummary)
 }
 
@@ -93,6 +94,7 @@ ignored, because each server maintains its own copy.`)
     )
     .exitCodes(`
 0 the znodes are the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`)
+    .printsData()
     .runsLazily(async () => (await import('./snapshot.ts')).runCompare)
 }
 

@@ -165,6 +165,17 @@ test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
   },
 )
 
+test.each([
+  `txnlog show ${FIXTURES}log.1 --data`,
+  `snapshot show ${FIXTURES}snapshot.21 --data`,
+  `snapshot summary ${FIXTURES}snapshot.21`,
+  `snapshot compare ${FIXTURES}snapshot.21 ${FIXTURES}snapshot.18.gz`,
+])('%s prints the same records in a narrow terminal as in a pipe', async line => {
+  const { stdout } = await run(line.split(' '))
+  expect(stdout).toContain('/app')
+  expect(await run(line.split(' '), { io: { columns: () => 20 } })).toMatchObject({ stdout })
+})
+
 test('a slow backup reports its progress through io.progress, which prints only on a terminal, and writes nothing else to standard error', async () => {
   const real = createNodeRuntime()
   // This clock fires an interval timer immediately.
