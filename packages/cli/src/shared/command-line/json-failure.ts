@@ -22,6 +22,11 @@ export interface Failure {
   readonly exitCode: number
 }
 
+interface JsonFailure extends Pick<Failure, 'code' | 'message'> {
+  /** By default, the remedy is looked for in the message. */
+  readonly remedy?: string | undefined
+}
+
 const MESSAGES_MAX = 10
 /** These messages accompany the work, and do not say why it has failed. */
 const ASIDE = /^(?:WARN:|INFO:|Waiting:)/
@@ -55,11 +60,15 @@ export function describeUnhandled(error: unknown): Failure {
 /** Prints the error object on one line, which also suits commands that print one object per line. */
 export function printJsonFailure(
   io: Pick<CliIo, 'stdout'>,
-  { code, message }: Pick<Failure, 'code' | 'message'>,
+  { code, message, remedy = findRemedy(message) }: JsonFailure,
 ): void {
-  const named = code === 'internal' ? null : (ARROW.exec(message) ?? IMPERATIVE.exec(message))
-  const error = { code, message: message.trim(), remedy: named?.[0] ?? REMEDIES[code] }
+  const named = code === 'internal' ? undefined : remedy
+  const error = { code, message: message.trim(), remedy: named ?? REMEDIES[code] }
   io.stdout(`${JSON.stringify({ error })}\n`)
+}
+
+function findRemedy(message: string): string | undefined {
+  return (ARROW.exec(message) ?? IMPERATIVE.exec(message))?.[0]
 }
 
 /** Notes what a command prints, for a command that prints its failure instead of throwing it. */
@@ -83,18 +92,21 @@ export class Transcript {
       },
       onSignal: (names, run) =>
         io.onSignal(names, name => {
+          // Only the messages after the signal say in which state the command leaves things.
+          if (!this.#wasInterrupted) this.#messages = []
           this.#wasInterrupted = true
           run(name)
         }),
     }
   }
 
-  describeFailure(exitCode: number): Pick<Failure, 'code' | 'message'> {
+  describeFailure(exitCode: number): JsonFailure {
     const printed = this.#messages.join('')
     if (this.#wasInterrupted) {
       return { code: 'interrupted', message: `The command was interrupted.\n${printed}` }
     }
     const message = printed || `The command ended with exit code ${exitCode}.`
-    return { code: codeOfExit(exitCode), message }
+    const remedy = this.#messages.map(findRemedy).findLast(found => found !== undefined)
+    return { code: codeOfExit(exitCode), message, remedy }
   }
 }
