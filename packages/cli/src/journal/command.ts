@@ -24,7 +24,7 @@ export function journalCommand(): BatonCommand {
       .addCommand(subcommand('ls', 'show the epochs and txids of each JournalNode'))
       .addCommand(subcommand('verify', 'check the files of a JournalNode on this machine'))
       .addCommand(subcommand('compare', 'check that all JournalNodes have the same edits'))
-      .addCommand(subcommand('tail', 'print the newest operations'))
+      .addCommand(subcommand('tail', 'print the newest operations').endsPromptlyWith(EXIT.ok))
       .addCommand(
         subcommand('recover', 'show what the next NameNode would do with the last segment'),
       )
@@ -51,7 +51,6 @@ arguments.`)
 function subcommand(name: SubcommandName, description: string): BatonCommand {
   return new BatonCommand(name)
     .description(description)
-    .endsPromptlyWith(EXIT.ok)
     .runsLazily(async () => (await import('./journal.ts')).journalHandler(name))
 }
 
