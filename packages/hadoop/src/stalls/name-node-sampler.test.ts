@@ -25,6 +25,7 @@ async function start({ isWorkMeasured = false, ...options } = {}) {
   const server = createServer(({ url }, response) => {
     node.readCount += 1
     node.dumpCount += Number(url === '/stacks')
+    if (node.isSilent) return response.destroy()
     if (node.bean) return response.end(JSON.stringify({ beans: [node.bean] }))
     response.writeHead(url === '/stacks' ? 200 : 403).end(url === '/stacks' ? DUMP : '')
   })
@@ -140,6 +141,14 @@ test('a JVM that wakes up for a step-down gets no request and no dump for a few 
   await sampler.observe({ isActive: true, isStepDownNear: true, host })
   expect([await run(4, TOO_BUSY), node.readCount]).toEqual(['unknown', 0])
   expect([await run(2, TOO_BUSY), node.dumpCount]).toEqual(['logging', 1])
+})
+
+test('no dump is requested until the web port has answered during the stall', async () => {
+  const { node, run } = await start()
+  node.isSilent = true
+  expect([await run(20, TOO_BUSY), node.dumpCount]).toEqual(['unknown', 0])
+  node.isSilent = false
+  expect([await run(4, TOO_BUSY), node.dumpCount]).toEqual(['logging', 1])
 })
 
 test('a standby is not called, a refused login is not repeated, and a firewall is no stall', async () => {

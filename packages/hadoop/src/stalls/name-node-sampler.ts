@@ -97,9 +97,11 @@ export class NameNodeSampler {
   /** The readings by name. None is repeated while it is pending. */
   readonly #readings = new Map<string, { atMs: number; pending?: Promise<void> | undefined }>()
   readonly #lastMs = {
+    answer: -Infinity,
     observed: -Infinity,
     process: -Infinity,
     refusal: -Infinity,
+    silent: -Infinity,
     slow: -Infinity,
     stepDownNear: -Infinity,
   }
@@ -336,13 +338,16 @@ export class NameNodeSampler {
     const stall = findStall(evidence, nowMs, this.#explanation.stall?.sinceMs)
     const waitedMs = stall?.durationMs ?? measureStuckMs(evidence, nowMs)
     if (waitedMs === undefined || !this.#options.mayDump) return false
+    // The counters do not show every halt. A silent JVM would take the dump when it wakes up.
+    const sinceMs = nowMs - waitedMs
+    if (this.#lastMs.silent > sinceMs && this.#lastMs.answer < sinceMs) return false
     const shares = [1, GAP_MS_MAX].map(
       spanMs => measureCollections(evidence, { nowMs, spanMs })?.share,
     )
     const isCalm =
       nowMs - (collections?.at(-1)?.atMs ?? -Infinity) <= STALL_SAMPLE_MS &&
       shares.every((share = 0) => share < COLLECTING_SHARE / 2)
-    const isFirst = [dumpedAtMs, ...this.#dumpsMs].every(atMs => atMs < nowMs - waitedMs)
+    const isFirst = [dumpedAtMs, ...this.#dumpsMs].every(atMs => atMs < sinceMs)
     return (
       isCalm && isFirst && nowMs - (this.#dumpsMs.at(-DUMPS_PER_HOUR_MAX) ?? -Infinity) > HOUR_MS
     )
@@ -493,8 +498,11 @@ export class NameNodeSampler {
     if (isWebRefusal(failure?.kind)) this.#lastMs.refusal = this.#clock.now()
     if (failure?.kind === 'closed') {
       this.#add({ heapShares: [], ...(this.#ticks === undefined && { collections: [] }) })
-    } else if (failure?.kind !== 'silent') {
+    } else if (failure?.kind === 'silent') {
+      this.#lastMs.silent = this.#clock.now()
+    } else {
       this.#add({ aliveAtMs: this.#clock.now() })
+      this.#lastMs.answer = this.#clock.now()
       this.#cost.countRequest()
     }
   }
