@@ -105,6 +105,17 @@ async function installRelease(host: SystemdHost): Promise<void> {
   )
 }
 
+/** Boots a host with a new disk, and installs Hadoop on it. */
+export async function bootWithHadoop(host: SystemdHost): Promise<void> {
+  await host.powerOn()
+  await host.write('/etc/hosts', `127.0.0.1 localhost\n${HOSTS_FILE}`)
+  await (HADOOP_HOME === '' ? installStandIn(host) : installRelease(host))
+  for (const daemon of ['namenode', 'datanode']) {
+    await host.write(`/usr/lib/systemd/system/hadoop-hdfs-${daemon}.service`, unitOf(daemon))
+  }
+  await host.mustRun('mkdir -p /etc/hadoop/conf; systemctl daemon-reload')
+}
+
 /**
  * Boots the hosts on one switch. Each has sshd, Java, Hadoop's jars, the command `hdfs`, and the
  * disabled units hadoop-hdfs-namenode and hadoop-hdfs-datanode. Baton is not installed, and Hadoop
@@ -122,13 +133,7 @@ export async function bootHadoopHosts(
   const boot = async (number: number): Promise<SystemdHost> => {
     const host = new SystemdHost({ number, networkSwitch, root, folder })
     teardown.add(() => host.powerOff())
-    await host.powerOn()
-    await host.write('/etc/hosts', `127.0.0.1 localhost\n${HOSTS_FILE}`)
-    await (HADOOP_HOME === '' ? installStandIn(host) : installRelease(host))
-    for (const daemon of ['namenode', 'datanode']) {
-      await host.write(`/usr/lib/systemd/system/hadoop-hdfs-${daemon}.service`, unitOf(daemon))
-    }
-    await host.mustRun('mkdir -p /etc/hadoop/conf; systemctl daemon-reload')
+    await bootWithHadoop(host)
     return host
   }
   return Promise.all(NUMBERS.slice(0, count).map(boot))

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
@@ -57,6 +57,8 @@ interface Powered {
  */
 export class SystemdHost {
   readonly name: string
+  /** The umask of the scripts that `run` starts. */
+  umask = '022'
   readonly #options: HostOptions
   readonly #folder: string
   #powered: Powered | undefined
@@ -66,9 +68,15 @@ export class SystemdHost {
     this.name = `host${options.number}`
     this.#options = options
     this.#folder = join(options.folder, this.name)
-    for (const part of ['disk', 'work', 'root']) {
-      mkdirSync(join(this.#folder, part), { recursive: true, mode: 0o755 })
-    }
+    this.#createDisk()
+  }
+
+  /** Switches the host off, and discards all that was ever changed on it. */
+  async replaceDisk(): Promise<void> {
+    await this.powerOff()
+    rmSync(this.#folder, { recursive: true })
+    this.#createDisk()
+    this.umask = '022'
   }
 
   /** Switches the host on, and waits until it has booted. */
@@ -142,7 +150,8 @@ export class SystemdHost {
 
   /** Runs a shell script on the host. The script ends at the first command that fails. */
   run(script: string, input = ''): Promise<Ended> {
-    return run(this.command(['sh', '-ec', script]), { input, limitMs: 600_000 })
+    const command = this.command(['sh', '-ec', `umask ${this.umask}; ${script}`])
+    return run(command, { input, limitMs: 600_000 })
   }
 
   /** Runs a shell script on the host, and returns its trimmed output. Rejects if it fails. */
@@ -168,6 +177,12 @@ export class SystemdHost {
   /** Returns a property of a unit, as `systemctl show` prints it. */
   property(unit: string, name: string): Promise<string> {
     return this.mustRun(`systemctl show --value --property=${name} ${unit}`)
+  }
+
+  #createDisk(): void {
+    for (const part of ['disk', 'work', 'root']) {
+      mkdirSync(join(this.#folder, part), { recursive: true, mode: 0o755 })
+    }
   }
 
   /** Returns the process id that the host's systemd has on this machine, if it runs. */

@@ -5,6 +5,8 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 
 /**
+ * Writer DIRECTORY PAUSE_MS
+ *
  * Writes small files with Hadoop's default client until the file /tmp/stop exists. Then it reads
  * them all, and prints their number, the number of wrong ones, and the longest write in ms.
  */
@@ -21,7 +23,7 @@ public class Writer {
       // The first write also loads the client's classes.
       if (count == 0) System.out.println("writing");
       else longestMs = Math.max(longestMs, (System.nanoTime() - began) / 1_000_000);
-      Thread.sleep(200);
+      Thread.sleep(Long.parseLong(args[1]));
     }
     int wrong = 0;
     for (int at = 0; at < count; at++) {

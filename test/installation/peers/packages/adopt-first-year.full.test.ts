@@ -12,7 +12,7 @@ import { JAVA_HOME } from '../../systemd/hadoop-hosts.ts'
 import { canBoot, type SystemdHost } from '../../systemd/host.ts'
 import { buildDeb } from '../../systemd/packages.ts'
 import { CONF, JavaPair, PATIENTLY, type PairOptions } from './java-pair.ts'
-import { beanOn, NAMENODE_UNIT, nameNodeOn, Operator } from './operator.ts'
+import { NAMENODE_UNIT, nameNodeOn, Operator } from './operator.ts'
 
 const OLD_HADOOP = '3.3.6'
 const NEW_JAVA_HOME = '/usr/lib/jvm/default-java'
@@ -175,7 +175,7 @@ async function upgradeHadoop(operator: Operator): Promise<void> {
       `systemctl stop hadoop-hdfs-datanode; ${linkNewRelease}; systemctl start hadoop-hdfs-datanode`,
     )
     const upgraded = async () =>
-      (await versionsOn(operator.active)).dataNodes.filter(one => one === version)
+      (await versionsOn(operator.pair, operator.active)).dataNodes.filter(one => one === version)
     await expect.poll(upgraded, SLOWLY).toHaveLength(done + 1)
   }
   await untilVersion(operator, version)
@@ -251,16 +251,16 @@ function newVersion({ client }: JavaPair): Promise<string> {
 }
 
 /** Returns the versions of the host's NameNode, and of the DataNodes that have registered there. */
-async function versionsOn(host: SystemdHost) {
-  const { SoftwareVersion, LiveNodes } = await beanOn(host, 'NameNodeInfo')
+async function versionsOn(pair: JavaPair, host: SystemdHost) {
+  const { SoftwareVersion, LiveNodes } = await pair.beanOn(host, 'NameNodeInfo')
   const dataNodes = Object.values<{ version: string }>(JSON.parse(LiveNodes))
   return { nameNode: SoftwareVersion, dataNodes: dataNodes.map(({ version }) => version) }
 }
 
-async function untilVersion({ nameNodeHosts }: Operator, version: string): Promise<void> {
+async function untilVersion({ pair, nameNodeHosts }: Operator, version: string): Promise<void> {
   for (const host of nameNodeHosts) {
     await expect
-      .poll(() => versionsOn(host), SLOWLY)
+      .poll(() => versionsOn(pair, host), SLOWLY)
       .toEqual({ nameNode: version, dataNodes: [version, version] })
   }
 }

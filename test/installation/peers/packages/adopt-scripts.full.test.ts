@@ -32,7 +32,7 @@ async function thereAndBack(pair: JavaPair, between: () => Promise<void>): Promi
 test.runIf(canRun && !isHadoop2)(
   'after the adoption of a tarball with Kerberos, stop-dfs.sh and start-dfs.sh act on the units, and a reboot starts them',
   async () => {
-    const pair = await JavaPair.start(deb, 'scripts', { hasKerberos: true })
+    const pair = await JavaPair.start(deb, 'scripts', { isSecured: true })
     const [first, , third] = pair.hosts
     await thereAndBack(pair, async () => {
       const adopted = await pair.daemons()

@@ -6,14 +6,20 @@ import { HADOOP_HOME, isHadoop2 } from '../../../support/hadoop-release.ts'
 import { jarsOf } from '../../../support/java.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { installZooKeeperService, zooKeeperDebian } from '../../systemd/debian-zookeeper.ts'
-import { JAVA_HOME, SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
+import { bootWithHadoop, JAVA_HOME, SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
 import type { SystemdHost } from '../../systemd/host.ts'
-import { addPrincipal, bootWithPackage, NAMES, writeSite } from './single-namenode.ts'
+import {
+  Authority,
+  CURL_LOGIN,
+  kinitAsPerson,
+  kinitAsService,
+  SECURED_ZOOKEEPER,
+  securedKeys,
+} from './secured-site.ts'
+import { bootWithPackage, installPackage, NAMES, writeSite } from './single-namenode.ts'
 
 export const PATIENTLY = { timeout: 240_000, interval: 500 }
 export const CONF = '/etc/hadoop/conf'
-const REALM = 'EXAMPLE.COM'
-const KEYTAB = '/etc/hadoop/hdfs.keytab'
 const [FIRST, SECOND, THIRD] = NAMES
 const WRITER = readFileSync(new URL('Writer.java', import.meta.url), 'utf8')
 const LAUNCHER = isHadoop2 ? '/opt/hadoop/sbin/hadoop-daemon.sh' : '/opt/hadoop/bin/hdfs --daemon'
@@ -51,10 +57,11 @@ const HDFS = {
 export type Start = 'scripts' | 'units' | 'initScripts'
 
 export interface PairOptions {
-  readonly hasKerberos?: boolean
+  /** The site is that of `secured-site.ts`, with the KDC on the last host. Root's umask is 027. */
+  readonly isSecured?: boolean
   /** ZooKeeper is Debian's service. Otherwise it is started by hand. */
   readonly hasZooKeeperService?: boolean
-  /** Adds a fourth host for the writing client and a second DataNode. It has no keytab. */
+  /** Adds a fourth host for the writing client and a second DataNode. */
   readonly hasClientHost?: boolean
   /** Further keys for hdfs-site.xml. */
   readonly hdfs?: Readonly<Record<string, string>>
@@ -83,10 +90,14 @@ exec su - hdfs -c "${LAUNCHER} $1 ${daemon}"
 }
 
 /** Unlike `baton status`, this wait leaves the processors to the JVMs that are starting. */
-async function untilPort(host: SystemdHost, port: number): Promise<void> {
+export async function untilPort(host: SystemdHost, port: number): Promise<void> {
   await host.mustRun(
     `timeout 240 sh -c 'until ss -Hltn sport ${port} | grep -q .; do sleep 0.3; done'`,
   )
+}
+
+function inLogin(host: SystemdHost, user: string, script: string): Promise<string> {
+  return host.mustRun(`cd /; su - ${user} -c "$(cat)"`, `set -e\n${script}`)
 }
 
 export class JavaPair {
@@ -94,48 +105,53 @@ export class JavaPair {
   /** The host of the writing client. */
   readonly client: SystemdHost
   readonly user: string
-  #hasKerberos = false
+  readonly #how: Start
+  readonly #options: PairOptions
+  readonly #authority: Authority | undefined
 
-  constructor(hosts: readonly SystemdHost[], user: string) {
+  private constructor(hosts: readonly SystemdHost[], how: Start, options: PairOptions) {
     this.hosts = hosts.slice(0, 3)
     this.client = hosts.at(-1)
-    this.user = user
+    this.user = how === 'scripts' ? 'hadoop' : 'hdfs'
+    this.#how = how
+    this.#options = options
+    this.#authority = options.isSecured ? new Authority(this.client, this.user) : undefined
   }
 
   /** Boots the hosts, and starts a cluster in which nn1 is active. */
   static async start(deb: string, how: Start, options: PairOptions = {}): Promise<JavaPair> {
-    const { hasKerberos, hasZooKeeperService, hasClientHost, hdfs, prepare } = options
+    const { hasZooKeeperService, hasClientHost } = options
     const teardown = new Teardown()
     onTestFinished(() => teardown.run())
     const { path, remove } = temporaryDirectory('adopt')
     teardown.add(remove)
     const system = hasZooKeeperService ? zooKeeperDebian : undefined
     const hosts = await bootWithPackage(path, teardown, deb, hasClientHost ? 4 : 3, system)
-    const pair = new JavaPair(hosts, how === 'scripts' ? 'hadoop' : 'hdfs')
-    await Promise.all(hosts.map(host => pair.#prepare(host, how)))
-    const secure = hasKerberos ? await pair.#createRealm() : { core: {}, hdfs: {} }
-    for (const host of hosts) {
-      await writeSite(host, `${CONF}/core-site.xml`, { ...CORE, ...secure.core })
-      await writeSite(host, `${CONF}/hdfs-site.xml`, { ...HDFS, ...secure.hdfs, ...hdfs })
-      await prepare?.(host)
-    }
-    await Promise.all(
-      pair.hosts.map((host, at) =>
-        hasZooKeeperService
-          ? installZooKeeperService(host, at + 1, SERVERS)
-          : pair.#startZooKeeper(host, at + 1),
-      ),
-    )
-    await pair.#startDaemons(how)
+    const pair = new JavaPair(hosts, how, options)
+    await pair.#authority?.start()
+    await Promise.all(hosts.map(host => pair.#configure(host)))
+    await Promise.all(pair.hosts.map(host => pair.startZooKeeper(host)))
+    await pair.#startDaemons()
     return pair
   }
 
-  /** Runs a command in a login of the daemons' account. */
+  /** Installs a host anew, with the site's files and new keys. It has no data, and runs no daemon. */
+  async reinstall(host: SystemdHost, deb: string): Promise<void> {
+    await host.replaceDisk()
+    await bootWithHadoop(host)
+    await installPackage(host, deb)
+    await this.#configure(host)
+  }
+
+  /**
+   * Runs a command in a login of the daemons' account. On a secured site, it has the ticket of the
+   * host's NameNode, or else the superuser's. Other commands of that account do not get the ticket.
+   */
   as(host: SystemdHost, script: string): Promise<string> {
-    const principal =
-      host === this.hosts[0] ? `nn/${FIRST}` : `dn/${NAMES[this.hosts.indexOf(host)]}`
-    const ticket = this.#hasKerberos ? `kinit -k -t ${KEYTAB} ${principal}\n` : ''
-    return host.mustRun(`cd /; su - ${this.user} -c "$(cat)"`, `set -e\n${ticket}${script}`)
+    const hasNameNode = this.hosts.slice(0, 2).includes(host)
+    const kinit = hasNameNode ? kinitAsService('nn') : kinitAsPerson(this.user)
+    const ticket = this.#options.isSecured ? `export KRB5CCNAME=$(mktemp); ${kinit}\n` : ''
+    return inLogin(host, this.user, ticket + script)
   }
 
   /** Waits until the output of `baton status` matches, and returns it. */
@@ -150,8 +166,24 @@ export class JavaPair {
     )
   }
 
+  /** Returns a JMX bean of the host's NameNode, such as NameNodeInfo. */
+  async beanOn(host: SystemdHost, name: string) {
+    const server = this.#options.isSecured
+      ? `${CURL_LOGIN} https://$(hostname -f):9871`
+      : `http://${host.name}:9870`
+    const request = `curl -fsS ${server}'/jmx?qry=Hadoop:service=NameNode,name=${name}'`
+    return JSON.parse(await this.as(host, request)).beans[0]
+  }
+
+  /** Waits until the host's NameNode says that it is active. */
+  async untilActive(host: SystemdHost): Promise<void> {
+    const ask = () => this.beanOn(host, 'NameNodeStatus')
+    await vi.waitFor(async () => expect(await ask()).toMatchObject({ State: 'active' }), PATIENTLY)
+  }
+
+  /** Switches over as the README says, without a ticket. */
   switchover(): Promise<string> {
-    return this.as(this.hosts[0], 'baton switchover')
+    return inLogin(this.hosts[0], this.user, 'baton switchover')
   }
 
   /** Returns lines such as "zkfc java hadoop-hdfs-zkfc.service", for all hosts. */
@@ -173,7 +205,11 @@ export class JavaPair {
   }
 
   /** Runs `task` while a client writes, and returns how long the slowest write took. */
-  async whileWriting(directory: string, task: () => Promise<void>): Promise<number> {
+  async whileWriting(
+    directory: string,
+    task: () => Promise<unknown>,
+    { pauseMs = 200 } = {},
+  ): Promise<number> {
     const { client } = this
     const classes =
       HADOOP_HOME === ''
@@ -182,7 +218,7 @@ export class JavaPair {
     await client.write('/tmp/Writer.java', WRITER)
     await this.as(
       client,
-      `rm -f /tmp/stop; setsid /usr/bin/java -Xmx128m ${SMALL_JVM} -Dlevel=WARN ${classes} /tmp/Writer.java ${directory} >/tmp/writer.out 2>&1 </dev/null &`,
+      `rm -f /tmp/stop; setsid /usr/bin/java -Xmx128m ${SMALL_JVM} -Dlevel=WARN ${classes} /tmp/Writer.java ${directory} ${pauseMs} >/tmp/writer.out 2>&1 </dev/null &`,
     )
     const output = () => client.mustRun('cat /tmp/writer.out')
     await vi.waitFor(async () => expect(await output()).toMatch(/^writing$/m), PATIENTLY)
@@ -196,11 +232,53 @@ export class JavaPair {
     return longestMs
   }
 
-  async #prepare(host: SystemdHost, how: Start): Promise<void> {
+  async startZooKeeper(host: SystemdHost): Promise<void> {
+    const id = this.hosts.indexOf(host) + 1
+    if (this.#options.hasZooKeeperService) return installZooKeeperService(host, id, SERVERS)
+    const { user, flags, lines } = this.#options.isSecured
+      ? SECURED_ZOOKEEPER
+      : { user: this.user, flags: '', lines: '' }
+    await host.copy(jarsOf('zookeeper'), '/opt/zookeeper')
+    await host.mustRun(
+      `cd /srv/hadoop; install -d -o ${user} zk; install -m 644 -o ${user} /dev/null zk.out`,
+    )
+    await host.write('/srv/hadoop/zk/myid', `${id}\n`)
+    await host.write(
+      '/srv/hadoop/zoo.cfg',
+      `tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=zk\nclientPort=2181\n${SERVERS}${lines}`,
+    )
+    // ZooKeeper's jars come without zkServer.sh, which also detaches the JVM and writes this pid file.
+    const zooKeeper = `cd /srv/hadoop; setsid /usr/bin/java -Xmx128m ${SMALL_JVM} ${flags} -Dzookeeper.4lw.commands.whitelist=srvr,ruok -cp '/opt/zookeeper/*' \\
+      org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg >zk.out 2>&1 </dev/null & printf $! >zk/zookeeper_server.pid`
+    await inLogin(host, user, zooKeeper)
+  }
+
+  /** Starts one of Hadoop's daemons, such as `zkfc`, in the site's usual way. */
+  startDaemon(host: SystemdHost, daemon: string): Promise<string> {
+    return this.#how === 'scripts'
+      ? inLogin(host, this.user, `hdfs --daemon start ${daemon}`)
+      : host.mustRun(
+          `systemctl enable hadoop-hdfs-${daemon}; systemctl start hadoop-hdfs-${daemon}`,
+        )
+  }
+
+  async #configure(host: SystemdHost): Promise<void> {
+    const { isSecured, hdfs, prepare } = this.#options
+    await this.#installServices(host)
+    await this.#authority?.enroll(host)
+    const secured = isSecured ? securedKeys(this.user) : { core: {}, hdfs: {} }
+    await writeSite(host, `${CONF}/core-site.xml`, { ...CORE, ...secured.core })
+    await writeSite(host, `${CONF}/hdfs-site.xml`, { ...HDFS, ...secured.hdfs, ...hdfs })
+    await prepare?.(host)
+    if (isSecured) host.umask = '027'
+  }
+
+  async #installServices(host: SystemdHost): Promise<void> {
+    const how = this.#how
     const { user } = this
     const java = HADOOP_HOME === '' ? '' : `export JAVA_HOME=${JAVA_HOME} HADOOP_HEAPSIZE=400`
     await host.mustRun(`id ${user} || useradd -m -g hadoop -s /bin/bash ${user}
-      install -d -o ${user} /srv/hadoop /srv/hadoop/zk /run/hadoop
+      install -d -o ${user} /srv/hadoop /run/hadoop
       rm /usr/lib/systemd/system/hadoop-hdfs-*
       echo 'export HADOOP_CONF_DIR=${CONF} PATH=$PATH:/opt/hadoop/sbin' >/etc/profile.d/hadoop.sh
       echo '${java}' >>${CONF}/hadoop-env.sh
@@ -224,67 +302,9 @@ export class JavaPair {
     )
   }
 
-  async #createRealm() {
-    const krb5 = `[libdefaults]\ndefault_realm = ${REALM}\n[realms]\n${REALM} = {\nkdc = ${FIRST}\n}\n`
-    for (const host of this.hosts) await host.write('/etc/krb5.conf', krb5)
-    await this.hosts[0].mustRun(
-      ': >/etc/krb5kdc/kdc.conf; kdb5_util create -s -P of-a-test; systemctl enable krb5-kdc; systemctl restart krb5-kdc',
-    )
-    for (const host of NAMES.slice(0, 3)) {
-      for (const name of ['HTTP', 'dn', 'jn', ...(host === THIRD ? [] : ['nn'])]) {
-        const principal = `${name}/${host}`
-        await addPrincipal(this.hosts, { principal, host, keytab: KEYTAB, reader: this.user })
-      }
-    }
-    this.#hasKerberos = true
-    const logins = Object.entries({ namenode: 'nn', journalnode: 'jn', datanode: 'dn' }).flatMap(
-      ([daemon, name]) => [
-        [`dfs.${daemon}.kerberos.principal`, `${name}/_HOST@${REALM}`],
-        [`dfs.${daemon}.keytab.file`, KEYTAB],
-      ],
-    )
-    return {
-      core: {
-        'hadoop.security.authentication': 'kerberos',
-        'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([ndj]n@${REALM})s/.*/${this.user}/ DEFAULT`,
-        'hadoop.http.authentication.type': 'kerberos',
-        'hadoop.http.authentication.kerberos.principal': `HTTP/_HOST@${REALM}`,
-        'hadoop.http.authentication.kerberos.keytab': KEYTAB,
-      },
-      hdfs: {
-        ...Object.fromEntries(logins),
-        'dfs.web.authentication.kerberos.principal': `HTTP/_HOST@${REALM}`,
-        'dfs.namenode.kerberos.internal.spnego.principal': `HTTP/_HOST@${REALM}`,
-        'dfs.journalnode.kerberos.internal.spnego.principal': `HTTP/_HOST@${REALM}`,
-        'dfs.block.access.token.enable': 'true',
-        // Otherwise a DataNode needs jsvc, or SASL and HTTPS.
-        'ignore.secure.ports.for.testing': 'true',
-      },
-    }
-  }
-
-  async #startZooKeeper(host: SystemdHost, id: number): Promise<void> {
-    await host.copy(jarsOf('zookeeper'), '/opt/zookeeper')
-    await host.write('/srv/hadoop/zk/myid', `${id}\n`)
-    await host.write(
-      '/srv/hadoop/zoo.cfg',
-      `tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=zk\nclientPort=2181\n${SERVERS}`,
-    )
-    // ZooKeeper's jars come without zkServer.sh, which also detaches the JVM and writes this pid file.
-    const zooKeeper = `cd /srv/hadoop; setsid /usr/bin/java -Xmx128m ${SMALL_JVM} -Dzookeeper.4lw.commands.whitelist=srvr,ruok -cp '/opt/zookeeper/*' \\
-      org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg >zk.out 2>&1 </dev/null & printf $! >zk/zookeeper_server.pid`
-    await this.as(host, zooKeeper)
-  }
-
-  async #startDaemons(how: Start): Promise<void> {
+  async #startDaemons(): Promise<void> {
     const [first, second, third] = this.hosts
-    const start = (host: SystemdHost, daemon: string) =>
-      how === 'scripts'
-        ? this.as(host, `hdfs --daemon start ${daemon}`)
-        : host.mustRun(
-            `systemctl enable hadoop-hdfs-${daemon}; systemctl start hadoop-hdfs-${daemon}`,
-          )
-    await Promise.all(this.hosts.map(host => start(host, 'journalnode')))
+    await Promise.all(this.hosts.map(host => this.startDaemon(host, 'journalnode')))
     await Promise.all(this.hosts.flatMap(host => [2181, 8485].map(port => untilPort(host, port))))
     await Promise.all([
       this.as(first, 'hdfs namenode -format'),
@@ -294,31 +314,35 @@ export class JavaPair {
     const image = await first.mustRun('tar -C /srv/hadoop -c dfs | base64')
     await second.mustRun('base64 -d | tar -C /srv/hadoop -x', image)
     await Promise.all([
-      start(first, 'namenode'),
-      start(first, 'zkfc'),
-      start(second, 'namenode'),
-      ...[...new Set([third, this.client])].map(host => start(host, 'datanode')),
+      this.startDaemon(first, 'namenode'),
+      this.startDaemon(first, 'zkfc'),
+      this.startDaemon(second, 'namenode'),
+      ...[...new Set([third, this.client])].map(host => this.startDaemon(host, 'datanode')),
     ])
     await untilPort(first, 8020)
-    await this.untilStatus(/^mycluster: nn1 is active/)
-    await start(second, 'zkfc')
+    await this.untilActive(first)
+    await this.startDaemon(second, 'zkfc')
     await untilPort(second, 8019)
     await this.untilStatus(/^mycluster: nn1 is active\. nn2 can take over/)
   }
 }
 
-/** Types one command per host and one switchover. `active` is the index of the active NameNode's host. */
-export async function eachHost(pair: JavaPair, active: 0 | 1, options = ''): Promise<void> {
+/**
+ * Types one command per host and one switchover. `active` is the index of the active NameNode's host.
+ * Returns the next step that each host has named.
+ */
+export async function eachHost(pair: JavaPair, active: 0 | 1, options = ''): Promise<string[]> {
+  const nextSteps: string[] = []
   const adopt = async (host: SystemdHost): Promise<void> => {
-    // The command must not need the ticket that an operator may have left.
-    if (host !== pair.hosts[2]) await host.mustRun('rm -f /tmp/krb5cc_*')
     const printed = await host.mustRun(`baton adopt all --yes ${options} 2>&1`)
     process.stderr.write(`${printed}\n`)
+    nextSteps.push(/^Next: (.*)/m.exec(printed)?.[1])
   }
   await adopt(pair.hosts[1 - active])
   await adopt(pair.hosts[2])
   await pair.switchover()
   await adopt(pair.hosts[active])
+  return nextSteps
 }
 
 /** Waits until a failover is possible, and returns the index of the active NameNode's host. */

@@ -13,12 +13,6 @@ export async function nameNodeOn(host: SystemdHost) {
   return { pidAndStart, java, unit, heap: args.findLast(word => word.startsWith('-Xmx')) }
 }
 
-/** Returns a JMX bean of the host's NameNode, such as NameNodeInfo. */
-export async function beanOn(host: SystemdHost, name: string) {
-  const url = `http://${host.name}:9870/jmx?qry=Hadoop:service=NameNode,name=${name}`
-  return JSON.parse(await host.mustRun(`curl -fsS '${url}'`)).beans[0]
-}
-
 export class Operator {
   readonly pair: JavaPair
   /** The host whose NameNode the operator has made active. */
@@ -62,13 +56,22 @@ export class Operator {
     }
   }
 
+  /** Runs `work`, which loses the active NameNode's host, and brings it back with a standby. */
+  async replaceActive(work: (host: SystemdHost) => Promise<unknown>): Promise<void> {
+    const lost = this.active
+    this.active = this.standby
+    this.standby = lost
+    await work(lost)
+    await this.#recordNameNode(lost)
+  }
+
   /** Checks that no NameNode has exited or lost its role unasked, and that the client still writes. */
   async expectUndisturbed(): Promise<void> {
     for (const [host, pidAndStart] of this.#started) {
       expect(await nameNodeOn(host), host.name).toMatchObject({ pidAndStart })
       expect(await host.property(NAMENODE_UNIT, 'NRestarts'), host.name).toBe('0')
     }
-    expect(await beanOn(this.active, 'NameNodeStatus')).toMatchObject({ State: 'active' })
+    expect(await this.pair.beanOn(this.active, 'NameNodeStatus')).toMatchObject({ State: 'active' })
     await this.pair.client.mustRun('pgrep -f "[W]riter.java" || ! tail -n 60 /tmp/writer.out')
   }
 

@@ -21,6 +21,11 @@ export interface Hadoop {
   readonly asSuperuser: string
 }
 
+export async function installPackage(host: SystemdHost, deb: string): Promise<void> {
+  await host.copy(deb, '/tmp/baton.deb')
+  await host.mustRun('dpkg --force-unsafe-io -i /tmp/baton.deb')
+}
+
 /** Boots the hosts and installs the package. Root may log in from the first host to the others. */
 export async function bootWithPackage(
   folder: string,
@@ -35,8 +40,7 @@ export async function bootWithPackage(
   await Promise.all(
     hosts.map(async host => {
       await host.write('/root/.ssh/authorized_keys', key)
-      await host.copy(deb, '/tmp/baton.deb')
-      await host.mustRun('dpkg --force-unsafe-io -i /tmp/baton.deb')
+      await installPackage(host, deb)
     }),
   )
   return hosts
