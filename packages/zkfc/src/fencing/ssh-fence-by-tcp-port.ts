@@ -49,8 +49,8 @@ import { FIRST_LOGIN, nextLogin, NO_CONFIGURATION } from './ssh-retries.ts'
  * The remote script sees only that host's sockets, but the NameNode may be in a container or behind
  * NAT. The script then finds no process, or kills only a port forwarder. So the controller finally
  * connects to the port itself (Hadoop runs `nc -z` on the host), and fails if the port accepts.
- * This also fails for a NameNode that was restarted at once as a standby. The next attempt then
- * succeeds, because the new process answers the request to step down.
+ * This also fails for a NameNode that was restarted at once as a standby. The controller asks it
+ * before the next method, and the next attempt succeeds with the request to step down.
  *
  * The remote time limit is 3 s shorter than the local one, so that the script does not kill a
  * NameNode that was restarted later. One risk remains: after ssh is killed, TCP can still deliver

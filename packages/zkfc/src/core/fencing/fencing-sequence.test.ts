@@ -207,6 +207,18 @@ test.each([
     '5 sshfence, 10 stop, 10 failed',
   ],
   [
+    'no power switch follows if the NameNode has returned as a standby just before sshfence fails',
+    {
+      host: OPEN,
+      state: 'active',
+      lease: { kind: 'off' },
+      lockCheckMs: 100,
+      methods: ['sshfence(denied)', 'shell(power)'],
+      at: { 11_050: { state: 'standby' } },
+    },
+    '5 sshfence(denied), 11 failed',
+  ],
+  [
     'a script is stopped 30 s after the lease has fenced, and no other follows on a host that answers',
     { ...HUNG, methods: ['shell(hang)', 'shell(power)'] },
     '5 shell(hang), 5 epoch, 40 stop, 40 fenced',

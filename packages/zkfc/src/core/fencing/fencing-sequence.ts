@@ -226,11 +226,14 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     const ended = stop === undefined || verdict.ok ? verdict : { ...verdict, ...stoppedBy(stop) }
     this.record?.onMethodEnded(index, ended, startedMs)
     if (s.phase !== 'runningMethod') return
+    const isSsh = s.methods[index]?.leasePolicy === 'replaceable'
     if (!verdict.ok) {
       s.stopped = stop ?? s.stopped
+      // `sshfence` also fails if the NameNode that it has killed is back, as a standby.
+      if (isSsh && stop === undefined) this.old.forgetNameNode()
       return this.#enter('askingAgain')
     }
-    if (s.methods[index]?.leasePolicy === 'replaceable') return this.#enter('finishing')
+    if (isSsh) return this.#enter('finishing')
     this.#endMethods('reportedSuccess')
   }
 

@@ -75,8 +75,13 @@ export class OldActiveWatch {
 
   /** Called when an outage has ended that may also have hidden the old host. */
   forgetEvidence(): void {
-    this.state.evidenceMs = -Infinity
     this.#context.forget('oldHost')
+    this.forgetNameNode()
+  }
+
+  /** Discards the NameNode's last answer, and the pending question. */
+  forgetNameNode(): void {
+    this.state.evidenceMs = -Infinity
     this.#context.forget('oldState')
   }
 
