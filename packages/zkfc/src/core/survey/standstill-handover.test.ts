@@ -98,6 +98,17 @@ test.each([
   expect(open({ checkedMs: 19_000, early: OFF, ...given }).done).toEqual(expected)
 })
 
+test.each([
+  ['has expired in a Kerberos login', 2, { facts: {}, askedMs: 0 }],
+  ['was refused', 1, { facts: {}, askedMs: 19_000 }],
+  ['was answered', 1, { facts: OFF, askedMs: 0 }],
+])('if the early question %s, the number of questions is %d', (_, count, answer) => {
+  const { handover, done } = open({ endedMs: 0, standstillMs: 65_000 })
+  handover.onEarlyAnswer(answer)
+  handover.advance(true, () => true)
+  expect(done).toHaveLength(count)
+})
+
 test('an early answer just after the health answer decides, and the second call does not', () => {
   const { handover, done } = open({ checkedMs: 20_000 })
   handover.onEarlyAnswer({ facts: OFF, askedMs: 1 })

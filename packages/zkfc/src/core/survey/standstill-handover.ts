@@ -50,6 +50,8 @@ const PEERS_AGE_MS_MAX = 2500
 const SAFE_MODE_MS = 1000
 /** The early question must outlast the standstill. The end of the NameNode's process ends it too. */
 const EARLY_QUESTION_MS = 3_600_000
+/** A Kerberos login gives up after 20 s. A question that fails sooner than this was refused. */
+const REPEAT_AFTER_MS = 10_000
 
 interface Parts {
   readonly context: StepContext
@@ -106,14 +108,17 @@ export class StandstillHandover {
   }
 
   onEarlyAnswer(answer: Surveyed): void {
-    this.#earlyAnswer = { ...answer, atMs: this.#parts.context.now }
+    const { now } = this.#parts.context
+    this.#earlyAnswer = { ...answer, atMs: now }
+    const hasExpired = answer.facts.safeMode === undefined && now - answer.askedMs > REPEAT_AFTER_MS
+    if (hasExpired) this.#hasAskedEarly = false
   }
 
   onSurveyed({ facts, askedMs }: Surveyed, mayResign: boolean): void {
     this.#decide(facts, mayResign && this.#parts.context.now - askedMs <= FACTS_AGE_MS_MAX)
   }
 
-  /** Asks once in each standstill, because the NameNode audits the call. */
+  /** Lets only one question wait in each standstill, because the NameNode audits the call. */
   #askEarly(): void {
     const { watch, surveys } = this.#parts
     const isLong = watch.standstillMs > this.#settings.healthTimeoutMs
