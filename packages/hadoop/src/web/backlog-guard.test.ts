@@ -41,6 +41,17 @@ test('ten minutes of polling leave five requests at a silent port', async () => 
   expect(port.requestCount).toBe(5)
 })
 
+test('a long probe holds calls back for only a minute, because the host may have rebooted', async () => {
+  const { sim, guard, read } = await open(() => Infinity)
+  await read()
+  await sim.runFor(400_000)
+  guard.onCalled(new IpcError('timeout', ADDRESS, ''))
+  await sim.runFor(59_000)
+  expect(guard.hasUnansweredCall).toBe(true)
+  await sim.runFor(2000)
+  expect(guard.hasUnansweredCall).toBe(false)
+})
+
 test('a slow port still answers the requests whose limit is long enough', async () => {
   const { read } = await open(() => 1800)
   expect([await read(500), await read(2000)]).toEqual(['silent', 'answered'])

@@ -7,7 +7,7 @@
  * here for its end. The probe reads a bean of the JVM itself, which no lock of Hadoop can delay.
  *
  * A network fault or a reboot can lose the probe without notice. It is therefore replaced at growing
- * intervals, and dropped as soon as the RPC port responds.
+ * intervals, and dropped as soon as the RPC port responds. That port still gets one call a minute.
  */
 import { NetworkError, within, type Clock } from '@baton/runtime'
 import { IpcError } from '../ipc/index.ts'
@@ -17,6 +17,7 @@ const UPTIME = { name: 'java.lang:type=Runtime', attribute: 'Uptime' }
 const FIRST_PROBE_MS = 15_000
 const PROBE_GROWTH = 4
 const PROBE_MS_MAX = 600_000
+const CALL_AGAIN_MS = 60_000
 const STILL_SILENT: BeanAnswer = {
   failure: { kind: 'silent', detail: 'an earlier request is still unanswered' },
 }
@@ -25,7 +26,8 @@ interface Silence {
   readonly abort: AbortController
   /** Each function lets one waiting request go on. */
   readonly waiters: Set<() => void>
-  hasUnansweredCall: boolean
+  /** Routine calls to the RPC port are skipped until this time. */
+  callDueMs: number
 }
 
 export class BacklogGuard {
@@ -42,7 +44,7 @@ export class BacklogGuard {
 
   /** True if the RPC port is silent too, so that a routine call would only join an earlier one. */
   get hasUnansweredCall(): boolean {
-    return this.#silence?.hasUnansweredCall === true
+    return this.#silence !== undefined && this.#clock.now() < this.#silence.callDueMs
   }
 
   /** Waits up to `withinMs` for a silence to end. `ask` then gets its whole time, as the port may be slow. */
@@ -60,7 +62,8 @@ export class BacklogGuard {
     if (!(error instanceof IpcError) || error.code === 'refused') return this.#endSilence()
     // A connection that was never made waits in no backlog.
     const isTimeout = error.code === 'timeout' || error.code === 'connectTimeout'
-    this.#silence.hasUnansweredCall = isTimeout && !(error.cause instanceof NetworkError)
+    const isWaiting = isTimeout && !(error.cause instanceof NetworkError)
+    this.#silence.callDueMs = isWaiting ? this.#clock.now() + CALL_AGAIN_MS : -Infinity
   }
 
   close(): void {
@@ -80,7 +83,7 @@ export class BacklogGuard {
   async #probe(): Promise<void> {
     if (this.#silence !== undefined || this.#isClosed) return
     const abort = new AbortController()
-    const silence: Silence = { abort, waiters: new Set(), hasUnansweredCall: false }
+    const silence: Silence = { abort, waiters: new Set(), callDueMs: -Infinity }
     this.#silence = silence
     for (let limitMs = FIRST_PROBE_MS; ; limitMs = Math.min(PROBE_GROWTH * limitMs, PROBE_MS_MAX)) {
       // A TLS handshake waits for the JVM too, so it gets the whole time.
@@ -89,7 +92,7 @@ export class BacklogGuard {
       const answer = await readBean(web, UPTIME, limitMs)
       if (abort.signal.aborted) return
       if (!this.#hasTimedOut(answer, askedMs, limitMs)) return this.#endSilence()
-      silence.hasUnansweredCall = false
+      silence.callDueMs = -Infinity
     }
   }
 

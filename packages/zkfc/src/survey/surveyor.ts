@@ -233,7 +233,9 @@ async function fetchStandby(
     new ControlClient(s.ipc, limitsOf(limitMs)).getControllerStatus(target.zkfcAddress),
   ])
   if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
-  const pendingReportCount = await fetchPendingReportCount(webOf(s, target))
+  // A stop asks only once, so an earlier silence must not hide the count.
+  const web = { url: target.web, access: { ...s.access, guards: new Map() } }
+  const pendingReportCount = await fetchPendingReportCount(web)
   return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount }]
 }
 
