@@ -52,6 +52,15 @@ test('a long probe holds calls back for only a minute, because the host may have
   expect(guard.hasUnansweredCall).toBe(false)
 })
 
+test.each([
+  [30_000, 'answered'],
+  [60_000, 'silent'],
+])('a request that waits when a silence of %d ms ends counts as %s', async (endMs, expected) => {
+  const { sim, read } = await open(() => Math.max(0, endMs - sim.now))
+  await read()
+  expect([await read(100_000), await read()]).toEqual([expected, 'answered'])
+})
+
 test('a slow port still answers the requests whose limit is long enough', async () => {
   const { read } = await open(() => 1800)
   expect([await read(500), await read(2000)]).toEqual(['silent', 'answered'])

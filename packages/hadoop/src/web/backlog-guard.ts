@@ -18,14 +18,19 @@ const FIRST_PROBE_MS = 15_000
 const PROBE_GROWTH = 4
 const PROBE_MS_MAX = 600_000
 const CALL_AGAIN_MS = 60_000
+/**
+ * After this time, which is just below Hadoop's default health timeout, a step-down is likely. The waiting
+ * requests then fail when the JVM wakes up, because each would begin a series of further ones.
+ */
+const LONG_SILENCE_MS = 40_000
 const STILL_SILENT: BeanAnswer = {
   failure: { kind: 'silent', detail: 'an earlier request is still unanswered' },
 }
 
 interface Silence {
   readonly abort: AbortController
-  /** Each function lets one waiting request go on. */
-  readonly waiters: Set<() => void>
+  /** Each function ends the wait of one request. */
+  readonly waiters: Set<(maySend: boolean) => void>
   /** Routine calls to the RPC port are skipped until this time. */
   callDueMs: number
 }
@@ -72,12 +77,12 @@ export class BacklogGuard {
   }
 
   async #awaitEnd({ waiters }: Silence, withinMs: number): Promise<boolean> {
-    let wake = (): void => {}
-    const ended = new Promise<true>(resolve => (wake = () => resolve(true)))
+    let wake = (_maySend: boolean): void => {}
+    const ended = new Promise<boolean>(resolve => (wake = resolve))
     waiters.add(wake)
-    const hasEnded = await within(this.#clock, withinMs, ended)
+    const maySend = await within(this.#clock, withinMs, ended)
     waiters.delete(wake)
-    return hasEnded === true
+    return maySend === true
   }
 
   async #probe(): Promise<void> {
@@ -85,13 +90,16 @@ export class BacklogGuard {
     const abort = new AbortController()
     const silence: Silence = { abort, waiters: new Set(), callDueMs: -Infinity }
     this.#silence = silence
+    const longAtMs = this.#clock.now() + LONG_SILENCE_MS
     for (let limitMs = FIRST_PROBE_MS; ; limitMs = Math.min(PROBE_GROWTH * limitMs, PROBE_MS_MAX)) {
       // A TLS handshake waits for the JVM too, so it gets the whole time.
       const web = { ...this.#web, signal: abort.signal, connectMs: limitMs }
       const askedMs = this.#clock.now()
       const answer = await readBean(web, UPTIME, limitMs)
       if (abort.signal.aborted) return
-      if (!this.#hasTimedOut(answer, askedMs, limitMs)) return this.#endSilence()
+      if (!this.#hasTimedOut(answer, askedMs, limitMs)) {
+        return this.#endSilence(this.#clock.now() < longAtMs)
+      }
       silence.callDueMs = -Infinity
     }
   }
@@ -101,10 +109,10 @@ export class BacklogGuard {
     return failure?.kind === 'silent' && this.#clock.now() - askedMs > limitMs / 2
   }
 
-  #endSilence(): void {
+  #endSilence(maySend = true): void {
     const silence = this.#silence
     this.#silence = undefined
     silence?.abort.abort()
-    for (const wake of silence?.waiters ?? []) wake()
+    for (const wake of silence?.waiters ?? []) wake(maySend)
   }
 }
