@@ -95,6 +95,11 @@ function strictly<T>(fetch: Fetcher<T>): Fetcher<T> {
 }
 
 const webOf = (s: Sources, { web: url } = s.local) => ({ access: s.access, url })
+/** A stop asks only once, so an earlier silence must not hide what safe mode protects. */
+const unguardedWebOf = (s: Sources, { web: url } = s.local) => ({
+  access: { ...s.access, guards: new Map() },
+  url,
+})
 const limitsOf = (limitMs: number) => ({ rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs })
 
 const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
@@ -179,7 +184,7 @@ async function answersRequests({ ipc, local }: Sources, limitMs: number): Promis
 }
 
 async function fetchProtection(s: Sources, limitMs: number): Promise<ServingFacts> {
-  const web = webOf(s)
+  const web = unguardedWebOf(s)
   const [message, liveCount] = await Promise.all([
     fetchText(web, SAFE_MODE),
     fetchNumber(web, LIVE_COUNT),
@@ -233,9 +238,7 @@ async function fetchStandby(
     new ControlClient(s.ipc, limitsOf(limitMs)).getControllerStatus(target.zkfcAddress),
   ])
   if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
-  // A stop asks only once, so an earlier silence must not hide the count.
-  const web = { url: target.web, access: { ...s.access, guards: new Map() } }
-  const pendingReportCount = await fetchPendingReportCount(web)
+  const pendingReportCount = await fetchPendingReportCount(unguardedWebOf(s, target))
   return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount }]
 }
 
