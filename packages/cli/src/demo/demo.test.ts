@@ -6,7 +6,7 @@ test("the demo ends at once if a daemon does not start, and shows the daemon's e
   const program = ['/bin/sh', '-c', `echo '${log}'; exit 1`]
   const { rc, stderr } = await run(['demo'], { io: { program } })
   expect(rc).toBe(1)
-  expect(stderr).toMatch(/^\w+ did not start:\n {2}no room: port 1 is taken\n$/)
+  expect(stderr).toMatch(/^baton demo: \w+ did not start:\n {2}no room: port 1 is taken\n$/)
 })
 
 test('outside Linux, the demo refuses in one sentence', async () => {

@@ -1,14 +1,19 @@
+import { RemoteException } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { askController } from './ask-controller.ts'
 
 const UNKNOWN = 'Unknown protocol: org.baton.zkfc.ControlProtocol'
 const foreign = message => ({
   kind: 'foreign',
-  error: { className: 'org.apache.hadoop.ipc.RpcNoSuchProtocolException', message },
+  error: new RemoteException('org.apache.hadoop.ipc.RpcNoSuchProtocolException', message, {}),
 })
 const refused = message => ({
   kind: 'refused',
-  error: { className: 'org.apache.hadoop.security.authorize.AuthorizationException', message },
+  error: new RemoteException(
+    'org.apache.hadoop.security.authorize.AuthorizationException',
+    message,
+    {},
+  ),
 })
 
 test.each([
