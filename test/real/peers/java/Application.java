@@ -21,6 +21,7 @@ import org.apache.hadoop.hdfs.CannotObtainBlockLengthException;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.protocol.HdfsFileStatus;
+import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.UserGroupInformation;
 
 /**
@@ -213,24 +214,32 @@ public class Application {
    */
   private static Work reads(FileSystem fs, Path directory) throws IOException {
     mkdirs(fs, directory);
-    if (secondClient == null) {
-      // Hadoop shares a connection only between calls of the same user object.
-      UserGroupInformation user = UserGroupInformation.isSecurityEnabled()
-          ? UserGroupInformation.getUGIFromTicketCache(null, null)
-          : UserGroupInformation.createRemoteUser(System.getProperty("user.name"));
-      PrivilegedExceptionAction<FileSystem> open = () -> FileSystem.get(fs.getUri(), fs.getConf());
-      try {
-        secondClient = user.doAs(open);
-      } catch (InterruptedException interrupted) {
-        throw new IOException(interrupted);
-      }
-    }
+    if (secondClient == null) secondClient = openSecondClient(fs);
     Step read = number -> {
       long start = System.currentTimeMillis();
-      HdfsFileStatus status = (HdfsFileStatus) secondClient.getFileStatus(directory);
-      print("saw", start, status.getChildrenNum());
+      try {
+        HdfsFileStatus status = (HdfsFileStatus) secondClient.getFileStatus(directory);
+        print("saw", start, status.getChildrenNum());
+      } catch (RemoteException refusal) {
+        // Hadoop replaces a rejected ticket only for the first user of a JVM.
+        if (refusal.getClassName().endsWith("SaslException")) secondClient = openSecondClient(fs);
+        throw refusal;
+      }
     };
     return new Work(read, null);
+  }
+
+  /** Hadoop shares a connection only between calls of the same user object. */
+  private static FileSystem openSecondClient(FileSystem fs) throws IOException {
+    UserGroupInformation user = UserGroupInformation.isSecurityEnabled()
+        ? UserGroupInformation.getUGIFromTicketCache(null, null)
+        : UserGroupInformation.createRemoteUser(System.getProperty("user.name"));
+    PrivilegedExceptionAction<FileSystem> open = () -> FileSystem.get(fs.getUri(), fs.getConf());
+    try {
+      return user.doAs(open);
+    } catch (InterruptedException interrupted) {
+      throw new IOException(interrupted);
+    }
   }
 
   /** Appends records to a file. It goes on to a new file after ten records, or after a failure. */
