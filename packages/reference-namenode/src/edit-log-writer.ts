@@ -115,12 +115,12 @@ export class EditLogWriter {
     return this.#nextTxid - 1
   }
 
-  /** Says which JournalNodes are skipped, in the words of Hadoop's `QuorumOutputStream`. */
+  /** Says how far each JournalNode has written, in the words of Hadoop's `QuorumOutputStream`. */
   get report(): string {
-    const { words, skipped, committedTxid = 0 } = this.#journal
+    const { words, skipped, ackedTxids } = this.#journal
     const nodes = words.map(({ node }, at) => {
-      const state = skipped[at] === true ? '0 (will try to re-sync on next segment)' : committedTxid
-      return `${node} (Written txid ${state})`
+      const state = skipped[at] === true ? ' (will try to re-sync on next segment)' : ''
+      return `${node} (Written txid ${ackedTxids[at]}${state})`
     })
     return `Writing segment beginning at txid ${this.#segmentTxid}. \n${nodes.join(', ')}`
   }

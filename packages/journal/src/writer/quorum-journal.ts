@@ -121,6 +121,11 @@ export class QuorumJournal {
     return this.#core.words
   }
 
+  /** For each JournalNode, the highest txid that it has acknowledged, or 0. */
+  get ackedTxids(): readonly number[] {
+    return this.#core.ackedTxids
+  }
+
   /** For each JournalNode, whether it is out of sync until the next segment. */
   get skipped(): readonly boolean[] {
     return this.#core.skipped

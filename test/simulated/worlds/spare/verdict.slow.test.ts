@@ -157,6 +157,15 @@ test.each(USERS)(
   },
 )
 
+test('no stop is allowed while an edit waits for its majority', async () => {
+  const cluster = await ThreeHosts.start(1)
+  EVENTS.pauseJournalNode(cluster, { host: 'h3' })
+  await EVENTS.loseEdit(cluster, { host: 'h2', writer: 'h1' })
+  expect(await obstaclesOn(cluster, 'h3', { user: 'operator' })).toMatchObject([
+    { text: expect.stringContaining('h2:8485 lags behind') },
+  ])
+})
+
 test('a second journal is not vouched for while its named NameNode cannot be asked', async () => {
   const cluster = await ThreeHosts.start(1)
   await cluster.addSecondJournal()

@@ -69,6 +69,11 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     }))
   }
 
+  /** For each JournalNode, the highest txid that it has acknowledged, or 0. */
+  get ackedTxids(): readonly number[] {
+    return this.#loggers.channels.map(({ ackedTxid = 0 }) => ackedTxid)
+  }
+
   /** For each JournalNode, whether it is out of sync until the next segment. */
   get skipped(): readonly boolean[] {
     return this.#loggers.channels.map(({ sync }) => sync === 'lost')
