@@ -73,6 +73,8 @@ const EXCEPTION = /^(?:Caused by: )?((?:[\w$]+\.)+[\w$]*(?:Exception|Error|Throw
 const UNCAUGHT = /^(?:Exception in thread |Error(?::| occurred ))/
 /** Every start prints these: the limits of the process, the JVM's options and the logging library. */
 const ROUTINE = /^(?:ulimit -a |[\w -]+ \((?:\w+(?: \w+)?, )?-\w\) |(?:NOTE: )?Picked up |SLF4J\b)/
+/** The further lines of the banner with which a daemon of Hadoop starts and ends. */
+const BANNER = /^(?:(?:STARTUP|SHUTDOWN)_MSG: |\/\*{20,}$|\*{20,}\/$)/
 /** A message keeps this many lines. A message of Hadoop's can list every DataNode. */
 const LINES_MAX = 8
 /** Only this many lines are parsed, so that a flood of short ones takes no longer than a usual log. */
@@ -151,10 +153,11 @@ function toEntries(lines: readonly Line[]): readonly LogEntry[] {
   return groups.map(({ head, atMs, rest }) => ({ ...head, atMs, ...splitRest(head.message, rest) }))
 }
 
-/** An entry of log4j lasts until the next one. Other lines continue only with an indent or a cause. */
+/** An entry with a time lasts until the next one. Others continue with an indent, a cause or a banner. */
 function continues(head: Head, text: string, isJson: boolean): boolean {
   if (UNCAUGHT.test(text)) return false
   if (head.time !== undefined) return !isJson
+  if (BANNER.test(text)) return true
   return /^(?:\s|Caused by: )/.test(text) || (head.level !== 'plain' && EXCEPTION.test(text))
 }
 

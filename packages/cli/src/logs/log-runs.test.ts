@@ -61,3 +61,14 @@ test.each([
 ])('a missing shutdown message is reported (%s) if %s', (expected, _, logs) => {
   expect(lastRun(logs).lacksShutdown).toBe(expected)
 })
+
+test("Hadoop's banner is one entry, also in a layout without times", () => {
+  const stars = '*'.repeat(60)
+  const banner = word => `INFO a.B: ${word}:\n/${stars}\n${word}: one\n${word}:   two\n${stars}/\n`
+  const log = journal(
+    ['x', '7', `${banner('STARTUP_MSG')}ERROR a.B: the cause\n${banner('SHUTDOWN_MSG')}`],
+    ['y', '8', banner('STARTUP_MSG')],
+  )
+  const [{ entries }] = lastRun([log], { startedAtMs: 0, isRestarting: true }).logs
+  expect(entries.filter(({ level }) => level !== 'info')).toMatchObject([{ message: 'the cause' }])
+})
