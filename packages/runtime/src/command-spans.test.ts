@@ -10,6 +10,7 @@ test.each([
   'Run "«sysctl net.ipv4.tcp_retries2=5»" on the hosts, or "«zkServer.sh start»".',
   '«sudo systemctl unmask a.service && sudo systemctl enable a.service»',
   'give it its files: «sudo chown -R USER: /srv/journal»',
+  'run: «kinit -k nn/$(hostname -f)@REALM». Then wait',
   'log in: «kinit -k -t /etc/nn.keytab nn/host@REALM»',
   "«ssh-keygen -t ecdsa -m PEM -N '' -f FILE»",
   'run «hdfs dfsadmin -fs hdfs://[::1]:8020 -safemode leave» there',

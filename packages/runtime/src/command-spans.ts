@@ -30,7 +30,7 @@ const START = new RegExp(`\`[^\`]+\`|(?<![^\\s("])(?:${PROGRAMS.join('|')})(?= )
  * in `chown USER: /path` belongs to its word.
  */
 const NEXT_WORD =
-  /^ (?!\[)([A-Z]+:(?= ['/])|(?:'[^']*'|"[^"]*"|\\'|[^\s'"`()])+?)(?=[.,;:?)"]*(?:\s|$))/
+  /^ (?!\[)([A-Z]+:(?= ['/])|(?:'[^']*'|"[^"]*"|\\'|\$\([^()]*\)|[^\s'"`()])+?)(?=[.,;:?)"]*(?:\s|$))/
 const COMMENT = /^ +# .*/
 const OPTION_WITH_NAME = /^(?:-u|--?ns|--conf|--config|--to|--reason|--id|--accept)$/
 const COMMAND_WITHOUT_NAMES = /^(?:status|check|history|explain|console|demo|client-\w+)$/
