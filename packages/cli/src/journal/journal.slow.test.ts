@@ -273,7 +273,7 @@ describe('damage', () => {
     rmSync(segment(2, /^edits_0+5-0+7$/))
     const { rc, stdout } = await baton('verify', '--dir', join(directory, 'jn2'))
     expect(rc).toBe(1)
-    expect(stdout).toMatch(/PROBLEM: txids 5-7 are missing between/)
+    expect(stdout).toMatch(/PROBLEM: txids 5-7 are missing between .* journal compare/)
   })
 
   test('ls, the web page and the metrics report a journal whose directory was deleted while its JournalNode was running', async () => {

@@ -147,7 +147,9 @@ class Verifier {
       const isBeside = before?.firstTxid === firstTxid
       if (before !== undefined && firstTxid > before.lastTxid + 1) {
         const gap = `${before.lastTxid + 1}-${firstTxid - 1}`
-        this.#problems.push(`txids ${gap} are missing between ${before.name} and ${name}`)
+        this.#problems.push(
+          `txids ${gap} are missing between ${before.name} and ${name}. A JournalNode can fetch missed segments from the others: run baton journal compare`,
+        )
       } else if (isBeside || (before?.isInProgress === false && firstTxid <= before.lastTxid)) {
         const next = isBeside ? `${PEER_SETTLES} If this problem stays, move` : 'Move'
         this.#problems.push(
