@@ -14,3 +14,10 @@ test('a user who lacks permissions is advised to use sudo, and also kinit if Ker
   expect(told).toContain('kinit -k -t /etc/nn.keytab nn/$(hostname -f)@EXAMPLE.COM')
   expect(told).toContain('sudo -u hdfs baton check')
 })
+
+test('after a failed login with the keytab, the advice names the KDC instead of the same command', () => {
+  const conf = Configuration.fromEntries([['hadoop.security.authentication', 'kerberos']])
+  const told = adviceOnRights(conf, { name: 'hdfs', failedKeytab: '/etc/nn.keytab' })
+  expect(told).toMatch(/nn.keytab has failed: check that a KDC/)
+  expect(told).not.toContain('sudo')
+})

@@ -8,7 +8,7 @@ import type { Caller } from '../core/status/facts.ts'
  */
 export function adviceOnRights(
   conf: Configuration,
-  { name, isNameNode }: Pick<Caller, 'name' | 'isNameNode'>,
+  { name, isNameNode, failedKeytab }: Pick<Caller, 'name' | 'isNameNode' | 'failedKeytab'>,
   command = 'status',
 ): string {
   if (!isKerberosOn(conf)) {
@@ -17,6 +17,8 @@ export function adviceOnRights(
       : `sudo -u hdfs baton ${command}`
     return `run the command as the NameNodes' user, not as ${name}: ${how}`
   }
+  if (failedKeytab !== undefined)
+    return `the login with ${failedKeytab} has failed: check that a KDC of krb5.conf answers, and that this keytab has the current key`
   if (isNameNode)
     return `${name} is the NameNode's own principal, so check the KDC, the keytabs, hadoop-policy.xml and hadoop.security.auth_to_local`
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file')

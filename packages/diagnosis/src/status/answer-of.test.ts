@@ -11,6 +11,7 @@ const refusal = (message: string) =>
 test.each([
   ['needsKerberos', refusal('SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]')],
   ['denied', refusal('Access denied for user alice. Superuser privilege is required')],
+  ['rejectsTicket', new NotWorking('GSS initiate failed: jn1:8485 rejected the ticket')],
   ['diskFull', new NotWorking('java.io.IOException: No space left on device')],
   ['outOfService', new NotWorking('java.io.IOException: Input/output error')],
 ])("a server's own message becomes the cause %s", async (cause, error) => {

@@ -55,6 +55,8 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
   } catch (error) {
     if (error instanceof IpcError) return ipcErrorToAnswer(error)
     if (error instanceof NotWorking) {
+      if (error.message.startsWith('GSS initiate failed'))
+        return silent(error.message, 'rejectsTicket')
       return silent(
         error.message,
         /ENOSPC|EDQUOT|No space left/.test(error.message) ? 'diskFull' : 'outOfService',

@@ -113,7 +113,10 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     kdc.changeKey('stale/localhost')
     const { io, conf, said } = await newCommand({ service: 'stale' })
     await openLogin(io, conf)
-    expect((await openLogin(io, conf)).credential).toBe('ticketCache')
+    expect(await openLogin(io, conf)).toMatchObject({
+      credential: 'ticketCache',
+      caller: { failedKeytab: expect.any(String) },
+    })
     expect(said).toEqual([expect.stringMatching(/cannot log in as stale.*(integrity|Preauth)/)])
     expect(kdc.requestsOf('stale/localhost')).toEqual(['AS_REQ'])
   })

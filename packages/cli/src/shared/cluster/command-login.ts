@@ -61,8 +61,11 @@ export async function openReadingLogin(
   const { own, keytab } = await listChoices(io, conf)
   if (keytab === undefined) return own
   const { name, lacksTicket } = own.caller
-  if (lacksTicket)
-    return (await logInOnce(io, conf, keytab, `${name} has no valid Kerberos ticket`)) ?? own
+  if (lacksTicket) {
+    const login = await logInOnce(io, conf, keytab, `${name} has no valid Kerberos ticket`)
+    if (login !== undefined) return login
+    return keytab.isOwn ? { ...own, caller: { ...own.caller, failedKeytab: keytab.keytab } } : own
+  }
   const count = await countDenials(own)
   if (count === 0) return own
   const other = await logInOnce(io, conf, keytab, `${name} was denied a query`)

@@ -43,8 +43,16 @@ export interface Silent {
    * What was observed. `refused`: the connection was refused. `late`: no answer came in time.
    * `unreachable`: there is no route to the host, or its name does not resolve.
    * `outOfService`: a JournalNode runs, but cannot use its journal.
+   * `rejectsTicket`: a JournalNode runs, but cannot verify a Kerberos ticket.
    */
-  readonly cause: 'refused' | 'late' | 'unreachable' | 'diskFull' | 'outOfService' | 'other'
+  readonly cause:
+    | 'refused'
+    | 'late'
+    | 'unreachable'
+    | 'diskFull'
+    | 'outOfService'
+    | 'rejectsTicket'
+    | 'other'
   /** True if the name of the host does not resolve. */
   readonly isUnknownHost?: boolean
   readonly why: string
@@ -90,6 +98,8 @@ export interface Caller {
   readonly name: string
   readonly usesKerberos: boolean
   readonly lacksTicket?: boolean
+  /** The keytab with which the command has failed to log in, although it runs under the daemon's account. */
+  readonly failedKeytab?: string
   /** True for the principal of this host's NameNode, or without Kerberos for the NameNodes' user. */
   readonly isNameNode: boolean
   /** True if the command is known to run under another account than the controller, whatever its ticket. */

@@ -1961,6 +1961,13 @@ test('a journal that cannot be opened is moved away only if the other JournalNod
   expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* damaged, move nothing/)
 })
 
+test('a JournalNode that rejects the ticket gets advice on its keytab, not on its journal', () => {
+  const rejecting = journalNode(1, { kind: 'silent', cause: 'rejectsTicket', why: 'it rejects' })
+  const [finding] = buildStatus({ ...well, journalNodes: journalNodes.with(0, rejecting) }).findings
+  expect(finding.remedy).toContain('tests its keytab')
+  expect(finding.why + finding.remedy).not.toContain('journal')
+})
+
 test('a conflict of segments is named, and no failover is promised without controllers', () => {
   const why = 'A and B both hold txid 3'
   const refusing = journalNode(1, { kind: 'silent', cause: 'outOfService', why })

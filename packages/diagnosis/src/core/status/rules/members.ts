@@ -24,6 +24,8 @@ function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | u
   const host = hostOf(member.address)
   const cause = causeOf(member.answer)
   if (cause === 'diskFull') return `on ${host}: free some space on its disk`
+  if (cause === 'rejectsTicket')
+    return `on ${host}: run sudo baton check, which tests its keytab. Also compare the clocks of both hosts`
   if (cause === 'outOfService') return adviseOnUnusableJournal(view, member)
   return adviseInsteadOfStart(view, daemon, host, member.answer)
 }
