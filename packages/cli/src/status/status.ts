@@ -38,13 +38,16 @@ export async function runStatus({ io, options, ...generic }: Invocation<Options>
   requireOffered(conf, ['rpc'])
   const show = options.watch ? watch : once
   const quoter = new LogQuoter(io, conf)
-  return withWatches(io, conf, options.ns, watches =>
+  // The verdict is the first line on the screen, so the notes about the login follow the status.
+  const notes: string[] = []
+  const loginIo = options.watch ? io : { ...io, stderr: (text: string) => void notes.push(text) }
+  return withWatches(loginIo, conf, options.ns, watches =>
     show(
       io,
       async stalls => quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
       options,
     ),
-  )
+  ).finally(() => notes.forEach(text => io.stderr(text)))
 }
 
 function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
