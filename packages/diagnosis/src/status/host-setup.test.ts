@@ -52,7 +52,7 @@ test.each([
     'restarts it in a loop',
     'server',
     [unit('baton-server', LOOPS)],
-    /^systemd is restarting .* correct the error in its log, which baton status quotes on here$/,
+    /^systemd is restarting .* correct the error in its log, which sudo baton status quotes on here$/,
   ],
   [
     'has given up',

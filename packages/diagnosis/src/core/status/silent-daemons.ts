@@ -96,7 +96,7 @@ function adviseOnUnit(
   if (state === 'starting') {
     return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
   }
-  const correct = `correct the error in its log, which baton status quotes on ${host}`
+  const correct = `correct the error in its log, which sudo baton status quotes on ${host}`
   if (state === 'restarting') {
     return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }
