@@ -92,6 +92,8 @@ export class RedisStreamStore implements StreamStore {
       ...(url.protocol === 'rediss:' && {
         tls: { ca, ...(!isIpLiteral(host) && { servername: host }) },
       }),
+      // Redis 5 and many proxies do not know the third version of the protocol.
+      protocol: 2,
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,
