@@ -333,3 +333,21 @@ test('a supervisor is unsupported, but a service with several daemons is not', a
   expect(await reasons(shared)).toEqual([expect.stringContaining('together with other daemons')])
   expect(await kinds(shared)).toEqual([undefined])
 })
+
+test.each([false, true])(
+  'a plan waits only briefly for the cached metrics of a restarted JournalNode (undo: %s)',
+  async isUndo => {
+    const cluster = new FakeCluster()
+    const { host, changes } = cluster
+    if (isUndo) await cluster.adopt()
+    changes.jn2 = { fault: 'has taken no edit', isJoining: true }
+    expect(await reasons(cluster, { isUndo })).toEqual([expect.stringContaining('taken no edit')])
+
+    const cachedUntilMs = host.nowMs + 10_000
+    host.sleep = async ms => {
+      host.nowMs += ms
+      if (host.nowMs > cachedUntilMs) delete changes.jn2
+    }
+    expect(await reasons(cluster, { isUndo })).toEqual([])
+  },
+)

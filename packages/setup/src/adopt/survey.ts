@@ -22,6 +22,7 @@ import {
 import type { Part, Risk } from './parts.ts'
 import { newDirectories, propose, type Proposal } from './proposal.ts'
 import { keepsUnit, readRecords, type Adoption } from './records.ts'
+import { readSettledView } from './settled-view.ts'
 
 export interface Request {
   readonly parts: readonly Part[]
@@ -142,7 +143,7 @@ async function surveyPart(
     proposal,
     startProblems: await startProblems(host, proposal.adoption.start),
     trial,
-    view: await cluster.view(await askerOf(host, identity)),
+    view: await readSettledView(around, part, await askerOf(host, identity)),
   }
 }
 
@@ -161,7 +162,13 @@ async function surveyUndo(
     startProblems: await wayBackProblems(host, record),
     obstacles: [...links, ...(await sideEffectsAround(host, record, daemon))],
     ...(record.part === 'zkfc' && { trial: await cluster.trial(record.identity) }),
-    ...(daemon && { view: await cluster.view(await askerOf(host, record.identity)) }),
+    ...(daemon && {
+      view: await readSettledView(
+        { host, cluster },
+        record.part,
+        await askerOf(host, record.identity),
+      ),
+    }),
   }
 }
 
