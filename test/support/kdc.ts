@@ -70,6 +70,12 @@ export class Kdc {
     await this.#child?.stop()
   }
 
+  /** Holds back all answers until `task` has ended. */
+  async holdDuring<T>(task: () => Promise<T>): Promise<T> {
+    this.#child.signal('SIGSTOP')
+    return task().finally(() => this.#child.signal('SIGCONT'))
+  }
+
   /** Creates the principals, and returns one keytab with their keys. */
   keytab(...principals: readonly [string, ...string[]]): string {
     const file = join(this.#directory, `${principals[0].replace('/', '-')}.keytab`)

@@ -54,10 +54,10 @@ async function rpc(identity, credential, { closes = false } = {}) {
   const address = await server.listen()
   onTestFinished(() => server.close())
   const logIn = await openKerberosLogIn({ runtime, conf, credential })
-  return async (rpcTimeoutMs = LIMIT_MS, earlierLimitsMs = []) => {
+  return async (rpcTimeoutMs = LIMIT_MS, callEarlier = undefined) => {
     const client = new IpcClient(runtime, { user: '', logIn })
     const call = limitMs => client.call(address, method, {}, { rpcTimeoutMs: limitMs })
-    const earlier = Promise.allSettled(earlierLimitsMs.map(call))
+    const earlier = Promise.allSettled([callEarlier?.(call)])
     await call(rpcTimeoutMs).finally(() => client.close())
     return earlier
   }
@@ -238,7 +238,8 @@ describe.skipIf(!hasKdc())('a rejected ticket', () => {
   test('does not fail a call that shares its connection with a call that cannot wait', async () => {
     const { logIn, changeKey } = await start(rpc)
     changeKey()
-    expect(await logIn(LIMIT_MS, [1])).toMatchObject([{ status: 'rejected' }])
+    const callBriefly = call => kdc.holdDuring(() => call(100))
+    expect(await logIn(LIMIT_MS, callBriefly)).toMatchObject([{ status: 'rejected' }])
   })
 
   test("is replaced for a command, and the user's cache stays as it is", async () => {
