@@ -1,7 +1,7 @@
 /**
  * `npm run picture` regenerates the screenshot of the console in README.md. It starts the demo
- * cluster, kills the active NameNode, and then cuts off the next active NameNode. The screenshot
- * shows the page during that second fault.
+ * cluster, and cuts off the active NameNode. The screenshot shows the page after the failover and
+ * the repair.
  */
 import { readdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,42 +18,37 @@ import { BATON, ROOT } from '../support/paths.ts'
 const FILE = 'packages/console/failover.webp'
 const BYTES_MAX = 100_000
 const QUALITY_PERCENT = 70
-const SIZE = { width: 1_100, height: 2_000 }
-const MARGIN_PIXELS = 16
+const SIZE = { width: 1_280, height: 2_000 }
+/** The README's first screen has room only for the verdict, the parts and the last failover. */
+const EXCERPT_STYLE = '.verdict .host, .actions, .lanes { display: none }'
 
-/**
- * The two faults of the demo to use. After `isolate`, no NameNode is active until the session of
- * the isolated controller expires, which leaves enough time for the screenshot.
- */
 const { kill, isolate } = DEMO_DRILLS
 
 cleanUpAfterUs()
 const io = { ...nodeIo(), program: BATON }
-const tour = [kill, { ...isolate, fault: withPicture }]
+const tour = [isolate, { ...kill, fault: afterPicture }]
 process.exitCode = await runDemo(io, { keep: false, json: false, tour })
 
-/**
- * Injects the demo's `isolate` fault, and takes the screenshot when the console shows the alarm.
- */
-async function withPicture(
-  ...cluster: Parameters<typeof isolate.fault>
+/** Takes the screenshot before the next fault, because the demo has repaired its cluster by then. */
+async function afterPicture(
+  ...cluster: Parameters<typeof kill.fault>
 ): Promise<string | undefined> {
   const teardown = new Teardown()
   try {
     const page = await openPage(teardown)
     await page.locator('.verdict.calm').waitFor()
-    const ended = isolate.fault(...cluster)
-    await page.locator('.verdict.alarm').waitFor()
-    const { y = 0, height = 0 } = (await page.locator('.findings').boundingBox()) ?? {}
+    await page.addStyleTag({ content: EXCERPT_STYLE })
+    const lastFailover = page.locator('.failovers [id^=at-]').first()
+    const { y = 0, height = 0 } = (await lastFailover.boundingBox()) ?? {}
     const session = await page.context().newCDPSession(page)
     const { data } = await session.send('Page.captureScreenshot', {
       ...{ format: 'webp', quality: QUALITY_PERCENT },
-      clip: { x: 0, y: 0, width: SIZE.width, height: y + height + MARGIN_PIXELS, scale: 1 },
+      clip: { x: 0, y: 0, width: SIZE.width, height: y + height, scale: 1 },
     })
     const picture = Buffer.from(data, 'base64')
     if (picture.length > BYTES_MAX) throw new Error(`it has ${picture.length} bytes: too many`)
     writeFileSync(join(ROOT, FILE), picture)
-    await ended
+    await kill.fault(...cluster)
     return `${FILE} is made anew`
   } finally {
     await teardown.run()
@@ -72,7 +67,7 @@ async function openPage(teardown: Teardown) {
   const url = await until('the console listens', listens, { watch: [server] })
   const browser = await startChromium()
   teardown.add(() => browser.close())
-  const page = await browser.newPage({ viewport: SIZE, colorScheme: 'light' })
+  const page = await browser.newPage({ viewport: SIZE, colorScheme: 'light', bypassCSP: true })
   await page.goto(url)
   return page
 }
