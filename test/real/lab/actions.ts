@@ -103,7 +103,7 @@ const ACTIONS: Readonly<Record<string, (rig: Rig, ...args: string[]) => ReturnTy
 
     async collect({ cluster }, name, list) {
       const lengths = list.split(',').map(Number)
-      const restart = await trouble(cluster, name, `pauses ${lengths.join(' ')}`)
+      const restart = await trouble(cluster, name, `pause ${lengths.join(' ')}`)
       await waitForActive(cluster, otherThan(name), 1000 * sum(lengths.map(length => length + 2)))
       return restart
     },

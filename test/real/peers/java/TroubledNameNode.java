@@ -20,7 +20,7 @@ import org.apache.log4j.varia.NullAppender;
 /**
  * A NameNode that deadlocks or becomes slow when a test tells it to. The test writes the file
  * `trouble-<NameNode id>` into the log directory. The file contains the name of a fault and its
- * duration in seconds (for `replay`, the delay per edit in milliseconds, and for `pauses`, one
+ * duration in seconds (for `replay`, the delay per edit in milliseconds, and for `pause`, one
  * duration per pause). The NameNode deletes the file once it has started the fault.
  */
 public class TroubledNameNode {
@@ -46,8 +46,7 @@ public class TroubledNameNode {
         case "deadlock" -> deadlock(namesystem);
         case "work" -> start(() -> work(namesystem, endNanos));
         case "collect" -> start(() -> collect(endNanos));
-        case "pause" -> start(() -> collectFor(told[1]));
-        case "pauses" -> start(() -> pause(List.of(told).subList(1, told.length)));
+        case "pause" -> start(() -> pause(file, List.of(told).subList(1, told.length)));
         case "save" -> SlowCodec.endNanos = endNanos;
         case "replay" -> replaySlowly(Long.parseLong(told[1]));
         default -> throw new IllegalArgumentException(told[0]);
@@ -98,17 +97,15 @@ public class TroubledNameNode {
     kept.clear();
   }
 
-  /** Runs a garbage collection of each of these lengths, with 2 s before each. */
-  private static void pause(List<String> lengthsInSeconds) throws InterruptedException {
+  /** Runs a garbage collection of each of these lengths: the first at once, the others 2 s apart. */
+  private static void pause(Path order, List<String> lengthsInSeconds) throws InterruptedException {
+    // A collection would also halt the thread that deletes the order, for which the test waits.
+    while (Files.exists(order)) Thread.sleep(1);
     for (String seconds : lengthsInSeconds) {
+      prolongNextCollection(Integer.parseInt(seconds));
+      System.gc();
       Thread.sleep(2_000);
-      collectFor(seconds);
     }
-  }
-
-  private static void collectFor(String seconds) {
-    prolongNextCollection(Integer.parseInt(seconds));
-    System.gc();
   }
 
   /** The JVM must have the agent `long-collections.c`, which implements this method. */
