@@ -52,7 +52,10 @@ export class ClientProbe {
       try {
         this.#connection ??= await this.#open(signal)
         const calledMs = this.#clock.now()
-        const answer = ask(this.#connection, signal)
+        // Each call that is given up stays in the backlog. No network can lose a local call, so its
+        // limit grows with the wait.
+        const limitMs = Math.max(CALL_MS, this.#options.isLocal ? calledMs - sinceMs : 0)
+        const answer = ask(this.#connection, signal, limitMs)
         const isInDoubt =
           mayBeDropped && !(await within(this.#clock, DOUBT_MS, Promise.allSettled([answer])))
         await (isInDoubt ? this.#askTwice(answer, signal) : answer)
@@ -123,8 +126,12 @@ export class ClientProbe {
   }
 }
 
-function ask(connection: IpcConnection, signal: AbortSignal): Promise<unknown> {
-  return connection.call(ClientProtocol.getServerDefaults, {}, { rpcTimeoutMs: CALL_MS, signal })
+function ask(
+  connection: IpcConnection,
+  signal: AbortSignal,
+  rpcTimeoutMs = CALL_MS,
+): Promise<unknown> {
+  return connection.call(ClientProtocol.getServerDefaults, {}, { rpcTimeoutMs, signal })
 }
 
 function isUnreached(error: unknown): boolean {
