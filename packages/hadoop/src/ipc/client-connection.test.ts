@@ -265,6 +265,7 @@ describe('timeouts and disconnects', () => {
     link.onData(encodeSuccess(identity(0), OK))
     link.onData(encodeSuccess(identity(1), OK))
     expect((await patient).state).toBe('standby')
+    link.end({ kind: 'end' })
     expect(clock.timerCount).toBe(0)
   })
 

@@ -263,10 +263,8 @@ export class ClientConnection implements IpcConnection {
     else this.#link.send(this.#withGreeting(call, callerContext))
     this.#greeted = true
     this.#hasSentOnlyQueries &&= QUERIES.has(methodName)
-    if (this.#cancelPing === undefined) {
-      this.#lastHeardMs = this.#options.clock.now()
-      this.#armPing(this.#options.pingIntervalMs)
-    }
+    if (this.#pending.size === 1) this.#lastHeardMs = this.#options.clock.now()
+    if (this.#cancelPing === undefined) this.#armPing(this.#options.pingIntervalMs)
   }
 
   #withGreeting(call: Uint8Array, callerContext: string | undefined): Uint8Array {
@@ -276,6 +274,7 @@ export class ClientConnection implements IpcConnection {
     return joinBytes([header, context, call])
   }
 
+  /** The timer outlasts the call, which is cheaper than a new timer for each call. */
   #armPing(delayMs: number): void {
     if (this.#options.pingIntervalMs <= 0) return
     this.#cancelPing = this.#options.clock.after(delayMs, () => this.#onPingDue())
@@ -349,12 +348,7 @@ export class ClientConnection implements IpcConnection {
 
   #settle(callId: number): PendingCall | undefined {
     const call = this.#pending.get(callId)
-    if (call === undefined) return undefined
     this.#pending.delete(callId)
-    if (this.#pending.size === 0) {
-      this.#cancelPing?.()
-      this.#cancelPing = undefined
-    }
     return call
   }
 
@@ -368,6 +362,7 @@ export class ClientConnection implements IpcConnection {
 
   #onLinkClose(cause: CloseCause): void {
     this.#ended = cause
+    this.#cancelPing?.()
     this.#rejectAll(this.#failure ?? this.#closedError(closeText(cause), cause))
     this.onEnded()
     this.#closeHandler?.(cause)

@@ -63,7 +63,9 @@ interface Pooled {
     string,
     { readonly answer: Promise<unknown>; readonly abort: AbortController }
   >
-  cancelIdle: Cancel | undefined
+  /** When the connection is closed, unless it is used again. */
+  idleUntilMs: number
+  cancelIdle?: Cancel | undefined
 }
 
 interface Opening {
@@ -130,7 +132,6 @@ export class IpcClient {
   ): Promise<Response> {
     const key = poolKey(address, method.protocol)
     const pooled = await this.#pooled(key, address, method.protocol, options)
-    pooled.cancelIdle?.()
     try {
       return await pooled.connection.call(method, request, options)
     } catch (error) {
@@ -270,7 +271,7 @@ export class IpcClient {
 
   #enterPool(key: string, connection: ClientConnection): Pooled {
     const openedMs = this.#runtime.clock.now()
-    const pooled: Pooled = { connection, openedMs, polls: new Map(), cancelIdle: undefined }
+    const pooled: Pooled = { connection, openedMs, polls: new Map(), idleUntilMs: Infinity }
     this.#pool.set(key, pooled)
     connection.onEnded = () => {
       pooled.cancelIdle?.()
@@ -407,11 +408,19 @@ export class IpcClient {
     const { connection } = pooled
     if (connection.pendingCount > 0 || connection.ended) return
     if (this.#pool.get(key) !== pooled) return this.#end(pooled)
-    pooled.cancelIdle?.()
-    const maxIdleMs = this.#options.maxIdleMs ?? MAX_IDLE_MS
-    pooled.cancelIdle = this.#runtime.clock.after(maxIdleMs, () => {
-      if (connection.pendingCount > 0) return
-      this.#pool.delete(key)
+    pooled.idleUntilMs = this.#runtime.clock.now() + (this.#options.maxIdleMs ?? MAX_IDLE_MS)
+    this.#watchIdle(key, pooled)
+  }
+
+  /** A running timer is kept, which is cheaper than a new timer for each call. */
+  #watchIdle(key: string, pooled: Pooled): void {
+    const { clock } = this.#runtime
+    const dueMs = pooled.idleUntilMs
+    pooled.cancelIdle ??= clock.after(Math.max(0, dueMs - clock.now()), () => {
+      pooled.cancelIdle = undefined
+      if (pooled.connection.pendingCount > 0) return
+      if (pooled.idleUntilMs > dueMs) return this.#watchIdle(key, pooled)
+      if (this.#pool.get(key) === pooled) this.#pool.delete(key)
       this.#end(pooled)
     })
   }
