@@ -107,6 +107,7 @@ const CHUNK_HEAD_BYTES_MAX = 1024
  * and the caller has not consumed them yet.
  */
 const AHEAD_BYTES_MAX = 1024 * 1024
+const HEAD_DECODER = new TextDecoder('latin1')
 const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /**
@@ -385,7 +386,7 @@ class Incoming {
     let text = ''
     while (text.length < bytesMax) {
       const bytes = (await this.#take(bytesMax - text.length)) ?? cutOff()
-      text += new TextDecoder('latin1').decode(bytes)
+      text += HEAD_DECODER.decode(bytes)
       const end = text.indexOf(mark)
       if (end >= 0) {
         this.#putBack(bytes.subarray(bytes.length - (text.length - end - mark.length)))

@@ -1,5 +1,5 @@
 import type { StepContext } from '../step-context.ts'
-import { isUnchangedAtMajority, majorityEpoch, newerEpochAtMajority } from './lease-epochs.ts'
+import { hasMajority, isUnchangedAtMajority, newerEpochAtMajority } from './lease-epochs.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type { LeaseInput } from './lease-messages.ts'
 
@@ -51,7 +51,7 @@ export class EpochWatch {
 
   /** The newest probe that a majority has answered. */
   get newest(): DatedEpochs | undefined {
-    return this.state.probes.findLast(({ epochs }) => majorityEpoch(epochs) !== undefined)
+    return this.state.probes.findLast(({ epochs }) => hasMajority(epochs))
   }
 
   /** Sends a probe, and forgets those from before `oldestMs`. */
@@ -92,7 +92,7 @@ export class EpochWatch {
   get newerEpoch(): number | undefined {
     const { newest, baseline } = this
     if (newest === undefined || baseline === null) return undefined
-    if (majorityEpoch(baseline.epochs) === undefined) return undefined
+    if (!hasMajority(baseline.epochs)) return undefined
     return newerEpochAtMajority(baseline.epochs, newest.epochs)
   }
 }

@@ -9,6 +9,11 @@ import { maxOf } from '@baton/runtime'
 /** One entry per JournalNode: its `promisedEpoch`, or null if it did not answer. */
 export type Epochs = readonly (number | null)[]
 
+/** True if a majority of the JournalNodes has answered. */
+export function hasMajority(epochs: Epochs): boolean {
+  return epochs.filter(epoch => epoch !== null).length > epochs.length / 2
+}
+
 /**
  * Returns the highest epoch that a majority of the JournalNodes has promised or exceeded. Returns
  * undefined if fewer than a majority have answered.
