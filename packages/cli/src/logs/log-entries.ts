@@ -75,6 +75,8 @@ const UNCAUGHT = /^(?:Exception in thread |Error(?::| occurred ))/
 const ROUTINE = /^(?:ulimit -a |[\w -]+ \((?:\w+(?: \w+)?, )?-\w\) |(?:NOTE: )?Picked up |SLF4J\b)/
 /** The further lines of the banner with which a daemon of Hadoop starts and ends. */
 const BANNER = /^(?:(?:STARTUP|SHUTDOWN)_MSG: |\/\*{20,}$|\*{20,}\/$)/
+/** The controller's messages are made from their fields, but may lack these. */
+const CONTROLLER_FIELDS: ReadonlySet<string> = new Set(['error', 'reason', 'peer', 'subject'])
 /** A message keeps this many lines. A message of Hadoop's can list every DataNode. */
 const LINES_MAX = 8
 /** Only this many lines are parsed, so that a flood of short ones takes no longer than a usual log. */
@@ -193,10 +195,9 @@ function parseJsonHead(line: string): Head | undefined {
   const level = typeof word === 'string' ? LEVELS[word.toUpperCase()] : undefined
   if (level === undefined || typeof time !== 'string') return undefined
   const text = typeof msg === 'string' ? msg : ''
-  // The controller's messages are made from their fields.
   const added = Object.entries(fields).filter(
     ([name, value]) =>
-      (component !== 'zkfc' || name === 'error') &&
+      (component !== 'zkfc' || CONTROLLER_FIELDS.has(name)) &&
       !(typeof value === 'string' && text.includes(value)),
   )
   const more = added.length === 0 ? '' : ` ${JSON.stringify(Object.fromEntries(added))}`

@@ -141,6 +141,13 @@ test("a line of Baton's keeps only the fields that add something", () => {
   expect(messages(line('zkfc'))).toEqual(['lost /a {"error":"EIO"}'])
 })
 
+test("a controller's line keeps the peer and the reason that its message lacks", () => {
+  const head = { level: 'warn', time: 'x', component: 'zkfc', msg: 'RPC connection closed' }
+  expect(messages(JSON.stringify({ ...head, peer: 'h:1', reason: 'bad header' }))).toEqual([
+    'RPC connection closed {"peer":"h:1","reason":"bad header"}',
+  ])
+})
+
 test('a long message is cut only after its secrets are removed', () => {
   const clean = text => text.replace('hunter2hunter2', '')
   const [message] = messages(`${AT} WARN a.B: ${'x'.repeat(395)}hunter2hunter2 and much more`, {
