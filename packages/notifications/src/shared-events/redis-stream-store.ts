@@ -88,6 +88,8 @@ export class RedisStreamStore implements StreamStore {
     const { timeoutMs } = this.#options
     const url = new URL(this.#options.url)
     url.hostname = ip.includes(':') ? `[${ip}]` : ip
+    // This parameter would outrank the option below, and change the shape of the replies.
+    url.searchParams.delete('protocol')
     const redis = new Redis(url.href, {
       ...(url.protocol === 'rediss:' && {
         tls: { ca, ...(!isIpLiteral(host) && { servername: host }) },

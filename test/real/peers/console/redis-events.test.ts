@@ -253,7 +253,8 @@ test('a reader of the Redis streams gets each event of every nameservice exactly
   tell('one', 'first')
   tell('two', 'first')
   const conf = {
-    'baton.events.redis.url': redis.url,
+    // A URL that is shared with other clients may ask for another version of the protocol.
+    'baton.events.redis.url': `${redis.url}?protocol=3`,
     'baton.events.redis.stream-prefix': 'a[b]*:',
   }
   const reader = createSharedEventReader({ getTrimmed: key => conf[key] }, runtime)
