@@ -5,9 +5,9 @@ import { sideEffectsOf } from '../../../packages/setup/src/host/side-effects.ts'
 import { keepOutOfJournal, recordStart } from '../../../packages/setup/src/host/start-record.ts'
 import { startAsRecorded, startProblems } from '../../../packages/setup/src/host/start-record.ts'
 import { stopDaemon } from '../../../packages/setup/src/host/stop.ts'
-import { commandWord, environmentFile } from '../../../packages/setup/src/host/systemd.ts'
+import { commandWord, environmentFile } from '../../../packages/setup/src/host/unit-writing.ts'
 import { waitFor } from '../../../packages/setup/src/host/commands.ts'
-import { createNodeHost } from '../../../packages/setup/src/node/node-host.ts'
+import { createNodeHost } from '../../../packages/setup/src/node/writable-node-host.ts'
 
 const host = createNodeHost()
 const find = () =>

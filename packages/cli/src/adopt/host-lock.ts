@@ -1,5 +1,5 @@
 import { execa } from 'execa'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { CommandFailure } from '@baton/runtime/command-errors'
 
 /**
  * Makes sure that only one `baton adopt` changes this host, and returns the function that ends this.

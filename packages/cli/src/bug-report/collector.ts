@@ -5,7 +5,7 @@ import { messageOf, within, type Clock } from '@baton/runtime'
 import { childDirectory } from '@baton/runtime/node'
 import { hostCommand } from '@baton/runtime/node/host-root'
 import { execa, type Result } from 'execa'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import type { ParsedFile } from './file-formats.ts'
 
 const TOTAL_MS_MAX = 60_000
@@ -30,11 +30,11 @@ export interface Missing {
 export class Collector {
   readonly parts: Part[] = []
   readonly missing: Missing[] = []
-  readonly #env: CliIo['env']
+  readonly #env: HostIo['env']
   readonly #clock: Clock
   readonly #deadlineMs: number
 
-  constructor(env: CliIo['env'], clock: Clock) {
+  constructor(env: HostIo['env'], clock: Clock) {
     this.#env = env
     this.#clock = clock
     this.#deadlineMs = clock.now() + TOTAL_MS_MAX
@@ -97,7 +97,7 @@ interface Captured extends Pick<Result, 'exitCode' | 'failed' | 'timedOut' | 'is
 /** Runs a program of the host with only the variables in `env`. Resolves also if the program fails. */
 export function capture(
   command: readonly string[],
-  env: CliIo['env'],
+  env: HostIo['env'],
   limits: { readonly bytesMax: number; readonly timeoutMs: number },
 ): Promise<Captured> {
   const [program = '', ...args] = hostCommand(command, env)

@@ -5,7 +5,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
-import type { ConfigurationPaths } from '../shared/cluster/load-configuration.ts'
+import type { ConfigurationPaths } from '../shared/cluster/configuration-paths.ts'
 import { decodeText, readWhole, unlessAbsent, type Collector } from './collector.ts'
 import { readEnvFile, readJaasFile, readSiteFile, readZooCfg, type Format } from './file-formats.ts'
 import type { Setting } from './secrets.ts'

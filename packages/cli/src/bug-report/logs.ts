@@ -2,7 +2,7 @@
 import { lstat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { hostPath } from '@baton/runtime/node/host-root'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { readLog, type Collector } from './collector.ts'
 
 const FILES_MAX = 20
@@ -45,7 +45,7 @@ export async function collectUnits(collector: Collector): Promise<void> {
 /** Returns the directories in which logs usually are. `conf` is the directory of the site files. */
 export function usualLogDirectories(
   collector: Collector,
-  env: CliIo['env'],
+  env: HostIo['env'],
   conf = '',
 ): readonly string[] {
   const settings = collector.parts.flatMap(part => part.settings)

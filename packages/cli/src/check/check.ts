@@ -2,14 +2,6 @@
 import { dirname } from 'node:path'
 import { commandCompleter, completeFields, ConfigurationError, GssError } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
-import type { CliIo } from '../shared/io/cli-io.ts'
-import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
-import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
-import { InputError } from '../shared/command-line/errors.ts'
-import type { Invocation } from '../shared/command-line/invocation.ts'
-import { printJson } from '../shared/io/print.ts'
-import { detectPage } from '../shared/io/text-page.ts'
 import {
   applyRules,
   BOOT_RULES,
@@ -38,6 +30,15 @@ import {
   type Severity,
 } from '@baton/diagnosis/check'
 import { groupByHost } from '@baton/diagnosis/status'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
+import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
+import { InputError } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import { printJson } from '../shared/io/print.ts'
+import { detectPage } from '../shared/io/text-page.ts'
+import { DEPLOY_DIRECTORY } from '../shared/about.ts'
 import { readBoot } from './boot/read-boot.ts'
 import { clientFindings, clientWaits } from './client-advice.ts'
 import { readKdcFiles } from './kdc-wait.ts'
@@ -78,13 +79,14 @@ export async function runCheck({
   const paths = [...confs.filter(isNamed), ...others, ...args]
   const own = { conf: ownConf, overrides, skipsInstalled: paths.length > 0 }
   // Named paths may include a copy of the unit's zoo.cfg, which would seem to be a second server.
-  const ownUnits = paths.length === 0 && !client ? await readBoot(io) : undefined
+  const ownUnits = paths.length === 0 && !client ? await readBoot(io, DEPLOY_DIRECTORY) : undefined
   const start = ownUnits?.find(({ serverStart }) => serverStart)?.serverStart
   const named = await readFiles(io, own, paths, start)
   const all = isEmpty(named) ? await readDemoFiles(io) : named
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   const isAboutThisHost = files.sites.some(({ isHere }) => isHere)
-  const atBoot = ownUnits ?? (isAboutThisHost && !client ? await readBoot(io) : [])
+  const atBoot =
+    ownUnits ?? (isAboutThisHost && !client ? await readBoot(io, DEPLOY_DIRECTORY) : [])
   // The host of an adopted coordination server may have no other files than those of its unit.
   if (isEmpty(files) && !(atBoot.length > 0 && atBoot.every(({ unit }) => unit === SERVER_UNIT))) {
     throw new InputError((await missingConfigurationHint(io, own)).trim())

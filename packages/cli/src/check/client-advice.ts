@@ -2,7 +2,6 @@
  * What `baton check` says about clients. Settings that can lose a change are findings. How long the
  * clients would wait for a dead host is only advice, because a long wait is the safe choice.
  */
-import { readFile } from 'node:fs/promises'
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import {
@@ -17,8 +16,7 @@ import {
 } from '@baton/diagnosis/check'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
-
-const TCP_RETRIES_FILE = '/proc/sys/net/ipv4/tcp_retries2'
+import { readTcpRetries } from './tcp-retries.ts'
 
 /** The estimate for a nameservice, or the invalid value that prevents it. */
 export type ClientAdvice = ClientWait | { readonly nameservice: string; readonly problem: string }
@@ -53,17 +51,6 @@ export async function clientFindings(
       tcpRetries: isHere ? ownRetries : TCP_RETRIES_DEFAULT,
     }),
   )
-}
-
-/** Returns Linux's default on a system that does not show the parameter. */
-async function readTcpRetries(): Promise<number> {
-  try {
-    return Number(await readFile(TCP_RETRIES_FILE, 'utf8'))
-  } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException
-    if (!['ENOENT', 'EACCES', 'EPERM'].includes(code)) throw error
-    return TCP_RETRIES_DEFAULT
-  }
 }
 
 export function renderClientWaits(all: readonly ClientAdvice[], page: Page): string {

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { ForeignEntry } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
-import { findLogin, hasSystemd, SetupError, unitsFor, type Host } from '@baton/setup'
+import { findLogin, hasSystemd, SetupError, unitsFor, type HostReader } from '@baton/setup'
 import { show } from './boot/unit-files.ts'
 
 /** A daemon has to write to each of these. */
@@ -40,7 +40,7 @@ export async function findForeignEntry(
  * script of its unit may change to another user.
  */
 export async function findUnitUserIds(
-  host: Host,
+  host: HostReader,
   kind: 'namenode' | 'datanode',
 ): Promise<readonly number[]> {
   try {

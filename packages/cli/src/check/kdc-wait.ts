@@ -3,17 +3,17 @@ import { join } from 'node:path'
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
 import { JAVA_TIMEOUT_MS, JAVA_TRY_COUNT } from '@baton/diagnosis/check'
 import type { KdcFiles, KdcWait, Site } from '@baton/diagnosis/check'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
+import { list, read } from '../shared/io/readable-files.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 import { findNameNodeKrb5File } from './name-node-krb5-file.ts'
-import { list, read } from '../shared/io/readable-files.ts'
 
 const INCLUDE_DEPTH_MAX = 4
 
 /** Reads the krb5.conf of this host, and that of its NameNode if it may have one. */
 export async function readKdcFiles(
   { conf, directory }: Pick<Site, 'conf' | 'directory'>,
-  io: CliIo,
+  io: HostIo,
 ): Promise<KdcFiles> {
   if (!isKerberosOn(conf)) return {}
   const ofHost = await readKdcWait(conf, io.env['KRB5_CONFIG']?.split(':')[0] ?? '/etc/krb5.conf')

@@ -6,11 +6,11 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
-import type { CliIo } from '../shared/io/cli-io.ts'
 import { nameNodesOf } from '@baton/diagnosis/check'
+import type { HostIo } from '../shared/io/host-io.ts'
 
 /** Returns false only if the address of every NameNode is known to belong to another host. */
-export async function mayRunNameNode(io: CliIo, conf: Configuration): Promise<boolean> {
+export async function mayRunNameNode(io: HostIo, conf: Configuration): Promise<boolean> {
   const own = io.localAddresses()
   if (own.length === 0 || conf.getTrimmed('dfs.ha.namenode.id')) return true
   const { network } = await io.runtime()

@@ -1,7 +1,7 @@
 /** Finds the krb5.conf that the JVM of this host's NameNode is told to read. */
 import { join } from 'node:path'
 import { hadoopProcessesOf } from '@baton/setup/daemons'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { read } from '../shared/io/readable-files.ts'
 
 const FLAG = /-Djava\.security\.krb5\.conf=["']?([^\s"']+)/g
@@ -10,7 +10,7 @@ const VARIABLES = [/\bHADOOP_OPTS\+?=/, /\b(HDFS|HADOOP)_NAMENODE_OPTS\+?=/]
 
 /** hadoop-env.sh decides about the next start. A unit's or manager's flag shows in the process. */
 export async function findNameNodeKrb5File(
-  io: CliIo,
+  io: HostIo,
   directory: string,
 ): Promise<string | undefined> {
   const lines = (await read(join(directory, 'hadoop-env.sh')))

@@ -1,14 +1,14 @@
 /** Finds the NameNodes that Hadoop's scripts have started on this host. */
 import type { DetachedNameNode } from '@baton/diagnosis/check'
 import { hadoopProcessesOf } from '@baton/setup/daemons'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { showUnit } from '../shared/processes/show-unit.ts'
 
 /**
  * Finds the NameNodes whose parent is systemd, so that only systemd could restart them. Any other
  * parent may be a supervisor.
  */
-export async function findDetachedNameNodes(io: CliIo): Promise<readonly DetachedNameNode[]> {
+export async function findDetachedNameNodes(io: HostIo): Promise<readonly DetachedNameNode[]> {
   const host = await io.host()
   if ((await host.read('/proc/1/comm')) !== 'systemd\n') return []
   const all = await hadoopProcessesOf(host, ['namenode'])

@@ -5,12 +5,12 @@ import { ConfigurationError, getNameServiceIds } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
 import { DiskError, NetworkError, type Disk } from '@baton/runtime'
 import { listRunning } from '@baton/setup/daemons'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { list } from '../shared/io/readable-files.ts'
-import { findForeignEntry, findUnitUserIds } from './foreign-entry.ts'
 import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
+import { findForeignEntry, findUnitUserIds } from './foreign-entry.ts'
 
-export async function readStorage(io: CliIo, conf: Configuration): Promise<StorageFacts> {
+export async function readStorage(io: HostIo, conf: Configuration): Promise<StorageFacts> {
   const { disk } = await io.runtime()
   const contents = new Map<string, Content>()
   const tmpDefaults = (await list('/tmp'))
@@ -42,7 +42,7 @@ export async function readStorage(io: CliIo, conf: Configuration): Promise<Stora
 }
 
 /** A single NameNode has no id. Files without any NameNode's address belong to a JournalNode. */
-async function findNameNodes(io: CliIo, conf: Configuration): Promise<readonly Identity[]> {
+async function findNameNodes(io: HostIo, conf: Configuration): Promise<readonly Identity[]> {
   if (nameNodesOf(conf).length > 0) return findOwnNameNodes(io, await io.runtime(), conf)
   const [nameserviceId = ''] = getNameServiceIds(conf)
   const isHdfs = conf.getTrimmed('fs.defaultFS')?.startsWith('hdfs:') === true

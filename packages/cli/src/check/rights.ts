@@ -12,7 +12,7 @@ import {
   type Site,
 } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 
 const KEY_FILES = 'dfs.ha.fencing.ssh.private-key-files'
@@ -38,7 +38,7 @@ type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
  * files for fencing and the NameNode's keytab may be missing on a host without a NameNode.
  */
 export async function findSensitiveFiles(
-  io: CliIo,
+  io: HostIo,
   { sites, servers }: Files,
 ): Promise<readonly SensitiveFile[]> {
   const here = sites.find(({ isHere }) => isHere)

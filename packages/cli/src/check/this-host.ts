@@ -4,12 +4,12 @@ import { dirname } from 'node:path'
 import { hasLocalAddress } from '@baton/hadoop'
 import { DiskError, NetworkError, type Address, type Network } from '@baton/runtime'
 import { hostPath } from '@baton/runtime/node/host-root'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { resolveHosts } from './resolve-hosts.ts'
 
 /** Says whether one of the hosts is this one. That is `unknown` if a name does not resolve. */
 export async function locate(
-  io: CliIo,
+  io: HostIo,
   hosts: readonly string[],
 ): Promise<'here' | 'elsewhere' | 'unknown'> {
   const own = io.localAddresses()

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Unit } from '@baton/diagnosis/check'
 import type { Configuration } from '@baton/hadoop'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { list, read } from '../shared/io/readable-files.ts'
 import { mayRunNameNode } from './local-name-node.ts'
 
@@ -11,7 +11,7 @@ const NAMENODE = /(^|[^a-z])namenode[^/]*\.service$/i
 
 /** Finds the systemd units of NameNodes. Files that this user cannot read are skipped. */
 export async function nameNodeUnits(
-  io: CliIo,
+  io: HostIo,
   conf: Configuration,
   directories: readonly string[] = DIRECTORIES,
 ): Promise<readonly Unit[]> {

@@ -5,7 +5,7 @@ import { formatAddress, maxOf, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import type { Address, Runtime, Software } from '@baton/runtime'
 import { isWildcard, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { CommandFailure } from '@baton/runtime/command-errors'
 
 export interface Member {
   readonly sid: number

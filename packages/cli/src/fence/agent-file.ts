@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import { messageOf } from '@baton/runtime'
 import { textOfFile } from '@baton/security'
-import { InputError } from '../shared/command-line/errors.ts'
+import { InputError } from '@baton/runtime/command-errors'
 
 export interface Agent {
   readonly program: string

@@ -1,7 +1,6 @@
 /** Runs a fence agent as ClusterLabs' `FenceAgentAPI.md` describes: `name=value` lines on standard input. */
 import { childDirectory } from '@baton/runtime/node'
 import { execa } from 'execa'
-import type { CliIo } from '../shared/io/cli-io.ts'
 import type { Agent } from './agent-file.ts'
 
 export interface AgentResult {
@@ -24,7 +23,7 @@ const EXIT_KILLED = 137
 export function runAgent(
   { program, parameters, secrets }: Agent,
   action: 'off' | 'status',
-  { env, deadline }: { readonly env: CliIo['env']; readonly deadline: AbortSignal },
+  { env, deadline }: { readonly env: Readonly<NodeJS.ProcessEnv>; readonly deadline: AbortSignal },
 ): Promise<AgentResult> {
   return new Promise((resolve, reject) => {
     if (deadline.aborted) return resolve({ exitCode: undefined, output: '' })

@@ -8,8 +8,7 @@
  * method fails: a success would be false under an older `haadmin`, which calls it only once.
  */
 import type { Address } from '@baton/runtime'
-import { InputError } from '../shared/command-line/errors.ts'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import { InputError } from '@baton/runtime/command-errors'
 
 export interface AgentTarget extends Address {
   /** The address that the controller has resolved, which spares a lookup during the failover. */
@@ -20,7 +19,7 @@ export interface AgentTarget extends Address {
 
 const AUTOMATIC = 'dfs.ha.automatic-failover.enabled'
 
-export function findTarget(env: CliIo['env']): AgentTarget {
+export function findTarget(env: Readonly<NodeJS.ProcessEnv>): AgentTarget {
   const prefix = env['source_host'] ? 'source' : 'target'
   const host = env[`${prefix}_host`]
   if (!host) {
@@ -42,7 +41,7 @@ export function findTarget(env: CliIo['env']): AgentTarget {
 }
 
 /** Hadoop 3.5 replaces dots and hyphens in the names of variables, and older releases only dots. */
-function isAutomatic(env: CliIo['env']): boolean {
+function isAutomatic(env: Readonly<NodeJS.ProcessEnv>): boolean {
   const value = [`${AUTOMATIC}.${env['target_nameserviceid']}`, AUTOMATIC]
     .flatMap(key => [env[key.replaceAll(/[.-]/g, '_')], env[key.replaceAll('.', '_')]])
     .find(found => found !== undefined)

@@ -1,5 +1,4 @@
 /** Prepares `baton fence test`: the NameNodes to test against, and the environment of their methods. */
-import { readFile, stat } from 'node:fs/promises'
 import { groupByHost, readHadoopKeyFault } from '@baton/diagnosis/status'
 import { getNameNodeIds, javaAddressText, type Configuration } from '@baton/hadoop'
 import {
@@ -21,6 +20,7 @@ import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { InputError, UsageError } from '../shared/command-line/errors.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { read } from '../shared/io/readable-files.ts'
+import { readControllerEnvironment } from './controller-environment.ts'
 
 export interface TestSite {
   readonly io: CliIo
@@ -119,23 +119,4 @@ function selectMethod(subject: Subject, method: string | undefined): Subject {
   if (trials.length > 0) return { ...subject, trials }
   const known = all.map(one => `${one.number} for ${one.method}`).join(', ')
   throw new UsageError(`--method is "${method}": expected ${known}`)
-}
-
-/** The errors for a process that has exited, or that the kernel does not let this user examine. */
-const UNREADABLE: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'])
-
-/**
- * Returns the environment of the controller, if it runs as the same user. That of another
- * user is never taken, because variables like PATH would let that user run programs as root.
- */
-async function readControllerEnvironment(pid: number): Promise<Record<string, string> | undefined> {
-  const directory = `/proc/${pid}`
-  try {
-    if ((await stat(directory)).uid !== process.getuid?.()) return undefined
-    const entries = (await readFile(`${directory}/environ`, 'utf8')).matchAll(/([^=\0]+)=([^\0]*)/g)
-    return Object.fromEntries([...entries].map(([, name, value]) => [name, value]))
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && UNREADABLE.has(error.code)) return undefined
-    throw error
-  }
 }

@@ -1,11 +1,10 @@
-import { chooseSegment, majorityOf } from '@baton/journal'
-import type { PeerJournal, RecoveryChoice } from '@baton/journal'
-import { formatAddress, maxOf } from '@baton/runtime'
+import { majorityOf } from '@baton/journal'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
+import { type Plan, planRecovery } from './plan-recovery.ts'
 
 /**
  * `baton journal recover --dry-run`: predicts how the next active NameNode would recover the last
@@ -32,38 +31,6 @@ export async function recover(run: JournalRun): Promise<number> {
   if (options.json) printJson(io, plan)
   else io.stdout(describe(plan))
   return plan.choice.kind === 'contradiction' ? EXIT.problem : EXIT.ok
-}
-
-interface Plan {
-  readonly epoch: number
-  readonly segmentTxid: number | undefined
-  readonly choice: RecoveryChoice
-  readonly holders: readonly string[]
-}
-
-function planRecovery(answered: readonly PeerJournal[]): Plan {
-  const epoch = Math.max(0, maxOf(answered.map(({ promisedEpoch }) => promisedEpoch))) + 1
-  const starts = answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))
-  const segmentTxid = starts.length === 0 ? undefined : maxOf(starts)
-  const candidates = answered.map((peer, node) => {
-    const log = peer.logs.find(({ startTxId }) => startTxId === segmentTxid)
-    const isHeld = log !== undefined && log.endTxId >= log.startTxId
-    const segmentState = {
-      startTxId: 0,
-      endTxId: 0,
-      ...log,
-      isInProgress: log?.isInProgress === true,
-    }
-    const answer = { lastWriterEpoch: peer.writerEpoch, ...(isHeld ? { segmentState } : {}) }
-    return { node, answer }
-  })
-  const choice = chooseSegment(candidates)
-  const nodes = choice.kind === 'segment' ? choice.holders : []
-  const holders = nodes.flatMap(node => {
-    const peer = answered[node]
-    return peer === undefined ? [] : [formatAddress(peer.address)]
-  })
-  return { epoch, segmentTxid, choice, holders }
 }
 
 function describe({ epoch, segmentTxid, choice, holders }: Plan): string {

@@ -11,7 +11,7 @@ import {
   requireOffered,
 } from '@baton/hadoop'
 import type { Configuration, LogIn } from '@baton/hadoop'
-import { askPeer, httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton/journal'
+import { httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
@@ -19,6 +19,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { openLogin, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { InputError } from '../shared/command-line/errors.ts'
+import { askAll } from './ask-all.ts'
 
 export interface JournalOptions {
   readonly ns?: string
@@ -131,14 +132,6 @@ export async function withTools<T>(
   } finally {
     client.close()
   }
-}
-
-export function askAll(
-  tools: PeerTools,
-  peers: JournalPeers,
-  newestCount?: number,
-): Promise<readonly (PeerJournal | SilentPeer)[]> {
-  return Promise.all(peers.all.map(address => askPeer(tools, address, peers, newestCount)))
 }
 
 /** Queries the state of every JournalNode of the journal. `newestCount` is that of `askPeer`. */

@@ -5,7 +5,7 @@
 import { isAbsolute, resolve } from 'node:path'
 import type { LogSubject } from '@baton/diagnosis/status'
 import { hostPath } from '@baton/runtime/node/host-root'
-import type { Host } from '@baton/setup'
+import type { HostReader } from '@baton/setup'
 import { openFilesOf, propertyOf, type Recognized } from '@baton/setup/daemons'
 import { chooseByOwner } from './log-names.ts'
 
@@ -22,7 +22,7 @@ export interface LogPlaces {
 }
 
 export interface Surroundings {
-  readonly host: Host
+  readonly host: HostReader
   readonly running: readonly Recognized[]
   readonly usualDirectories: readonly string[]
 }
@@ -57,7 +57,7 @@ export async function findLogPlaces(
 }
 
 async function findProcess(
-  host: Host,
+  host: HostReader,
   subject: LogSubject,
   running: readonly Recognized[],
 ): Promise<Recognized | undefined> {
@@ -71,7 +71,10 @@ async function findProcess(
 }
 
 /** Returns the sockets that listen at the daemon's port, on all interfaces or at its IPv4 address. */
-async function findListeners(host: Host, { port, ips }: LogSubject): Promise<readonly string[]> {
+async function findListeners(
+  host: HostReader,
+  { port, ips }: LogSubject,
+): Promise<readonly string[]> {
   const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
   const rows = tables.join('\n').matchAll(/: \w*(\w{8}):(\w{4}) \S+ 0A(?: +\S+){5} +(\d+)/g)
   return [...rows].flatMap(([, hexIp = '', hexPort = '', inode]) => {
@@ -102,7 +105,10 @@ function directoriesOf(daemon: Recognized): readonly string[] {
   return path && (isAbsolute(path) || cwd !== '') ? [resolve(cwd, path)] : []
 }
 
-async function outputFilesOf(host: Host, { process }: Recognized): Promise<readonly string[]> {
+async function outputFilesOf(
+  host: HostReader,
+  { process }: Recognized,
+): Promise<readonly string[]> {
   const links = await Promise.all([1, 2].map(fd => host.readLink(`/proc/${process.pid}/fd/${fd}`)))
   return [...new Set(links.flatMap(link => (link && /^\/(?!dev\/)/.test(link) ? link : [])))]
 }

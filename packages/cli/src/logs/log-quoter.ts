@@ -19,7 +19,7 @@ import { Collector, unlessAbsent } from '../bug-report/collector.ts'
 import { collectConfiguration, readIndirectSecrets } from '../bug-report/configuration-files.ts'
 import { usualLogDirectories } from '../bug-report/logs.ts'
 import { Secrets } from '../bug-report/secrets.ts'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { findLogPlaces, type LogPlaces } from './log-places.ts'
 import { chooseQuotes } from './log-quotes.ts'
 import { LogReader, type ReadLog } from './log-reader.ts'
@@ -41,7 +41,7 @@ const ZOOKEEPER_PLACE =
   "zkServer.sh writes logs/zookeeper-*.out in ZooKeeper's directory. Set ZOO_LOG_DIR to that place"
 
 export class LogQuoter {
-  readonly #io: CliIo
+  readonly #io: HostIo
   readonly #conf: Configuration
   #settings: Promise<Settings> | undefined
   #reader: LogReader | undefined
@@ -49,7 +49,7 @@ export class LogQuoter {
     | { readonly key: string; readonly atMs: number; readonly logs: readonly DaemonLog[] }
     | undefined
 
-  constructor(io: CliIo, conf: Configuration) {
+  constructor(io: HostIo, conf: Configuration) {
     this.#io = io
     this.#conf = conf
   }
@@ -153,7 +153,7 @@ function hasCompletedStart({ process, isHanging }: LogPlaces, clock: Clock): boo
 }
 
 /** `zkServer.sh` logs beside its `bin` and `conf`. ZooKeeper is often unpacked beside Hadoop. */
-function guessZooKeeperDirectories(env: CliIo['env']): readonly string[] {
+function guessZooKeeperDirectories(env: HostIo['env']): readonly string[] {
   const { ZOOCFGDIR, ZOOKEEPER_HOME, ZK_HOME, HADOOP_HOME, PATH = '' } = env
   const inside = [
     ZOOCFGDIR,

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { within, type Clock } from '@baton/runtime'
 import { capture, decodeTail, decodeText } from '../bug-report/collector.ts'
-import type { CliIo } from '../shared/io/cli-io.ts'
+import type { HostIo } from '../shared/io/host-io.ts'
 import { parseJournal, parseLogFile, type ParsedLog } from './log-entries.ts'
 
 export interface Unread {
@@ -52,14 +52,14 @@ const TAIL = `
   date -r "$1" +%s && exec tail -c ${TAIL_BYTES} "$1"`
 
 export class LogReader {
-  readonly #env: CliIo['env']
+  readonly #env: HostIo['env']
   readonly #clock: Clock
   /** The commands that have not ended. A command that hangs is not started a second time. */
   readonly #running = new Map<string, Promise<Output>>()
   #begunMs = 0
   #deadlineMs = 0
 
-  constructor(env: CliIo['env'], clock: Clock) {
+  constructor(env: HostIo['env'], clock: Clock) {
     this.#env = { PATH: `${env['PATH'] ?? ''}:/usr/bin:/bin`.replace(/^:/, ''), LC_ALL: 'C' }
     this.#clock = clock
   }

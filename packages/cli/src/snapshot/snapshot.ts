@@ -16,6 +16,7 @@ import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
 import { readState, identifySource } from '../shared/stored-state/source.ts'
 import { walkSubtree, isSystemPath, type Znode } from '../shared/stored-state/znodes.ts'
+import { sumSubtrees } from './subtree-sums.ts'
 
 interface Common {
   readonly at?: HistoryPoint
@@ -60,12 +61,6 @@ export async function runShow(run: Invocation<Common & { readonly data?: true }>
   return EXIT.problem
 }
 
-interface Sum {
-  readonly path: string
-  znodes: number
-  dataBytes: number
-}
-
 /** `baton snapshot summary`. */
 export async function runSummary(
   run: Invocation<Common & { readonly depth?: number }>,
@@ -84,28 +79,6 @@ export async function runSummary(
     }
   }
   return EXIT.ok
-}
-
-function sumSubtrees(tree: DataTree, top: string, depth: number): readonly Sum[] {
-  const sums: Sum[] = []
-  /** The running totals for the subtrees of the current znode's ancestors, from `top` down. */
-  const above: Sum[] = []
-  const levelOf = (path: string): number => path.split('/').filter(part => part !== '').length
-  const topLevel = levelOf(top)
-  for (const [path, node] of walkSubtree(tree, top)) {
-    const level = levelOf(path) - topLevel
-    if (level <= depth) {
-      above.length = level
-      const sum = { path, znodes: 0, dataBytes: 0 }
-      above.push(sum)
-      sums.push(sum)
-    }
-    for (const sum of above) {
-      sum.znodes++
-      sum.dataBytes += node.dataLength
-    }
-  }
-  return sums.sort((a, b) => b.dataBytes - a.dataBytes || b.znodes - a.znodes)
 }
 
 const DIFFERENCES_SHOWN_MAX = 50

@@ -1,7 +1,5 @@
 /** `baton txnlog`: shows, compares and cuts txn logs, like ZooKeeper 3.9's `TxnLogToolkit`. */
-import { parentDirectory } from '@baton/runtime'
-import type { Disk } from '@baton/runtime'
-import { decodeTxn, formatZxid, listDataFiles, logRecords, PersistenceError } from '@baton/server'
+import { decodeTxn, formatZxid, listDataFiles } from '@baton/server'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -9,10 +7,12 @@ import { printJson } from '../shared/io/print.ts'
 import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
 import { factsText, txnFacts } from '../shared/stored-state/describe.ts'
 import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
-import { readTxns, type BadPart, type Txns } from '../shared/stored-state/logged-txns.ts'
+import { readTxns, type BadPart } from '../shared/stored-state/logged-txns.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
 import { identifySource } from '../shared/stored-state/source.ts'
 import { parseZxid } from '../shared/stored-state/options.ts'
+import { LogCursor, compareLogs } from './compare-logs.ts'
+import { findEndOffset, copyTo } from './cut-log.ts'
 
 interface ShowOptions {
   readonly from?: number
@@ -76,11 +76,6 @@ function concerns(facts: Readonly<Record<string, unknown>>, wanted: string): boo
 
 const DIFFERENCES_SHOWN_MAX = 20
 
-interface Difference {
-  readonly zxid: string
-  readonly what: string
-}
-
 /** `baton txnlog compare`. */
 export function runCompare(run: Invocation<{ readonly json?: true }>): Promise<number> {
   return withProgress(run, async () => {
@@ -113,60 +108,6 @@ export function runCompare(run: Invocation<{ readonly json?: true }>): Promise<n
   })
 }
 
-/** Iterates over txns in a form that can be compared between servers. */
-class LogCursor {
-  readonly #txns: AsyncGenerator<Txns>
-  next: Txns | undefined
-
-  constructor(txns: AsyncGenerator<Txns>) {
-    this.#txns = txns
-  }
-
-  async step(): Promise<void> {
-    const { value } = await this.#txns.next()
-    if (value === undefined) this.next = undefined
-    // Remove the digest before comparing txns. Whether a server stores a digest with each txn
-    // depends on its settings, so two servers could otherwise differ on the same txn.
-    else this.next = { zxid: value.zxid, bytes: withoutDigest(value.bytes) }
-  }
-
-  /** Closes the txn log file that is still open if the caller stopped before the last txn. */
-  async close(): Promise<void> {
-    await this.#txns.return(undefined)
-  }
-}
-
-const DIGEST_BYTES = 12
-
-function withoutDigest(bytes: Buffer): Buffer {
-  return decodeTxn(bytes).digest === undefined ? bytes : bytes.subarray(0, -DIGEST_BYTES)
-}
-
-async function compareLogs(
-  [one, other]: readonly [LogCursor, LogCursor],
-  names: readonly string[],
-): Promise<{ readonly common: number; readonly differences: readonly Difference[] }> {
-  const differences: Difference[] = []
-  let common = 0
-  await one.step()
-  await other.step()
-  let hasBegun = false
-  while (one.next !== undefined && other.next !== undefined) {
-    const [a, b] = [one.next, other.next]
-    const zxid = formatZxid(Math.min(a.zxid, b.zxid))
-    if (a.zxid === b.zxid) {
-      hasBegun = true
-      if (a.bytes.equals(b.bytes)) common++
-      else differences.push({ zxid, what: 'not the same txn' })
-    } else if (hasBegun) {
-      differences.push({ zxid, what: `not in ${a.zxid < b.zxid ? names[1] : names[0]}` })
-    }
-    if (a.zxid <= b.zxid) await one.step()
-    if (b.zxid <= a.zxid) await other.step()
-  }
-  return { common, differences }
-}
-
 /** `baton txnlog cut`. */
 export async function runCut({
   io,
@@ -179,61 +120,4 @@ export async function runCut({
   if (options.json) printJson(io, { file: to, txns: count, bytes: end })
   else io.stdout(`${to} has ${counted(count, 'txn')}, up to ${zxid}\n`)
   return EXIT.ok
-}
-
-const END_BYTES = 13
-
-async function findEndOffset(
-  disk: Disk,
-  path: string,
-  wanted: number,
-): Promise<{ readonly end: number; readonly count: number }> {
-  let count = 0
-  for await (const record of logRecords(disk, path)) {
-    const { offset } = record
-    if (record.kind === 'bad') {
-      throw new PersistenceError(path, 'no record can be read here', { offset })
-    }
-    const { zxid } = decodeTxn(record.bytes).header
-    if (zxid > wanted) break
-    count++
-    if (zxid === wanted) return { end: offset + record.bytes.length + END_BYTES, count }
-  }
-  throw new PersistenceError(path, `the log does not contain ${formatZxid(wanted)}`)
-}
-
-const PIECE_BYTES = 1024 * 1024
-
-/**
- * Copies the first `end` bytes of the file `path` to the file `to`. The file `to` does not exist
- * until the copy is complete.
- */
-async function copyTo(
-  disk: Disk,
-  { path, end, to }: { readonly path: string; readonly end: number; readonly to: string },
-): Promise<void> {
-  const aside = `${to}.tmp`
-  for (const taken of [to, aside]) {
-    if ((await disk.stat(taken)) === undefined) continue
-    throw new CommandFailure(`${taken} already exists: move it away, or choose another name`)
-  }
-  const source = await disk.open(path, 'read')
-  try {
-    const target = await disk.open(aside, 'create')
-    try {
-      for (let at = 0; at < end; at += PIECE_BYTES) {
-        await target.append(await source.read(at, Math.min(PIECE_BYTES, end - at)))
-      }
-      await target.sync()
-    } catch (error) {
-      await disk.remove(aside)
-      throw error
-    } finally {
-      await target.close()
-    }
-  } finally {
-    await source.close()
-  }
-  await disk.rename(aside, to)
-  await disk.syncDirectory(parentDirectory(to))
 }

@@ -13,7 +13,7 @@ import {
   type ZkfcOptions,
 } from '@baton/zkfc'
 import { Zkfc } from '@baton/zkfc/daemon'
-import { GENERIC_USAGE } from '../haadmin/haadmin-usage.ts'
+import { GENERIC_USAGE } from '../shared/command-line/generic-usage.ts'
 
 /** The usage text of `hdfs zkfc`, unchanged. */
 export const ZKFC_USAGE =

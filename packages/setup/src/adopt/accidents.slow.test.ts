@@ -2,9 +2,10 @@
 import { dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { FakeCluster, siteUnitOf } from '../../test/fake-cluster.ts'
+import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
 import { PARTS, type Part } from './parts.ts'
 import type { Plan } from './plan.ts'
-import { RECORD_DIRECTORY, recordPath } from './records.ts'
+import { recordPath } from './records.ts'
 import type { Request } from './survey.ts'
 
 const FAILED = { code: 1, stdout: '', stderr: 'an accident' }

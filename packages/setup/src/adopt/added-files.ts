@@ -1,12 +1,12 @@
 /** The files that an adoption adds to a host. It edits none, so the way back only removes them. */
 import { attributeLines } from '../host/attributes.ts'
 import type { Daemon } from '../host/daemons.ts'
-import type { Host, HostFile } from '../host/host.ts'
-import { commandWord, dropInPath, environmentFile } from '../host/systemd.ts'
-import { unitWord, workingDirectoryLine } from '../host/systemd.ts'
+import type { Host, HostFile } from '../host/writable-host.ts'
+import { commandWord, dropInPath, environmentFile } from '../host/unit-writing.ts'
+import { unitWord, workingDirectoryLine } from '../host/unit-writing.ts'
+import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
 import type { Identity } from './cluster.ts'
 import type { Part } from './parts.ts'
-import { RECORD_DIRECTORY } from './records.ts'
 
 export const DROP_IN = '10-baton-adopt'
 /** This file tells Hadoop's scripts which Hadoop the NameNode's unit starts. */

@@ -1,6 +1,7 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
 import type { ClusterView, Member, NameNodeView } from '@baton/diagnosis/spare'
-import type { Account, Host, Variables } from '../host/host.ts'
+import type { Account, Variables } from '../host/host.ts'
+import type { Host } from '../host/writable-host.ts'
 import type { Part } from './parts.ts'
 
 export type { Member, NameNodeView }

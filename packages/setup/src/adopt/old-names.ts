@@ -4,10 +4,11 @@
  * starts exactly one of the two daemons.
  */
 import { basename, dirname } from 'node:path'
-import type { Host, HostFile } from '../host/host.ts'
+import type { Host, HostFile } from '../host/writable-host.ts'
 import type { Obstacle } from '../host/setup-error.ts'
 import { sideEffectsOf, type SideEffect } from '../host/side-effects.ts'
-import { dropInPath, systemctl, unitOf } from '../host/systemd.ts'
+import { dropInPath } from '../host/unit-writing.ts'
+import { systemctl, unitOf } from '../host/systemd.ts'
 import { textFile } from './added-files.ts'
 import type { Adoption } from './records.ts'
 

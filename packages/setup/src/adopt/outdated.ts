@@ -3,11 +3,13 @@
  * since, so an update starts from the text on the disk, and changes only single lines.
  */
 import type { Daemon } from '../host/daemons.ts'
-import { tryScript } from '../host/hadoop-script.ts'
-import type { Host, HostFile, Variables } from '../host/host.ts'
+import { tryScript } from '../host/try-script.ts'
+import type { Host, HostFile } from '../host/writable-host.ts'
+import type { Variables } from '../host/host.ts'
 import { CLEAN_STOP_LINES, RESTART_LINES } from '../host/name-node-unit.ts'
 import { startProblems } from '../host/start-record.ts'
-import { dropInPath, environmentFile, systemctl, UNIT_DIRECTORY } from '../host/systemd.ts'
+import { dropInPath, environmentFile, UNIT_DIRECTORY } from '../host/unit-writing.ts'
+import { systemctl } from '../host/systemd.ts'
 import { commandLines, DROP_IN, HOME_FILE, homeFile, isProfile } from './added-files.ts'
 import { scriptLines, variablesPath } from './added-files.ts'
 import type { Identity, Surroundings } from './cluster.ts'

@@ -2,7 +2,7 @@
 import { shellWord } from '@baton/runtime'
 import { findDaemons, type Daemon } from '../host/daemons.ts'
 import { allFlags, ATTACH_FLAG } from '../host/flags.ts'
-import type { Host } from '../host/host.ts'
+import type { Host } from '../host/writable-host.ts'
 import type { Cluster, Member, View } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { isPart, PARTS, type Part } from './parts.ts'

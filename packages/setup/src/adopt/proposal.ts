@@ -4,13 +4,14 @@ import { confProblem, writeProblem } from '../host/account-files.ts'
 import { lostAtRestart } from '../host/attributes.ts'
 import { lockedBy, openFilesOf, type Daemon } from '../host/daemons.ts'
 import { scriptFor } from '../host/hadoop-script.ts'
-import type { Host, HostFile } from '../host/host.ts'
+import type { Host, HostFile } from '../host/writable-host.ts'
 import { NAME_NODE_UNIT, nameNodeUnit, type PlannedUnit } from '../host/name-node-unit.ts'
 import type { Obstacle } from '../host/setup-error.ts'
 import { sideEffectsOf } from '../host/side-effects.ts'
 import { recordStart, type StartRecord } from '../host/start-record.ts'
 import { unitsFor } from '../host/starter.ts'
-import { dropInPath, unitOf } from '../host/systemd.ts'
+import { dropInPath } from '../host/unit-writing.ts'
+import { unitOf } from '../host/systemd.ts'
 import {
   batonUnitFiles,
   capabilitiesOf,

@@ -1,11 +1,10 @@
 /** The record of an adopted part. It is written before the first change, and removed after the last. */
-import type { Host, HostFile } from '../host/host.ts'
+import type { Host, HostFile } from '../host/writable-host.ts'
 import type { StartRecord } from '../host/start-record.ts'
 import { SetupError } from '../host/setup-error.ts'
+import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
 import type { Identity } from './cluster.ts'
 import { PARTS, type Part } from './parts.ts'
-
-export const RECORD_DIRECTORY = '/var/lib/baton-adopt'
 
 /** This is stored as JSON, and later releases must read it. It may contain secrets. */
 export interface Adoption {

@@ -4,11 +4,13 @@
  */
 import { dirname } from 'node:path'
 import type { Daemon } from '../host/daemons.ts'
-import type { Host } from '../host/host.ts'
-import { systemctl, UNIT_DIRECTORY } from '../host/systemd.ts'
+import type { Host } from '../host/writable-host.ts'
+import { systemctl } from '../host/systemd.ts'
+import { UNIT_DIRECTORY } from '../host/unit-writing.ts'
+import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
 import { textFile } from './added-files.ts'
 import { isForwarding } from './old-names.ts'
-import { keepsUnit, readRecords, RECORD_DIRECTORY, recordPath, type Adoption } from './records.ts'
+import { keepsUnit, readRecords, recordPath, type Adoption } from './records.ts'
 
 const TARGET = 'multi-user.target'
 /** These patterns match the command line of a Java daemon, but not their own text. */

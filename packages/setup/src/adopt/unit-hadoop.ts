@@ -1,8 +1,8 @@
 /** After an upgrade into another directory, the site's unit may still start the old Hadoop. */
 import { followLinks } from '../host/account-files.ts'
 import { propertyOf, type Daemon } from '../host/daemons.ts'
-import { tryScript } from '../host/hadoop-script.ts'
-import type { Host } from '../host/host.ts'
+import { tryScript } from '../host/try-script.ts'
+import type { Host } from '../host/writable-host.ts'
 import { unitOf } from '../host/systemd.ts'
 
 export async function isSameDirectory(host: Host, one: string, other: string): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The two waits of a step: until the cluster can do without a daemon, and until a daemon counts. */
 import { openFilesOf, processesOf } from '../host/daemons.ts'
-import type { Host, HostProcess } from '../host/host.ts'
+import type { Host } from '../host/writable-host.ts'
+import type { HostProcess } from '../host/host.ts'
 import { SetupError } from '../host/setup-error.ts'
 import { unitOf } from '../host/systemd.ts'
 import type { Surroundings, View } from './cluster.ts'

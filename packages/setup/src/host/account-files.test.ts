@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, lchownSync, lstatSync, mkdirSync } from 'node:fs'
 import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { confProblem, createDirectoryFor, creatorOf, writeProblem } from './account-files.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { withTrialDirectory } from './trial-directory.ts'

@@ -5,8 +5,10 @@
 import { basename, dirname, join } from 'node:path'
 import { must } from './commands.ts'
 import type { Daemon } from './daemons.ts'
-import type { Account, Host } from './host.ts'
+import type { Account } from './host.ts'
+import type { Host } from './writable-host.ts'
 import { requireNone, type Obstacle } from './setup-error.ts'
+import { maskedUnit } from './masked-unit.ts'
 
 const LINK_DEPTH_MAX = 40
 const WRITABLE_FOR_OTHERS = 0o022
@@ -80,10 +82,6 @@ export async function writeProblem(
     text: `${path} is not a regular file, and root replaces nothing else.`,
     remedy: 'Move it away.',
   }
-}
-
-export function maskedUnit(unit: string): Obstacle {
-  return { text: `${unit} is masked.`, remedy: `If it may run, type: systemctl unmask ${unit}` }
 }
 
 /** Says who would create a directory that an account names. A plan must list those of root. */

@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { attributeLines, compareProcesses, lostAtRestart } from './attributes.ts'
 import { waitFor } from './commands.ts'
 import { keepOutOfJournal, recordStart, startAsRecorded } from './start-record.ts'
-import { environmentFile } from './systemd.ts'
+import { environmentFile } from './unit-writing.ts'
 
 const real = createNodeHost()
 const isRoot = process.getuid() === 0

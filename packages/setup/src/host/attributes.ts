@@ -2,8 +2,9 @@
  * A restarted daemon is the same process again. This file puts the `Attributes` of a process into
  * a unit, and compares two processes.
  */
-import type { Attributes, Host, HostProcess, Limit, Variables } from './host.ts'
-import { fitsUnit } from './systemd.ts'
+import type { Attributes, HostProcess, Limit, Variables } from './host.ts'
+import type { Host } from './writable-host.ts'
+import { fitsUnit } from './unit-writing.ts'
 
 interface Trait {
   readonly noun: string

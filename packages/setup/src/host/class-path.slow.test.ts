@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { MAIN_CLASSES } from '../../test/fake-host.ts'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { startProblems } from './start-record.ts'
 
 const CLASS_FILE = `${MAIN_CLASSES.server.replaceAll('.', '/')}.class`

@@ -1,6 +1,6 @@
 /** Notices that an upgrade has removed the jars that a recorded command line of Java names. */
 import { javaKindOf } from './daemons.ts'
-import type { Host, RunOptions } from './host.ts'
+import type { HostReader, RunOptions } from './host.ts'
 
 /** Matches the entries through which the scripts of ZooKeeper and Hadoop supply a main class. */
 const MAIN_ENTRY = /(?:^|\/)(?:(?:zookeeper|hadoop-hdfs)(?:-\d[^/]*)?\.jar|hadoop\/hdfs\/\*)$/
@@ -18,7 +18,7 @@ echo absent`
  * has that class. A missing entry alone proves nothing: zkServer.sh adds many that never exist.
  */
 export async function findLostClassPathEntry(
-  host: Host,
+  host: HostReader,
   command: readonly string[],
   options: Required<Pick<RunOptions, 'as' | 'env' | 'cwd'>>,
 ): Promise<string | undefined> {

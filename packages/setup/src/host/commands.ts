@@ -1,12 +1,12 @@
 /** Runs commands on a host, and waits for its states. */
 import { SetupError } from './setup-error.ts'
-import type { Host, RunOptions } from './host.ts'
+import type { HostReader, RunOptions } from './host.ts'
 
 const POLL_MS = 200
 
 /** Returns the standard output of a command. Throws `SetupError` if the command fails. */
 export async function must(
-  host: Host,
+  host: HostReader,
   command: readonly string[],
   options?: RunOptions,
 ): Promise<string> {
@@ -18,7 +18,7 @@ export async function must(
 
 /** Returns the first result of `test` that is truthy. Throws `SetupError` with `message` at the limit. */
 export async function waitFor<T>(
-  host: Host,
+  host: HostReader,
   limitMs: number,
   message: string,
   test: () => Promise<T | undefined | false>,

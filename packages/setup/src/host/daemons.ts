@@ -3,7 +3,7 @@
  * and no file is.
  */
 import { basename, dirname, resolve } from 'node:path'
-import type { Host, HostProcess } from './host.ts'
+import type { HostReader, HostProcess } from './host.ts'
 import { findStarter, type DaemonKind, type Starter } from './starter.ts'
 
 export type { DaemonKind }
@@ -69,12 +69,15 @@ export function recognize(process: HostProcess): Recognized | undefined {
 }
 
 /** Lists the running processes of one kind. This is much quicker than `findDaemons`. */
-export async function processesOf(host: Host, kind: DaemonKind): Promise<readonly Recognized[]> {
+export async function processesOf(
+  host: HostReader,
+  kind: DaemonKind,
+): Promise<readonly Recognized[]> {
   return recognizeAll(await host.processes()).filter(one => one.kind === kind)
 }
 
 /** Lists the running daemons of all kinds, and reads nothing about other programs. */
-export async function listRunning(host: Host): Promise<readonly Recognized[]> {
+export async function listRunning(host: HostReader): Promise<readonly Recognized[]> {
   const mayBeDaemon = ([program = '']: readonly string[]) => /java|jsvc|node|baton/.test(program)
   return recognizeAll(await host.processes(mayBeDaemon))
 }
@@ -84,7 +87,7 @@ export async function listRunning(host: Host): Promise<readonly Recognized[]> {
  * them with a flag, whatever program and main class the site has put in Hadoop's place.
  */
 export async function hadoopProcessesOf(
-  host: Host,
+  host: HostReader,
   kinds: readonly DaemonKind[],
 ): Promise<readonly HostProcess[]> {
   const isMarked = (args: readonly string[]) => kinds.some(kind => args.includes(`-Dproc_${kind}`))
@@ -111,7 +114,7 @@ function recognizeAll(processes: readonly HostProcess[]): readonly Recognized[] 
 }
 
 /** Describes all daemons, or those of one kind. Each takes several commands. */
-export async function findDaemons(host: Host, kind?: DaemonKind): Promise<readonly Daemon[]> {
+export async function findDaemons(host: HostReader, kind?: DaemonKind): Promise<readonly Daemon[]> {
   const processes = await host.processes()
   const all = recognizeAll(processes)
   const wanted = all.filter(one => kind === undefined || one.kind === kind)
@@ -148,12 +151,12 @@ export function commandLineOf(daemon: Daemon): readonly string[] {
   return [...process.args.slice(0, flags.length + 2), ...genericOptionsOf(daemon)]
 }
 
-async function userNameOf(host: Host, id: number): Promise<string> {
+async function userNameOf(host: HostReader, id: number): Promise<string> {
   const { stdout } = await host.run(['getent', 'passwd', String(id)])
   return stdout.split(':')[0] || String(id)
 }
 
-async function confOf(host: Host, daemon: Recognized): Promise<string> {
+async function confOf(host: HostReader, daemon: Recognized): Promise<string> {
   const { kind, software, flags, options, process } = daemon
   const absolute = (path = ''): string =>
     path.startsWith('/') || (path !== '' && process.cwd !== '') ? resolve(process.cwd, path) : ''
@@ -178,21 +181,24 @@ async function confOf(host: Host, daemon: Recognized): Promise<string> {
 }
 
 /** Lists the files that a process has open. */
-export async function openFilesOf(host: Host, { pid }: HostProcess): Promise<readonly string[]> {
+export async function openFilesOf(
+  host: HostReader,
+  { pid }: HostProcess,
+): Promise<readonly string[]> {
   const descriptors = await host.list(`/proc/${pid}/fd`)
   const links = await Promise.all(descriptors.map(one => host.readLink(`/proc/${pid}/fd/${one}`)))
   return links.filter(link => link !== undefined)
 }
 
 /** Lists the storage directories that a daemon of Hadoop really uses, whatever its files say. */
-export async function lockedBy(host: Host, process: HostProcess): Promise<readonly string[]> {
+export async function lockedBy(host: HostReader, process: HostProcess): Promise<readonly string[]> {
   const locks = (await openFilesOf(host, process)).filter(path => basename(path) === 'in_use.lock')
   return [...new Set(locks.map(path => dirname(path)))].sort()
 }
 
 /** Lists the TCP ports on which a process listens on every interface. */
 export async function wildcardPortsOf(
-  host: Host,
+  host: HostReader,
   process: HostProcess,
 ): Promise<readonly number[]> {
   const own = await openFilesOf(host, process)

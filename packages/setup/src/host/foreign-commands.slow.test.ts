@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { findForeignCommand } from './foreign-commands.ts'
 
 const host = createNodeHost()

@@ -4,7 +4,7 @@
  * every line counts, whether or not it would run.
  */
 import { basename, dirname, resolve } from 'node:path'
-import type { Host } from './host.ts'
+import type { HostReader } from './host.ts'
 import { isNamedAfter, type DaemonKind } from './starter.ts'
 
 const SCRIPT_BYTES_MAX = 256 * 1024
@@ -68,7 +68,7 @@ export interface Commanding {
 }
 
 interface Search extends Commanding {
-  readonly host: Host
+  readonly host: HostReader
   readonly variables: Map<string, string>
   readonly seen: Set<string>
   /** The names in each folder that was searched. */
@@ -77,7 +77,7 @@ interface Search extends Commanding {
 
 /** Returns the first finding, as in `ExecStop= has "stop-dfs.sh" (in /opt/stop.sh)`. */
 export async function findForeignCommand(
-  host: Host,
+  host: HostReader,
   unit: Commanding,
 ): Promise<string | undefined> {
   const search: Search = {
@@ -255,14 +255,14 @@ async function scriptsFor(
   return found
 }
 
-async function scriptAt(host: Host, path: string): Promise<string | undefined> {
+async function scriptAt(host: HostReader, path: string): Promise<string | undefined> {
   const { type, sizeBytes = 0 } = (await host.stat(path)) ?? {}
   const text = type === 'file' && sizeBytes <= SCRIPT_BYTES_MAX ? await host.read(path) : undefined
   return text?.includes('\0') ? undefined : text
 }
 
 /** The system's own programs, such as kill and rm, do only what their arguments say. */
-async function isOpaque(host: Host, program: string): Promise<boolean> {
+async function isOpaque(host: HostReader, program: string): Promise<boolean> {
   if (SYSTEM_FOLDERS.includes(dirname(program)) || !(await host.stat(program))) return false
   return (await scriptAt(host, program)) === undefined
 }

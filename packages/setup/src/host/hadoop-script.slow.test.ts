@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { installHadoop } from '../../test/scripted-daemon.ts'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { scriptFor } from './hadoop-script.ts'
 
 const host = createNodeHost()

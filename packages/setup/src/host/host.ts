@@ -1,5 +1,5 @@
 /**
- * Everything that the operations in this folder need from a host. `node/node-host.ts` is the real one.
+ * The interface through which Baton reads a host. `node/node-host-reader.ts` is the real one.
  * In all texts, a byte that is not part of UTF-8 is a lone surrogate, from U+DC80 to U+DCFF.
  */
 
@@ -58,26 +58,6 @@ export interface FileFacts extends Account {
   readonly modifiedAtMs: number
 }
 
-export interface HostFile {
-  readonly path: string
-  readonly text: string
-  readonly mode: number
-  /** The default is root. */
-  readonly owner?: Account
-  /** True if the file's directory must be no symbolic link, because another account could replace it. */
-  readonly refusesLink?: boolean
-}
-
-export type WrittenFile = Omit<HostFile, 'text'> & { readonly text: string | Uint8Array }
-
-export interface FileContent {
-  readonly bytes: Uint8Array
-  readonly mode: number
-}
-
-/** Files by their relative paths. */
-export type Files = ReadonlyMap<string, FileContent>
-
 export interface RunOptions {
   /** The default is the account of this program. */
   readonly as?: Account
@@ -96,7 +76,7 @@ export interface Ran {
   readonly stderr: string
 }
 
-export interface Host {
+export interface HostReader {
   readonly name: string
   /**
    * Lists the processes of this host, without those of its containers. It may leave out those whose
@@ -121,17 +101,8 @@ export interface Host {
   linkOwner(path: string): Promise<number | undefined>
   /** Follows symbolic links. */
   stat(path: string, as?: Account): Promise<FileFacts | undefined>
-  /**
-   * Replaces a file atomically and durably, and creates its directory. Throws `SetupError` if there
-   * is a `writeProblem`.
-   */
-  write(file: WrittenFile): Promise<void>
-  /** Removes a file or an empty directory, if it exists. */
-  remove(path: string): Promise<void>
   /** Runs a command in a session of its own, so that Ctrl-C does not reach it. */
   run(command: readonly string[], options?: RunOptions): Promise<Ran>
-  /** Runs a command if this program is killed before it has called the returned function. */
-  ifKilled(command: readonly string[]): () => void
   now(): number
   sleep(ms: number): Promise<void>
 }

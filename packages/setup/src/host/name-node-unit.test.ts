@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { installHadoop } from '../../test/scripted-daemon.ts'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { scriptFor } from './hadoop-script.ts'
 import { nameNodeUnit, temporaryFileLines } from './name-node-unit.ts'
 import { recordStart } from './start-record.ts'

@@ -3,11 +3,19 @@ import { attributeLines, isSessionVariable } from './attributes.ts'
 import { commandLineOf, genericOptionsOf, type Daemon } from './daemons.ts'
 import { allFlags, ATTACH_FLAG, type Jvm } from './flags.ts'
 import { scriptFor } from './hadoop-script.ts'
-import type { Host, HostFile, Variables } from './host.ts'
+import type { Host, HostFile } from './writable-host.ts'
+import type { Variables } from './host.ts'
 import { mayBeSecret } from './secrets.ts'
 import { keepOutOfJournal } from './start-record.ts'
-import { commandWord, dropInPath, environmentFile, UNIT_DIRECTORY, unitWord } from './systemd.ts'
-import { systemctl, workingDirectoryLine } from './systemd.ts'
+import {
+  commandWord,
+  dropInPath,
+  environmentFile,
+  UNIT_DIRECTORY,
+  unitWord,
+} from './unit-writing.ts'
+import { systemctl } from './systemd.ts'
+import { workingDirectoryLine } from './unit-writing.ts'
 
 export const NAME_NODE_UNIT = 'hadoop-hdfs-namenode.service'
 /** A NameNode that was fenced or killed returns as a standby. */

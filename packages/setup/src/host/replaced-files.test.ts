@@ -2,7 +2,7 @@ import { chmodSync, lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync } 
 import { lchownSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../node/node-host.ts'
+import { createNodeHost } from '../node/writable-node-host.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { withTrialDirectory } from './trial-directory.ts'
 

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path'
 import { followLinks, writeProblem } from './account-files.ts'
 import { must } from './commands.ts'
-import type { Host, WrittenFile } from './host.ts'
+import type { Host, WrittenFile } from './writable-host.ts'
 import { requireNone } from './setup-error.ts'
 
 /** Copies a file over another one atomically, with its owner, mode and time. */

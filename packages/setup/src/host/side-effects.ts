@@ -3,10 +3,10 @@
  * stop. The unit's name says nothing about that.
  */
 import { basename } from 'node:path'
-import { maskedUnit } from './account-files.ts'
+import { maskedUnit } from './masked-unit.ts'
 import { processesOf, recognize, type Daemon } from './daemons.ts'
 import { findForeignCommand } from './foreign-commands.ts'
-import type { Host, HostProcess } from './host.ts'
+import type { HostReader, HostProcess } from './host.ts'
 import type { Obstacle } from './setup-error.ts'
 import { isNamedAfter, kindOfUnit, type DaemonKind } from './starter.ts'
 import { hasSystemd, systemctl } from './systemd.ts'
@@ -47,7 +47,7 @@ interface Shown extends NamedUnit {
   readonly isActive: boolean
 }
 
-type Check = (host: Host, unit: Shown) => Promise<readonly SideEffect[]>
+type Check = (host: HostReader, unit: Shown) => Promise<readonly SideEffect[]>
 
 const CHECKS = {
   /** A way back runs a unit even if that now pulls in another one, because its daemon is down. */
@@ -63,7 +63,7 @@ const CHECKS = {
  * anything else. Without `action`, it covers both.
  */
 export async function sideEffectsOf(
-  host: Host,
+  host: HostReader,
   target: Daemon | NamedUnit,
   action?: keyof typeof CHECKS,
 ): Promise<readonly SideEffect[]> {
@@ -78,7 +78,7 @@ export async function sideEffectsOf(
   return effects.flat()
 }
 
-async function show(host: Host, { kind, unit }: NamedUnit): Promise<Shown> {
+async function show(host: HostReader, { kind, unit }: NamedUnit): Promise<Shown> {
   const text = await systemctl(host, 'show', `--property=${PROPERTIES}`, '--', unit)
   const value = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1] ?? ''
   // systemd quotes a name that has a backslash.
@@ -97,7 +97,7 @@ async function show(host: Host, { kind, unit }: NamedUnit): Promise<Shown> {
 }
 
 /** systemd also stops a service when its main process ends, or its last one. */
-async function unitsEndingWith(host: Host, daemon: Daemon): Promise<readonly string[]> {
+async function unitsEndingWith(host: HostReader, daemon: Daemon): Promise<readonly string[]> {
   const { kind, starter, process } = daemon
   if (starter.by === 'unit') return [starter.unit.name]
   if (!(await hasSystemd(host))) return []
@@ -114,11 +114,11 @@ async function unitsEndingWith(host: Host, daemon: Daemon): Promise<readonly str
   return isNamedAfter(kind, unit) || (endsWithLast && isLast) ? [...units, unit] : units
 }
 
-async function masked(_: Host, { unit, value }: Shown): Promise<readonly SideEffect[]> {
+async function masked(_: HostReader, { unit, value }: Shown): Promise<readonly SideEffect[]> {
   return value('LoadState') === 'masked' ? [maskedUnit(unit)] : []
 }
 
-async function foreignCommands(host: Host, shown: Shown): Promise<readonly SideEffect[]> {
+async function foreignCommands(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
   const { kind, unit } = shown
   const found = await foreignCommandOf(host, shown)
   if (found === undefined) return []
@@ -134,7 +134,7 @@ async function foreignCommands(host: Host, shown: Shown): Promise<readonly SideE
   ]
 }
 
-async function foreignCommandOf(host: Host, shown: Shown): Promise<string | undefined> {
+async function foreignCommandOf(host: HostReader, shown: Shown): Promise<string | undefined> {
   const { kind, unit, text, value } = shown
   const listed = [
     ...text.matchAll(/^(Exec\w+)=\{ path=(.*?) ; argv\[\]=(.*?) ; (?:ignore_errors=|\}$)/gms),
@@ -162,7 +162,7 @@ async function foreignCommandOf(host: Host, shown: Shown): Promise<string | unde
 
 /** Baton's unit and the old one, which forwards to it, are one service under two names. */
 async function servicesOf(
-  host: Host,
+  host: HostReader,
   shown: Shown,
   keys: readonly string[],
 ): Promise<readonly Shown[]> {
@@ -174,7 +174,7 @@ async function servicesOf(
   return all.filter(({ value }) => value('LoadState') === 'loaded')
 }
 
-async function startedUnits(host: Host, shown: Shown): Promise<readonly SideEffect[]> {
+async function startedUnits(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
   const effects: SideEffect[] = []
   for (const other of await servicesOf(host, shown, STARTED_WITH)) {
     if (!(await wouldStartDaemon(host, other))) continue
@@ -194,7 +194,7 @@ async function startedUnits(host: Host, shown: Shown): Promise<readonly SideEffe
 }
 
 /** A oneshot that prepares a directory or gets a ticket is part of the daemon's start. */
-async function wouldStartDaemon(host: Host, other: Shown): Promise<boolean> {
+async function wouldStartDaemon(host: HostReader, other: Shown): Promise<boolean> {
   const { unit, isActive, value } = other
   const isSkipped =
     value('ConditionResult') === 'no' && Number(value('ConditionTimestampMonotonic')) > 0
@@ -203,13 +203,13 @@ async function wouldStartDaemon(host: Host, other: Shown): Promise<boolean> {
   return value('Type') !== 'oneshot' || (await foreignCommandOf(host, other)) !== undefined
 }
 
-function boundUnits(host: Host, shown: Shown): Promise<readonly SideEffect[]> {
+function boundUnits(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
   return stoppedUnits(host, shown, ['BoundBy'])
 }
 
 /** A stop also passes through targets. `firstKeys` name the units that it reaches directly. */
 async function stoppedUnits(
-  host: Host,
+  host: HostReader,
   shown: Shown,
   firstKeys = STOPPED_WITH,
 ): Promise<readonly SideEffect[]> {
@@ -234,7 +234,7 @@ async function stoppedUnits(
 }
 
 /** A unit that only sends a message at a failure is harmless. */
-async function unitsAtEnd(host: Host, shown: Shown): Promise<readonly SideEffect[]> {
+async function unitsAtEnd(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
   const settings = ACTIONS.filter(key => !['', 'none'].includes(shown.value(key))).map(
     key => `${key}=${shown.value(key)}`,
   )
@@ -250,7 +250,11 @@ async function unitsAtEnd(host: Host, shown: Shown): Promise<readonly SideEffect
   }))
 }
 
-async function neighbors(host: Host, unit: string, daemon: Daemon): Promise<readonly SideEffect[]> {
+async function neighbors(
+  host: HostReader,
+  unit: string,
+  daemon: Daemon,
+): Promise<readonly SideEffect[]> {
   // Baton's own units run nothing but the daemon and its fencing programs.
   if (daemon.software === 'baton') return []
   const names = (await strangersIn(host, unit, daemon.process))
@@ -268,7 +272,7 @@ async function neighbors(host: Host, unit: string, daemon: Daemon): Promise<read
 
 /** Lists the processes of a unit apart from the daemon, its ancestors, its children and companions. */
 async function strangersIn(
-  host: Host,
+  host: HostReader,
   unit: string,
   daemon: HostProcess,
 ): Promise<readonly HostProcess[]> {

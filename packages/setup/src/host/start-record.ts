@@ -5,10 +5,12 @@ import { must, waitFor } from './commands.ts'
 import { commandLineOf, genericOptionsOf, processesOf, propertyOf } from './daemons.ts'
 import type { Daemon, DaemonKind } from './daemons.ts'
 import { FLAG_VARIABLES } from './flags.ts'
-import type { Account, Attributes, Host, HostProcess, Variables } from './host.ts'
+import type { Account, Attributes, HostProcess, Variables } from './host.ts'
+import type { Host } from './writable-host.ts'
 import { requireNone } from './setup-error.ts'
 import { sideEffectsOf, type NamedUnit } from './side-effects.ts'
-import { ALONE, systemctl, unitOf } from './systemd.ts'
+import { ALONE } from './unit-writing.ts'
+import { systemctl, unitOf } from './systemd.ts'
 
 const START_WITHIN_MS = 60_000
 const IN_RUN = /^(?:\/var)?\/run\/[^/]+/

@@ -1,6 +1,6 @@
 /** Finds out what has started a daemon, and would start it again. */
 import { basename } from 'node:path'
-import type { Host, HostProcess } from './host.ts'
+import type { HostReader, HostProcess } from './host.ts'
 import { hasSystemd, listServices, unitOf, type Unit } from './systemd.ts'
 
 export type DaemonKind =
@@ -41,22 +41,25 @@ export function kindOfUnit(unit: string): DaemonKind | undefined {
 }
 
 /** Lists the installed units that are named after this kind of daemon. */
-export async function unitsFor(host: Host, kind: DaemonKind): Promise<readonly Unit[]> {
+export async function unitsFor(host: HostReader, kind: DaemonKind): Promise<readonly Unit[]> {
   const units = await namedAfter(host, kind)
   return [...new Map(units.filter(one => one.isLoaded).map(one => [one.name, one])).values()]
 }
 
-export async function maskedUnitsFor(host: Host, kind: DaemonKind): Promise<readonly string[]> {
+export async function maskedUnitsFor(
+  host: HostReader,
+  kind: DaemonKind,
+): Promise<readonly string[]> {
   return (await namedAfter(host, kind)).filter(one => one.isMasked).map(one => one.name)
 }
 
-async function namedAfter(host: Host, kind: DaemonKind): Promise<readonly Unit[]> {
+async function namedAfter(host: HostReader, kind: DaemonKind): Promise<readonly Unit[]> {
   const names = (await listServices(host)).filter(name => UNIT_NAMES[kind].test(name))
   return Promise.all(names.map(name => unitOf(host, name)))
 }
 
 export async function findStarter(
-  host: Host,
+  host: HostReader,
   { kind, process }: { readonly kind: DaemonKind; readonly process: HostProcess },
   around: { readonly processes: readonly HostProcess[]; readonly others: readonly HostProcess[] },
 ): Promise<Starter> {
@@ -97,7 +100,7 @@ export async function findStarter(
 }
 
 async function managerOf(
-  host: Host,
+  host: HostReader,
   { cgroup, env, cwd }: HostProcess,
 ): Promise<string | undefined> {
   if ([cgroup, cwd, env['CONF_DIR']].some(text => text?.includes('cloudera-scm'))) {

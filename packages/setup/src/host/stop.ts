@@ -1,9 +1,10 @@
 import { waitFor } from './commands.ts'
 import type { Daemon } from './daemons.ts'
-import type { Host, HostProcess } from './host.ts'
+import type { Host } from './writable-host.ts'
+import type { HostProcess } from './host.ts'
 import { requireNone } from './setup-error.ts'
 import { sideEffectsOf } from './side-effects.ts'
-import { ALONE } from './systemd.ts'
+import { ALONE } from './unit-writing.ts'
 
 const STOP_WITHIN_MS = 120_000
 

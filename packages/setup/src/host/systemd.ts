@@ -1,10 +1,6 @@
-/** Asks and tells systemd about units, and writes the syntax of its files. */
+/** Asks systemd about its units. */
 import { must } from './commands.ts'
-import type { Host, Variables } from './host.ts'
-
-export const UNIT_DIRECTORY = '/etc/systemd/system'
-/** With this option of systemctl, a stop reaches only those dependent units that have `BindsTo=`. */
-export const ALONE = '--job-mode=ignore-requirements'
+import type { HostReader } from './host.ts'
 /** The units of init scripts are in `generator.late`. */
 const UNIT_PATH = [
   ...['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map(root => `${root}/systemd/system`),
@@ -41,15 +37,15 @@ const PROPERTIES =
   'Id,LoadState,FragmentPath,Transient,ActiveState,UnitFileState,WantedBy,SourcePath,MainPID,' +
   'CanStart,NRestarts,Type,Restart,ExecStart,RequiredBy,BoundBy,ConsistsOf'
 
-export function systemctl(host: Host, ...words: readonly string[]): Promise<string> {
+export function systemctl(host: HostReader, ...words: readonly string[]): Promise<string> {
   return must(host, ['systemctl', ...words])
 }
 
-export function hasSystemd(host: Host): Promise<boolean> {
+export function hasSystemd(host: HostReader): Promise<boolean> {
   return host.stat('/run/systemd/system').then(Boolean)
 }
 
-export async function unitOf(host: Host, name: string): Promise<Unit> {
+export async function unitOf(host: HostReader, name: string): Promise<Unit> {
   const shown = await systemctl(host, 'show', `--property=${PROPERTIES}`, '--', name)
   const value = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? ''
   const isInitScript = value('SourcePath').includes('/init.d/')
@@ -83,41 +79,7 @@ function programOf(shown: string): string {
  * Lists the names of the installed services, without templates. `systemctl list-unit-files` would
  * keep systemd busy for a second or more.
  */
-export async function listServices(host: Host): Promise<readonly string[]> {
+export async function listServices(host: HostReader): Promise<readonly string[]> {
   const names = (await Promise.all(UNIT_PATH.map(directory => host.list(directory)))).flat()
   return [...new Set(names.filter(name => /[^@]\.service$/.test(name)))].sort()
-}
-
-export function dropInPath(unit: string, name: string): string {
-  return `${UNIT_DIRECTORY}/${unit}.d/${name}.conf`
-}
-
-/** Quotes a word for `Environment=` or a list of paths. */
-export function unitWord(text: string): string {
-  const escaped = text.replaceAll('%', '%%')
-  if (/^[\w%./:=@,+-]+$/.test(text)) return escaped
-  return `"${escaped.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
-}
-
-/** This setting has no quotes, so a path that could end or continue its line is replaced by `/`. */
-export function workingDirectoryLine(path: string): string {
-  return `WorkingDirectory=-${/^\/[^\n\r\\]*$/.test(path) ? path.replaceAll('%', '%%') : '/'}`
-}
-
-/** Quotes a word for `ExecStart=`, where systemd also expands variables. */
-export function commandWord(text: string): string {
-  return unitWord(text).replaceAll('$', () => '$$')
-}
-
-/** systemd ignores a variable with another name, and fails at a value that is not UTF-8. */
-export function fitsUnit(name: string, value: string): boolean {
-  return /^[A-Za-z_]\w*$/.test(name) && !/\p{Surrogate}/u.test(value)
-}
-
-/** Returns the text of a file for `EnvironmentFile=`, with the variables that fit a unit. */
-export function environmentFile(variables: Variables): string {
-  return Object.entries(variables)
-    .filter(([name, value]) => value !== undefined && fitsUnit(name, value))
-    .map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`)
-    .join('')
 }

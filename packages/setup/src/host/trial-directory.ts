@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path'
 import { must } from './commands.ts'
-import type { Account, Files, Host } from './host.ts'
+import type { Account } from './host.ts'
+import type { Files, Host } from './writable-host.ts'
 
 interface Trial {
   /** The directory as it is now. It may be missing. */

@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findLogin } from '../host/accounts.ts'
 import { hadoopProcessesOf } from '../host/daemons.ts'
-import type { Host } from '../host/host.ts'
+import type { Host } from '../host/writable-host.ts'
 import type { Installation, Machine, RunningNameNode, Variables } from '../init/plan/machine.ts'
 import { SetupError } from '../host/setup-error.ts'
 

@@ -3,7 +3,8 @@ import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, symlinkSync 
 import { tmpdir } from 'node:os'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost, systemdGroupIn } from './node-host.ts'
+import { createNodeHost } from './writable-node-host.ts'
+import { systemdGroupIn } from './node-host.ts'
 
 const host = createNodeHost()
 

@@ -1,12 +1,11 @@
-/** The host that this program runs on. */
+/** Reads the host that this program runs on. */
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { hostname, uptime } from 'node:os'
 import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Host, HostProcess } from '../host/host.ts'
-import { linkOwner, list, read, readBytes, readLink, remove, stat } from './files.ts'
-import { unlessUnreadable, write } from './files.ts'
-import { ifKilled, run } from './programs.ts'
+import type { HostProcess, HostReader } from '../host/host.ts'
+import { linkOwner, list, read, readBytes, readLink, stat, unlessUnreadable } from './files.ts'
+import { run } from './programs.ts'
 import { decodeText } from './raw-text.ts'
 import { readAttributes, tryAttributes } from './read-attributes.ts'
 
@@ -14,8 +13,8 @@ import { readAttributes, tryAttributes } from './read-attributes.ts'
 const TICK_MS = 10
 const SETUID_OR_SETGID = 0o6000
 
-export function createNodeHost(): Host {
-  const host: Host = {
+export function createNodeHostReader(): HostReader {
+  return {
     name: hostname(),
     processes: async isWanted => listProcesses(isWanted),
     attributes: readAttributes,
@@ -26,14 +25,10 @@ export function createNodeHost(): Host {
     readLink,
     linkOwner,
     stat,
-    write: file => write(host, file),
-    remove: path => remove(host, path),
     run,
-    ifKilled,
     now: Date.now,
     sleep,
   }
-  return host
 }
 
 /** Reads synchronously, because the thread pool takes much longer for a host's many processes. */

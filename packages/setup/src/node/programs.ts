@@ -10,7 +10,13 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const RUN_WITHIN_MS = 300_000
 /** A JVM prints the variables with flags at its start, and they may hold a password. */
 const PICKED_UP = /^(?:NOTE: )?Picked up \w*JAVA_\w*OPTIONS: .*\n?/gm
-const APART = { env: { PATH }, extendEnv: false, cwd: '/', detached: true, reject: false } as const
+export const APART = {
+  env: { PATH },
+  extendEnv: false,
+  cwd: '/',
+  detached: true,
+  reject: false,
+} as const
 
 /**
  * The environment of another account may have variables such as LD_PRELOAD, which no process of
@@ -59,16 +65,6 @@ export async function run(command: readonly string[], options: RunOptions = {}):
   const [stdout = '', said = ''] = [ran.stdout, ran.stderr].map(bytes => bytes && decodeText(bytes))
   const stderr = ran.exitCode === undefined ? `${said}${ran.shortMessage}` : said
   return { code: ran.exitCode ?? -1, stdout, stderr: stderr.replace(PICKED_UP, '') }
-}
-
-/** The shell reads a line if this program has finished, and the end of its input if it was killed. */
-export function ifKilled(command: readonly string[]): () => void {
-  const guard = execa('sh', ['-c', 'read -r _ || exec "$@"', 'sh', ...command], {
-    ...APART,
-    stdio: ['pipe', 'ignore', 'ignore'],
-    cleanup: false,
-  })
-  return () => guard.stdin.end('\n')
 }
 
 export interface Dialog {

@@ -1,11 +1,11 @@
 /** Finds out whether systemd would try to start a unit at the next boot. */
 import type { BootObstacle } from '@baton/diagnosis/check'
-import type { Host } from '@baton/setup'
+import type { HostReader } from '@baton/setup'
 import { show, type UnitFiles } from './unit-files.ts'
 
 const PULLED_BY = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy']
 const BOOT_TARGETS = ['multi-user.target', 'graphical.target', 'default.target', 'basic.target']
-const CONDITIONS: Readonly<Record<string, (host: Host, path: string) => Promise<unknown>>> = {
+const CONDITIONS: Readonly<Record<string, (host: HostReader, path: string) => Promise<unknown>>> = {
   PathExists: (host, path) => host.stat(path),
   PathIsSymbolicLink: (host, path) => host.readLink(path),
 }
@@ -16,14 +16,14 @@ export type Enablement =
   /** A unit is held back if its own condition is not met. */
   | { readonly is: 'not-started' | 'held-back'; readonly obstacle: BootObstacle }
 
-export async function enablementOf(host: Host, unit: UnitFiles): Promise<Enablement> {
+export async function enablementOf(host: HostReader, unit: UnitFiles): Promise<Enablement> {
   const conditions = await checkConditions(host, unit)
   if (conditions.is === 'held-back') return conditions
   const wanted = await checkWanted(host, unit)
   return wanted.is === 'started' ? conditions : wanted
 }
 
-async function checkWanted(host: Host, { name, paths }: UnitFiles): Promise<Enablement> {
+async function checkWanted(host: HostReader, { name, paths }: UnitFiles): Promise<Enablement> {
   // This command reads the links, which systemd itself sees only after a reload.
   const state = (await host.run(['systemctl', 'is-enabled', '--', name])).stdout.trim()
   const isOff = ['disabled', 'enabled-runtime', 'transient', 'masked'].includes(state)
@@ -49,13 +49,13 @@ async function checkWanted(host: Host, { name, paths }: UnitFiles): Promise<Enab
   }
 }
 
-async function pullersOf(host: Host, unit: string): Promise<readonly string[]> {
+async function pullersOf(host: HostReader, unit: string): Promise<readonly string[]> {
   const shown = await show(host, unit, PULLED_BY.join(','))
   return PULLED_BY.flatMap(key => shown[key]?.split(' ') ?? []).filter(Boolean)
 }
 
 async function leadToBoot(
-  host: Host,
+  host: HostReader,
   units: readonly string[],
   seen: Set<string>,
 ): Promise<boolean> {
@@ -68,7 +68,7 @@ async function leadToBoot(
   return false
 }
 
-async function checkConditions(host: Host, unit: UnitFiles): Promise<Enablement> {
+async function checkConditions(host: HostReader, unit: UnitFiles): Promise<Enablement> {
   let result: Enablement = { is: 'started' }
   for (const key of unit.keys.filter(one => /^(?:Condition|Assert|ExecCondition)/.test(one))) {
     const test = CONDITIONS[key.replace(/^(?:Condition|Assert)/, '')]
@@ -89,7 +89,7 @@ async function checkConditions(host: Host, unit: UnitFiles): Promise<Enablement>
 }
 
 /** A file in a private directory looks missing to other users. */
-async function isSeenByAll(host: Host, path: string): Promise<boolean> {
+async function isSeenByAll(host: HostReader, path: string): Promise<boolean> {
   const parent = path.replace(/\/+[^/]*$/, '')
   if (parent === '') return true
   const found = await host.stat(parent)

@@ -1,6 +1,6 @@
 /** Follows a unit to its account, its variables and its command, as systemd does at a start. */
 import { basename, resolve } from 'node:path'
-import { findLogin, type Host } from '@baton/setup'
+import { findLogin, type HostReader } from '@baton/setup'
 import type { Account, StartTrial } from './start-trial.ts'
 import { CannotFollow } from './unit-files.ts'
 import { expandVariables, parseEnvironmentFile, toVariable, wordsOf } from './unit-syntax.ts'
@@ -57,12 +57,12 @@ export async function followUnit(trial: StartTrial): Promise<Launch | undefined>
 }
 
 /** systemd accepts a number that belongs to no account. */
-async function findAccount(host: Host, user: string) {
+async function findAccount(host: HostReader, user: string) {
   const bare = /^\d+$/.test(user) ? { name: user, uid: Number(user), gid: 0, home: '/' } : undefined
   return (await findLogin(host, user)) ?? bare
 }
 
-async function findGroup(host: Host, group: string): Promise<number | undefined> {
+async function findGroup(host: HostReader, group: string): Promise<number | undefined> {
   if (/^\d+$/.test(group)) return Number(group)
   const [, , gid] = (await host.run(['getent', 'group', group])).stdout.split(':')
   return gid === undefined ? undefined : Number(gid)

@@ -7,8 +7,7 @@ import { BOOT_DAEMONS, type BootDaemon, type BootFacts } from '@baton/diagnosis/
 import type { Disk } from '@baton/runtime'
 import { hasSystemd, RECORD_DIRECTORY, SetupError, unitsFor } from '@baton/setup'
 import { findDaemons, type Daemon } from '@baton/setup/daemons'
-import { DEPLOY_DIRECTORY } from '../../shared/about.ts'
-import type { CliIo } from '../../shared/io/cli-io.ts'
+import type { HostIo } from '../../shared/io/host-io.ts'
 import { enablementOf, type Enablement } from './enablement.ts'
 import { followConfiguration } from './follow-configuration.ts'
 import { findLostJava, followProgram } from './follow-program.ts'
@@ -20,6 +19,8 @@ const PROFILE = 'shellprofile.d/baton-units.sh'
 
 interface Site extends TrialSite {
   readonly disk: Disk
+  /** The installed `deploy`, which has the original of the shell profile. */
+  readonly deployDirectory: string
 }
 
 interface Candidate {
@@ -28,13 +29,14 @@ interface Candidate {
 }
 
 /** The result is empty on a host without systemd. */
-export async function readBoot(io: CliIo): Promise<readonly BootFacts[]> {
+export async function readBoot(io: HostIo, deployDirectory: string): Promise<readonly BootFacts[]> {
   const host = await io.host()
   if (!(await hasSystemd(host))) return []
   let lines: Promise<string> | undefined
   const site: Site = {
     host,
     disk: (await io.runtime()).disk,
+    deployDirectory,
     caller: { uid: process.getuid?.() ?? -1, gid: process.getgid?.() ?? -1 },
     temporaryFiles: () =>
       (lines ??= host.run(['systemd-tmpfiles', '--cat-config']).then(({ stdout }) => stdout)),
@@ -160,12 +162,12 @@ async function tryStart(
 
 /** `baton adopt` writes the name of the unit for the profile, and only if it installs the profile. */
 async function findLostProfile(
-  { host }: Site,
+  { host, deployDirectory }: Site,
   kind: BootDaemon,
   conf: string,
 ): Promise<BootFacts['lostProfile']> {
   if (kind === 'server' || !(await host.stat(`${RECORD_DIRECTORY}/${kind}.unit`))) return undefined
   const path = join(conf, PROFILE)
   if (!['missing', 'creatable'].includes(await probe(host, ['-e', path]))) return undefined
-  return { path, original: join(DEPLOY_DIRECTORY, PROFILE) }
+  return { path, original: join(deployDirectory, PROFILE) }
 }

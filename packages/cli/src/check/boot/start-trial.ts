@@ -1,6 +1,6 @@
 /** Tries, as a unit's account and without a change, the files and directories that its start needs. */
 import type { BootObstacle, ServerStart } from '@baton/diagnosis/check'
-import type { Host } from '@baton/setup'
+import type { HostReader } from '@baton/setup'
 import type { UnitFiles } from './unit-files.ts'
 
 const ANSWER_WITHIN_MS = 10_000
@@ -36,7 +36,7 @@ export interface Account {
 }
 
 export interface TrialSite {
-  readonly host: Host
+  readonly host: HostReader
   /** The account that runs this command. */
   readonly caller: Omit<Account, 'name'>
   /** Returns the lines of tmpfiles.d, which say what a boot creates. */
@@ -56,7 +56,7 @@ export interface Need {
 
 /** Returns `usable`, `denied`, `creatable` or `missing`, or an empty text if the disk does not answer. */
 export async function probe(
-  host: Host,
+  host: HostReader,
   args: readonly [option: string, path: string],
   as?: TrialSite['caller'],
 ): Promise<string> {

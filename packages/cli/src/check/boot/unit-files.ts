@@ -1,6 +1,6 @@
 /** Reads a unit as the next boot would: from its files, which may be newer than what systemd has loaded. */
 import { basename } from 'node:path'
-import { systemctl, type Host } from '@baton/setup'
+import { systemctl, type HostReader } from '@baton/setup'
 import { parseSettings, wordsOf, type Settings } from './unit-syntax.ts'
 
 const DROP_IN_ROOTS = ['/lib', '/usr/lib', '/usr/local/lib', '/etc']
@@ -21,7 +21,7 @@ export class CannotFollow extends Error {}
 
 export type Properties = Readonly<Record<string, string | undefined>>
 
-export async function show(host: Host, unit: string, names: string): Promise<Properties> {
+export async function show(host: HostReader, unit: string, names: string): Promise<Properties> {
   const text = await systemctl(host, 'show', `--property=${names}`, '--', unit)
   return Object.fromEntries([...text.matchAll(/^(\w+)=(.*)$/gm)].map(match => match.slice(1)))
 }
@@ -50,7 +50,7 @@ export class UnitFiles {
     this.#specifiers = { ...FIXED_SPECIFIERS, ...own, l: hostName.replace(/\..*/, '') }
   }
 
-  static async read(host: Host, name: string): Promise<UnitFiles> {
+  static async read(host: HostReader, name: string): Promise<UnitFiles> {
     const shown = await show(host, name, 'FragmentPath,DropInPaths,SourcePath')
     const { FragmentPath = '', DropInPaths = '', SourcePath = '' } = shown
     const listed = DROP_IN_ROOTS.map(async root => {

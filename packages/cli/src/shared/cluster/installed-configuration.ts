@@ -4,7 +4,7 @@ import { realpath } from 'node:fs/promises'
 import { delimiter, isAbsolute, join } from 'node:path'
 import { readFile, type Disk } from '@baton/runtime'
 import { isOnHost } from '@baton/runtime/node/host-root'
-import type { CliIo } from '../io/cli-io.ts'
+import type { HostIo } from '../io/host-io.ts'
 import { notReadable, read } from '../io/readable-files.ts'
 import { showUnit } from '../processes/show-unit.ts'
 
@@ -15,7 +15,7 @@ const DROP_INS = ['init', 'adopt'].map(
 const DROP_IN_BYTES_MAX = 1_048_576
 
 /** Looks where `hdfs` looks without HADOOP_CONF_DIR, and then in the unit of the controller. */
-export async function findInstalledConfiguration(io: CliIo): Promise<string | undefined> {
+export async function findInstalledConfiguration(io: HostIo): Promise<string | undefined> {
   const home = await findHadoopHome(io.env)
   if (home !== undefined) {
     const inHome = join(home, existsSync(join(home, 'conf/hadoop-env.sh')) ? 'conf' : 'etc/hadoop')
@@ -25,7 +25,7 @@ export async function findInstalledConfiguration(io: CliIo): Promise<string | un
 }
 
 /** Returns the directory of the site files that one of Baton's units reads, if they have settings. */
-export async function findUnitConfiguration(io: CliIo, unit: string): Promise<string | undefined> {
+export async function findUnitConfiguration(io: HostIo, unit: string): Promise<string | undefined> {
   const { ExecStart = '', Environment = '' } = await showUnit(io, unit, [
     'ExecStart',
     'Environment',
@@ -48,7 +48,7 @@ export async function findInstalledAccount(disk: Disk): Promise<string | undefin
 }
 
 /** Returns the folder that the environment names, or else the one whose `bin/hdfs` is in PATH. */
-export async function findHadoopHome(env: CliIo['env']): Promise<string | undefined> {
+export async function findHadoopHome(env: HostIo['env']): Promise<string | undefined> {
   const named = env['HADOOP_HOME'] || env['HADOOP_PREFIX']
   if (named) return named
   const folders = (env['PATH'] ?? '').split(delimiter)

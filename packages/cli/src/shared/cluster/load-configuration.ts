@@ -1,7 +1,7 @@
-import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
-import { visibleText, type Disk } from '@baton/runtime'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
+import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@baton/hadoop'
+import { visibleText, type Disk } from '@baton/runtime'
 import { connectToDemo } from '@baton/demo/running'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
 import { userName, type CliIo } from '../io/cli-io.ts'
@@ -13,6 +13,7 @@ import {
   SITE_FILES,
 } from './installed-configuration.ts'
 import { findRunningConfiguration } from './running-configuration.ts'
+import type { ConfigurationPaths } from './configuration-paths.ts'
 
 export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
   /** True if the command has found something else to work on, which comes before the installed Hadoop. */
@@ -109,13 +110,6 @@ export async function missingConfigurationHint(io: CliIo, options: Named): Promi
   const { account, directory: used, isTrusted = true } = (await findRunningConfiguration(io)) ?? {}
   const other = `A process of the user ${account} seems to be a NameNode with the files in ${used}. Give that directory only if it is that of your NameNode, because the files name programs that Baton runs`
   return NOTHING_READ + (isTrusted ? '' : `${visibleText(other)}\n`)
-}
-
-export interface ConfigurationPaths {
-  readonly directory?: string
-  /** Present if the directory is that of the installed Hadoop, or of one of Baton's units. */
-  readonly isInstalled?: true
-  readonly files?: readonly string[]
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { KeytabCredential } from '@baton/security'
-import type { CliIo } from '../io/cli-io.ts'
+import type { HostIo } from '../io/host-io.ts'
 
 export interface DaemonKeytab extends KeytabCredential {
   readonly daemon: 'namenode' | 'journalnode'
@@ -22,7 +22,7 @@ export interface DaemonKeytab extends KeytabCredential {
 
 /** Several NameNodes of one host are no mistake, because each controller then gets its id with -D. */
 export async function findOwnNameNodes(
-  io: CliIo,
+  io: HostIo,
   { network }: Runtime,
   conf: Configuration,
 ): Promise<readonly Identity[]> {
@@ -34,7 +34,7 @@ export async function findOwnNameNodes(
 
 /** Lists the logins of this host's NameNodes, and then the one that a JournalNode would have here. */
 export async function listDaemonKeytabs(
-  io: CliIo,
+  io: HostIo,
   runtime: Runtime,
   conf: Configuration,
 ): Promise<readonly DaemonKeytab[]> {
@@ -64,7 +64,7 @@ export async function listDaemonKeytabs(
   }
 }
 
-async function findJournalHost(io: CliIo, runtime: Runtime, conf: Configuration): Promise<string> {
+async function findJournalHost(io: HostIo, runtime: Runtime, conf: Configuration): Promise<string> {
   const host = conf.getTrimmed('dfs.journalnode.rpc-address')?.replace(/:\d+$/, '') ?? ''
   const isWildcard = ['', '0.0.0.0', '[::]'].includes(host)
   return isWildcard ? canonicalHostName(io.process.host, runtime.network) : host

@@ -2,7 +2,7 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { fail, succeed, type Result } from '@baton/runtime'
-import { findLogin, type Host } from '@baton/setup'
+import { findLogin, type HostReader } from '@baton/setup'
 import type { DaemonKeytab } from './local-daemons.ts'
 
 const WRITABLE_FOR_OTHERS = 0o022
@@ -12,7 +12,7 @@ const WRITABLE_FOR_OTHERS = 0o022
  * must be able to read it. `account` is the daemon's, and stands for a group that may write a file.
  */
 export async function openForRoot(
-  host: Host,
+  host: HostReader,
   { keytab, namedIn }: DaemonKeytab,
   account: string,
 ): Promise<Result<string>> {
@@ -38,7 +38,7 @@ export async function openForRoot(
 
 /** Returns the users other than root who may change the files, each with such a file or directory. */
 async function listAuthors(
-  host: Host,
+  host: HostReader,
   files: readonly string[],
   account: string,
 ): Promise<ReadonlyMap<string, string>> {

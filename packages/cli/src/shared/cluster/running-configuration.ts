@@ -1,8 +1,8 @@
 /** Finds the site files with which Hadoop's scripts have started the NameNode of this host. */
 import { isAbsolute, join } from 'node:path'
-import type { Host, HostProcess } from '@baton/setup'
+import type { HostReader, HostProcess } from '@baton/setup'
 import { hadoopProcessesOf, propertyOf } from '@baton/setup/daemons'
-import type { CliIo } from '../io/cli-io.ts'
+import type { HostIo } from '../io/host-io.ts'
 import { hasSettings } from './installed-configuration.ts'
 
 /**
@@ -20,7 +20,7 @@ export interface RunningConfiguration {
 
 /** While the NameNode is down, its controller has the same files. Undefined unless all agree. */
 export async function findRunningConfiguration(
-  io: CliIo,
+  io: HostIo,
 ): Promise<RunningConfiguration | undefined> {
   const host = await io.host()
   const processes = await hadoopProcessesOf(host, ['namenode', 'zkfc'])
@@ -30,8 +30,8 @@ export async function findRunningConfiguration(
 }
 
 async function examine(
-  io: CliIo,
-  host: Host,
+  io: HostIo,
+  host: HostReader,
   daemon: HostProcess,
 ): Promise<readonly RunningConfiguration[]> {
   const { uid, env, args } = daemon
@@ -58,7 +58,7 @@ async function examine(
  * A program such as `su` runs as root, with the arguments of whoever has started it. Only root can
  * see which program a process of root runs.
  */
-async function mayBeSetUid(host: Host, { pid, uid }: HostProcess): Promise<boolean> {
+async function mayBeSetUid(host: HostReader, { pid, uid }: HostProcess): Promise<boolean> {
   const program = await host.stat(`/proc/${pid}/exe`)
   return program === undefined ? uid === 0 : (program.mode & SET_UID) !== 0
 }

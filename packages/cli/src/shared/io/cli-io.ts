@@ -1,5 +1,6 @@
-import type { Cancel, Logger, Runtime } from '@baton/runtime'
+import type { Cancel } from '@baton/runtime'
 import type { Host } from '@baton/setup'
+import type { HostIo } from './host-io.ts'
 
 /** `fault` stands for output that cannot be written, and for an error that nothing has caught. */
 export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2' | 'fault'
@@ -16,8 +17,7 @@ export const WAYS_OUT: readonly Signal[] = [...INTERRUPTS, 'SIGUSR2', 'fault']
  * Gives a command access to its process: streams, environment and signals. Tests pass a fake
  * implementation, so that they can run commands without starting a process.
  */
-export interface CliIo {
-  readonly env: Readonly<Record<string, string | undefined>>
+export interface CliIo extends HostIo {
   /** Writes to standard output. Control characters are escaped unless `how` is `raw`. */
   readonly stdout: (text: string, how?: 'raw') => void
   readonly stderr: (text: string) => void
@@ -50,25 +50,10 @@ export interface CliIo {
   readonly openShell: (options: ShellOptions) => Promise<Shell>
   /** The user name of this process. HADOOP_USER_NAME takes precedence over it, as in Hadoop. */
   readonly processUser: string
-  /**
-   * The directory that holds core-site.xml and hdfs-site.xml if neither `--conf` nor
-   * HADOOP_CONF_DIR names a directory.
-   */
-  readonly defaultConfDirectory: string
-  /** The zoo.cfg that `baton check` includes in its comparison if the file exists. */
-  readonly defaultZooCfg: string
-  /** Loads and returns the `Host`, through which commands find this host's daemons and units. */
+  /** Loads and returns the `Host`, which can also change this host. */
   readonly host: () => Promise<Host>
   /** The executable and leading arguments that start another `baton` process. */
   readonly program: readonly string[]
-  readonly process: ProcessInfo
-  /** Returns the IP addresses of this machine's network interfaces. */
-  readonly localAddresses: () => readonly string[]
-  /**
-   * Loads and returns the `Runtime`, which gives access to the clock, the disk and the network. If
-   * `logger` is omitted, the runtime logs nothing.
-   */
-  readonly runtime: (logger?: Logger) => Promise<Runtime>
   /**
    * Installs `run` as the handler of the named signals. While the handler is installed, these
    * signals do not terminate the process.
@@ -86,14 +71,6 @@ export interface CliIo {
   readonly reportReady: () => void
   /** Gives up speed for memory. A daemon with little work calls this before it loads its code. */
   readonly saveMemory: () => Promise<void>
-}
-
-/** Identifies this process, and checks for other processes on the same machine. */
-export interface ProcessInfo {
-  readonly id: number
-  readonly host: string
-  /** Returns true if a process with this id exists on this machine, whichever user owns it. */
-  readonly isRunning: (id: number) => boolean
 }
 
 export interface ShellOptions {

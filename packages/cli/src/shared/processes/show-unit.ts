@@ -1,10 +1,10 @@
-import type { CliIo } from '../io/cli-io.ts'
+import type { HostIo } from '../io/host-io.ts'
 
 const ANSWER_WITHIN_MS = 5_000
 
 /** Asks systemd for properties of a unit. The result is empty if systemd does not answer. */
 export async function showUnit<Name extends string>(
-  io: CliIo,
+  io: HostIo,
   unit: string,
   names: readonly Name[],
 ): Promise<Partial<Record<Name, string>>> {

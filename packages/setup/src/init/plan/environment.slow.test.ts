@@ -2,10 +2,10 @@ import { userInfo } from 'node:os'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, test } from 'vitest'
 import { installHadoop } from '../../../test/scripted-daemon.ts'
-import { carryEnvironment, readEnvironment, trialFiles } from './environment.ts'
 import { allFlags, compareFlags } from '../../host/flags.ts'
-import { createNodeHost } from '../../node/node-host.ts'
+import { createNodeHost } from '../../node/writable-node-host.ts'
 import { createNodeMachine } from '../../node/node-machine.ts'
+import { carryEnvironment, readEnvironment, trialFiles } from './environment.ts'
 import { flagsVariableOf, readSite, withAttachFlag } from './site.ts'
 
 const isHadoop2 = Boolean(process.env['BATON_TEST_HADOOP_JAVA'])

@@ -4,7 +4,7 @@ import { Configuration, hadoopDefault, isSecretKey } from '@baton/hadoop'
 import { readFile } from '@baton/runtime'
 import { applyAssignments } from '@baton/server'
 import { ATTACH_FLAG } from '../../host/flags.ts'
-import type { FileContent, Files } from '../../host/host.ts'
+import type { FileContent, Files } from '../../host/writable-host.ts'
 import type { Installation, Machine, Variables } from './machine.ts'
 import { appendProperties, editProperty, EMPTY_SITE, ownProperties, siteText } from './site-xml.ts'
 

@@ -1,5 +1,5 @@
 /** The steps towards two NameNodes, apart from `convert.ts`. None formats a NameNode or deletes data. */
-import { maskedUnit } from '../../host/account-files.ts'
+import { maskedUnit } from '../../host/masked-unit.ts'
 import { launcherOf } from '../../host/hadoop-script.ts'
 import { maskedUnitsFor, unitsFor } from '../../host/starter.ts'
 import { UNIT_PATH } from '../plan/environment.ts'

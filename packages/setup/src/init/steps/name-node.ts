@@ -10,7 +10,7 @@ import {
 import { lostAtRestart } from '../../host/attributes.ts'
 import type { Daemon } from '../../host/daemons.ts'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '../../host/flags.ts'
-import { tryScript } from '../../host/hadoop-script.ts'
+import { tryScript } from '../../host/try-script.ts'
 import {
   inheritedLines,
   NAME_NODE_UNIT,
@@ -21,7 +21,8 @@ import {
 } from '../../host/name-node-unit.ts'
 import { keepOutOfJournal } from '../../host/start-record.ts'
 import { unitsFor } from '../../host/starter.ts'
-import { dropInPath, systemctl, UNIT_DIRECTORY, unitOf, unitWord } from '../../host/systemd.ts'
+import { dropInPath, UNIT_DIRECTORY, unitWord } from '../../host/unit-writing.ts'
+import { systemctl, unitOf } from '../../host/systemd.ts'
 import { withTrialDirectory } from '../../host/trial-directory.ts'
 import type { Variables } from '../plan/machine.ts'
 import { textFile } from '../plan/site.ts'

@@ -19,7 +19,8 @@ import {
   type StartRecord,
 } from '../../host/start-record.ts'
 import { stopDaemon } from '../../host/stop.ts'
-import { systemctl, UNIT_DIRECTORY, unitOf } from '../../host/systemd.ts'
+import { systemctl, unitOf } from '../../host/systemd.ts'
+import { UNIT_DIRECTORY } from '../../host/unit-writing.ts'
 import { failure, STATE, type Step } from './step.ts'
 
 /** This is stored as JSON, and later releases must read it. */
