@@ -19,7 +19,8 @@ const LAYERS = {
   'reference-namenode': ['runtime', 'hadoop', 'journal'],
   notifications: ['runtime', 'hadoop', 'zkfc'],
   diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
-  setup: ['runtime', 'hadoop', 'server', 'diagnosis'],
+  host: ['runtime', 'security', 'hadoop', 'server', 'zkfc', 'diagnosis'],
+  setup: ['runtime', 'hadoop', 'server', 'diagnosis', 'host'],
   console: ['runtime', 'zkfc', 'diagnosis'],
   'client-agent': ['hadoop', 'runtime'],
   // The drill runs on real clusters, so it must never depend on the demo.
@@ -37,6 +38,7 @@ const LAYERS = {
     'reference-namenode',
     'notifications',
     'diagnosis',
+    'host',
     'setup',
     'client-agent',
     'drill',
@@ -58,7 +60,8 @@ const FOLDERS = {
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',
-  setup: 'host adopt init node',
+  host: 'access secrets units daemons configuration resources boot collection logs node',
+  setup: 'operations adopt init node',
   console: 'web',
   demo: 'ensemble',
   cli: 'shared bug-report logs client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check adopt',
@@ -72,7 +75,7 @@ const CORES = ['packages/*/src/core/**']
  * of the `runtime` package, so that they can also run in the simulation.
  */
 const WORLDLY = [
-  'packages/cli/**',
+  'packages/{cli,host}/**',
   'packages/*/src/node/**',
   'packages/simulation/src/event-loop.ts',
 ]
@@ -159,17 +162,19 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
-  'packages/cli/src/bug-report/{collector,secret-patterns,secrets}.ts',
-  'packages/cli/src/logs/log-entries.ts',
-  'packages/cli/src/logs/log-runs.ts',
-  'packages/cli/src/check/boot/follow-program.ts',
+  'packages/host/src/collection/collector.ts',
+  'packages/host/src/secrets/{secret-patterns,secrets}.ts',
+  'packages/host/src/logs/log-entries.ts',
+  'packages/host/src/logs/log-runs.ts',
+  'packages/host/src/boot/follow-program.ts',
   'packages/cli/src/fence/agent{,-process}.ts',
   'packages/zkfc/src/fencing/{shell-argument,ssh-retries}.ts',
   'packages/cli/src/shared/command-line/help-format.ts',
   'packages/diagnosis/src/status/{answer-of,ask-controller,ask-coordination-server,ask-name-node}.ts',
   'packages/hadoop/src/web/{journal-channels,name-node-beans,safe-mode}.ts',
-  'packages/setup/src/host/{start-record,systemd}.ts',
-  'packages/setup/src/node/programs.ts',
+  'packages/setup/src/operations/start-record.ts',
+  'packages/host/src/units/systemd.ts',
+  'packages/host/src/node/programs.ts',
   'packages/zkfc/src/core/history/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
@@ -230,7 +235,7 @@ const config = {
     },
     {
       files: [
-        'packages/{zkfc,notifications,diagnosis,setup,client-agent,drill,demo,console,cli}/src/**',
+        'packages/{zkfc,notifications,diagnosis,host,setup,client-agent,drill,demo,console,cli}/src/**',
         'packages/console/page/**',
       ],
       excludeFiles: [...TESTS, ...PARSERS],

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { NAME_NODE_UNIT, serviceFile } from '../../packages/setup/src/host/name-node-unit.ts'
+import { NAME_NODE_UNIT, serviceFile } from '../../packages/setup/src/operations/name-node-unit.ts'
 import { run } from '../support/child.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
 

@@ -1,11 +1,11 @@
 /** A healthy cluster of three hosts, of which the fake host is the first and has the standby. */
+import { recognize } from '@baton/host/daemons/daemons'
 import { carryOut } from '../src/adopt/carry-out.ts'
 import type { Cluster, Identity, Lock, Trial, View } from '../src/adopt/cluster.ts'
 import { PARTS } from '../src/adopt/parts.ts'
 import { planAdoption } from '../src/adopt/plan.ts'
 import { recordPath } from '../src/adopt/records.ts'
 import { surveyHost, type Request } from '../src/adopt/survey.ts'
-import { recognize } from '../src/host/daemons.ts'
 import { FakeHost, javaCommand } from './fake-host.ts'
 import RECORDS_OF_070 from './records-of-0.7.0.json' with { type: 'json' }
 

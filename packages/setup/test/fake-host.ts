@@ -3,9 +3,15 @@
  * state is plain data in public fields, so that a test can copy a host.
  */
 import { dirname } from 'node:path'
-import type { Account, Attributes, HostProcess, Ran, RunOptions } from '../src/host/host.ts'
-import type { Host } from '../src/host/writable-host.ts'
-import { ALONE } from '../src/host/unit-writing.ts'
+import type {
+  Account,
+  Attributes,
+  HostProcess,
+  Ran,
+  RunOptions,
+} from '@baton/host/access/host-reader'
+import type { Host } from '../src/operations/host.ts'
+import { ALONE } from '../src/operations/unit-writing.ts'
 
 export const MAIN_CLASSES = {
   journalnode: 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { onTestFinished } from 'vitest'
-import { recognize } from '../src/host/daemons.ts'
+import { recognize } from '@baton/host/daemons/daemons'
 
 /** Like Hadoop 3's, this script reads two files, and writes a pid file in a replaceable function. */
 const HDFS = `#!/bin/bash

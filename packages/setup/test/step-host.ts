@@ -1,8 +1,8 @@
 /** A fake host with links, rights, and the shell commands that the steps of `baton init` run. */
 import { dirname } from 'node:path'
-import { writeProblem } from '../src/host/account-files.ts'
-import type { Account, Ran, RunOptions } from '../src/host/host.ts'
-import { requireNone } from '../src/host/setup-error.ts'
+import type { Account, Ran, RunOptions } from '@baton/host/access/host-reader'
+import { requireNone } from '@baton/host/access/setup-error'
+import { writeProblem } from '../src/operations/account-files.ts'
 import { FakeHost } from './fake-host.ts'
 
 const ROOT = { uid: 0, gid: 0 }

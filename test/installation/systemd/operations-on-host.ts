@@ -1,13 +1,25 @@
 /** A program for a booted host. It applies an operation of `setup` to the NameNode, and prints JSON. */
-import { attributeLines, compareProcesses } from '../../../packages/setup/src/host/attributes.ts'
-import { findDaemons } from '../../../packages/setup/src/host/daemons.ts'
-import { sideEffectsOf } from '../../../packages/setup/src/host/side-effects.ts'
-import { keepOutOfJournal, recordStart } from '../../../packages/setup/src/host/start-record.ts'
-import { startAsRecorded, startProblems } from '../../../packages/setup/src/host/start-record.ts'
-import { stopDaemon } from '../../../packages/setup/src/host/stop.ts'
-import { commandWord, environmentFile } from '../../../packages/setup/src/host/unit-writing.ts'
-import { waitFor } from '../../../packages/setup/src/host/commands.ts'
-import { createNodeHost } from '../../../packages/setup/src/node/writable-node-host.ts'
+import {
+  attributeLines,
+  compareProcesses,
+} from '../../../packages/setup/src/operations/attributes.ts'
+import { findDaemons } from '../../../packages/host/src/daemons/daemons.ts'
+import { sideEffectsOf } from '../../../packages/host/src/daemons/side-effects.ts'
+import {
+  keepOutOfJournal,
+  recordStart,
+} from '../../../packages/setup/src/operations/start-record.ts'
+import {
+  startAsRecorded,
+  startProblems,
+} from '../../../packages/setup/src/operations/start-record.ts'
+import { stopDaemon } from '../../../packages/setup/src/operations/stop.ts'
+import {
+  commandWord,
+  environmentFile,
+} from '../../../packages/setup/src/operations/unit-writing.ts'
+import { waitFor } from '../../../packages/host/src/access/commands.ts'
+import { createNodeHost } from '../../../packages/host/src/node/node-host-reader.ts'
 
 const host = createNodeHost()
 const find = () =>

@@ -8,9 +8,9 @@ import {
   PARTS,
   planAdoption,
   RISKS,
-  SetupError,
   surveyHost,
 } from '@baton/setup'
+import { SetupError } from '@baton/host/access/setup-error'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'

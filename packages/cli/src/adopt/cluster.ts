@@ -1,8 +1,8 @@
 /** Asks the cluster with the account and the settings of a daemon, and holds the lock in ZooKeeper. */
 import { ZooKeeperError } from '@baton/client'
-import { findLogin } from '@baton/setup'
+import { findLogin } from '@baton/host/access/accounts'
 import type { Cluster, Failed, Host, Identity, Lock } from '@baton/setup'
-import { openDialog, type Dialog } from '@baton/setup/node'
+import { openDialog, type Dialog } from '@baton/host/node/programs'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { CommandError } from '../shared/zookeeper/errors.ts'
 import { NoServerError, ZkSession } from '../shared/zookeeper/session.ts'

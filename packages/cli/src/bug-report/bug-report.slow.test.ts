@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { nodeClock } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
+import { Collector } from '@baton/host/collection/collector'
 import { freePorts, mustRun } from '../../../../test/support/child.ts'
 import { BATON, temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
-import { Collector } from './collector.ts'
 
 const property = (name, value) => `<property><name>${name}</name><value>${value}</value></property>`
 const site = (...parts) => `<configuration>\n${parts.join('\n')}\n</configuration>`

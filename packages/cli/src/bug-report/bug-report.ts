@@ -16,17 +16,20 @@ import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { Configuration } from '@baton/hadoop'
 import { BUILD, messageOf } from '@baton/runtime'
+import { findHadoopHome } from '@baton/host/configuration/installed-configuration'
+import { Collector, decodeText, readWhole, type Part } from '@baton/host/collection/collector'
+import {
+  collectConfiguration,
+  readIndirectSecrets,
+} from '@baton/host/collection/configuration-files'
+import { collectLogFiles, collectUnits, usualLogDirectories } from '@baton/host/collection/logs'
+import { Secrets } from '@baton/host/secrets/secrets'
 import { versionText } from '../shared/about.ts'
-import { findHadoopHome } from '../shared/cluster/installed-configuration.ts'
 import { findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
-import { Collector, decodeText, readWhole, type Part } from './collector.ts'
-import { collectConfiguration, readIndirectSecrets } from './configuration-files.ts'
-import { collectLogFiles, collectUnits, usualLogDirectories } from './logs.ts'
-import { Secrets } from './secrets.ts'
 import { tar } from './tar.ts'
 
 interface Options {

@@ -8,13 +8,9 @@ import { isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
 import { withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
-import { LogQuoter } from '../logs/log-quoter.ts'
-import type { Login } from '../shared/cluster/command-login.ts'
-import type { CliIo } from '../shared/io/cli-io.ts'
-import { read } from '../shared/io/readable-files.ts'
-import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
-import { askClocks } from './ask-clocks.ts'
-import { resolveHosts } from './resolve-hosts.ts'
+import { LogQuoter } from '@baton/host/logs/log-quoter'
+import { read } from '@baton/host/access/readable-files'
+import { resolveHosts } from '@baton/host/resources/resolve-hosts'
 import {
   nameNodesOf,
   parseServerLine,
@@ -22,6 +18,10 @@ import {
   type RunningServer,
   type Site,
 } from '@baton/diagnosis/check'
+import type { Login } from '../shared/cluster/command-login.ts'
+import type { CliIo } from '../shared/io/cli-io.ts'
+import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { askClocks } from './ask-clocks.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 

@@ -14,9 +14,9 @@ import {
   type Files,
   type Finding,
 } from '@baton/diagnosis/check'
+import { readTcpRetries } from '@baton/host/resources/tcp-retries'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
-import { readTcpRetries } from './tcp-retries.ts'
 
 /** The estimate for a nameservice, or the invalid value that prevents it. */
 export type ClientAdvice = ClientWait | { readonly nameservice: string; readonly problem: string }

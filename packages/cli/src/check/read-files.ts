@@ -3,6 +3,10 @@ import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ChangedMembershipFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
 import { parseMyId, withMyId, type ServerConfig } from '@baton/server'
+import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
+import type { Files, Found, Refusal, Server, ServerStart, Site } from '@baton/diagnosis/check'
+import { resolveHosts } from '@baton/host/resources/resolve-hosts'
+import { locate } from '@baton/host/resources/this-host'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import {
   loadConfiguration,
@@ -10,10 +14,6 @@ import {
   type Named,
 } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
-import type { Files, Found, Refusal, Server, ServerStart, Site } from '@baton/diagnosis/check'
-import { resolveHosts } from './resolve-hosts.ts'
-import { locate } from './this-host.ts'
 import { listProblems, SERVER } from './try-daemons.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']

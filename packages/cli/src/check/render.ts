@@ -3,10 +3,6 @@
  * files that it concerns and with advice.
  */
 import { listCauses } from '@baton/diagnosis/findings'
-import { renderLogs } from '../logs/render-logs.ts'
-import { locateManual } from '../shared/about.ts'
-import { linesText } from '../shared/io/print.ts'
-import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import {
   describeForecast,
   SEVERITIES,
@@ -15,6 +11,10 @@ import {
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
+import { renderLogs } from '../shared/reports/render-logs.ts'
+import { locateManual } from '../shared/about.ts'
+import { linesText } from '../shared/io/print.ts'
+import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
 import { renderClientWaits, type ClientAdvice } from './client-advice.ts'
 import type { Tried } from './try-daemons.ts'
 

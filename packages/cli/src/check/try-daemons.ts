@@ -14,15 +14,20 @@ import { DiskError, messageOf, NetworkError, wrapNetwork, type Runtime } from '@
 import { ConfigError, prepareServer, readZooCfg } from '@baton/server'
 import { asStartError, zooKeeperFlags, StartError } from '@baton/zkfc'
 import { tryController, tryControllerSettings } from '@baton/zkfc'
+import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
+import {
+  locate,
+  namesForbiddenFile,
+  requireOwnAddress,
+  requireWritable,
+} from '@baton/host/resources/this-host'
 import { prepareClientAgent } from '../client-agent/prepare-client-agent.ts'
 import { prepareJournalNode, readJournalNodeSettings } from '../journalnode/prepare-journal-node.ts'
 import { startFailure } from '../server/server-errors.ts'
 import { addressesOf } from '../server/try-addresses.ts'
-import { findOwnNameNodes } from '../shared/cluster/local-daemons.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openEventSink } from '../zkfc/event-sink.ts'
-import { locate, namesForbiddenFile, requireOwnAddress, requireWritable } from './this-host.ts'
 
 export interface Tried {
   readonly localDaemons: readonly string[]

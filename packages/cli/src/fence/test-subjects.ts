@@ -8,7 +8,7 @@ import {
   type Address,
   type Runtime,
 } from '@baton/runtime'
-import { javaKindOf } from '@baton/setup/daemons'
+import { javaKindOf } from '@baton/host/daemons/daemons'
 import {
   BadFencingConfigurationError,
   createTarget,
@@ -17,10 +17,10 @@ import {
 } from '@baton/zkfc'
 import type { FenceTarget, HaServiceTarget, MethodTrial } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
+import { read } from '@baton/host/access/readable-files'
+import { readControllerEnvironment } from '@baton/host/daemons/controller-environment'
 import { InputError, UsageError } from '../shared/command-line/errors.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { read } from '../shared/io/readable-files.ts'
-import { readControllerEnvironment } from './controller-environment.ts'
 
 export interface TestSite {
   readonly io: CliIo

@@ -1,15 +1,8 @@
 /** `baton init`: writes the files and the steps that make HDFS highly available. */
 import { resolve } from 'node:path'
 import { ConfigurationError } from '@baton/hadoop'
-import {
-  makeFolders,
-  makePlan,
-  makeReport,
-  mergeInto,
-  readSite,
-  runStep,
-  SetupError,
-} from '@baton/setup'
+import { makeFolders, makePlan, makeReport, mergeInto, readSite, runStep } from '@baton/setup'
+import { SetupError } from '@baton/host/access/setup-error'
 import type { PlanOptions } from '@baton/setup'
 import { createNodeMachine, findInstallation, writeDirectory, type Owner } from '@baton/setup/node'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'

@@ -14,7 +14,7 @@ import {
   secureClientAddress,
   type ServerConfig,
 } from '@baton/server'
-import type { ProcessInfo } from '../shared/io/host-io.ts'
+import type { ProcessInfo } from '@baton/host/access/host-io'
 
 type ServerLocations = Pick<
   ServerConfig,

@@ -1,6 +1,6 @@
 import type { NameserviceStatus, StallQuery } from '@baton/diagnosis/status'
 import { ConfigurationError, GssError, type Configuration } from '@baton/hadoop'
-import { LogQuoter } from '../logs/log-quoter.ts'
+import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 

@@ -1,7 +1,7 @@
 /** Formats the status of a nameservice that has a fault, so that it fits one screen. */
 import { listCauses } from '@baton/diagnosis/findings'
 import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/diagnosis/status'
-import { renderLogs } from '../logs/render-logs.ts'
+import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { paint, wrap, type Page } from '../shared/io/text-page.ts'
 import { renderFencingRuns } from './render-fencing-runs.ts'

@@ -13,7 +13,7 @@ import {
 } from '@baton/diagnosis/status'
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
-import { renderLogs } from '../logs/render-logs.ts'
+import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import {
   findingLines,

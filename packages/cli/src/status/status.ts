@@ -4,16 +4,16 @@
 import { EXIT_CODES, type NameserviceStatus, type StallQuery } from '@baton/diagnosis/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
+import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { LogQuoter } from '../logs/log-quoter.ts'
-import { LiveScreen } from './live-screen.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { detectPage } from '../shared/io/text-page.ts'
+import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
 import { render } from './render.ts'
-import { detectPage } from '../shared/io/text-page.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**

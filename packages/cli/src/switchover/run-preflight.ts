@@ -14,7 +14,7 @@ import {
   type NoSwitchover,
   type Preflight,
 } from '@baton/diagnosis/switchover'
-import { LogQuoter } from '../logs/log-quoter.ts'
+import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
 /**

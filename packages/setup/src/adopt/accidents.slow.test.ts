@@ -1,8 +1,8 @@
 /** Runs each kind of step, and its undo, with an accident at every single operation. */
 import { dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
 import { FakeCluster, siteUnitOf } from '../../test/fake-cluster.ts'
-import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
 import { PARTS, type Part } from './parts.ts'
 import type { Plan } from './plan.ts'
 import { recordPath } from './records.ts'

@@ -1,10 +1,10 @@
 /** The files that an adoption adds to a host. It edits none, so the way back only removes them. */
-import { attributeLines } from '../host/attributes.ts'
-import type { Daemon } from '../host/daemons.ts'
-import type { Host, HostFile } from '../host/writable-host.ts'
-import { commandWord, dropInPath, environmentFile } from '../host/unit-writing.ts'
-import { unitWord, workingDirectoryLine } from '../host/unit-writing.ts'
-import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import { attributeLines } from '../operations/attributes.ts'
+import type { Host, HostFile } from '../operations/host.ts'
+import { commandWord, dropInPath, environmentFile } from '../operations/unit-writing.ts'
+import { unitWord, workingDirectoryLine } from '../operations/unit-writing.ts'
 import type { Identity } from './cluster.ts'
 import type { Part } from './parts.ts'
 

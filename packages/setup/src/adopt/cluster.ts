@@ -1,7 +1,7 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
 import type { ClusterView, Member, NameNodeView } from '@baton/diagnosis/spare'
-import type { Account, Variables } from '../host/host.ts'
-import type { Host } from '../host/writable-host.ts'
+import type { Account, Variables } from '@baton/host/access/host-reader'
+import type { Host } from '../operations/host.ts'
 import type { Part } from './parts.ts'
 
 export type { Member, NameNodeView }

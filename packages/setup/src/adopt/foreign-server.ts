@@ -1,6 +1,6 @@
 /** Tells the coordination server of HDFS from a ZooKeeper that another application runs on this host. */
-import type { Daemon } from '../host/daemons.ts'
-import type { Host } from '../host/writable-host.ts'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import type { Host } from '../operations/host.ts'
 import type { Cluster, Failed, Member, View } from './cluster.ts'
 import { identityOf } from './identity.ts'
 

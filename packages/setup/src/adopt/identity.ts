@@ -1,10 +1,15 @@
 /** Turns the flags and variables of a Java daemon into the settings of Baton's daemon. */
-import { followLinks } from '../host/account-files.ts'
-import { genericOptionsOf, propertyOf, wildcardPortsOf, type Daemon } from '../host/daemons.ts'
-import { isSessionVariable } from '../host/attributes.ts'
-import type { Host } from '../host/writable-host.ts'
-import type { Variables } from '../host/host.ts'
-import { mayBeSecret } from '../host/secrets.ts'
+import {
+  genericOptionsOf,
+  propertyOf,
+  wildcardPortsOf,
+  type Daemon,
+} from '@baton/host/daemons/daemons'
+import type { Variables } from '@baton/host/access/host-reader'
+import { mayBeSecret } from '@baton/host/secrets/may-be-secret'
+import { followLinks } from '../operations/account-files.ts'
+import { isSessionVariable } from '../operations/attributes.ts'
+import type { Host } from '../operations/host.ts'
 import type { Identity, Trial } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 

@@ -4,11 +4,11 @@
  * starts exactly one of the two daemons.
  */
 import { basename, dirname } from 'node:path'
-import type { Host, HostFile } from '../host/writable-host.ts'
-import type { Obstacle } from '../host/setup-error.ts'
-import { sideEffectsOf, type SideEffect } from '../host/side-effects.ts'
-import { dropInPath } from '../host/unit-writing.ts'
-import { systemctl, unitOf } from '../host/systemd.ts'
+import type { Obstacle } from '@baton/host/access/setup-error'
+import { sideEffectsOf, type SideEffect } from '@baton/host/daemons/side-effects'
+import { systemctl, unitOf } from '@baton/host/units/systemd'
+import type { Host, HostFile } from '../operations/host.ts'
+import { dropInPath } from '../operations/unit-writing.ts'
 import { textFile } from './added-files.ts'
 import type { Adoption } from './records.ts'
 

@@ -2,14 +2,14 @@
  * Finds what is outdated in an adoption, and plans its update. Operators may have edited the files
  * since, so an update starts from the text on the disk, and changes only single lines.
  */
-import type { Daemon } from '../host/daemons.ts'
-import { tryScript } from '../host/try-script.ts'
-import type { Host, HostFile } from '../host/writable-host.ts'
-import type { Variables } from '../host/host.ts'
-import { CLEAN_STOP_LINES, RESTART_LINES } from '../host/name-node-unit.ts'
-import { startProblems } from '../host/start-record.ts'
-import { dropInPath, environmentFile, UNIT_DIRECTORY } from '../host/unit-writing.ts'
-import { systemctl } from '../host/systemd.ts'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import { tryScript } from '@baton/host/daemons/try-script'
+import type { Variables } from '@baton/host/access/host-reader'
+import { systemctl } from '@baton/host/units/systemd'
+import type { Host, HostFile } from '../operations/host.ts'
+import { CLEAN_STOP_LINES, RESTART_LINES } from '../operations/name-node-unit.ts'
+import { startProblems } from '../operations/start-record.ts'
+import { dropInPath, environmentFile, UNIT_DIRECTORY } from '../operations/unit-writing.ts'
 import { commandLines, DROP_IN, HOME_FILE, homeFile, isProfile } from './added-files.ts'
 import { scriptLines, variablesPath } from './added-files.ts'
 import type { Identity, Surroundings } from './cluster.ts'

@@ -1,8 +1,8 @@
 /** What `baton adopt` shows without arguments: this host's daemons, and the cluster's next step. */
 import { shellWord } from '@baton/runtime'
-import { findDaemons, type Daemon } from '../host/daemons.ts'
-import { allFlags, ATTACH_FLAG } from '../host/flags.ts'
-import type { Host } from '../host/writable-host.ts'
+import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
+import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
+import type { Host } from '../operations/host.ts'
 import type { Cluster, Member, View } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { isPart, PARTS, type Part } from './parts.ts'

@@ -1,9 +1,9 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
 import { UPGRADING } from '@baton/diagnosis/spare'
 import { restartsAfterFailure } from '@baton/runtime'
-import type { Daemon } from '../host/daemons.ts'
-import type { SideEffect } from '../host/side-effects.ts'
-import { describeStart, type StartRecord } from '../host/start-record.ts'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import type { SideEffect } from '@baton/host/daemons/side-effects'
+import { describeStart, type StartRecord } from '../operations/start-record.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
 import { coupledUnitOf } from './old-names.ts'
 import { restartsInUpdate } from './outdated.ts'

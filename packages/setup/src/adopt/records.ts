@@ -1,8 +1,8 @@
 /** The record of an adopted part. It is written before the first change, and removed after the last. */
-import type { Host, HostFile } from '../host/writable-host.ts'
-import type { StartRecord } from '../host/start-record.ts'
-import { SetupError } from '../host/setup-error.ts'
-import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
+import { SetupError } from '@baton/host/access/setup-error'
+import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import type { Host, HostFile } from '../operations/host.ts'
+import type { StartRecord } from '../operations/start-record.ts'
 import type { Identity } from './cluster.ts'
 import { PARTS, type Part } from './parts.ts'
 

@@ -3,11 +3,11 @@
  * boot starts at most one of them, and it starts one if an enabled unit has run the old daemon.
  */
 import { dirname } from 'node:path'
-import type { Daemon } from '../host/daemons.ts'
-import type { Host } from '../host/writable-host.ts'
-import { systemctl } from '../host/systemd.ts'
-import { UNIT_DIRECTORY } from '../host/unit-writing.ts'
-import { RECORD_DIRECTORY } from '../host/adoption-records.ts'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import { systemctl } from '@baton/host/units/systemd'
+import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import type { Host } from '../operations/host.ts'
+import { UNIT_DIRECTORY } from '../operations/unit-writing.ts'
 import { textFile } from './added-files.ts'
 import { isForwarding } from './old-names.ts'
 import { keepsUnit, readRecords, recordPath, type Adoption } from './records.ts'

@@ -1,9 +1,9 @@
 /** After an upgrade into another directory, the site's unit may still start the old Hadoop. */
-import { followLinks } from '../host/account-files.ts'
-import { propertyOf, type Daemon } from '../host/daemons.ts'
-import { tryScript } from '../host/try-script.ts'
-import type { Host } from '../host/writable-host.ts'
-import { unitOf } from '../host/systemd.ts'
+import { propertyOf, type Daemon } from '@baton/host/daemons/daemons'
+import { tryScript } from '@baton/host/daemons/try-script'
+import { unitOf } from '@baton/host/units/systemd'
+import { followLinks } from '../operations/account-files.ts'
+import type { Host } from '../operations/host.ts'
 
 export async function isSameDirectory(host: Host, one: string, other: string): Promise<boolean> {
   return (await followLinks(host, one)).path === (await followLinks(host, other)).path

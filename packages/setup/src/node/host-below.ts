@@ -1,5 +1,5 @@
 import { hostCommand, hostPath } from '@baton/runtime/node/host-root'
-import type { Host } from '../host/writable-host.ts'
+import type { Host } from '../operations/host.ts'
 
 /** Returns the host of a test or a demo. It has no daemons, and their files are below `root`. */
 export function hostBelow(host: Host, root: string): Host {

@@ -1,11 +1,11 @@
 /** Finds out where Hadoop is installed on this host, and which account runs it. */
 import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { findLogin } from '../host/accounts.ts'
-import { hadoopProcessesOf } from '../host/daemons.ts'
-import type { Host } from '../host/writable-host.ts'
+import { findLogin } from '@baton/host/access/accounts'
+import { hadoopProcessesOf } from '@baton/host/daemons/daemons'
+import { SetupError } from '@baton/host/access/setup-error'
+import type { Host } from '../operations/host.ts'
 import type { Installation, Machine, RunningNameNode, Variables } from '../init/plan/machine.ts'
-import { SetupError } from '../host/setup-error.ts'
 
 /** What the command line and the environment say about the installation. */
 interface Hints {

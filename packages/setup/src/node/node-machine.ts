@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Runtime } from '@baton/runtime'
-import type { Host } from '../host/writable-host.ts'
+import type { Host } from '../operations/host.ts'
 import type { Machine } from '../init/plan/machine.ts'
 import { createSshKey } from './ssh-key.ts'
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { run } from './programs.ts'
+import { run } from '@baton/host/node/programs'
 import { writeDirectory } from './write-directory.ts'
 
 test("the modes of new directories do not depend on the caller's umask", async () => {

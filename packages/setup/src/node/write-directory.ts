@@ -1,6 +1,6 @@
 import { chmod, lchown, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { SetupError } from '../host/setup-error.ts'
+import { SetupError } from '@baton/host/access/setup-error'
 import type { Files } from '../init/plan/site.ts'
 
 export interface Owner {

@@ -2,11 +2,11 @@
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import { followLinks, writeProblem } from '../host/account-files.ts'
-import type { Host, WrittenFile } from '../host/writable-host.ts'
-import { requireNone } from '../host/setup-error.ts'
-import { encodeText } from './raw-text.ts'
-import { unlessUnreadable, linkOwner } from './files.ts'
+import { requireNone } from '@baton/host/access/setup-error'
+import { encodeText } from '@baton/host/node/raw-text'
+import { unlessUnreadable, linkOwner } from '@baton/host/node/files'
+import { followLinks, writeProblem } from '../operations/account-files.ts'
+import type { Host, WrittenFile } from '../operations/host.ts'
 
 const { O_DIRECTORY, O_NOFOLLOW } = fs.constants
 

@@ -14,9 +14,9 @@ import { fail, limitLookups, succeed, visibleText, within } from '@baton/runtime
 import type { Result, Runtime } from '@baton/runtime'
 import { hostPath } from '@baton/runtime/node/host-root'
 import { GssError, keytabPrincipals, LibGssapi, type InitiatorCredential } from '@baton/security'
+import { notReadable } from '@baton/host/access/readable-files'
+import { listDaemonKeytabs, type DaemonKeytab } from '@baton/host/daemons/local-daemons'
 import { userName, type CliIo } from '../io/cli-io.ts'
-import { notReadable } from '../io/readable-files.ts'
-import { listDaemonKeytabs, type DaemonKeytab } from './local-daemons.ts'
 
 /** How long all lookups together may delay a command's first answer. */
 export const LOOKUPS_MS = 6_000
@@ -141,7 +141,7 @@ async function logIn(
   const refuse = (why: string): Result<Login> =>
     fail(`cannot log in as ${daemon.principal} with ${daemon.keytab}: ${why}`)
   const isRoot = process.getuid?.() === 0
-  const forRoot = isRoot ? await import('./root-keytab.ts') : undefined
+  const forRoot = isRoot ? await import('@baton/host/configuration/root-keytab') : undefined
   const path =
     (await forRoot?.openForRoot(await io.host(), daemon, accountOf(conf))) ?? succeed(daemon.keytab)
   if (!path.ok) return refuse(path.reason)

@@ -4,16 +4,16 @@ import { Configuration, type ConfigurationProblem, type ParsedFiles } from '@bat
 import { visibleText, type Disk } from '@baton/runtime'
 import { connectToDemo } from '@baton/demo/running'
 import { unknownKeyWarnings } from '@baton/diagnosis/settings'
-import { userName, type CliIo } from '../io/cli-io.ts'
-import type { GenericOptions } from '../command-line/generic-options.ts'
 import {
   findInstalledAccount,
   findInstalledConfiguration,
   findUnitConfiguration,
   SITE_FILES,
-} from './installed-configuration.ts'
-import { findRunningConfiguration } from './running-configuration.ts'
-import type { ConfigurationPaths } from './configuration-paths.ts'
+} from '@baton/host/configuration/installed-configuration'
+import { findRunningConfiguration } from '@baton/host/configuration/running-configuration'
+import type { ConfigurationPaths } from '@baton/host/configuration/configuration-paths'
+import { userName, type CliIo } from '../io/cli-io.ts'
+import type { GenericOptions } from '../command-line/generic-options.ts'
 
 export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
   /** True if the command has found something else to work on, which comes before the installed Hadoop. */

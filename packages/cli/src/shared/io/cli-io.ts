@@ -1,6 +1,6 @@
 import type { Cancel } from '@baton/runtime'
 import type { Host } from '@baton/setup'
-import type { HostIo } from './host-io.ts'
+import type { HostIo } from '@baton/host/access/host-io'
 
 /** `fault` stands for output that cannot be written, and for an error that nothing has caught. */
 export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2' | 'fault'

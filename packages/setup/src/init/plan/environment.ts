@@ -3,12 +3,19 @@
  * may come from hadoop-env.sh, from a unit or from somebody's shell, so the running process counts.
  * Everything is carried, apart from the exceptions in this file.
  */
-import { findLogin } from '../../host/accounts.ts'
-import { ATTACH_FLAG, byName, isAgent, isCollector, lackedFlags, nameOf } from '../../host/flags.ts'
-import type { Jvm } from '../../host/flags.ts'
-import { isSessionVariable } from '../../host/attributes.ts'
-import { tryScript } from '../../host/try-script.ts'
-import { withTrialDirectory } from '../../host/trial-directory.ts'
+import { findLogin } from '@baton/host/access/accounts'
+import {
+  ATTACH_FLAG,
+  byName,
+  isAgent,
+  isCollector,
+  lackedFlags,
+  nameOf,
+} from '@baton/host/daemons/flags'
+import type { Jvm } from '@baton/host/daemons/flags'
+import { tryScript } from '@baton/host/daemons/try-script'
+import { isSessionVariable } from '../../operations/attributes.ts'
+import { withTrialDirectory } from '../../operations/trial-directory.ts'
 import type { Variables } from './machine.ts'
 import { ENV_FILE, evaluate, flagsVariableOf, keysOf, linesFile, scriptOf } from './site.ts'
 import { textFile, withScriptLines } from './site.ts'

@@ -1,6 +1,6 @@
 /** Decides which host runs which daemon. */
 import { isLoopbackOrAny } from '@baton/hadoop'
-import { SetupError } from '../../host/setup-error.ts'
+import { SetupError } from '@baton/host/access/setup-error'
 
 export const CLIENT_PORT = 2181
 

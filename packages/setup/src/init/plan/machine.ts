@@ -1,7 +1,7 @@
 /** What the set-up needs from the host that it runs on. `node/` has the real implementation. */
 import type { Runtime } from '@baton/runtime'
-import type { Host } from '../../host/writable-host.ts'
-import type { Variables } from '../../host/host.ts'
+import type { Variables } from '@baton/host/access/host-reader'
+import type { Host } from '../../operations/host.ts'
 
 export type { Variables }
 

@@ -6,6 +6,7 @@
 import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
+import { SetupError } from '@baton/host/access/setup-error'
 import { carryEnvironment, PRIVATE_FILE } from './environment.ts'
 import {
   incompleteFolder,
@@ -17,7 +18,6 @@ import { withOpenPolicy } from './kerberos.ts'
 import { hasData, requireValid } from './plan.ts'
 import { Problems } from './problems.ts'
 import { requireSupported } from './refusals.ts'
-import { SetupError } from '../../host/setup-error.ts'
 import { ownProperties } from './site-xml.ts'
 import { ENV_FILE, homeOf, isPublic, keysOf, linesFile, readSite, scriptOf } from './site.ts'
 import { SITE_FILES, textFile, textOf, withAttachFlag, withKeys } from './site.ts'

@@ -1,5 +1,5 @@
 import { ConfigurationError } from '@baton/hadoop'
-import { SetupError } from '../../host/setup-error.ts'
+import { SetupError } from '@baton/host/access/setup-error'
 
 /** Collects the reasons to refuse, so that the operator gets them in one list. */
 export class Problems {

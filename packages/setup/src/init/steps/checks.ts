@@ -1,7 +1,7 @@
 /** Finds the obstacles before a step changes anything. A check refuses and goes on, for one list. */
 import { commaList, parseAddress } from '@baton/runtime'
-import { findLogin } from '../../host/accounts.ts'
-import { must } from '../../host/commands.ts'
+import { findLogin } from '@baton/host/access/accounts'
+import { must } from '@baton/host/access/commands'
 import { CLIENT_PORT } from '../plan/layout.ts'
 import {
   checkServing,

@@ -1,7 +1,7 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { parseAddress } from '@baton/runtime'
-import { processesOf } from '../../host/daemons.ts'
+import { processesOf } from '@baton/host/daemons/daemons'
 import type { Variables } from '../plan/machine.ts'
 import { failure, LOG, MERGED, type Result, type Step } from './step.ts'
 

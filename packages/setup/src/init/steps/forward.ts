@@ -1,7 +1,7 @@
 /** The steps towards two NameNodes, apart from `convert.ts`. None formats a NameNode or deletes data. */
-import { maskedUnit } from '../../host/masked-unit.ts'
-import { launcherOf } from '../../host/hadoop-script.ts'
-import { maskedUnitsFor, unitsFor } from '../../host/starter.ts'
+import { maskedUnit } from '@baton/host/units/masked-unit'
+import { maskedUnitsFor, unitsFor } from '@baton/host/daemons/starter'
+import { launcherOf } from '../../operations/hadoop-script.ts'
 import { UNIT_PATH } from '../plan/environment.ts'
 import { checkEmptyNameDirectories, checkHost } from './checks.ts'
 import { awaitBlocks, awaitEqualStandby, awaitService, baton, createZnode } from './cluster.ts'

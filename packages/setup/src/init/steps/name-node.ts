@@ -1,5 +1,10 @@
 /** Gives the NameNode a unit, verifies that the unit would start it as it runs now, and starts it. */
 import { restartsAfterFailure } from '@baton/runtime'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '@baton/host/daemons/flags'
+import { tryScript } from '@baton/host/daemons/try-script'
+import { unitsFor } from '@baton/host/daemons/starter'
+import { systemctl, unitOf } from '@baton/host/units/systemd'
 import {
   isDerivedFlag,
   PRIVATE_FILE,
@@ -7,10 +12,7 @@ import {
   UNIT_LOGGERS,
   UNIT_PATH,
 } from '../plan/environment.ts'
-import { lostAtRestart } from '../../host/attributes.ts'
-import type { Daemon } from '../../host/daemons.ts'
-import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '../../host/flags.ts'
-import { tryScript } from '../../host/try-script.ts'
+import { lostAtRestart } from '../../operations/attributes.ts'
 import {
   inheritedLines,
   NAME_NODE_UNIT,
@@ -18,12 +20,10 @@ import {
   serviceFile,
   temporaryFileLines,
   throughEnv,
-} from '../../host/name-node-unit.ts'
-import { keepOutOfJournal } from '../../host/start-record.ts'
-import { unitsFor } from '../../host/starter.ts'
-import { dropInPath, UNIT_DIRECTORY, unitWord } from '../../host/unit-writing.ts'
-import { systemctl, unitOf } from '../../host/systemd.ts'
-import { withTrialDirectory } from '../../host/trial-directory.ts'
+} from '../../operations/name-node-unit.ts'
+import { keepOutOfJournal } from '../../operations/start-record.ts'
+import { dropInPath, UNIT_DIRECTORY, unitWord } from '../../operations/unit-writing.ts'
+import { withTrialDirectory } from '../../operations/trial-directory.ts'
 import type { Variables } from '../plan/machine.ts'
 import { textFile } from '../plan/site.ts'
 import { hdfsOf, nameNodeTool } from './cluster.ts'

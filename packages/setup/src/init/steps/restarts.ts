@@ -1,26 +1,26 @@
 /** Stops Hadoop's daemons and starts them as before, after verifying that this will work. */
-import { compareProcesses, lostAtRestart } from '../../host/attributes.ts'
 import {
   findDaemons,
   lockedBy,
   processesOf,
   type Daemon,
   type DaemonKind,
-} from '../../host/daemons.ts'
-import { scriptFor, scriptProblems, type Script } from '../../host/hadoop-script.ts'
-import type { Attributes } from '../../host/host.ts'
-import { realPath } from '../../host/replaced-files.ts'
-import { sideEffectsOf } from '../../host/side-effects.ts'
+} from '@baton/host/daemons/daemons'
+import type { Attributes } from '@baton/host/access/host-reader'
+import { sideEffectsOf } from '@baton/host/daemons/side-effects'
+import { systemctl, unitOf } from '@baton/host/units/systemd'
+import { compareProcesses, lostAtRestart } from '../../operations/attributes.ts'
+import { scriptFor, scriptProblems, type Script } from '../../operations/hadoop-script.ts'
+import { realPath } from '../../operations/replaced-files.ts'
 import {
   recordStart,
   startAsRecorded,
   startProblems,
   startUnit,
   type StartRecord,
-} from '../../host/start-record.ts'
-import { stopDaemon } from '../../host/stop.ts'
-import { systemctl, unitOf } from '../../host/systemd.ts'
-import { UNIT_DIRECTORY } from '../../host/unit-writing.ts'
+} from '../../operations/start-record.ts'
+import { stopDaemon } from '../../operations/stop.ts'
+import { UNIT_DIRECTORY } from '../../operations/unit-writing.ts'
 import { failure, STATE, type Step } from './step.ts'
 
 /** This is stored as JSON, and later releases must read it. */

@@ -4,10 +4,10 @@
  * it stops at the first error, cleans up, and may then be repeated.
  */
 import { DiskError, javaDate, NetworkError, withFile } from '@baton/runtime'
-import { findLogin } from '../../host/accounts.ts'
-import { must } from '../../host/commands.ts'
-import { realPath } from '../../host/replaced-files.ts'
-import { SetupError } from '../../host/setup-error.ts'
+import { findLogin } from '@baton/host/access/accounts'
+import { must } from '@baton/host/access/commands'
+import { SetupError } from '@baton/host/access/setup-error'
+import { realPath } from '../../operations/replaced-files.ts'
 import { convert } from './convert.ts'
 import { check, datanode, prepare, standby, start } from './forward.ts'
 import { readStepPlan, type StepPlan } from './step-plan.ts'

@@ -1,7 +1,7 @@
 /** Adds the new settings to this host's own site files, which may differ from those of the first host. */
 import { readFile } from '@baton/runtime'
-import { must } from '../../host/commands.ts'
-import { realPath } from '../../host/replaced-files.ts'
+import { must } from '@baton/host/access/commands'
+import { realPath } from '../../operations/replaced-files.ts'
 import type { FileContent, Files } from '../plan/site.ts'
 import { hdfsOf } from './cluster.ts'
 import { MERGED, type Step } from './step.ts'

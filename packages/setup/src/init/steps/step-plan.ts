@@ -1,6 +1,6 @@
 /** Reads the file plan.sh of a host's folder, which `folders.ts` writes and the operator may correct. */
-import { must } from '../../host/commands.ts'
-import type { Host } from '../../host/writable-host.ts'
+import { must } from '@baton/host/access/commands'
+import type { Host } from '../../operations/host.ts'
 import { incompleteFolder } from '../plan/inheritance.ts'
 
 /** Bash reads the file, and prints each value, and each item of a list, as NAME=VALUE. */

@@ -1,7 +1,7 @@
 /** Returns to a single NameNode, with the present content of HDFS: nn2's host, nn1's, and the others. */
-import { must } from '../../host/commands.ts'
-import { realPath } from '../../host/replaced-files.ts'
-import { sideEffectsOf } from '../../host/side-effects.ts'
+import { must } from '@baton/host/access/commands'
+import { sideEffectsOf } from '@baton/host/daemons/side-effects'
+import { realPath } from '../../operations/replaced-files.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
 import { SITE_FILES } from '../plan/site.ts'
 import { checkOtherDaemons } from './checks.ts'

@@ -1,0 +1,57 @@
+/** Formats the lines that a finding quotes from logs. */
+import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
+import { FORBIDDEN } from '@baton/host/logs/log-reader'
+import { wrap, type Page } from '../io/text-page.ts'
+
+const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
+const NO_SHUTDOWN =
+  "its last process is gone, and logged no shutdown message. If it was killed or crashed, the kernel's log may say why: journalctl -k"
+
+export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
+  const lines = logs.flatMap(log => renderLog(log, page))
+  const needsRoot = logs.some(({ unread }) => unread.some(({ why }) => why === FORBIDDEN))
+  const advice = [
+    needsRoot ? 'for the logs that this user may not read, run baton status as root' : [],
+    logHosts.length > 0 ? `for the logs on ${logHosts.join(', ')}, run baton status there` : [],
+  ]
+  return [...lines, ...advice.flat().flatMap(line => wrap(`  ${line}`, page, '     '))]
+}
+
+function renderLog(log: DaemonLog, page: Page): readonly string[] {
+  const { daemon, read, unread, lacksShutdown, howToFind } = log
+  const say = (text: string): readonly string[] => wrap(`  ${daemon}: ${text}`, page, '     ')
+  if (howToFind !== undefined) return say(`no log was found on this host. ${howToFind}`)
+  const end = lacksShutdown ? say(NO_SHUTDOWN) : []
+  const problems = unread
+    .filter(({ why }) => why !== FORBIDDEN)
+    .flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
+  const quotes = putLastErrorFirst(log.quotes)
+  if (read.length > 0 && quotes.length === 0 && !lacksShutdown)
+    return [...say(`no recent warning or error at the end of ${read.join(', ')}`), ...problems]
+  const places = [...new Set(quotes.map(({ place }) => place))]
+  const quoted = places.flatMap(place => [
+    ...say(`from ${place}`),
+    ...quotes
+      .filter(quote => quote.place === place)
+      .flatMap(toLines)
+      .flatMap(line => wrap(`  | ${line}`, page, '  |     ')),
+  ])
+  return [...end, ...quoted, ...problems]
+}
+
+/** The other entries follow, the newest first. */
+function putLastErrorFirst(quotes: readonly LogQuote[]): readonly LogQuote[] {
+  const errors = quotes.filter(({ level }) => level === 'error')
+  return [...new Set([...errors.slice(-1), ...quotes.toReversed()])]
+}
+
+function toLines(quote: LogQuote): readonly string[] {
+  const { time, level, source, message, exception, rootCause, count } = quote
+  const className = source && `${source.split('.').at(-1)}:`
+  const repeated = count > 1 && `(the last of ${count} like this)`
+  return [
+    [time, level && LEVEL_WORDS[level], className, message, repeated].filter(Boolean).join(' '),
+    ...(exception === null ? [] : [`  ${exception}`]),
+    ...(rootCause === null ? [] : [`  root cause: ${rootCause}`]),
+  ]
+}

@@ -1,0 +1,33 @@
+/** Runs commands on a host, and waits for its states. */
+import { SetupError } from './setup-error.ts'
+import type { HostReader, RunOptions } from './host-reader.ts'
+
+const POLL_MS = 200
+
+/** Returns the standard output of a command. Throws `SetupError` if the command fails. */
+export async function must(
+  host: HostReader,
+  command: readonly string[],
+  options?: RunOptions,
+): Promise<string> {
+  const { code, stdout, stderr } = await host.run(command, options)
+  if (code === 0) return stdout
+  const said = (stderr.trim() || stdout.trim()).split('\n').slice(-3).join('\n')
+  throw new SetupError('failure', `"${command.join(' ')}" has exited with ${code}: ${said}`)
+}
+
+/** Returns the first result of `test` that is truthy. Throws `SetupError` with `message` at the limit. */
+export async function waitFor<T>(
+  host: HostReader,
+  limitMs: number,
+  message: string,
+  test: () => Promise<T | undefined | false>,
+): Promise<T> {
+  const untilMs = host.now() + limitMs
+  for (;;) {
+    const result = await test()
+    if (result) return result
+    if (host.now() >= untilMs) throw new SetupError('failure', message)
+    await host.sleep(POLL_MS)
+  }
+}

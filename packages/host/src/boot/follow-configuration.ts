@@ -1,0 +1,140 @@
+/** Checks the configuration that a unit's daemon would read, and the directories that it names. */
+import { basename, isAbsolute, join } from 'node:path'
+import type { BootDaemon } from '@baton/diagnosis/check'
+import { Configuration, ConfigurationError, hadoopDefault } from '@baton/hadoop'
+import { DiskError, type Disk } from '@baton/runtime'
+import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
+import { SITE_FILES } from '../configuration/installed-configuration.ts'
+import { CannotFollow } from '../units/unit-files.ts'
+import { toVariable } from '../units/unit-syntax.ts'
+import type { DaemonSettings } from './follow-program.ts'
+import type { Launch } from './follow-unit.ts'
+import type { Need, StartTrial } from './start-trial.ts'
+
+const DIRECTORY_KEYS: Readonly<Partial<Record<BootDaemon, readonly [string, Need['use']]>>> = {
+  namenode: ['dfs.namenode.name.dir', 'write'],
+  journalnode: ['dfs.journalnode.edits.dir', 'create'],
+}
+/** Matches Hadoop's default directories. Many systems empty /tmp at a boot. */
+const IN_DEFAULT_TMP = /^\/tmp\/hadoop[-/]/
+
+interface Trail {
+  readonly trial: StartTrial
+  readonly launch: Launch
+  readonly disk: Disk
+}
+
+export async function followConfiguration(
+  trail: Trail,
+  kind: BootDaemon,
+  settings: DaemonSettings,
+): Promise<void> {
+  const { path } = settings
+  try {
+    await (kind === 'server' ? followZooCfg(trail, path) : followSite(trail, kind, settings))
+  } catch (error) {
+    const isKnown = [DiskError, ConfigError, ConfigurationError].some(one => error instanceof one)
+    if (!isKnown) throw error
+    // The daemon may have further settings, so only its own start could prove a mistake.
+    throw new CannotFollow(`its configuration has a problem, which baton check ${path} shows`)
+  }
+}
+
+async function followZooCfg(trail: Trail, path: string): Promise<void> {
+  const { trial, launch } = trail
+  const isUnsure = !launch.isComplete && !trial.unit.words('ExecStart').includes(path)
+  if (!(await trial.require({ use: 'read', path, what: 'the configuration', isUnsure }))) return
+  const { dataDir, quorum } = await readAsServer(trail, path)
+  if (!dataDir.startsWith('/')) throw new CannotFollow(`dataDir in ${path} is a relative path`)
+  const exists = await trial.require({ use: 'create', path: dataDir, what: 'the dataDir' })
+  if (quorum === undefined || (!exists && trial.failures.length > 0)) return
+  await trial.require({ use: 'read', path: join(dataDir, 'myid'), what: "the server's id" })
+}
+
+/** Baton's server reads the file with the same code, so for that server a mistake is a proof. */
+async function readAsServer({ trial, launch, disk }: Trail, path: string): Promise<ServerConfig> {
+  const options = { isCopy: true, environment: launch.env }
+  if (basename(launch.program) !== 'baton') return readZooCfg(disk, path, options)
+  const start = {
+    path,
+    environment: launch.env,
+    overrides: definitions(launch.args),
+    lacksVariables: !launch.isComplete,
+  }
+  try {
+    const config = await readZooCfg(disk, path, { ...options, ...start })
+    // The server finds a relative directory from its own working directory, not from the caller's.
+    const resolved = (['dataDir', 'dataLogDir'] as const)
+      .filter(key => !isAbsolute(config[key]))
+      .map(key => [key, join(launch.directory, config[key])] as const)
+    trial.serverStart = { ...start, overrides: [...start.overrides, ...resolved] }
+    return { ...config, ...Object.fromEntries(resolved) }
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    trial.serverStart = start
+    // A program that runs first may write the file anew.
+    if (!trial.unit.has('ExecStartPre')) trial.fail(`${path} has a mistake`, path)
+    throw error
+  }
+}
+
+async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettings): Promise<void> {
+  const { trial, launch } = trail
+  const directory = settings.path
+  if (directory.endsWith('.xml') || launch.args.includes('-conf')) {
+    throw new CannotFollow('the unit names a single file of settings')
+  }
+  const isUnsure = !launch.isComplete
+  // A site may keep all its keys in core-site.xml.
+  const [core, hdfs] = await Promise.all(
+    SITE_FILES.map(name => trial.site.host.stat(join(directory, name))),
+  )
+  const name = core && !hdfs ? 'core-site.xml' : 'hdfs-site.xml'
+  const site = { path: join(directory, name), what: 'the configuration', isUnsure }
+  if (!(await trial.require({ use: 'read', ...site }))) return
+  const [key, use] = DIRECTORY_KEYS[kind] ?? []
+  if (key === undefined || use === undefined) return
+  const conf = await loadAsDaemon(trail, settings)
+  // The key may have the suffix of a nameservice. Those with `.perm` and `.restore` are other keys.
+  const isOverridden = [...conf.keys(), ...launch.args].some(
+    one => one !== key && one.includes(key) && !/\.(?:perm|restore)$/.test(one),
+  )
+  const written = conf.getRaw(key) ?? hadoopDefault(key) ?? ''
+  const value = conf.with([[key, written]]).get(key) ?? ''
+  const paths = value.split(',').map(one => one.trim().replace(/^file:\/*/, '/'))
+  if (isOverridden || paths.some(path => !/^\/[^$%]*$/.test(path))) {
+    throw new CannotFollow(`${key} is no plain list of paths`)
+  }
+  // A variable may get its value in ways that are not followed here, such as a file of JVM flags.
+  const need = { use, what: `the ${key}`, isUnsure: isUnsure || value !== conf.getRaw(key) }
+  for (const path of paths) {
+    if (IN_DEFAULT_TMP.test(path)) trial.unknowns.push(`a boot may remove the ${key} ${path}`)
+    await trial.require({ ...need, path })
+  }
+}
+
+/** Returns the keys and values of the options `-D`. */
+function definitions(words: readonly string[]) {
+  return words
+    .map((word, at) => (words[at - 1] === '-D' ? `-D${word}` : word))
+    .filter(word => /^-D.+=/.test(word))
+    .map(word => toVariable(word.slice(2)))
+}
+
+/** Loads the site files with the daemon's account, variables and flags, and none of the caller's. */
+function loadAsDaemon(
+  { trial, launch, disk }: Trail,
+  { path, env, jvmFlags }: DaemonSettings,
+): Promise<Configuration> {
+  const systemProperties = {
+    'user.name': trial.account.name,
+    ...Object.fromEntries(definitions(jvmFlags)),
+  }
+  return Configuration.load({
+    disk,
+    directory: path,
+    env,
+    systemProperties,
+    overrides: definitions(launch.args),
+  })
+}

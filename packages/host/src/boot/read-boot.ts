@@ -1,0 +1,176 @@
+/**
+ * Finds out whether each daemon of this host would start at the next boot. It starts and changes
+ * nothing. A start counts as failing only with a proof, and otherwise as unknown.
+ */
+import { join } from 'node:path'
+import { BOOT_DAEMONS, type BootDaemon, type BootFacts } from '@baton/diagnosis/check'
+import type { Disk } from '@baton/runtime'
+import { hasSystemd } from '../units/systemd.ts'
+import { RECORD_DIRECTORY } from '../daemons/adoption-records.ts'
+import { SetupError } from '../access/setup-error.ts'
+import { unitsFor } from '../daemons/starter.ts'
+import { findDaemons, type Daemon } from '../daemons/daemons.ts'
+import type { HostIo } from '../access/host-io.ts'
+import { CannotFollow, UnitFiles } from '../units/unit-files.ts'
+import { enablementOf, type Enablement } from './enablement.ts'
+import { followConfiguration } from './follow-configuration.ts'
+import { findLostJava, followProgram } from './follow-program.ts'
+import { followUnit } from './follow-unit.ts'
+import { probe, StartTrial, type TrialSite } from './start-trial.ts'
+
+const PROFILE = 'shellprofile.d/baton-units.sh'
+
+interface Site extends TrialSite {
+  readonly disk: Disk
+  /** The installed `deploy`, which has the original of the shell profile. */
+  readonly deployDirectory: string
+}
+
+interface Candidate {
+  readonly unit: UnitFiles
+  readonly enablement: Enablement
+}
+
+/** The result is empty on a host without systemd. */
+export async function readBoot(io: HostIo, deployDirectory: string): Promise<readonly BootFacts[]> {
+  const host = await io.host()
+  if (!(await hasSystemd(host))) return []
+  let lines: Promise<string> | undefined
+  const site: Site = {
+    host,
+    disk: (await io.runtime()).disk,
+    deployDirectory,
+    caller: { uid: process.getuid?.() ?? -1, gid: process.getgid?.() ?? -1 },
+    temporaryFiles: () =>
+      (lines ??= host.run(['systemd-tmpfiles', '--cat-config']).then(({ stdout }) => stdout)),
+  }
+  const all = BOOT_DAEMONS.map(daemon => orUnknown({ daemon }, () => examineKind(site, daemon)))
+  return (await Promise.all(all)).flat()
+}
+
+async function orUnknown(
+  subject: Pick<BootFacts, 'daemon' | 'unit'>,
+  examine: () => Promise<readonly BootFacts[]>,
+): Promise<readonly BootFacts[]> {
+  try {
+    return await examine()
+  } catch (error) {
+    if (!(error instanceof CannotFollow || error instanceof SetupError)) throw error
+    return [{ ...subject, failures: [], unknowns: [error.message] }]
+  }
+}
+
+/** A daemon belongs to this host if it runs, if a boot would start it, or if it has been adopted. */
+async function examineKind(site: Site, kind: BootDaemon): Promise<readonly BootFacts[]> {
+  const running = await findDaemons(site.host, kind)
+  const inUnits = running.flatMap(one =>
+    one.starter.by === 'unit' ? [[one, one.starter.unit.name] as const] : [],
+  )
+  if (inUnits.length > 0) {
+    const all = inUnits.map(([daemon, unit]) =>
+      orUnknown({ daemon: kind, unit }, async () => [
+        await examineUnit(site, { kind, daemon }, await candidateOf(site, unit)),
+      ]),
+    )
+    return (await Promise.all(all)).flat()
+  }
+  const [daemon] = running
+  if (daemon?.starter.by === 'manager') throw new CannotFollow(`${daemon.starter.name} runs it`)
+  const units = await chooseUnits(site, kind)
+  if (units.length === 0 && daemon !== undefined) {
+    throw new CannotFollow(
+      'it runs outside a unit, as after a start by hand, and no enabled unit was found for it',
+    )
+  }
+  return Promise.all(units.map(unit => examineUnit(site, { kind, daemon: undefined }, unit)))
+}
+
+async function candidateOf({ host }: Site, name: string): Promise<Candidate> {
+  const unit = await UnitFiles.read(host, name)
+  return { unit, enablement: await enablementOf(host, unit) }
+}
+
+/** Chooses the units of a daemon that runs in none of them now. */
+async function chooseUnits(site: Site, kind: BootDaemon): Promise<readonly Candidate[]> {
+  const { host } = site
+  const installed = await unitsFor(host, kind)
+  // The old unit of an adopted daemon only starts the new one.
+  const own = installed.filter(({ program }) => program !== '/bin/true')
+  const all = await Promise.all(own.map(({ name }) => candidateOf(site, name)))
+  const started = all.filter(({ enablement }) => enablement.is === 'started')
+  if (!(await host.stat(`${RECORD_DIRECTORY}/${kind}.json`))) {
+    const isEnabled = ({ unit }: Candidate) =>
+      own.some(one => one.name === unit.name && one.isEnabled)
+    return all.filter(
+      one => started.includes(one) || (one.enablement.is === 'unknown' && isEnabled(one)),
+    )
+  }
+  const recorded = (await host.read(`${RECORD_DIRECTORY}/${kind}.unit`))?.trim()
+  const adopted = all.filter(({ unit }) => unit.name === (recorded ?? `baton-${kind}.service`))
+  if (adopted.length > 0) return adopted
+  if (recorded !== undefined) return [await candidateOf(site, recorded)]
+  return started.length > 0 ? started : all
+}
+
+async function examineUnit(
+  site: Site,
+  { kind, daemon }: { readonly kind: BootDaemon; readonly daemon: Daemon | undefined },
+  { unit, enablement }: Candidate,
+): Promise<BootFacts> {
+  const {
+    failures,
+    unknowns,
+    serverStart,
+    conf = daemon?.conf,
+  } = await tryStart(site, unit, { kind, daemon })
+  return {
+    daemon: kind,
+    unit: unit.name,
+    notStarted: 'obstacle' in enablement ? enablement.obstacle : undefined,
+    failures,
+    serverStart,
+    unknowns: enablement.is === 'unknown' ? [enablement.why, ...unknowns] : unknowns,
+    lostProfile: conf ? await findLostProfile(site, kind, conf) : undefined,
+  }
+}
+
+async function tryStart(
+  site: Site,
+  unit: UnitFiles,
+  { kind, daemon }: { readonly kind: BootDaemon; readonly daemon: Daemon | undefined },
+): Promise<
+  Pick<BootFacts, 'failures' | 'unknowns' | 'serverStart'> & { readonly conf?: string | undefined }
+> {
+  const trial = new StartTrial(site, unit)
+  let conf: string | undefined
+  try {
+    const launch = await followUnit(trial)
+    const lostJava = launch && unit.initScript && daemon && (await findLostJava(trial, daemon))
+    if (lostJava) trial.fail(lostJava)
+    const settings = launch && (await followProgram(trial, launch, kind))
+    if (!launch || !settings) throw new CannotFollow('the unit was not followed to a configuration')
+    conf = settings.path
+    await followConfiguration({ trial, launch, disk: site.disk }, kind, settings)
+  } catch (error) {
+    if (!(error instanceof CannotFollow)) throw error
+    trial.unknowns.push(error.message)
+  }
+  return {
+    failures: trial.failures,
+    unknowns: trial.unknowns,
+    serverStart: trial.serverStart,
+    conf,
+  }
+}
+
+/** `baton adopt` writes the name of the unit for the profile, and only if it installs the profile. */
+async function findLostProfile(
+  { host, deployDirectory }: Site,
+  kind: BootDaemon,
+  conf: string,
+): Promise<BootFacts['lostProfile']> {
+  if (kind === 'server' || !(await host.stat(`${RECORD_DIRECTORY}/${kind}.unit`))) return undefined
+  const path = join(conf, PROFILE)
+  if (!['missing', 'creatable'].includes(await probe(host, ['-e', path]))) return undefined
+  return { path, original: join(deployDirectory, PROFILE) }
+}

@@ -1,0 +1,108 @@
+/**
+ * Finds the configuration files for a bug report, by their names and by XML includes. A file that
+ * a key names, such as a keytab, a key store or a password file, never becomes a part of the report.
+ */
+import { stat } from 'node:fs/promises'
+import { basename, dirname, resolve } from 'node:path'
+import { decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
+import type { ConfigurationPaths } from '../configuration/configuration-paths.ts'
+import {
+  readEnvFile,
+  readJaasFile,
+  readSiteFile,
+  readZooCfg,
+  type Format,
+} from '../secrets/file-formats.ts'
+import type { Setting } from '../secrets/secrets.ts'
+import { decodeText, readWhole, unlessAbsent, type Collector } from './collector.ts'
+
+const FILES_MAX = 64
+/** The secret keys whose value may be `@/path/file`. */
+const INDIRECT_KEY = /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.zkfc\.notify)(?:\.|$)/
+const FORMATS: readonly (readonly [name: RegExp, format: Format])[] = [
+  [/^(?:(?:core|hdfs|hdfs-rbf)-site|hadoop-policy|ssl-(?:server|client))\.xml$/, readSiteFile],
+  [/^zoo\.cfg(?:\.dynamic(?:\.\w+)?)?$/, readZooCfg],
+  [/jaas.*\.conf$|\.jaas$/i, readJaasFile],
+  [/^(?:hadoop|hdfs|zookeeper|baton)-env\.sh$|\.env$/, readEnvFile],
+]
+
+export async function collectConfiguration(
+  collector: Collector,
+  { directory, files = [], zooCfg }: ConfigurationPaths & { readonly zooCfg: string },
+): Promise<void> {
+  const seen = new Set<string>()
+
+  async function add(path: string, format: Format): Promise<void> {
+    if (seen.has(path)) return
+    seen.add(path)
+    const file = await collector.attempt(path, async () => {
+      if (seen.size > FILES_MAX) throw new Error(`there are more than ${FILES_MAX} files`)
+      return format(decode(await readWhole(path).catch(warnIfForbidden), format))
+    })
+    if (file === undefined) return
+    collector.parts.push({ ...file, name: `conf/${basename(path)}`, source: path })
+    if (file.problem !== undefined) collector.missing.push({ source: path, why: file.problem })
+    for (const href of file.includes?.slice(0, FILES_MAX) ?? []) {
+      const included = await collector.attempt(href, () => locate(href, dirname(path)))
+      if (included !== undefined) await add(included, readSiteFile)
+    }
+  }
+
+  /** Like Hadoop, looks in the configuration directory first. */
+  async function locate(href: string, beside: string): Promise<string> {
+    const first = resolve(directory ?? beside, localPath(href))
+    return (await unlessAbsent(stat(first))) ? first : resolve(beside, localPath(href))
+  }
+
+  const sites =
+    directory === undefined
+      ? []
+      : ['core-site.xml', 'hdfs-site.xml'].map(name => resolve(directory, name))
+  if (sites.length + files.length === 0) {
+    collector.missing.push({
+      source: 'the site files',
+      why: 'give --conf DIR or set HADOOP_CONF_DIR',
+    })
+  }
+  for (const path of [...sites, ...files]) await add(resolve(path), readSiteFile)
+  await add(resolve(zooCfg), readZooCfg)
+  for (const folder of [directory ?? [], dirname(zooCfg)].flat()) {
+    for (const name of await collector.list(folder)) {
+      const [, format] = FORMATS.find(([pattern]) => pattern.test(name)) ?? []
+      if (format !== undefined) await add(resolve(folder, name), format)
+    }
+  }
+}
+
+/** Reads the secrets that `settings` keep in files. `conf` expands the variables in their paths. */
+export async function readIndirectSecrets(
+  collector: Collector,
+  settings: readonly Setting[],
+  conf: Configuration,
+): Promise<readonly Setting[]> {
+  const secrets: Setting[] = []
+  for (const { name, value } of settings.filter(one => INDIRECT_KEY.test(one.name))) {
+    await collector.attempt(`the file that ${name} names`, async () => {
+      const expanded = conf.with([[name, value]]).getTrimmed(name)
+      if (!expanded?.startsWith('@')) return
+      const bytes = await unlessAbsent(readWhole(expanded.slice(1).trim())).catch(warnIfForbidden)
+      if (bytes !== undefined) secrets.push({ name, value: decodeText(bytes) })
+    })
+  }
+  return secrets
+}
+
+function warnIfForbidden(error: NodeJS.ErrnoException): never {
+  if (error.code !== 'EACCES') throw error
+  throw new Error('this user may not read it, so its secrets may remain in the logs')
+}
+
+function decode(bytes: Buffer, format: Format): string {
+  try {
+    return format === readSiteFile ? decodeXml(bytes) : decodeText(bytes)
+  } catch (error) {
+    // `baton check` reports the wrong encoding. The secrets in the file must be found nevertheless.
+    if (error instanceof XmlError) return decodeText(bytes)
+    throw error
+  }
+}

@@ -1,0 +1,147 @@
+import { access, constants, stat } from 'node:fs/promises'
+import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
+import { parentDirectory } from '@baton/runtime'
+import type { ServerConfig } from '@baton/server'
+import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
+import {
+  AUTH_KEY,
+  nameNodesOf,
+  STATE_KEY,
+  type Files,
+  type SensitiveFile,
+  type Site,
+} from '@baton/diagnosis/check'
+import { hostPath } from '@baton/runtime/node/host-root'
+import type { HostIo } from '../access/host-io.ts'
+import { mayRunNameNode } from '../daemons/local-name-node.ts'
+
+const KEY_FILES = 'dfs.ha.fencing.ssh.private-key-files'
+const KEYTAB = 'dfs.namenode.keytab.file'
+const STORE_PASSWORD = 'hadoop.security.credstore.java-keystore-provider.password-file'
+/** The keys that name files which only the host of a NameNode needs. */
+const NAME_NODE_KEYS: ReadonlySet<string> = new Set([KEY_FILES, FENCING_METHODS_KEY, KEYTAB])
+
+/** Matches the absolute path of the script at the start of a shell fencing method. */
+const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
+
+/**
+ * Matches `key=value` settings that contain no secret: an empty value, a trust store password, or a
+ * Redis URL without credentials.
+ */
+const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
+
+type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
+
+/**
+ * Collects the files on this host whose permissions must be checked, such as keys and password
+ * files. Paths in the configuration of other hosts are skipped, because they are not local. The
+ * files for fencing and the NameNode's keytab may be missing on a host without a NameNode.
+ */
+export async function findSensitiveFiles(
+  io: HostIo,
+  { sites, servers }: Files,
+): Promise<readonly SensitiveFile[]> {
+  const here = sites.find(({ isHere }) => isHere)
+  const all = [
+    ...(here === undefined ? [] : siteSecrets(here)),
+    ...servers
+      .filter(({ isHere }) => isHere === true)
+      .flatMap(({ config }) => serverSecrets(config)),
+  ]
+  const found = await Promise.all(
+    all
+      .filter(({ path }) => path.startsWith('/'))
+      .map(async one => ({
+        ...one,
+        mode: await readFileMode(hostPath(one.path)),
+        isReadable: await access(hostPath(one.path), constants.R_OK).then(
+          () => true,
+          () => false,
+        ),
+      })),
+  )
+  const others = found.filter(({ key, mode }) => mode !== undefined || !NAME_NODE_KEYS.has(key))
+  if (here === undefined || others.length === found.length) return found
+  return (await mayRunNameNode(io, here.conf)) ? found : others
+}
+
+function holdsPassword(key: string, value: string): boolean {
+  // The value of `baton.zkfc.notify` is a shell command or a URL. It counts as a secret only if it
+  // is a URL that contains credentials (`user:password@`).
+  if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)
+  // Checks are commands. Messages hide them, but a credential store cannot hold them.
+  if (key.startsWith('baton.fencing.shell.checks')) return false
+  return !NO_PASSWORD.test(`${key}=${value}`)
+}
+
+function siteSecrets({ conf }: Site): readonly Named[] {
+  const own = nameNodesOf(conf)[0]?.conf
+  if (own === undefined) return []
+  const named = (key: string, path: string, what: string): Named => {
+    return { key, path, what, source: conf.sourceOf(key) }
+  }
+  // The ssh keys are used only if sshfence is configured.
+  const isBySsh = /^\s*[\w.]*ssh/im.test(own.get(FENCING_METHODS_KEY) ?? '')
+  const keys = isBySsh ? own.getTrimmedStrings(KEY_FILES) : []
+  const storePassword = own.getTrimmed(STORE_PASSWORD) ?? ''
+  const passwords = [...conf.keys()]
+    .filter(key => isSecretKey(key, conf) && holdsPassword(key, conf.getTrimmed(key) ?? ''))
+    .map(key => {
+      const value = conf.getTrimmed(key) ?? ''
+      const what = key.startsWith(AUTH_KEY) ? 'password of the znodes' : `password ${key}`
+      return named(key, value.startsWith('@') ? value.slice(1).trim() : conf.sourceOf(key), what)
+    })
+  const scripts = [...(own.get(FENCING_METHODS_KEY) ?? '').matchAll(SCRIPT)]
+  return [
+    ...scripts.map(([, path = '']) => named(FENCING_METHODS_KEY, path, 'fencing script')),
+    ...keys.map(path => named(KEY_FILES, path, 'ssh key')),
+    ...passwords,
+    named(
+      STORE_PASSWORD,
+      resolveInConfDirectory(conf, storePassword),
+      'password of the password store',
+    ),
+    named(
+      KEYTAB,
+      isKerberosOn(own) ? (own.getTrimmed(KEYTAB) ?? '') : '',
+      "NameNode's Kerberos key",
+    ),
+    ...stateDirectories(conf).map(path => named(STATE_KEY, path, "controller's session")),
+  ]
+}
+
+/**
+ * Resolves a relative file name against Hadoop's configuration directory. Hadoop looks for such a
+ * file on the Java class path, which starts with that directory.
+ */
+function resolveInConfDirectory(conf: Configuration, name: string): string {
+  if (name === '' || name.startsWith('/')) return name
+  return `${parentDirectory(conf.sourceOf(STORE_PASSWORD))}/${name}`
+}
+
+/** Lists the files that hold the key store passwords of a coordination server. */
+function serverSecrets({ file, tls }: ServerConfig): readonly Named[] {
+  return [tls.clients?.keyStore, tls.peers?.keyStore].flatMap(store => {
+    if (store?.name === undefined) return []
+    const { name, password = '', passwordFile } = store
+    const what = 'password of the key store'
+    const key = (end: string): string => name.replace('location', end)
+    if (passwordFile !== undefined) {
+      return [{ key: key('passwordPath'), path: passwordFile, what, source: file }]
+    }
+    return password === '' ? [] : [{ key: key('password'), path: file, what, source: file }]
+  })
+}
+
+async function readFileMode(path: string): Promise<number | undefined> {
+  try {
+    return (await stat(path)).mode & 0o777
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    // If this user may not even stat the file, return mode 0, so that the file is not reported as
+    // readable by other users.
+    if (code === 'EACCES') return 0
+    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
+    throw error
+  }
+}

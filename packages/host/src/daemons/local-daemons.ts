@@ -1,0 +1,76 @@
+/** Finds out which daemons of the site files belong to this host, and how they log in. */
+import {
+  canonicalHostName,
+  ConfigurationError,
+  localIdentity,
+  localNameNodes,
+  nameNodeIdentity,
+  ownPrincipal,
+  promoteKeys,
+  type Configuration,
+  type Identity,
+} from '@baton/hadoop'
+import type { Runtime } from '@baton/runtime'
+import type { KeytabCredential } from '@baton/security'
+import type { HostIo } from '../access/host-io.ts'
+
+export interface DaemonKeytab extends KeytabCredential {
+  readonly daemon: 'namenode' | 'journalnode'
+  /** All site files, because each can include the file that names the keytab, or direct its use. */
+  readonly namedIn: readonly string[]
+}
+
+/** Several NameNodes of one host are no mistake, because each controller then gets its id with -D. */
+export async function findOwnNameNodes(
+  io: HostIo,
+  { network }: Runtime,
+  conf: Configuration,
+): Promise<readonly Identity[]> {
+  const resolve = (host: string): Promise<readonly string[]> => network.resolve(host)
+  return conf.getTrimmed('dfs.ha.namenode.id')
+    ? [await localIdentity(conf, io.localAddresses(), resolve)]
+    : localNameNodes(conf, io.localAddresses(), resolve)
+}
+
+/** Lists the logins of this host's NameNodes, and then the one that a JournalNode would have here. */
+export async function listDaemonKeytabs(
+  io: HostIo,
+  runtime: Runtime,
+  conf: Configuration,
+): Promise<readonly DaemonKeytab[]> {
+  const describe = async (daemon: DaemonKeytab['daemon'], view: Configuration, host: string) => {
+    const keys = {
+      keytab: `dfs.${daemon}.keytab.file`,
+      principal: `dfs.${daemon}.kerberos.principal`,
+    }
+    const keytab = view.getTrimmed(keys.keytab)
+    if (!keytab || !view.getTrimmed(keys.principal)) return []
+    const principal = await ownPrincipal(view, { keys, host }, runtime.network)
+    return [{ daemon, keytab, principal, namedIn: listSources(conf) }]
+  }
+  try {
+    const ofNameNodes = (await findOwnNameNodes(io, runtime, conf)).map(async one => {
+      const view = promoteKeys(conf, one.nameserviceId, one.namenodeId)
+      return describe('namenode', view, nameNodeIdentity(view).host)
+    })
+    const ofJournalNode = findJournalHost(io, runtime, conf).then(host =>
+      describe('journalnode', conf, host),
+    )
+    return (await Promise.all([...ofNameNodes, ofJournalNode])).flat()
+  } catch (error) {
+    // No daemon starts with such files, and the command must live to report that.
+    if (error instanceof ConfigurationError) return []
+    throw error
+  }
+}
+
+async function findJournalHost(io: HostIo, runtime: Runtime, conf: Configuration): Promise<string> {
+  const host = conf.getTrimmed('dfs.journalnode.rpc-address')?.replace(/:\d+$/, '') ?? ''
+  const isWildcard = ['', '0.0.0.0', '[::]'].includes(host)
+  return isWildcard ? canonicalHostName(io.process.host, runtime.network) : host
+}
+
+function listSources(conf: Configuration): readonly string[] {
+  const sources = new Set([...conf.keys()].map(key => conf.fileOf(key)))
+  return [...sources].filter(source => source !== 'default' && source !== '-D')
+}

@@ -1,0 +1,133 @@
+/**
+ * Finds the places in which a daemon of this host logs. A running process says where that is. For a
+ * daemon that has exited, its unit, its neighbors and the usual directories say it.
+ */
+import { isAbsolute, resolve } from 'node:path'
+import type { LogSubject } from '@baton/diagnosis/status'
+import { hostPath } from '@baton/runtime/node/host-root'
+import type { HostReader } from '../access/host-reader.ts'
+import { openFilesOf, propertyOf, type Recognized } from '../daemons/daemons.ts'
+import { chooseByOwner } from './log-names.ts'
+
+export interface LogPlaces {
+  readonly process: Recognized['process'] | undefined
+  /** True if it does not answer at its open port. A host may hide its process, but not that port. */
+  readonly isHanging: boolean
+  readonly directories: readonly string[]
+  /** Selects the daemon's logs among the names in one of `directories`. */
+  readonly choose: (names: readonly string[]) => readonly string[]
+  /** The files into which the process prints. */
+  readonly files: readonly string[]
+  readonly journal: { readonly place: string; readonly matches: readonly string[] } | undefined
+}
+
+export interface Surroundings {
+  readonly host: HostReader
+  readonly running: readonly Recognized[]
+  readonly usualDirectories: readonly string[]
+}
+
+const NEWEST = /\.(?:log|out)(?:\.1)?$/
+const DATED = /\.log\.\d{4}-[\d-]+$/
+const FILES_MAX = 8
+
+/** Returns undefined if the daemon's logs cannot be told from those of another daemon. */
+export async function findLogPlaces(
+  subject: LogSubject,
+  surroundings: Surroundings,
+): Promise<LogPlaces | undefined> {
+  const { host, running } = surroundings
+  const own = await findProcess(host, subject, running)
+  if (own === undefined && !subject.isDistinct) return undefined
+  const directories = own ? directoriesOf(own) : guessDirectories(subject, surroundings)
+  const named = own && (propertyOf(own, 'hadoop.log.file') ?? propertyOf(own, 'zookeeper.log.file'))
+  return {
+    process: own?.process,
+    isHanging: subject.isSilent && (await findListeners(host, subject)).length > 0,
+    directories: [...new Set(directories.map(path => hostPath(resolve(path))))],
+    choose: names => {
+      const isNamed = (name: string): boolean =>
+        !!named && name.startsWith(named.replace(/log$/, ''))
+      if (names.some(isNamed)) return chooseNewest(names.filter(isNamed))
+      return subject.isDistinct ? chooseNewest(chooseByOwner(names, subject.daemon, host.name)) : []
+    },
+    files: own ? await outputFilesOf(host, own) : [],
+    journal: journalOf(subject, own),
+  }
+}
+
+async function findProcess(
+  host: HostReader,
+  subject: LogSubject,
+  running: readonly Recognized[],
+): Promise<Recognized | undefined> {
+  const alike = running.filter(({ kind }) => kind === subject.daemon)
+  if (alike.length === 0 || (alike.length === 1 && subject.isDistinct)) return alike[0]
+  const sockets = await findListeners(host, subject)
+  for (const one of sockets.length === 0 ? [] : alike) {
+    if ((await openFilesOf(host, one.process)).some(file => sockets.includes(file))) return one
+  }
+  return undefined
+}
+
+/** Returns the sockets that listen at the daemon's port, on all interfaces or at its IPv4 address. */
+async function findListeners(
+  host: HostReader,
+  { port, ips }: LogSubject,
+): Promise<readonly string[]> {
+  const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
+  const rows = tables.join('\n').matchAll(/: \w*(\w{8}):(\w{4}) \S+ 0A(?: +\S+){5} +(\d+)/g)
+  return [...rows].flatMap(([, hexIp = '', hexPort = '', inode]) => {
+    const ip = Buffer.from(hexIp, 'hex').reverse().join('.')
+    const isAt = Number.parseInt(hexPort, 16) === port && ['0.0.0.0', ...ips].includes(ip)
+    return isAt ? `socket:[${inode}]` : []
+  })
+}
+
+/** Hadoop's daemons share a directory, and a coordination server has its own. */
+function guessDirectories(
+  { daemon, unit }: LogSubject,
+  { running, usualDirectories }: Surroundings,
+): readonly string[] {
+  const isServer = daemon === 'server'
+  const neighbors = running.filter(({ kind }) => (kind === 'server') === isServer)
+  const foreign = isServer ? '/var/log/hadoop' : '/var/log/zookeeper'
+  return [
+    ...(unit?.logDirectories ?? []),
+    ...neighbors.flatMap(directoriesOf),
+    ...usualDirectories.filter(path => !path.includes(foreign)),
+  ]
+}
+
+function directoriesOf(daemon: Recognized): readonly string[] {
+  const path = propertyOf(daemon, 'hadoop.log.dir') ?? propertyOf(daemon, 'zookeeper.log.dir')
+  const { cwd } = daemon.process
+  return path && (isAbsolute(path) || cwd !== '') ? [resolve(cwd, path)] : []
+}
+
+async function outputFilesOf(
+  host: HostReader,
+  { process }: Recognized,
+): Promise<readonly string[]> {
+  const links = await Promise.all([1, 2].map(fd => host.readLink(`/proc/${process.pid}/fd/${fd}`)))
+  return [...new Set(links.flatMap(link => (link && /^\/(?!dev\/)/.test(link) ? link : [])))]
+}
+
+/** The last lines are in the previous file if the log has just been rotated. */
+function chooseNewest(names: readonly string[]): readonly string[] {
+  const dated = names.filter(name => DATED.test(name)).sort()
+  return [...names.filter(name => NEWEST.test(name)), ...dated.slice(-1)].slice(0, FILES_MAX)
+}
+
+/** The matches leave out systemd's own lines about the unit. */
+function journalOf({ unit }: LogSubject, own: Recognized | undefined): LogPlaces['journal'] {
+  if (unit !== undefined) {
+    // Of a process that exits at once, journald may know only the identifier.
+    const matches = [`_SYSTEMD_UNIT=${unit.name}.service`, '+', `SYSLOG_IDENTIFIER=${unit.name}`]
+    return { place: `journalctl -u ${unit.name}`, matches }
+  }
+  const [, service] = /([^/]+\.service)$/.exec(own?.process.cgroup ?? '') ?? []
+  if (own === undefined || service === undefined) return undefined
+  const matches = [`_SYSTEMD_UNIT=${service}`, `_PID=${own.process.pid}`]
+  return { place: `journalctl ${matches.join(' ')}`, matches }
+}

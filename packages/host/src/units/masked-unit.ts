@@ -1,0 +1,6 @@
+/** The refusal for a unit that the operator has masked. */
+import type { Obstacle } from '../access/setup-error.ts'
+
+export function maskedUnit(unit: string): Obstacle {
+  return { text: `${unit} is masked.`, remedy: `If it may run, type: systemctl unmask ${unit}` }
+}
