@@ -40,7 +40,7 @@ const { metafile } = await build({
   ...shared,
   entryPoints: {
     bin: 'packages/cli/src/bin.ts',
-    'testing-host': 'packages/cli/src/testing/testing-host.ts',
+    'testing-host': 'packages/demo/src/node/testing/testing-host.ts',
   },
   outdir,
   splitting: true,

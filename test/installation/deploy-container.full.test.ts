@@ -8,7 +8,7 @@ import { Ajv } from 'ajv'
 import { globSync } from 'tinyglobby'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { clientSettings } from '../../packages/cli/src/client-config/client-settings.ts'
+import { clientSettings } from '../../packages/diagnosis/src/client-config/client-settings.ts'
 import { unknownKeyWarnings } from '../../packages/diagnosis/src/core/known-keys.ts'
 import { ROOT } from '../support/paths.ts'
 

@@ -4,5 +4,5 @@
 export const LIBRARIES = {
   client: 'packages/client/src/node/index.ts',
   recipes: 'packages/recipes/src/index.ts',
-  testing: 'packages/cli/src/testing/index.ts',
+  testing: 'packages/demo/src/node/testing/index.ts',
 }

@@ -18,7 +18,7 @@ const JSON_SOURCES = {
   'bug-report': 'cli/src/bug-report/bug-report',
   'fence-test': 'cli/src/fence/test-report',
   check: 'cli/src/check/check',
-  demo: 'cli/src/demo/demo-report',
+  demo: 'cli/src/shared/reports/demo-report',
   ensemble: 'cli/src/ensemble/',
   haadmin: 'cli/src/haadmin/',
   'history,explain': 'cli/src/history/',

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { FakeCluster } from '../../../setup/test/fake-cluster.ts'
 import { run } from '../../test/test-io.ts'
+import * as hostLock from '../../../setup/src/node/host-lock.ts'
 import * as clusters from './cluster.ts'
-import * as hostLock from './host-lock.ts'
 
 let cluster: FakeCluster
 beforeEach(() => {

@@ -12,6 +12,7 @@ import {
 } from '@baton/setup'
 import { SetupError } from '@baton/host/access/setup-error'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
+import { holdHost } from '@baton/setup/node/host-lock'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -19,7 +20,6 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { WAYS_OUT } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { openCluster } from './cluster.ts'
-import { holdHost } from './host-lock.ts'
 import { overviewText, planLines, planJson, type Result } from './render.ts'
 
 interface Options {

@@ -9,8 +9,14 @@ import { nameDirectoriesOf, type Part, type Trial } from '@baton/setup'
 import { FENCING_METHODS_KEY, needsHost } from '@baton/zkfc'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import { notReadable, read } from '@baton/host/access/readable-files'
-import { CONTROLLER, JOURNAL_NODE, listProblems, SERVER, tryDaemons } from '../check/try-daemons.ts'
-import { readJournalNodeSettings } from '../journalnode/prepare-journal-node.ts'
+import {
+  CONTROLLER,
+  JOURNAL_NODE,
+  listProblems,
+  SERVER,
+  tryDaemons,
+} from '../shared/daemons/try-daemons.ts'
+import { readJournalNodeSettings } from '../shared/daemons/prepare-journal-node.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'

@@ -18,10 +18,10 @@ import {
   type RunningServer,
   type Site,
 } from '@baton/diagnosis/check'
+import { askClocks } from '@baton/diagnosis/node/ask-clocks'
 import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
-import { askClocks } from './ask-clocks.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 

@@ -46,10 +46,15 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { DEPLOY_DIRECTORY } from '../shared/about.ts'
+import {
+  JOURNAL_NODE,
+  tryClientAgent,
+  tryDaemons,
+  type Tried,
+} from '../shared/daemons/try-daemons.ts'
 import { clientFindings, clientWaits } from './client-advice.ts'
 import { readFiles } from './read-files.ts'
 import { render } from './render.ts'
-import { JOURNAL_NODE, tryClientAgent, tryDaemons, type Tried } from './try-daemons.ts'
 
 const EXIT: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, error: 2 }
 const SERVER_UNIT = 'baton-server.service'

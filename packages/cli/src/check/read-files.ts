@@ -14,7 +14,7 @@ import {
   type Named,
 } from '../shared/cluster/load-configuration.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import { listProblems, SERVER } from './try-daemons.ts'
+import { listProblems, SERVER } from '../shared/daemons/try-daemons.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'

@@ -15,8 +15,8 @@ import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
+import type { Tried } from '../shared/daemons/try-daemons.ts'
 import { renderClientWaits, type ClientAdvice } from './client-advice.ts'
-import type { Tried } from './try-daemons.ts'
 
 const COLOURS: Readonly<Record<Severity, Colour>> = {
   error: 'red',

@@ -14,7 +14,7 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { INTERRUPTS, untilSignal, userName } from '../shared/io/cli-io.ts'
-import { prepareClientAgent } from './prepare-client-agent.ts'
+import { prepareClientAgent } from '../shared/daemons/prepare-client-agent.ts'
 
 interface Options {
   readonly ns?: string

@@ -1,13 +1,21 @@
 /** `baton client-config`: prints the settings for HDFS clients as Hadoop XML or as JSON. */
 import { escapeXml } from '@baton/hadoop'
+import {
+  clientSettings,
+  type ClientSetting,
+  type SettingsGroup,
+} from '@baton/diagnosis/client-config/client-settings'
+import {
+  explainFastVariant,
+  fastVariant,
+  offerFastVariant,
+} from '@baton/diagnosis/client-config/fast-variant'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { detectPage, wrap } from '../shared/io/text-page.ts'
-import { clientSettings, type ClientSetting, type SettingsGroup } from './client-settings.ts'
-import { explainFastVariant, fastVariant, offerFastVariant } from './fast-variant.ts'
 
 interface Options {
   readonly ns?: string

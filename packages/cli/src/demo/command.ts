@@ -26,5 +26,5 @@ the configuration of another one. Advice with systemctl does not apply to it.`)
       '0 all guarantees held; 1 one was violated; 130 interrupted, also in the playground.',
     )
     .usageExitCode(1)
-    .runsLazily(async () => (await import('./run-demo.ts')).runDemoCommand)
+    .runsLazily(async () => (await import('./demo.ts')).runDemoCommand)
 }

@@ -1,7 +1,7 @@
 /** Formats the result of a drill as text. */
 import type { TourResult } from '@baton/drill'
 import { durationText } from '@baton/runtime'
-import { moveText } from '../demo/demo-report.ts'
+import { moveText } from '../shared/reports/demo-report.ts'
 
 const WIDTH = 30
 const NOT_REPORTED = "unknown: only Baton's controllers report it"

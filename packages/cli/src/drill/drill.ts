@@ -4,8 +4,8 @@ import type { DrillKind } from '@baton/drill'
 import { requestDrill, DEMO_DRILLS } from '@baton/demo'
 import { connectToDemo } from '@baton/demo/running'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { printResult } from '../demo/demo-report.ts'
-import { runDemo } from '../demo/run-demo.ts'
+import { printResult } from '../shared/reports/demo-report.ts'
+import { runDemo } from '../demo/demo.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -46,7 +46,7 @@ async function drillRunning(
     )
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
-  const { withTools } = await import('../switchover/tools.ts')
+  const { withTools } = await import('../shared/switchover/tools.ts')
   const command = `${repeatCommand('drill', kind, { ...options, cluster: undefined })} -ns ${ns}`
   return withTools(io, generic, { ns, reason: 'drill', command }, tools =>
     runOnCluster(tools, kind, options),

@@ -4,13 +4,6 @@ import type { ZooKeeper } from '@baton/client'
 import { sleep, softwareText } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
-import { printJson, table } from '../shared/io/print.ts'
-import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
-import type { Invocation } from '../shared/command-line/invocation.ts'
-import { errorText } from '../shared/zookeeper/error-text.ts'
-import { withSession } from '../shared/zookeeper/client-session.ts'
-import { findDefaultServers } from './default-servers.ts'
 import {
   askEnsemble,
   askMember,
@@ -21,8 +14,15 @@ import {
   clientAddressText,
   judgeEnsemble,
   servingIds,
-} from './members.ts'
-import type { Ensemble, Member, QuorumState, ServerAccess } from './members.ts'
+} from '@baton/diagnosis/ensemble/members'
+import type { Ensemble, Member, QuorumState, ServerAccess } from '@baton/diagnosis/ensemble/members'
+import { printJson, table } from '../shared/io/print.ts'
+import { EXIT } from '../shared/command-line/exit-codes.ts'
+import { CommandFailure } from '../shared/command-line/errors.ts'
+import type { Invocation } from '../shared/command-line/invocation.ts'
+import { errorText } from '../shared/zookeeper/error-text.ts'
+import { withSession } from '../shared/zookeeper/client-session.ts'
+import { findDefaultServers } from './default-servers.ts'
 
 interface Options {
   readonly server?: string

@@ -1,11 +1,11 @@
 /** `baton fence agent` and `baton fence agent-status`. */
 import { NetworkError, type Network } from '@baton/runtime'
+import { readAgent, type Agent } from '@baton/zkfc/node/fence-agent/agent-file'
+import { runAgent, type AgentResult } from '@baton/zkfc/node/fence-agent/agent-process'
+import { findTarget, type AgentTarget } from '@baton/zkfc/node/fence-agent/agent-target'
 import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import { readAgent, type Agent } from './agent-file.ts'
-import { runAgent, type AgentResult } from './agent-process.ts'
-import { findTarget, type AgentTarget } from './agent-target.ts'
 
 interface Options {
   readonly file: string

@@ -14,6 +14,8 @@ import {
 } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import { describePause } from '@baton/zkfc'
+import { HEALTH_CHECK_FAILED, isRemote, SERVICE_FAILED } from '@baton/zkfc/manual-failover/ha-calls'
+import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
 import { INTERRUPTS } from '../shared/io/cli-io.ts'
 import { cliLogger } from '../shared/io/cli-logger.ts'
 import { printJson } from '../shared/io/print.ts'
@@ -26,8 +28,6 @@ import {
   transition,
   type HaAdminRun,
 } from './haadmin-run.ts'
-import { HEALTH_CHECK_FAILED, isRemote, SERVICE_FAILED } from './ha-calls.ts'
-import { resolveTarget, targetText } from './ha-target.ts'
 import { usageOf } from './haadmin-usage.ts'
 
 const EXIT_INTERRUPTED = 130
@@ -231,7 +231,7 @@ async function failoverByHand(
 ): Promise<void> {
   // Import the code for manual failover only when it is needed. Its fencing methods depend on the
   // whole failover controller package, which would slow down the start of other commands.
-  const { FailoverController } = await import('./failover-controller.ts')
+  const { FailoverController } = await import('@baton/zkfc/manual-failover/failover-controller')
   const over = new AbortController()
   const controller = new FailoverController({
     calls: run.calls,

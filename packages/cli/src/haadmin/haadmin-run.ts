@@ -2,9 +2,9 @@
 import { commandCompleter, getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
+import { END_STATE, type HaCalls, type Transition } from '@baton/zkfc/manual-failover/ha-calls'
+import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { END_STATE, type HaCalls, type Transition } from './ha-calls.ts'
-import { resolveTarget, targetText } from './ha-target.ts'
 import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'
 
 export const EXIT_FAILED = 255

@@ -14,6 +14,7 @@ import {
   RemoteException,
   requireOffered,
 } from '@baton/hadoop'
+import { HaCalls } from '@baton/zkfc/manual-failover/ha-calls'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -21,7 +22,6 @@ import {
   missingConfigurationHint,
   loadConfiguration,
 } from '../shared/cluster/load-configuration.ts'
-import { HaCalls } from './ha-calls.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
 import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'
 import {

@@ -5,12 +5,12 @@
 import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { whyNot, type RoleExplanation } from '@baton/zkfc'
+import { stoppedControllers, type Collected } from '@baton/diagnosis/history/collect-events'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { queryStatusOnce } from '../status/query-once.ts'
-import { renderJudgement } from '../status/render.ts'
+import { queryStatusOnce } from '../shared/cluster/query-once.ts'
+import { renderJudgement } from '../shared/reports/render-status.ts'
 import { detectPage } from '../shared/io/text-page.ts'
-import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 
 /** The stored events are those of Baton's controller, which Hadoop's has replaced since. */

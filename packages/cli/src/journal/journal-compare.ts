@@ -3,11 +3,15 @@ import type { JournalPeers, PeerTools } from '@baton/journal'
 import { sleep } from '@baton/runtime'
 import { findDifferences } from '@baton/journal/differences'
 import type { Compared, Overview, Problem } from '@baton/journal/differences'
+import {
+  listSegmentsOnce,
+  purgeCheck,
+  compareRange,
+} from '@baton/journal/inspection/compare-segments'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { selectJournal, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
-import { listSegmentsOnce, purgeCheck, compareRange } from './compare-segments.ts'
 /**
  * How long to wait before a segment that seems to be missing is checked again. JournalNodes start
  * and finalize a segment at slightly different times, so the difference may be temporary.

@@ -1,10 +1,10 @@
 import { majorityOf } from '@baton/journal'
+import { type Plan, planRecovery } from '@baton/journal/inspection/plan-recovery'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
-import { type Plan, planRecovery } from './plan-recovery.ts'
 
 /**
  * `baton journal recover --dry-run`: predicts how the next active NameNode would recover the last

@@ -15,11 +15,11 @@ import { httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
+import { askAll } from '@baton/journal/inspection/ask-all'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openLogin, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { InputError } from '../shared/command-line/errors.ts'
-import { askAll } from './ask-all.ts'
 
 export interface JournalOptions {
   readonly ns?: string

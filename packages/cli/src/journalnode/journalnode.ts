@@ -3,6 +3,7 @@ import { httpFetch, JournalNode, moveLiteralDirectories } from '@baton/journal'
 import { nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
 import { createLogger, loadExec, NodeDisk } from '@baton/runtime/node'
+import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
@@ -11,10 +12,12 @@ import {
 } from '../shared/cluster/load-configuration.ts'
 import { advisingLogger } from '../shared/cluster/advising-logger.ts'
 import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
-import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { logStateOnQuit } from '../shared/processes/state-report.ts'
-import { prepareJournalNode, readJournalNodeSettings } from './prepare-journal-node.ts'
+import { logStateOnQuit } from '../shared/daemons/state-report.ts'
+import {
+  prepareJournalNode,
+  readJournalNodeSettings,
+} from '../shared/daemons/prepare-journal-node.ts'
 
 const EDITS_DIR = 'dfs.journalnode.edits.dir'
 

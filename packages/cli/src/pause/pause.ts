@@ -9,17 +9,17 @@ import {
   type ControllerReport,
   type Pause,
 } from '@baton/zkfc'
+import { SERVICE_FAILED } from '@baton/zkfc/manual-failover/ha-calls'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
-import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
-import { queryStatusOnce } from '../status/query-once.ts'
-import { renderJudgement } from '../status/render.ts'
+import { queryStatusOnce } from '../shared/cluster/query-once.ts'
+import { renderJudgement } from '../shared/reports/render-status.ts'
 import { detectPage, plain } from '../shared/io/text-page.ts'
 import { Controllers, type Answered, type Controller } from './controllers.ts'
 

@@ -9,7 +9,7 @@ import {
   startMemoryBudget,
 } from '@baton/server'
 import type { ServerConfig, ServerProcess } from '@baton/server'
-import type { RestorableServer } from './restorable-server.ts'
+import type { RestorableServer } from '@baton/server/restorable-server'
 
 interface AdminPort {
   readonly server: RestorableServer

@@ -11,21 +11,21 @@ import {
   watchHeap,
 } from '@baton/server'
 import type { RunningServer, ServerConfig } from '@baton/server'
+import { RestorableServer } from '@baton/server/restorable-server'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import { RestorableServer } from './restorable-server.ts'
+import { startFailure, refinePortError } from '../shared/daemons/server-errors.ts'
+import { logStateOnQuit } from '../shared/daemons/state-report.ts'
+import { tryAddresses } from '../shared/daemons/try-addresses.ts'
 import { serveAdmin } from './server-admin.ts'
-import { startFailure, refinePortError } from './server-errors.ts'
 import {
   refuseZkServerCommand,
   toServerArguments,
   type OneServerArguments,
   type ServerOptions,
 } from './server-arguments.ts'
-import { logStateOnQuit } from '../shared/processes/state-report.ts'
-import { tryAddresses } from './try-addresses.ts'
 
 /** `baton server`: runs until SIGTERM or SIGINT, or until the server fails. */
 export async function runServer({

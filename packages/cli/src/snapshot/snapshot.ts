@@ -6,6 +6,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { formatZxid, PersistenceError } from '@baton/server'
 import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
+import { walkSubtree, isSystemPath, type Znode } from '@baton/server/inspection/znodes'
+import { sumSubtrees } from '@baton/server/inspection/subtree-sums'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -15,8 +17,6 @@ import { aclText, dataFacts, factsText } from '../shared/stored-state/describe.t
 import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
 import { readState, identifySource } from '../shared/stored-state/source.ts'
-import { walkSubtree, isSystemPath, type Znode } from '../shared/stored-state/znodes.ts'
-import { sumSubtrees } from './subtree-sums.ts'
 
 interface Common {
   readonly at?: HistoryPoint

@@ -4,7 +4,7 @@ import { freePorts } from '@baton/runtime/node/free-ports'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
-import { TestEnsemble } from '../testing/test-ensemble.ts'
+import { TestEnsemble } from '../../../demo/src/node/testing/test-ensemble.ts'
 
 const { path: root, remove } = temporaryDirectory('one-ensemble')
 const started = []

@@ -4,8 +4,13 @@ import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/dia
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { paint, wrap, type Page } from '../shared/io/text-page.ts'
-import { renderFencingRuns } from './render-fencing-runs.ts'
-import { describeAction, render, renderAdvice, renderVerdict } from './render.ts'
+import { renderFencingRuns } from '../shared/reports/render-fencing-runs.ts'
+import {
+  describeAction,
+  render,
+  renderAdvice,
+  renderVerdict,
+} from '../shared/reports/render-status.ts'
 
 const SCREEN_LINES = 23
 /** The logs get this many lines even if the findings alone fill the screen. */

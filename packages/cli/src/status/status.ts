@@ -11,9 +11,9 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import { detectPage } from '../shared/io/text-page.ts'
+import { render } from '../shared/reports/render-status.ts'
 import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
-import { render } from './render.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**

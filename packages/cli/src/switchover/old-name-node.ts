@@ -1,7 +1,7 @@
 /** Finds out from the old active NameNode itself whether it has stepped down. */
 import { REFUSED, type NameserviceStatus } from '@baton/diagnosis/status'
-import type { MoveResult } from './move-role.ts'
-import type { Tools } from './tools.ts'
+import type { MoveResult } from '../shared/switchover/move-role.ts'
+import type { Tools } from '../shared/switchover/tools.ts'
 
 /** A NameNode that has just stepped down may be too busy to answer at once. */
 const POLLS_MAX = 4

@@ -1,5 +1,8 @@
 /** `baton txnlog`: shows, compares and cuts txn logs, like ZooKeeper 3.9's `TxnLogToolkit`. */
 import { decodeTxn, formatZxid, listDataFiles } from '@baton/server'
+import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
+import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
+import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -7,12 +10,9 @@ import { printJson } from '../shared/io/print.ts'
 import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
 import { factsText, txnFacts } from '../shared/stored-state/describe.ts'
 import { hexadecimal } from '../shared/zookeeper/format-stat.ts'
-import { readTxns, type BadPart } from '../shared/stored-state/logged-txns.ts'
 import { withProgress } from '../shared/stored-state/progress.ts'
 import { identifySource } from '../shared/stored-state/source.ts'
 import { parseZxid } from '../shared/stored-state/options.ts'
-import { LogCursor, compareLogs } from './compare-logs.ts'
-import { findEndOffset, copyTo } from './cut-log.ts'
 
 interface ShowOptions {
   readonly from?: number

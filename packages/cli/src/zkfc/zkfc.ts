@@ -4,6 +4,7 @@ import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
 import { createJvmCounterReader, createProcLocalProcesses } from '@baton/zkfc/node'
+import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -13,11 +14,10 @@ import {
   readConfiguration,
 } from '../shared/cluster/load-configuration.ts'
 import { advisingLogger } from '../shared/cluster/advising-logger.ts'
-import { LOG_LEVEL } from '@baton/diagnosis/settings'
-import { openEventSink } from './event-sink.ts'
+import { openEventSink } from '../shared/daemons/event-sink.ts'
+import { logStateOnQuit } from '../shared/daemons/state-report.ts'
 import { createNotifier } from './notify.ts'
 import { HELP, runZkfc } from './run-zkfc.ts'
-import { logStateOnQuit } from '../shared/processes/state-report.ts'
 
 const EXIT_FAILED = 1
 

@@ -4,18 +4,23 @@ import { confirm } from '@baton/hadoop'
 import { DataThereError, formatZxid, listDataFiles, PersistenceError } from '@baton/server'
 import { restore, writeBackup } from '@baton/server'
 import type { HistoryPoint, SnapshotCompression } from '@baton/server'
+import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
+import {
+  advanceCounter,
+  findCounterGaps,
+  restoreZnodes,
+  selectZnodes,
+} from '@baton/setup/restore/restore-running'
+import type { CounterGap } from '@baton/setup/restore/restore-running'
 import type { CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../../shared/command-line/errors.ts'
 import type { Invocation } from '../../shared/command-line/invocation.ts'
 import { printJson } from '../../shared/io/print.ts'
-import { findListenProblem } from '../try-addresses.ts'
+import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
 import { withSession } from '../../shared/zookeeper/client-session.ts'
 import { counted, stateFacts, stateText, printWarnings } from '../../shared/stored-state/output.ts'
-import { readTxns, type BadPart } from '../../shared/stored-state/logged-txns.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
-import { advanceCounter, findCounterGaps, restoreZnodes, selectZnodes } from './restore-running.ts'
-import type { CounterGap } from './restore-running.ts'
 import { readState, identifySource } from '../../shared/stored-state/source.ts'
 
 interface BackupOptions {

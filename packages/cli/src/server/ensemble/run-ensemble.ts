@@ -17,7 +17,7 @@ import {
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import type { EnsembleArguments } from '../server-arguments.ts'
-import { findListenProblem } from '../try-addresses.ts'
+import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
 
 const SERVE_WITHIN_MS = 60_000
 const LOCK_FILE = 'baton-ensemble.lock'

@@ -1,0 +1,50 @@
+import { listCauses } from '@baton/diagnosis/findings'
+import { maxOf } from '@baton/runtime'
+import { isAboutScope, type Check, type Preflight } from '@baton/diagnosis/switchover'
+import { renderFinding } from '../reports/render-status.ts'
+import { paint, plain, type Page } from '../io/text-page.ts'
+
+const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
+
+/**
+ * Maps some results of the checks before a switchover to clearer words for the text output. The
+ * JSON output keeps the original words, because existing scripts may depend on them.
+ */
+const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
+  ['the same', 'the same, as far as the comparison goes'],
+  ['well', 'healthy'],
+  ['not well', 'unhealthy'],
+  ['lives', 'running'],
+  ['lives, has the lock', 'running, has the lock'],
+  ['would work', 'the check passed'],
+])
+
+/**
+ * Formats each check with its value, followed by advice for the failed checks. With `isBrief`, one
+ * line stands for the checks that have passed, and for those that say the same in every run.
+ */
+export function renderPreflight(
+  nameservice: string,
+  { from, to, checks, findings }: Preflight,
+  page: Page,
+  isBrief = false,
+): readonly string[] {
+  const passed = checks.filter(({ isOk }) => isOk === true)
+  const summary = {
+    name: `${passed.length} checks have passed`,
+    value: '(--verbose lists all checks)',
+    isOk: true,
+  }
+  const open = checks.filter(check => check.isOk !== true && !isAboutScope(check))
+  const shown = isBrief ? [summary, ...open] : checks
+  const width = maxOf(shown.map(({ name }) => name.length))
+  const line = ({ name, value, isOk }: Check): string => {
+    const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
+    return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${SHOWN_VALUES.get(value) ?? plain(value)}`
+  }
+  return [
+    `${nameservice}: from ${from.id} to ${to.id}`,
+    ...shown.map(line),
+    ...listCauses(findings).flatMap(finding => renderFinding(finding, page)),
+  ]
+}

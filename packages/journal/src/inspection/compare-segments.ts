@@ -1,0 +1,124 @@
+/** Lists the segments of all JournalNodes, and hashes each JournalNode's copy. */
+import { createHash } from 'node:crypto'
+import { formatAddress } from '@baton/runtime'
+import type { Address } from '@baton/runtime'
+import { askPeer } from '../journal-node/sync/journal-peers.ts'
+import { FetchError } from '../edit-log/http-get.ts'
+import { SegmentScanner } from '../edit-log/segment-scanner.ts'
+import { segmentUrl } from '../core/edit-log/segment-url.ts'
+import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
+import type { PeerJournal, PeerTools } from '../journal-node/sync/journal-peers.ts'
+import { isPurged, compareSegmentLists, silentProblems } from '../core/journal-differences.ts'
+import type { Compared, Overview, Part, Range } from '../core/journal-differences.ts'
+import { askAll } from './ask-all.ts'
+
+const TIMEOUT_MS = 60_000
+const SEGMENT_BYTES_MAX = 2 ** 40
+
+export async function listSegmentsOnce(
+  tools: PeerTools,
+  peers: JournalPeers,
+  dueTxid?: number,
+): Promise<Overview> {
+  const answers = await askAll(tools, peers)
+  const silent = answers.filter(answer => 'why' in answer)
+  const answered = answers.filter(answer => 'info' in answer)
+  const quorum = { answered, size: answers.length }
+  const overview = compareSegmentLists(dueTxid === undefined ? quorum : { ...quorum, dueTxid })
+  return {
+    ...overview,
+    problems: [...silentProblems(silent, answers.length), ...overview.problems],
+  }
+}
+
+interface Reading {
+  readonly tools: PeerTools
+  readonly peers: JournalPeers
+  readonly isPurgedNow: (address: Address, firstTxid: number) => Promise<boolean>
+}
+
+/**
+ * Returns a function that tells whether a JournalNode has purged a segment that it no longer serves.
+ * One new list of its segments answers this for all segments of the same purge.
+ */
+export function purgeCheck(tools: PeerTools, peers: JournalPeers): Reading['isPurgedNow'] {
+  const lists = new Map<Address, PeerJournal>()
+  return async (address, firstTxid) => {
+    const known = lists.get(address)
+    if (known !== undefined && isPurged(known, firstTxid)) return true
+    const now = await askPeer(tools, address, peers)
+    if ('why' in now) return false
+    lists.set(address, now)
+    return isPurged(now, firstTxid)
+  }
+}
+
+export async function compareRange(
+  reading: Reading,
+  { firstTxid, lastTxid, isInProgress, holders }: Range,
+): Promise<Compared> {
+  const parts = await Promise.all(
+    holders.map(peer => hashCopy(reading, peer, { firstTxid, lastTxid })),
+  )
+  const there = parts.filter(part => part !== undefined)
+  return { firstTxid, lastTxid, isInProgress, parts: there }
+}
+
+/**
+ * Downloads an edit log segment from one JournalNode and computes its hash. Returns undefined if
+ * the JournalNode has purged the segment since it was listed.
+ */
+async function hashCopy(
+  { tools, peers, isPurgedNow }: Reading,
+  { address, info, web }: PeerJournal,
+  { firstTxid, lastTxid }: { readonly firstTxid: number; readonly lastTxid: number },
+): Promise<Part | undefined> {
+  const journalNode = formatAddress(address)
+  const owner = { journalId: peers.journalId, namespace: { storageInfo: info } }
+  const url = segmentUrl(address.host, web, owner, firstTxid) ?? ''
+  const scanner = new SegmentScanner(firstTxid, lastTxid)
+  const hash = createHash('sha256')
+  let hashedBytes = 0
+  const limits = { timeoutMs: TIMEOUT_MS, bytesMax: SEGMENT_BYTES_MAX, signal: tools.signal }
+  const pieces: Uint8Array[] = []
+  try {
+    await tools.fetch(url, limits, bytes => {
+      pieces.push(bytes)
+      scanner.push(bytes)
+      // Hash only up to the end of the last complete edit log op. The bytes of an incomplete op
+      // stay in `pieces` until the rest arrives.
+      hashedBytes = hashUpTo(hash, pieces, hashedBytes, scanner.finish().endBytes)
+      return Promise.resolve()
+    })
+  } catch (error) {
+    if (!(error instanceof FetchError)) throw error
+    if (error.status === 404 && (await isPurgedNow(address, firstTxid))) return undefined
+    return { journalNode, problem: `was not read: ${error.message}` }
+  }
+  const { lastTxid: found, why } = scanner.finish()
+  const digest = hash.digest('hex')
+  if (found === lastTxid) return { journalNode, digest }
+  const problem = `is intact only up to txid ${found}, then it ${why ?? 'ends'}`
+  return { journalNode, digest, problem }
+}
+
+/**
+ * Adds the buffered bytes in `pieces` to `hash`, up to the offset `endBytes` in the segment, and
+ * removes those bytes from `pieces`. Returns the offset up to which the segment is now hashed.
+ */
+function hashUpTo(
+  hash: ReturnType<typeof createHash>,
+  pieces: Uint8Array[],
+  hashedBytes: number,
+  endBytes: number,
+): number {
+  let at = hashedBytes
+  for (let piece = pieces[0]; piece !== undefined && at < endBytes; piece = pieces[0]) {
+    const taken = Math.min(piece.length, endBytes - at)
+    hash.update(piece.subarray(0, taken))
+    at += taken
+    if (taken === piece.length) pieces.shift()
+    else pieces[0] = piece.subarray(taken)
+  }
+  return at
+}
