@@ -49,7 +49,8 @@ const LAYERS = {
 
 /**
  * The order of the folders in a package's `src`. A folder may import only from those before it. A
- * folder that is not listed, such as that of a new command, comes last.
+ * folder that is not listed comes last. `cli` needs no order: a command may import `shared`, and of
+ * another command only the entry files `command.ts` and `NAME.ts`.
  */
 const FOLDERS = {
   hadoop: 'conf protocol ipc security web',
@@ -64,7 +65,6 @@ const FOLDERS = {
   setup: 'operations adopt init node',
   console: 'web',
   demo: 'ensemble',
-  cli: 'shared bug-report logs client-config haadmin status pause history server demo switchover zkfc journalnode client-agent check adopt',
 }
 
 /** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */

@@ -1,12 +1,13 @@
 /*
  * A lint rule for imports between the folders of one package. They must point down, in the order
  * that `.oxlint.config.mjs` gives. `core/` may import only types from outside itself.
+ * From outside a command's folder, only its entry files can be imported.
  */
 import { dirname, resolve } from 'node:path'
 import { noSentenceMatching } from './lint-sentences.mjs'
 import { noSpreadArguments } from './lint-spread.mjs'
 
-const SOURCE = /\/packages\/([^/]+)\/src\/(?:([^/]+)\/)?/
+const SOURCE = /\/packages\/([^/]+)\/src\/(?:([^/]+)\/)?(.*)/
 
 /** Returns why the import is forbidden, or undefined. A file directly in `src` has no folder. */
 function findProblem({ from, to, order, isTypeOnly }) {
@@ -18,6 +19,14 @@ function findProblem({ from, to, order, isTypeOnly }) {
   return `${from}/ must not import from ${to}/. See FOLDERS in .oxlint.config.mjs.`
 }
 
+/** In `cli`, each folder except `shared` is a command. `file` is the path inside the folder `to`. */
+function findCommandProblem({ from, to, file }) {
+  if (from === to || to === undefined || to === 'shared') return undefined
+  if (from === 'shared') return `shared/ must not import from the command ${to}/.`
+  if (file === 'command.ts' || file === `${to}.ts`) return undefined
+  return `${to}/${file} is an inner file of a command. Run the command through ${to}/${to}.ts, or move the code to shared/ or to the package of its subject.`
+}
+
 const importsPointDown = {
   meta: { schema: [{ type: 'object' }] },
   create({ filename, options: [folders], report }) {
@@ -25,9 +34,12 @@ const importsPointDown = {
     const order = folders[name]?.split(' ')
     const check = node => {
       if (!node.source?.value?.startsWith('.')) return
-      const to = SOURCE.exec(resolve(dirname(filename), node.source.value))?.[2]
+      const [, , to, file] = SOURCE.exec(resolve(dirname(filename), node.source.value)) ?? []
       const isTypeOnly = (node.importKind ?? node.exportKind) === 'type'
-      const message = findProblem({ from, to, order, isTypeOnly })
+      const message =
+        name === 'cli'
+          ? findCommandProblem({ from, to, file })
+          : findProblem({ from, to, order, isTypeOnly })
       if (message !== undefined) report({ node, message })
     }
     return {
