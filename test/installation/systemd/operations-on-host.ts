@@ -19,7 +19,7 @@ import {
   environmentFile,
 } from '../../../packages/setup/src/operations/unit-writing.ts'
 import { waitFor } from '../../../packages/host/src/access/commands.ts'
-import { createNodeHost } from '../../../packages/host/src/node/node-host-reader.ts'
+import { createNodeHost } from '../../../packages/setup/src/node/node-host.ts'
 
 const host = createNodeHost()
 const find = () =>

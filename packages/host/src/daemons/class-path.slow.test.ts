@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { MAIN_CLASSES } from '../../../setup/test/fake-host.ts'
-import { createNodeHost } from '../../../host/src/node/node-host-reader.ts'
+import { createNodeHost } from '../../../setup/src/node/node-host.ts'
 import { startProblems } from '../../../setup/src/operations/start-record.ts'
 
 const CLASS_FILE = `${MAIN_CLASSES.server.replaceAll('.', '/')}.class`

@@ -1,10 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../../../host/src/node/node-host-reader.ts'
+import { createNodeHostReader } from '../node/node-host-reader.ts'
 import { findForeignCommand } from './foreign-commands.ts'
 
-const host = createNodeHost()
+const host = createNodeHostReader()
 const SCRIPTS = {
   'bin/hdfs': '. hdfs-config.sh\nhadoop_add_subcommand datanode\nssh "$worker"',
   'bin/zkServer.sh': '. zkEnv.sh\nkill $(ps ax | grep java)',

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, symlinkSync 
 import { tmpdir } from 'node:os'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { createNodeHost } from '../../../host/src/node/node-host-reader.ts'
+import { createNodeHost } from '../../../setup/src/node/node-host.ts'
 import { systemdGroupIn } from './node-host-reader.ts'
 
 const host = createNodeHost()
