@@ -31,7 +31,7 @@ export async function findUnitConfiguration(io: HostIo, unit: string): Promise<s
     'Environment',
   ])
   const [, word, quoted] =
-    / --conf(?:ig)?[ =](\/.*?)(?= (?:[-;]|(?:zkfc|journalnode|console|client-agent)(?!\S))|$)/m.exec(
+    / --conf(?:ig)?[ =](\/.*?)(?= (?:[-;$|&<]|\d?>|(?:zkfc|journalnode|console|client-agent)(?!\S))|$)/m.exec(
       ExecStart,
     ) ??
     /(?:^| )(?:HADOOP_CONF_DIR=(\S+)|"HADOOP_CONF_DIR=([^"]+)")/.exec(Environment) ??

@@ -88,6 +88,8 @@ test('a command finds the installed Hadoop last, and accepts --conf in any posit
     'my unit/hdfs-site.xml': site('unit'),
     'other/hdfs-site.xml': site('other'),
     'journal/hdfs-site.xml': site('journal'),
+    'variable/systemctl': `#!/bin/sh\necho 'ExecStart=baton zkfc --conf ${at('my unit')} $OPTS ;'`,
+    'shell/systemctl': `#!/bin/sh\necho 'ExecStart=sh -c baton zkfc --conf ${at('other')} >log ;'`,
     'journal/systemctl': ofJournalNode,
     'bin/systemctl': `${ofJournalNode} || echo 'Environment=A=1 "HADOOP_CONF_DIR=${at('my unit')}"'`,
   }
@@ -107,6 +109,8 @@ test('a command finds the installed Hadoop last, and accepts --conf in any posit
   expect(await found({ PATH: at('home/bin') })).toBe('home')
   expect(await found({ HADOOP_HOME: at('fresh') })).toBe('unit')
   expect(await found({ PATH: at('journal') })).toBe('journal')
+  expect(await found({ PATH: at('variable') })).toBe('unit')
+  expect(await found({ PATH: at('shell') })).toBe('other')
   expect(await found({ HADOOP_HOME }, [], { defaultConfDirectory: at('other') })).toBe('other')
   expect(await found({ HADOOP_HOME }, ['--conf', at('other'), '--json'])).toBe('other')
 })
