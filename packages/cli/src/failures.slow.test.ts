@@ -75,9 +75,15 @@ test.concurrent.for(NAMES)('baton %s --json prints JSON if it fails', async (nam
     message: TEXT,
     remedy: TEXT,
   }
+  const failedPlan = {
+    result: 'failed',
+    failure: TEXT,
+    refusals: [{ kind: 'other', text: TEXT, remedy: TEXT }],
+  }
+  const expected = { error, ...(name === 'adopt' && failedPlan) }
   const printed = JSON.parse(stdout)
-  if ('error' in printed) expect(printed).toEqual({ error })
-  expect(JSON.parse((await run([...line, '--mistyped'])).stdout)).toEqual({ error })
+  if ('error' in printed) expect(printed).toEqual(expected)
+  expect(JSON.parse((await run([...line, '--mistyped'])).stdout)).toEqual(expected)
 })
 
 test.each([

@@ -1,6 +1,14 @@
 import { Option } from 'commander'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
+import type { FailureFields } from '../shared/command-line/json-failure.ts'
+
+/** The playbooks of 0.7.0 and 0.8.0 take any output for a plan, and follow it unless it has a refusal. */
+const asFailedPlan: FailureFields = ({ message, remedy }) => ({
+  result: 'failed',
+  failure: message,
+  refusals: [{ kind: 'other', text: message, remedy }],
+})
 
 export function adoptCommand(): BatonCommand {
   return new BatonCommand('adopt')
@@ -38,5 +46,6 @@ The risks for --accept:
 - no-lock: the lock in ZooKeeper is not available, so nothing keeps two hosts from adopting at once.
 - unverified: the daemon's account cannot find out whether the daemons of other hosts are healthy.`)
     .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
+    .addsToJsonFailure(asFailedPlan)
     .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
 }

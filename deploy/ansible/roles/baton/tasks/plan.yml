@@ -3,10 +3,10 @@
   ansible.builtin.command:
     argv: "{{ baton_adopt + ['--dry-run'] }}"
   register: baton_plan
-  until: (baton_plan.stdout | default('{}', true) | from_json).result is undefined or baton_plan.attempts >= baton_attempts | default(4) or not baton_may_change
+  until: (baton_plan.stdout | default('{}', true) | from_json).result | default('failed') == 'failed' or baton_plan.attempts >= baton_attempts | default(4) or not baton_may_change
   retries: 4
   delay: 5
-  failed_when: (baton_plan.stdout | default('{}', true) | from_json).result is undefined
+  failed_when: (baton_plan.stdout | default('{}', true) | from_json).result | default('failed') == 'failed'
   changed_when: false
   check_mode: false
   when: baton_has_adopt

@@ -24,6 +24,7 @@ import {
   printJsonFailure,
   Transcript,
   type Failure,
+  type FailureFields,
 } from './json-failure.ts'
 import { endPromptly } from './prompt-end.ts'
 
@@ -64,6 +65,7 @@ export class BatonCommand extends Command {
   #usage: string | undefined
   #usageExitCode: number = EXIT.usage
   #formatUsageError: ((message: string) => string) | undefined
+  #failureFields: FailureFields | undefined
   #hasHandler = false
   #printsData = false
   #interruptedExitCode: number | undefined
@@ -105,6 +107,12 @@ export class BatonCommand extends Command {
   /** Replaces the text that is printed for a wrong command line. */
   formatsUsageErrors(format: (message: string) => string): this {
     this.#formatUsageError = format
+    return this
+  }
+
+  /** Adds fields to the error object of `--json`, for callers that expect them in any output. */
+  addsToJsonFailure(fieldsOf: FailureFields): this {
+    this.#failureFields = fieldsOf
     return this
   }
 
@@ -170,7 +178,8 @@ export class BatonCommand extends Command {
     }
     const { exitCode } = failure ?? run
     if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput) {
-      printJsonFailure(run.io, failure ?? transcript.describeFailure(exitCode))
+      const described = failure ?? transcript.describeFailure(exitCode)
+      printJsonFailure(run.io, described, run.selected.#failureFields)
     }
     return exitCode
   }

@@ -27,6 +27,9 @@ interface JsonFailure extends Pick<Failure, 'code' | 'message'> {
   readonly remedy?: string | undefined
 }
 
+/** Returns the fields that a command prints beside `error`. */
+export type FailureFields = (error: { readonly message: string; readonly remedy: string }) => object
+
 const MESSAGES_MAX = 10
 /** These messages accompany the work, and do not say why it has failed. */
 const ASIDE = /^(?:WARN:|INFO:|Waiting:)/
@@ -61,10 +64,11 @@ export function describeUnhandled(error: unknown): Failure {
 export function printJsonFailure(
   io: Pick<CliIo, 'stdout'>,
   { code, message, remedy = findRemedy(message) }: JsonFailure,
+  fieldsOf?: FailureFields,
 ): void {
   const named = code === 'internal' ? undefined : remedy
   const error = { code, message: message.trim(), remedy: named ?? REMEDIES[code] }
-  io.stdout(`${JSON.stringify({ error })}\n`)
+  io.stdout(`${JSON.stringify({ error, ...fieldsOf?.(error) })}\n`)
 }
 
 function findRemedy(message: string): string | undefined {
