@@ -1,4 +1,4 @@
-/** One host with systemd, on which the tests install Baton's packages and run a small cluster. */
+/** Hosts with systemd, on which the tests install Baton's packages and run a small cluster. */
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
@@ -8,8 +8,8 @@ import { writeSite } from '../support/site.ts'
 import { createSwitch, singleHostDebian, SystemdHost } from './systemd/host.ts'
 import { untilLease } from './systemd/status.ts'
 
-/** Boots a Debian without Node.js, which is switched off at the end of the current test. */
-export async function bootHost(): Promise<SystemdHost> {
+/** Boots Debian hosts without Node.js, which are switched off at the end of the current test. */
+export async function bootHosts(count: number): Promise<SystemdHost[]> {
   const teardown = new Teardown()
   onTestFinished(() => teardown.run())
   const { path: folder, remove } = temporaryDirectory('host')
@@ -17,9 +17,18 @@ export async function bootHost(): Promise<SystemdHost> {
   const networkSwitch = await createSwitch()
   teardown.add(() => networkSwitch.close())
   const root = await singleHostDebian()
-  const host = new SystemdHost({ number: 1, networkSwitch, root, folder })
-  teardown.add(() => host.powerOff())
-  await host.powerOn()
+  const hosts = Array.from(
+    { length: count },
+    (_, at) => new SystemdHost({ number: at + 1, networkSwitch, root, folder }),
+  )
+  for (const host of hosts) teardown.add(() => host.powerOff())
+  await Promise.all(hosts.map(host => host.powerOn()))
+  return hosts
+}
+
+/** Boots one host that has the names of a whole cluster. */
+export async function bootHost(): Promise<SystemdHost> {
+  const [host] = await bootHosts(1)
   const parts = ['zk1', 'zk2', 'zk3', 'nn1', 'nn2']
   const names = parts.map((part, at) => `127.0.0.${at + 2} ${part}.example.com\n`)
   await host.write('/etc/hosts', `127.0.0.1 localhost ${host.name}\n${names.join('')}`)
@@ -66,22 +75,29 @@ export async function configureHadoop(
 /** Baton's units in the cluster. The last one is an operator's copy of `baton-zkfc`. */
 export const UNITS = ['baton-server', 'baton-journalnode', 'baton-zkfc', 'baton-zkfc-nn2']
 
+/** The command of a reference NameNode, which its id must follow. */
+export const NAME_NODE = 'baton reference-namenode --conf /etc/hadoop/conf --id'
+
+/** Writes the unit `namenode@ID`, with further `settings`. */
+export async function writeNameNodeUnit(host: SystemdHost, settings = ''): Promise<void> {
+  const unit = `[Service]\nUser=hdfs\n${settings}\nExecStart=${NAME_NODE} %i\nRestart=always
+[Unit]\nStartLimitIntervalSec=0\n[Install]\nWantedBy=multi-user.target\n`
+  await host.write('/etc/systemd/system/namenode@.service', unit)
+}
+
 /**
  * Enables and starts a cluster with the units and accounts of the installed package, and waits
  * until nn1 is active with a lease. `nameNodeSettings` are added to the units of the NameNodes.
  */
 export async function startCluster(host: SystemdHost, nameNodeSettings = ''): Promise<void> {
   await host.write('/etc/baton/zoo.cfg', readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8'))
-  const nameNode = 'baton reference-namenode --conf /etc/hadoop/conf --id'
-  const unit = `[Service]\nUser=hdfs\n${nameNodeSettings}\nExecStart=${nameNode} %i\nRestart=always
-[Unit]\nStartLimitIntervalSec=0\n[Install]\nWantedBy=multi-user.target\n`
-  await host.write('/etc/systemd/system/namenode@.service', unit)
+  await writeNameNodeUnit(host, nameNodeSettings)
   await host.mustRun(`
     sed -E '/^ExecStart=/s/$/-nn2 -D dfs.ha.namenode.id=nn2/; /^StateDirectory=/s/$/-nn2/' \\
       /usr/lib/systemd/system/baton-zkfc.service >/etc/systemd/system/baton-zkfc-nn2.service
     systemctl enable --now baton-server baton-journalnode`)
   // The units of older packages count as started before their ports are open.
-  for (const command of ['baton zkfc -formatZK -nonInteractive', `${nameNode} nn1 --format`]) {
+  for (const command of ['baton zkfc -formatZK -nonInteractive', `${NAME_NODE} nn1 --format`]) {
     const succeeds = async () => (await host.run(`runuser -u hdfs -- ${command}`)).exitCode === 0
     await until(command, succeeds, { everyMs: 500 })
   }
@@ -94,7 +110,7 @@ export async function startCluster(host: SystemdHost, nameNodeSettings = ''): Pr
 }
 
 /** Returns the zxid that created the election lock. It changes whenever the lock is released. */
-async function lockZxid(host: SystemdHost): Promise<string> {
+export async function lockZxid(host: SystemdHost): Promise<string> {
   const stat = 'stat /hadoop-ha/mycluster/ActiveStandbyElectorLock'
   return host.mustRun(`baton zkcli -server zk1.example.com:2181 ${stat} | grep cZxid`)
 }

@@ -1,16 +1,17 @@
 /*
- * Upgrades a running cluster from the packages of the previous release, and goes back. Needs root,
- * and Debian's `debootstrap`, `systemd-container` and `rpm`.
+ * Upgrades three hosts from the packages of the previous release as the manual says, and goes back.
+ * Needs root, and Debian's `debootstrap`, `systemd-container` and `rpm`.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
-import { canBoot } from './systemd/host.ts'
+import { writeSite } from '../support/site.ts'
+import { canBoot, hostAddress, type SystemdHost } from './systemd/host.ts'
 import { buildPackage, packageOfCommit, PREVIOUS_RELEASE } from './systemd/packages.ts'
 import { untilLease } from './systemd/status.ts'
-import { bootHost, configureHadoop, expectRestart, LONG_SESSION } from './package-host.ts'
-import { startCluster, upload } from './package-host.ts'
+import { NEEDRESTART_EXEMPTION, upgradeHost } from './systemd/upgrade.ts'
+import { bootHosts, EDITS, lockZxid, NAME_NODE, upload, writeNameNodeUnit } from './package-host.ts'
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 
@@ -25,10 +26,50 @@ const FORMATS = [
   { format: 'rpm', upgrade: 'rpm -U --nodeps', downgrade: 'rpm -U --nodeps --oldpackage' },
 ] as const
 
-/** Makes each failover wait for a script, so that the history records the steps of fencing. */
-const SLOW_FENCING = {
-  'dfs.ha.fencing.methods': 'shell(sleep 3)',
-  'baton.zkfc.fence-dead-process': 'true',
+const SITE = {
+  // A restarted controller keeps its session even on a busy machine.
+  core: { 'ha.zookeeper.session-timeout.ms': '20000' },
+  hdfs: {
+    'dfs.journalnode.edits.dir': EDITS,
+    'dfs.namenode.name.dir': 'file:///home/hdfs/name',
+    'dfs.ha.fencing.methods': 'shell(/bin/false)',
+  },
+}
+
+const baton = (host: SystemdHost, line: string) => host.mustRun(`runuser -u hdfs -- baton ${line}`)
+const zkcli = (host: SystemdHost, line: string) => baton(host, `zkcli -server localhost ${line}`)
+
+/** Starts the cluster of the sample files with reference NameNodes, of which nn1 is active. */
+async function startSampleCluster(hosts: readonly SystemdHost[], conf: string): Promise<void> {
+  const [first, second] = hosts
+  const names = [1, 2, 3].map(
+    id =>
+      `${hostAddress(id)} nn${id}.example.com jn${id}.example.com zk${id}.example.com host${id}\n`,
+  )
+  writeSite(conf, SITE)
+  await Promise.all(
+    hosts.map(async (host, at) => {
+      await host.write('/etc/hosts', `127.0.0.1 localhost\n${names.join('')}`)
+      await host.copy(conf, '/etc/hadoop/conf')
+      await writeNameNodeUnit(host)
+      await host.mustRun(`install -d -o hdfs /home/hdfs; echo ${at + 1} >/var/lib/baton-server/myid
+        systemctl enable --now baton-server baton-journalnode`)
+    }),
+  )
+  await baton(first, 'zkfc -formatZK -nonInteractive')
+  await first.mustRun(`runuser -u hdfs -- ${NAME_NODE} nn1 --format`)
+  await first.mustRun('systemctl enable --now namenode@nn1 baton-zkfc')
+  await untilLease(first, 0)
+  await second.mustRun('systemctl enable --now namenode@nn2 baton-zkfc')
+  expect(await untilLease(first)).toBe('nn1')
+}
+
+/** Installs a package on the hosts in their order, and checks that the election lock stays. */
+async function expectNoFailover(hosts: readonly SystemdHost[], install: string, file: string) {
+  const roles = async () => [await untilLease(hosts[0]), await lockZxid(hosts[0])]
+  const before = await roles()
+  for (const host of hosts) await upgradeHost(host, `${install} ${await upload(host, file)}`)
+  expect(await roles()).toEqual(before)
 }
 
 test.runIf(canBoot).each(FORMATS)(
@@ -36,51 +77,39 @@ test.runIf(canBoot).each(FORMATS)(
   async ({ format, upgrade, downgrade }) => {
     const { path: folder, remove } = temporaryDirectory('package-upgrade')
     onTestFinished(() => remove())
-    const files = [
-      await packageOfCommit(PREVIOUS_RELEASE, format),
-      await buildPackage(folder, format),
-    ]
-    const host = await bootHost()
-    const [previous, current] = await Promise.all(files.map(file => upload(host, file)))
-    const baton = (line: string) => host.mustRun(`runuser -u hdfs -- baton ${line}`)
-    const zkcli = (line: string) => baton(`zkcli -server zk1.example.com:2181 ${line}`)
-    // The only JournalNode has restarted, so nn1 cannot write again and a switchover is refused.
-    const failOver = async () => {
-      await host.mustRun('systemctl stop namenode@nn1')
-      await expect.poll(() => baton('haadmin -getServiceState nn2')).toBe('active')
-      await host.mustRun('systemctl start namenode@nn1')
-      expect(await untilLease(host)).toBe('nn2')
-    }
-
-    await host.mustRun(`${upgrade} ${previous}`)
-    await configureHadoop(host, { core: LONG_SESSION, hdfs: SLOW_FENCING })
-    await startCluster(host)
-    await zkcli('create /previous old')
-    const previousVersion = await baton('--version')
+    const previous = await packageOfCommit(PREVIOUS_RELEASE, format)
+    const current = await buildPackage(folder, format)
+    const hosts = await bootHosts(3)
+    const [first, second, third] = hosts
+    for (const host of hosts) await host.mustRun(`${upgrade} ${await upload(host, previous)}`)
+    await startSampleCluster(hosts, join(folder, 'conf'))
+    await zkcli(first, 'create /previous old')
+    const previousVersion = await baton(first, '--version')
     expect(previousVersion).not.toContain(`${version} (`)
 
-    await expectRestart(host, () => host.mustRun(`${upgrade} ${current}`))
-    expect(await baton('--version')).toContain(`${version} (`)
-    await host.mustRun('grep Apache /usr/lib/baton-ha/packages/NOTICE')
-    expect(await zkcli('get /previous')).toBe('old')
-    await zkcli('create /current new')
-    // Each change of roles makes a NameNode read the edit log, and adds to the history.
-    await failOver()
-    const switchBack = 'runuser -u hdfs -- baton switchover nn1 --reason "after the upgrade"'
-    await expect
-      .poll(() => host.run(switchBack), { interval: 1_000 })
-      .toMatchObject({ exitCode: 0 })
-    expect(await untilLease(host)).toBe('nn1')
-    // The previous release must also accept what only this one stores.
-    await host.mustRun('grep outage /var/lib/baton-zkfc/*.events')
-    await host.mustRun('grep fencingStep /var/lib/baton-zkfc-nn2/*.events')
-    expect(await zkcli('get /hadoop-ha/mycluster')).toContain('nn2.example.com')
+    await expectNoFailover([second, third, first], upgrade, current)
+    expect(await baton(first, '--version')).toContain(`${version} (`)
+    await first.mustRun('grep Apache /usr/lib/baton-ha/packages/NOTICE')
+    await first.mustRun(`grep baton- ${NEEDRESTART_EXEMPTION}`)
+    await zkcli(first, 'create /current new')
 
-    await expectRestart(host, () => host.mustRun(`${downgrade} ${previous}`))
-    expect(await baton('--version')).toBe(previousVersion)
-    expect([await zkcli('get /previous'), await zkcli('get /current')]).toEqual(['old', 'new'])
-    expect(await baton('history')).toContain('after the upgrade')
-    expect(await baton('explain 2')).toContain('fencing waits for shell(sleep')
-    await failOver()
+    // A lost host leaves the most detailed events, which the previous release must accept too.
+    await first.powerOff()
+    expect(await untilLease(second, 0)).toBe('nn2')
+    await first.powerOn()
+    await second.mustRun('grep failedMethods /var/lib/baton-zkfc/*.events')
+
+    await expectNoFailover([first, third, second], downgrade, previous)
+    for (const host of hosts) {
+      expect(await baton(host, '--version')).toBe(previousVersion)
+      expect(await zkcli(host, 'get /previous')).toBe('old')
+      expect(await zkcli(host, 'get /current')).toBe('new')
+    }
+    expect(await baton(second, 'explain')).toContain('shell(/bin/false)')
+    // The change of roles makes nn1 read the edit log that both releases have written.
+    await baton(first, 'ok-to-stop journalnode server --wait 300')
+    await baton(first, 'switchover nn1')
+    expect(await untilLease(first)).toBe('nn1')
   },
+  900_000,
 )

@@ -4,6 +4,7 @@ import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot, type SystemdHost } from '../../systemd/host.ts'
 import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
 import { activeOf, eachHost, JavaPair } from './java-pair.ts'
+import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
 
 const RELEASE_070 = '03b11957'
 
@@ -15,41 +16,6 @@ function asScript(host: SystemdHost, command: string) {
 }
 
 const ZKCLI = 'baton zkcli -server localhost:2181'
-/** Release 0.7.0 lacks `ok-to-stop`, so the release notes advise an unpacked copy of the new one. */
-const UNPACKED = '/var/tmp/unpacked'
-
-/** Installs a package on one host at a time, and checks that it restarts all daemons of Baton. */
-async function installEverywhere(pair: JavaPair, deb: string): Promise<void> {
-  for (const host of pair.hosts) {
-    const parts = ['server', 'journalnode', ...(host === pair.hosts[2] ? [] : ['zkfc'])]
-    const pids = () => Promise.all(parts.map(part => host.property(`baton-${part}`, 'MainPID')))
-    const stale = ['0', ...(await pids())]
-    await host.copy(deb, '/tmp/next.deb')
-    await pair.as(host, `${UNPACKED}/usr/bin/baton ok-to-stop journalnode server --wait 300`)
-    await host.mustRun('dpkg --force-unsafe-io -i /tmp/next.deb')
-    expect((await pids()).filter(pid => stale.includes(pid))).toEqual([])
-    // A restarted JournalNode takes no edit until the next segment begins.
-    await pair.as(pair.hosts[0], 'hdfs dfsadmin -rollEdits')
-    await activeOf(pair)
-  }
-}
-
-/** Every activation raises the journal's epoch, so even a failover and its return would show. */
-function rolesOf({ hosts: [first, second, third] }: JavaPair): Promise<string[]> {
-  return Promise.all([
-    third.mustRun('cat /srv/hadoop/journal/mycluster/current/last-promised-epoch'),
-    ...[first, second].map(host => host.property('hadoop-hdfs-namenode', 'MainPID')),
-  ])
-}
-
-/** Downloads all finalized segments, and lists each copy with its JournalNode and its digest. */
-async function servedCopies(pair: JavaPair): Promise<object[]> {
-  // The command exits with 1 until a restarted JournalNode has fetched the segment that it missed.
-  const printed = await pair.as(pair.hosts[0], 'baton journal compare --json || [ $? = 1 ]')
-  return JSON.parse(printed)
-    .segments.filter(({ isInProgress }) => !isInProgress)
-    .flatMap(({ firstTxid, parts }) => parts.map(part => ({ firstTxid, ...part })))
-}
 
 test.runIf(canBoot)(
   'hosts that release 0.7.0 has adopted are upgraded, updated and downgraded without a failover, and return to Java',
@@ -59,10 +25,8 @@ test.runIf(canBoot)(
     const [old, deb] = await Promise.all([debOfCommit(RELEASE_070), buildDeb(made.path)])
     const pair = await JavaPair.start(old, 'units')
     const [first, second, third] = pair.hosts
-    for (const host of pair.hosts) {
-      await host.copy(deb, '/tmp/next.deb')
-      await host.mustRun(`dpkg -x /tmp/next.deb ${UNPACKED}`)
-    }
+    // Release 0.7.0 lacks `ok-to-stop`.
+    const newBaton = await unpackEverywhere(pair, deb)
     const before = await Promise.all([pair.daemons(), pair.files()])
     await second.mustRun('install -d -o hdfs /usr/local/fence; touch /tmp/shared')
     const script = "sh -c 'test -e /tmp/shared && touch /usr/local/fence/log'"
@@ -71,7 +35,7 @@ test.runIf(canBoot)(
       await eachHost(pair, 0)
       const active = await activeOf(pair)
       const roles = await rolesOf(pair)
-      await installEverywhere(pair, deb)
+      await installEverywhere(pair, deb, newBaton)
       expect(await rolesOf(pair)).toEqual(roles)
       const adopted = await pair.daemons()
       expect((await asScript(second, script)).exitCode).toBe(1)
@@ -105,7 +69,7 @@ test.runIf(canBoot)(
       await third.mustRun('baton adopt')
       const { exitCode, text } = await second.run('baton adopt all --undo --yes')
       expect([exitCode, text]).toEqual([1, expect.stringContaining('release that wrote it')])
-      await installEverywhere(pair, deb)
+      await installEverywhere(pair, deb, newBaton)
       await eachHost(pair, active, '--undo')
     })
     expect(await Promise.all([pair.daemons(), pair.files()])).toEqual(before)

@@ -1,0 +1,79 @@
+/** On the secured site, the commands of 0.8.0 see the JournalNodes only with a NameNode's ticket. */
+import { expect, onTestFinished, test } from 'vitest'
+import { temporaryDirectory } from '../../../support/paths.ts'
+import { canBoot } from '../../systemd/host.ts'
+import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
+import { NEEDRESTART_EXEMPTION } from '../../systemd/upgrade.ts'
+import { activeOf, JavaPair } from './java-pair.ts'
+import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
+
+const RELEASE_080 = '7ac761ac'
+const ZKCLI = 'baton zkcli -server localhost:2181'
+
+/** Adopts all hosts, which makes nn2 active. */
+async function adoptWith080(pair: JavaPair): Promise<void> {
+  const [first, second, third] = pair.hosts
+  await second.mustRun('baton adopt all --yes')
+  await third.mustRun('baton adopt all --yes --accept unverified')
+  await activeOf(pair)
+  await pair.as(first, 'baton haadmin -failover nn1 nn2')
+  await first.mustRun('baton adopt all --yes')
+}
+
+async function expectSmoothInstall(pair: JavaPair, deb: string, baton?: string): Promise<void> {
+  const observe = () => Promise.all([rolesOf(pair), pair.daemons(), pair.files()])
+  const before = await observe()
+  await installEverywhere(pair, deb, baton)
+  expect(await observe()).toEqual(before)
+}
+
+test.runIf(canBoot)(
+  'secured hosts that release 0.8.0 has adopted are upgraded without a failover, and go back with their data',
+  async () => {
+    const made = temporaryDirectory('deb')
+    onTestFinished(() => made.remove())
+    const [old, deb] = await Promise.all([debOfCommit(RELEASE_080), buildDeb(made.path)])
+    const pair = await JavaPair.start(old, 'units', { isSecured: true })
+    const [first, second] = pair.hosts
+    const firstHost = async () => ({
+      daemons: (await pair.daemons()).filter(line => line.startsWith(first.name)),
+      files: (await pair.files())[0],
+    })
+    const withJava = await firstHost()
+    await adoptWith080(pair)
+    await first.mustRun(`test ! -e ${NEEDRESTART_EXEMPTION}; ${ZKCLI} create /previous old`)
+
+    const thereAndBack = async () => {
+      // The `ok-to-stop` of 0.8.0 never agrees on the host without a NameNode.
+      await expectSmoothInstall(pair, deb, await unpackEverywhere(pair, deb))
+      for (const host of pair.hosts) {
+        expect(await host.mustRun(`cat ${NEEDRESTART_EXEMPTION}`)).toContain('^baton-')
+        expect(await host.mustRun('baton adopt')).not.toContain('outdated')
+      }
+
+      // This release undoes two records of 0.8.0, and writes its own records, events and znodes.
+      await first.mustRun('baton adopt server zkfc --undo --yes')
+      await first.mustRun('baton adopt server zkfc --yes')
+      await activeOf(pair)
+      await first.mustRun('sudo -u hdfs baton switchover nn1 --reason "after the upgrade"')
+      await first.mustRun(`${ZKCLI} create /current new`)
+      const copies = await servedCopies(pair)
+      expect(copies.length).toBeGreaterThan(3)
+      expect(copies.filter(copy => 'problem' in copy)).toEqual([])
+
+      await expectSmoothInstall(pair, old)
+      for (const host of pair.hosts) {
+        expect(await host.mustRun('baton --version')).toContain('0.8.0 (')
+        expect(await host.mustRun(`${ZKCLI} get /previous; ${ZKCLI} get /current`)).toBe('old\nnew')
+      }
+      expect(await servedCopies(pair)).toEqual(expect.arrayContaining(copies))
+      expect(await pair.as(first, 'baton history')).toContain('after the upgrade')
+      await pair.as(first, 'baton switchover nn2')
+      await pair.untilActive(second)
+      await first.mustRun('baton adopt all --undo --yes')
+    }
+    await pair.whileWriting('/files', thereAndBack, { pauseMs: 1000 })
+    expect(await firstHost()).toEqual(withJava)
+  },
+  1_800_000,
+)
