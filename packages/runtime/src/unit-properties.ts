@@ -72,7 +72,7 @@ export type PropertyName = keyof Values
 export type UnitProperties<Name extends PropertyName> = Readonly<Partial<Pick<Values, Name>>>
 
 /** Matches a property, or the empty line after a unit. Only a command can span several lines. */
-const ENTRY = /^(\w+)=(\{ path=[^]*? ; (?:ignore_errors=.*|\})$|.*)|^$/gm
+const ENTRY = /^(\w+)=(\{ path=[^]*? ; ignore_errors=.*|.*)|^$/gm
 const COMMAND = /^\{ path=(.*?) ; argv\[\]=(.*?) ; (?:ignore_errors=|\}$)/s
 
 /** Reads one unit. `run` runs a command, and returns its standard output. */

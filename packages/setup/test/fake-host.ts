@@ -333,6 +333,8 @@ export class FakeHost implements Host {
       Type: value('Type') ?? 'simple',
       Restart: value('Restart') ?? 'no',
       RestartKillSignal: 15,
+      User: value('User') ?? '',
+      Group: value('Group') ?? '',
       BindsTo: value('BindsTo') ?? '',
       Conflicts: value('Conflicts') ?? '',
       ExecStop: stop ? `{ path=${stop.split(' ')[0]} ; argv[]=${stop} ; }` : '',

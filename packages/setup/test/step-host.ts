@@ -175,8 +175,6 @@ export class StepHost extends FakeHost {
     const unit = name.endsWith('.service') ? name : `${name}.service`
     const isMasked = this.links.get(`/etc/systemd/system/${unit}`) === '/dev/null'
     if (verb === '-q') return this.isActive(unit)
-    if (verb === 'show' && rest[0] === '--value')
-      return this.value(unit, rest[1].replace('--property=', '')) ?? ''
     if (verb === 'show') return isMasked ? 'LoadState=masked' : this.show(unit)
     const isUsable = !isMasked && this.fileOf(unit) !== undefined
     if (!isUsable && !['daemon-reload', 'disable'].includes(verb)) return false

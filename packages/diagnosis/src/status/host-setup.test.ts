@@ -81,7 +81,7 @@ test("a NameNode's host without a coordination server names Baton's unit first",
 
 test('a unit says where its daemon logs, and an old unit that only forwards does not count', async () => {
   const units = [
-    `${unit('hdfs-namenode', 'ActiveState=active')}\nExecStart={ path=/bin/true ; argv[]=/bin/true }`,
+    `${unit('hdfs-namenode', 'ActiveState=active')}\nExecStart={ path=/bin/true ; argv[]=/bin/true ; }`,
     `${unit('namenode', LOOPS)}\nEnvironment=HDFS_COMMAND=/opt/h/bin/hdfs HADOOP_LOG_DIR=/srv/log`,
   ]
   const run = async () => ({ stdout: units.join('\n\n') })

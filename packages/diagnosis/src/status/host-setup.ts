@@ -1,6 +1,7 @@
 /** Asks systemd how this host runs the daemons. */
 import { hasLocalAddress, type Configuration } from '@baton/hadoop'
 import { type Exec, type Runtime } from '@baton/runtime'
+import { parseUnits, showCommand, type UnitProperties } from '@baton/runtime/unit-properties'
 import { hostOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
@@ -28,12 +29,19 @@ const UNIT_NAMES: Readonly<Record<UnitKind, RegExp>> = {
   zkfc: /zkfc/,
   datanode: /datanode/,
 }
+const PROPERTIES = [
+  'Id',
+  'LoadState',
+  'ActiveState',
+  'SubState',
+  'UnitFileState',
+  'NRestarts',
+  'RemainAfterExit',
+  'Environment',
+  'ExecStart',
+] as const
 /** A pattern finds only units in use. Baton's are named, so that they are found in any case. */
-const SHOW = [
-  'systemctl',
-  'show',
-  '--all',
-  '--property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,RemainAfterExit,Environment,ExecStart',
+const ASKED_UNITS = [
   ...['baton-server', 'baton-journalnode', 'baton-zkfc'].map(name => `${name}.service`),
   ...['*namenode*', '*datanode*', '*journalnode*', '*zkfc*', 'zookeeper*'].map(
     name => `${name}.service`,
@@ -44,9 +52,9 @@ const LOG_DIRECTORY =
 const INSTALLATION =
   /[\s=](\/(?:[^\s"'=;]| (?![/-]))+)\/s?bin\/(?:hdfs|hadoop-daemon\.sh|zkServer\.sh)\b/g
 /** After `baton adopt`, the old unit runs only this program, and passes commands on to the new one. */
-const FORWARDER = /\bpath=\/bin\/true\s/
+const FORWARDER = '/bin/true'
 
-type Properties = Readonly<Record<string, string | undefined>>
+type Properties = UnitProperties<(typeof PROPERTIES)[number]>
 
 /** The returned function resolves with undefined if systemd does not answer in time. */
 export function hostSetupReader(
@@ -99,17 +107,14 @@ export async function readHostSetup(
   hosts: LocalHosts,
 ): Promise<HostSetup | undefined> {
   const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
-  const { stdout, timedOut } = await exec.run(SHOW, { env, timeoutMs: ANSWER_WITHIN_MS })
+  const show = showCommand(ASKED_UNITS, PROPERTIES, ['--all'])
+  const { stdout, timedOut } = await exec.run(show, { env, timeoutMs: ANSWER_WITHIN_MS })
   if (timedOut) return undefined
-  const loaded = stdout
-    .split('\n\n')
-    .map((block): Properties =>
-      Object.fromEntries(block.split('\n').map(line => line.split(/=(.*)/))),
-    )
-    .filter(({ LoadState, ExecStart = '' }) => LoadState === 'loaded' && !FORWARDER.test(ExecStart))
+  const loaded = parseUnits(stdout, PROPERTIES)
+    .filter(one => one.LoadState === 'loaded' && one.ExecStart?.at(-1)?.program !== FORWARDER)
     .sort((a, b) => rankUse(b) - rankUse(a))
   const isUsed = (daemon: UnitKind): boolean =>
-    loaded.some(one => UNIT_NAMES[daemon].test(one['Id'] ?? '') && rankUse(one) > 0)
+    loaded.some(one => UNIT_NAMES[daemon].test(one.Id ?? '') && rankUse(one) > 0)
   const units: Partial<Record<UnitKind, Unit>> = {}
   for (const daemon of Object.keys(UNIT_NAMES) as UnitKind[]) {
     const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
@@ -140,18 +145,19 @@ function rankUse({ ActiveState, UnitFileState }: Properties): number {
   return Number(isRunning) * 2 + Number(UnitFileState === 'enabled')
 }
 
-function stateOf({ ActiveState, SubState = '', NRestarts = '0' }: Properties): Unit['state'] {
+function stateOf({ ActiveState, SubState = '', NRestarts = 0 }: Properties): Unit['state'] {
   if (ActiveState === 'failed') return 'failed'
   if (SubState.startsWith('auto-restart')) return 'restarting'
   if (SubState === 'exited' || (ActiveState !== 'active' && ActiveState !== 'activating')) {
     return 'stopped'
   }
-  return NRestarts === '0' ? 'starting' : 'restarting'
+  return NRestarts === 0 ? 'starting' : 'restarting'
 }
 
 /** Hadoop and ZooKeeper log into `logs` beside their `bin`, unless a variable names another place. */
-function findLogDirectories({ Environment = '', ExecStart = '' }: Properties): readonly string[] {
-  const text = `${Environment} ${ExecStart}`
+function findLogDirectories({ Environment = '', ExecStart = [] }: Properties): readonly string[] {
+  const { program = '', line = '' } = ExecStart.at(-1) ?? {}
+  const text = [Environment, program, line].join('\n')
   const found = (pattern: RegExp): readonly string[] =>
     [...text.matchAll(pattern)].map(([, path = '']) => path)
   const homes = found(INSTALLATION).filter(home => !['/usr', '/usr/local'].includes(home))

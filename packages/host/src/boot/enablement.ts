@@ -1,9 +1,10 @@
 /** Finds out whether systemd would try to start a unit at the next boot. */
 import type { BootObstacle } from '@baton/diagnosis/check'
 import type { HostReader } from '../access/host-reader.ts'
-import { show, type UnitFiles } from '../units/unit-files.ts'
+import type { UnitFiles } from '../units/unit-files.ts'
+import { propertiesOf } from '../units/systemd.ts'
 
-const PULLED_BY = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy']
+const PULLED_BY = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'] as const
 const BOOT_TARGETS = ['multi-user.target', 'graphical.target', 'default.target', 'basic.target']
 const CONDITIONS: Readonly<Record<string, (host: HostReader, path: string) => Promise<unknown>>> = {
   PathExists: (host, path) => host.stat(path),
@@ -31,8 +32,9 @@ async function checkWanted(host: HostReader, { name, paths }: UnitFiles): Promis
   if (state !== 'masked' && (await leadToBoot(host, pullers, new Set([name])))) {
     return { is: 'started' }
   }
-  const { TriggeredBy } = await show(host, name, 'TriggeredBy')
-  if (TriggeredBy) return { is: 'unknown', why: `${TriggeredBy} decides when it starts` }
+  const { TriggeredBy = [] } = await propertiesOf(host, name, ['TriggeredBy'])
+  if (TriggeredBy.length > 0)
+    return { is: 'unknown', why: `${TriggeredBy.join(' ')} decides when it starts` }
   if (!isOff) return { is: 'unknown', why: 'no target of a boot was seen to start it' }
   const remedies: Readonly<Record<string, string>> = {
     masked: `sudo systemctl unmask ${name} && sudo systemctl enable ${name}`,
@@ -50,8 +52,8 @@ async function checkWanted(host: HostReader, { name, paths }: UnitFiles): Promis
 }
 
 async function pullersOf(host: HostReader, unit: string): Promise<readonly string[]> {
-  const shown = await show(host, unit, PULLED_BY.join(','))
-  return PULLED_BY.flatMap(key => shown[key]?.split(' ') ?? []).filter(Boolean)
+  const shown = await propertiesOf(host, unit, PULLED_BY)
+  return PULLED_BY.flatMap(key => shown[key] ?? [])
 }
 
 async function leadToBoot(

@@ -76,7 +76,7 @@ test.each([
     'a server beside the old unit that forwards to it',
     {
       files: server({ 'etc/systemd/system/zookeeper.service': '' }),
-      units: { 'zookeeper.service': { ExecStart: '{ path=/bin/true ; }' } },
+      units: { 'zookeeper.service': { ExecStart: '{ path=/bin/true ; argv[]=/bin/true ; }' } },
     },
   ],
 ])('baton check says that %s would start, and starts nothing', (_, host) =>

@@ -2,6 +2,7 @@
 import { lstat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { hostPath } from '@baton/runtime/node/host-root'
+import { showCommand } from '@baton/runtime/unit-properties'
 import type { HostIo } from '../access/host-io.ts'
 import { readLog, type Collector } from './collector.ts'
 
@@ -19,17 +20,19 @@ const UNITS = {
   server: ['baton-server*', 'zookeeper*'],
   'console-and-agent': ['baton-console*', 'baton-client-agent*'],
 }
-const UNIT_PROPERTIES =
-  'Id,ActiveState,Result,StateChangeTimestamp,NRestarts,Restart,User,DropInPaths'
+const UNIT_PROPERTIES = [
+  'Id',
+  'ActiveState',
+  'Result',
+  'StateChangeTimestamp',
+  'NRestarts',
+  'Restart',
+  'User',
+  'DropInPaths',
+] as const
 
 export async function collectUnits(collector: Collector): Promise<void> {
-  const show = [
-    'systemctl',
-    'show',
-    '--all',
-    `--property=${UNIT_PROPERTIES}`,
-    ...Object.values(UNITS).flat(),
-  ]
+  const show = showCommand(Object.values(UNITS).flat(), UNIT_PROPERTIES, ['--all'])
   const journal = ['journalctl', '--no-pager', '--utc', '--output=short-iso', '--lines=5000']
   await Promise.all([
     collector.run({ name: 'units.txt', source: 'systemctl show' }, show),

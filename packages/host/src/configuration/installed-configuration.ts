@@ -26,13 +26,13 @@ export async function findInstalledConfiguration(io: HostIo): Promise<string | u
 
 /** Returns the directory of the site files that one of Baton's units reads, if they have settings. */
 export async function findUnitConfiguration(io: HostIo, unit: string): Promise<string | undefined> {
-  const { ExecStart = '', Environment = '' } = await showUnit(io, unit, [
+  const { ExecStart = [], Environment = '' } = await showUnit(io, unit, [
     'ExecStart',
     'Environment',
   ])
   const [, word, quoted] =
     / --conf(?:ig)?[ =](\/.*?)(?= (?:[-;$|&<]|\d?>|(?:zkfc|journalnode|console|client-agent)(?!\S))|$)/m.exec(
-      ExecStart,
+      ExecStart.at(-1)?.line ?? '',
     ) ??
     /(?:^| )(?:HADOOP_CONF_DIR=(\S+)|"HADOOP_CONF_DIR=([^"]+)")/.exec(Environment) ??
     []

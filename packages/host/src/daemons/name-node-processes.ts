@@ -19,7 +19,9 @@ export async function findDetachedNameNodes(io: HostIo): Promise<readonly Detach
     if (unit === undefined) return [{ pid, unit, restart: 'no' }]
     // A process that was started over ssh or by cron is in their unit, which does not restart it.
     const { MainPID, Restart } = await showUnit(io, unit, ['MainPID', 'Restart'])
-    return Restart === undefined ? [] : [{ pid, unit, restart: MainPID === pid ? Restart : 'no' }]
+    return Restart === undefined
+      ? []
+      : [{ pid, unit, restart: MainPID === Number(pid) ? Restart : 'no' }]
   })
   return (await Promise.all(found)).flat()
 }

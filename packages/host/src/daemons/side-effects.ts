@@ -3,28 +3,51 @@
  * stop. The unit's name says nothing about that.
  */
 import { basename } from 'node:path'
+import { parseUnits, showCommand } from '@baton/runtime/unit-properties'
+import type { DependencyName, UnitProperties } from '@baton/runtime/unit-properties'
 import { maskedUnit } from '../units/masked-unit.ts'
 import type { HostReader, HostProcess } from '../access/host-reader.ts'
 import type { Obstacle } from '../access/setup-error.ts'
-import { hasSystemd, systemctl } from '../units/systemd.ts'
+import { hasSystemd, propertiesOf } from '../units/systemd.ts'
+import { must } from '../access/commands.ts'
 import { processesOf, recognize, type Daemon } from './daemons.ts'
 import { findForeignCommand } from './foreign-commands.ts'
 import { isNamedAfter, kindOfUnit, type DaemonKind } from './starter.ts'
 
-const COMMANDS = ['Stop', 'StopPost', 'Condition', 'StartPre', 'Start', 'StartPost', 'Reload'].map(
-  name => `Exec${name}`,
-)
-const STOPPED_WITH = ['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo']
-const STARTED_WITH = ['Requires', 'Wants', 'BindsTo', 'Upholds']
-const CONFLICTS = ['Conflicts', 'ConflictedBy']
+const COMMANDS = [
+  'ExecStop',
+  'ExecStopPost',
+  'ExecCondition',
+  'ExecStartPre',
+  'ExecStart',
+  'ExecStartPost',
+  'ExecReload',
+] as const
+const STOPPED_WITH = [
+  'RequiredBy',
+  'RequisiteOf',
+  'BoundBy',
+  'ConsistsOf',
+  'PropagatesStopTo',
+] as const
+const STARTED_WITH = ['Requires', 'Wants', 'BindsTo', 'Upholds'] as const
+const CONFLICTS = ['Conflicts', 'ConflictedBy'] as const
 /** A JVM exits with 143 after SIGTERM, which many units take for a failure. */
-const STARTED_AT_END = ['OnFailure', 'OnSuccess']
-const ACTIONS = ['FailureAction', 'SuccessAction']
+const STARTED_AT_END = ['OnFailure', 'OnSuccess'] as const
+const ACTIONS = ['FailureAction', 'SuccessAction'] as const
 const PROPERTIES = [
-  'LoadState,ActiveState,Type,MainPID,RemainAfterExit,ConditionResult,ConditionTimestampMonotonic',
-  'Environment,EnvironmentFiles,WorkingDirectory',
+  'LoadState',
+  'ActiveState',
+  'Type',
+  'MainPID',
+  'RemainAfterExit',
+  'ConditionResult',
+  'ConditionTimestampMonotonic',
+  'Environment',
+  'EnvironmentFiles',
+  'WorkingDirectory',
   ...[COMMANDS, STOPPED_WITH, STARTED_WITH, CONFLICTS, STARTED_AT_END, ACTIONS].flat(),
-].join()
+] as const
 /** These programs only wait for the daemon, or pass on its output. */
 const COMPANION =
   /^(?:-?(?:ba|da|z|k)?sh|su|sudo|runuser|\(sd-pam\)|sleep|tail|tee|cat|logger|systemd-cat|rotatelogs|cronolog)$/
@@ -39,11 +62,11 @@ export interface NamedUnit {
   readonly unit: string
 }
 
+type Dependencies = readonly Extract<(typeof PROPERTIES)[number], DependencyName>[]
+
 /** What `systemctl show` says about a daemon's unit. */
-interface Shown extends NamedUnit {
-  readonly text: string
-  readonly value: (key: string) => string
-  readonly units: (keys: readonly string[]) => readonly string[]
+interface Shown extends NamedUnit, UnitProperties<(typeof PROPERTIES)[number]> {
+  readonly units: (keys: Dependencies) => readonly string[]
   readonly isActive: boolean
 }
 
@@ -79,21 +102,10 @@ export async function sideEffectsOf(
 }
 
 async function show(host: HostReader, { kind, unit }: NamedUnit): Promise<Shown> {
-  const text = await systemctl(host, 'show', `--property=${PROPERTIES}`, '--', unit)
-  const value = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1] ?? ''
-  // systemd quotes a name that has a backslash.
-  const units = (keys: readonly string[]): readonly string[] => [
-    ...new Set(
-      keys.flatMap(
-        key =>
-          value(key)
-            .replace(/\\(.)|"/g, '$1')
-            .match(/\S+/g) ?? [],
-      ),
-    ),
-  ]
-  const isActive = !['inactive', 'failed'].includes(value('ActiveState'))
-  return { kind, unit, text, value, units, isActive }
+  const properties = await propertiesOf(host, unit, PROPERTIES)
+  const units = (keys: Dependencies) => [...new Set(keys.flatMap(key => properties[key] ?? []))]
+  const isActive = !['inactive', 'failed'].includes(properties.ActiveState ?? '')
+  return { ...properties, kind, unit, units, isActive }
 }
 
 /** systemd also stops a service when its main process ends, or its last one. */
@@ -101,21 +113,19 @@ async function unitsEndingWith(host: HostReader, daemon: Daemon): Promise<readon
   const { kind, starter, process } = daemon
   if (starter.by === 'unit') return [starter.unit.name]
   if (!(await hasSystemd(host))) return []
-  const all = await systemctl(host, 'show', '--property=Id,MainPID', '--', '*.service')
-  const units = all
-    .split('\n\n')
-    .filter(block => block.split('\n').includes(`MainPID=${process.pid}`))
-    .flatMap(block => /^Id=(.+)$/m.exec(block)?.[1] ?? [])
+  const names = ['Id', 'MainPID'] as const
+  const all = parseUnits(await must(host, showCommand(['*.service'], names)), names)
+  const units = all.filter(({ MainPID }) => MainPID === process.pid).flatMap(({ Id }) => Id || [])
   const unit = starter.by === 'hand' ? starter.inside : undefined
   if (unit === undefined || units.includes(unit)) return units
-  const { value } = await show(host, { kind, unit })
-  const endsWithLast = value('MainPID') === '0' && value('RemainAfterExit') === 'no'
+  const { MainPID, RemainAfterExit } = await show(host, { kind, unit })
+  const endsWithLast = MainPID === 0 && RemainAfterExit === 'no'
   const isLast = (await strangersIn(host, unit, process)).length === 0
   return isNamedAfter(kind, unit) || (endsWithLast && isLast) ? [...units, unit] : units
 }
 
-async function masked(_: HostReader, { unit, value }: Shown): Promise<readonly SideEffect[]> {
-  return value('LoadState') === 'masked' ? [maskedUnit(unit)] : []
+async function masked(_: HostReader, { unit, LoadState }: Shown): Promise<readonly SideEffect[]> {
+  return LoadState === 'masked' ? [maskedUnit(unit)] : []
 }
 
 async function foreignCommands(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
@@ -135,22 +145,17 @@ async function foreignCommands(host: HostReader, shown: Shown): Promise<readonly
 }
 
 async function foreignCommandOf(host: HostReader, shown: Shown): Promise<string | undefined> {
-  const { kind, unit, text, value } = shown
-  const listed = [
-    ...text.matchAll(/^(Exec\w+)=\{ path=(.*?) ; argv\[\]=(.*?) ; (?:ignore_errors=|\}$)/gms),
-  ]
+  const { kind, unit, Environment = '', EnvironmentFiles = [], WorkingDirectory = '' } = shown
   const commands = COMMANDS.flatMap(setting =>
-    listed
-      .filter(match => match[1] === setting)
-      .map(([, , program = '', line = '']) => ({ setting, program, line })),
+    (shown[setting] ?? []).map(command => ({ setting, ...command })),
   )
-  const variables = [value('Environment').replace(/"(\w+)=/g, '$1="')]
-  for (const [, path = ''] of text.matchAll(/^EnvironmentFiles=(.*) \(/gm)) {
+  const variables = [Environment.replace(/"(\w+)=/g, '$1="')]
+  for (const path of EnvironmentFiles) {
     const lines = (await host.stat(path))?.type === 'file' ? await host.read(path) : undefined
     // Unlike a shell, systemd needs no quotes around a path with spaces.
     variables.push(lines?.replace(/^(\w+)=(\/[^"'#\n]*[^"'#\s])$/gm, '$1="$2"') ?? '')
   }
-  const directory = value('WorkingDirectory').replace(/^[!-]/, '') || '/'
+  const directory = WorkingDirectory.replace(/^[!-]/, '') || '/'
   return findForeignCommand(host, {
     kind,
     unit,
@@ -164,14 +169,14 @@ async function foreignCommandOf(host: HostReader, shown: Shown): Promise<string 
 async function servicesOf(
   host: HostReader,
   shown: Shown,
-  keys: readonly string[],
+  keys: Dependencies,
 ): Promise<readonly Shown[]> {
   const { kind } = shown
   const names = shown
     .units(keys)
     .filter(name => name.endsWith('.service') && !isNamedAfter(kind, name))
   const all = await Promise.all(names.map(unit => show(host, { kind, unit })))
-  return all.filter(({ value }) => value('LoadState') === 'loaded')
+  return all.filter(({ LoadState }) => LoadState === 'loaded')
 }
 
 async function startedUnits(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
@@ -195,12 +200,11 @@ async function startedUnits(host: HostReader, shown: Shown): Promise<readonly Si
 
 /** A oneshot that prepares a directory or gets a ticket is part of the daemon's start. */
 async function wouldStartDaemon(host: HostReader, other: Shown): Promise<boolean> {
-  const { unit, isActive, value } = other
-  const isSkipped =
-    value('ConditionResult') === 'no' && Number(value('ConditionTimestampMonotonic')) > 0
+  const { unit, isActive, Type, ConditionResult, ConditionTimestampMonotonic = 0 } = other
+  const isSkipped = ConditionResult === 'no' && ConditionTimestampMonotonic > 0
   const kind = kindOfUnit(unit)
   if (isActive || isSkipped || (kind && (await processesOf(host, kind)).length > 0)) return false
-  return value('Type') !== 'oneshot' || (await foreignCommandOf(host, other)) !== undefined
+  return Type !== 'oneshot' || (await foreignCommandOf(host, other)) !== undefined
 }
 
 function boundUnits(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
@@ -211,7 +215,7 @@ function boundUnits(host: HostReader, shown: Shown): Promise<readonly SideEffect
 async function stoppedUnits(
   host: HostReader,
   shown: Shown,
-  firstKeys = STOPPED_WITH,
+  firstKeys: Dependencies = STOPPED_WITH,
 ): Promise<readonly SideEffect[]> {
   if (!shown.isActive) return []
   const { kind } = shown
@@ -235,8 +239,8 @@ async function stoppedUnits(
 
 /** A unit that only sends a message at a failure is harmless. */
 async function unitsAtEnd(host: HostReader, shown: Shown): Promise<readonly SideEffect[]> {
-  const settings = ACTIONS.filter(key => !['', 'none'].includes(shown.value(key))).map(
-    key => `${key}=${shown.value(key)}`,
+  const settings = ACTIONS.filter(key => !['', 'none'].includes(shown[key] ?? '')).map(
+    key => `${key}=${shown[key]}`,
   )
   for (const key of STARTED_AT_END) {
     for (const other of await servicesOf(host, shown, [key])) {

@@ -4,11 +4,10 @@ import { stat } from 'node:fs/promises'
 import type { ForeignEntry } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
 import { findLogin } from '../access/accounts.ts'
-import { hasSystemd } from '../units/systemd.ts'
+import { hasSystemd, propertiesOf } from '../units/systemd.ts'
 import { SetupError } from '../access/setup-error.ts'
 import { unitsFor } from '../daemons/starter.ts'
 import type { HostReader } from '../access/host-reader.ts'
-import { show } from '../units/unit-files.ts'
 
 /** A daemon has to write to each of these. */
 const ENTRIES = ['', '/current', '/current/VERSION', '/in_use.lock']
@@ -50,7 +49,7 @@ export async function findUnitUserIds(
   try {
     const units = (await hasSystemd(host)) ? await unitsFor(host, kind) : []
     const enabled = units.filter(unit => unit.isEnabled)
-    const shown = await Promise.all(enabled.map(({ name }) => show(host, name, 'User')))
+    const shown = await Promise.all(enabled.map(({ name }) => propertiesOf(host, name, ['User'])))
     const users = shown.flatMap(({ User }) => User || [])
     const logins = await Promise.all(users.map(user => findLogin(host, user)))
     return logins.flatMap(login => login?.uid || [])

@@ -1,4 +1,6 @@
 /** Asks systemd about its units. */
+import { readUnit } from '@baton/runtime/unit-properties'
+import type { PropertyName, ShownCommand, UnitProperties } from '@baton/runtime/unit-properties'
 import { must } from '../access/commands.ts'
 import type { HostReader } from '../access/host-reader.ts'
 /** The units of init scripts are in `generator.late`. */
@@ -33,46 +35,64 @@ export interface Unit {
   readonly dependents: readonly string[]
 }
 
-const PROPERTIES =
-  'Id,LoadState,FragmentPath,Transient,ActiveState,UnitFileState,WantedBy,SourcePath,MainPID,' +
-  'CanStart,NRestarts,Type,Restart,ExecStart,RequiredBy,BoundBy,ConsistsOf'
-
-export function systemctl(host: HostReader, ...words: readonly string[]): Promise<string> {
-  return must(host, ['systemctl', ...words])
-}
+const DEPENDENTS = ['RequiredBy', 'BoundBy', 'ConsistsOf'] as const
+const PROPERTIES = [
+  'Id',
+  'LoadState',
+  'FragmentPath',
+  'Transient',
+  'ActiveState',
+  'UnitFileState',
+  'WantedBy',
+  'SourcePath',
+  'MainPID',
+  'CanStart',
+  'NRestarts',
+  'Type',
+  'Restart',
+  'ExecStart',
+  ...DEPENDENTS,
+] as const
 
 export function hasSystemd(host: HostReader): Promise<boolean> {
   return host.stat('/run/systemd/system').then(Boolean)
 }
 
+/** Asks systemd for properties of a unit. Throws `SetupError` if systemd does not answer. */
+export function propertiesOf<Name extends PropertyName>(
+  host: HostReader,
+  unit: string,
+  names: readonly Name[],
+): Promise<UnitProperties<Name>> {
+  return readUnit(command => must(host, command), unit, names)
+}
+
 export async function unitOf(host: HostReader, name: string): Promise<Unit> {
-  const shown = await systemctl(host, 'show', `--property=${PROPERTIES}`, '--', name)
-  const value = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? ''
-  const isInitScript = value('SourcePath').includes('/init.d/')
+  const shown = await propertiesOf(host, name, PROPERTIES)
+  const { SourcePath = '', FragmentPath = '', ActiveState = '', WantedBy = [] } = shown
+  const isInitScript = SourcePath.includes('/init.d/')
   return {
-    name: value('Id') || name,
-    isLoaded: value('LoadState') === 'loaded',
-    isMasked: value('LoadState') === 'masked',
-    canStart: value('CanStart') !== 'no',
-    file: value('Transient') === 'yes' ? '' : value('FragmentPath'),
-    isActive: !['inactive', 'failed'].includes(value('ActiveState')),
-    isEnabled: isInitScript ? value('WantedBy') !== '' : value('UnitFileState') === 'enabled',
+    name: shown.Id || name,
+    isLoaded: shown.LoadState === 'loaded',
+    isMasked: shown.LoadState === 'masked',
+    canStart: shown.CanStart !== 'no',
+    file: shown.Transient === 'yes' ? '' : FragmentPath,
+    isActive: !['inactive', 'failed'].includes(ActiveState),
+    isEnabled: isInitScript ? WantedBy.length > 0 : shown.UnitFileState === 'enabled',
     isInitScript,
-    mainPid: Number(value('MainPID')),
-    restarts: Number(value('NRestarts')),
-    type: value('Type'),
-    restart: value('Restart'),
-    program: programOf(value('ExecStart')),
-    dependents: ['RequiredBy', 'BoundBy', 'ConsistsOf']
-      .flatMap(key => value(key).split(' '))
-      .filter(one => one.endsWith('.service')),
+    mainPid: shown.MainPID ?? 0,
+    restarts: shown.NRestarts ?? 0,
+    type: shown.Type ?? '',
+    restart: shown.Restart ?? '',
+    program: shown.ExecStart?.map(programOf)[0] ?? '',
+    dependents: DEPENDENTS.flatMap(key => shown[key] ?? []).filter(one => one.endsWith('.service')),
   }
 }
 
 /** systemd shows the arguments without quotes, so a space ends a path only before another path. */
-function programOf(shown: string): string {
-  const behindEnv = /argv\[\]=\/usr\/bin\/env (\/(?:[^;$ ]| (?!\/))*\/hdfs) namenode /.exec(shown)
-  return (behindEnv ?? /path=([^;]*) ;/.exec(shown))?.[1] ?? ''
+function programOf({ program, line }: ShownCommand): string {
+  const behindEnv = /^\/usr\/bin\/env (\/(?:[^;$ ]| (?!\/))*\/hdfs) namenode(?: |$)/.exec(line)
+  return behindEnv?.[1] ?? program
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Reads a unit as the next boot would: from its files, which may be newer than what systemd has loaded. */
 import { basename } from 'node:path'
 import type { HostReader } from '../access/host-reader.ts'
-import { systemctl } from './systemd.ts'
 import { parseSettings, wordsOf, type Settings } from './unit-syntax.ts'
+import { propertiesOf } from './systemd.ts'
 
 const DROP_IN_ROOTS = ['/lib', '/usr/lib', '/usr/local/lib', '/etc']
 const FIXED_SPECIFIERS: Readonly<Record<string, string>> = {
@@ -19,13 +19,6 @@ const FIXED_SPECIFIERS: Readonly<Record<string, string>> = {
 
 /** Ends the examination of a unit, whose start then counts as unknown. */
 export class CannotFollow extends Error {}
-
-export type Properties = Readonly<Record<string, string | undefined>>
-
-export async function show(host: HostReader, unit: string, names: string): Promise<Properties> {
-  const text = await systemctl(host, 'show', `--property=${names}`, '--', unit)
-  return Object.fromEntries([...text.matchAll(/^(\w+)=(.*)$/gm)].map(match => match.slice(1)))
-}
 
 export class UnitFiles {
   readonly name: string
@@ -52,7 +45,7 @@ export class UnitFiles {
   }
 
   static async read(host: HostReader, name: string): Promise<UnitFiles> {
-    const shown = await show(host, name, 'FragmentPath,DropInPaths,SourcePath')
+    const shown = await propertiesOf(host, name, ['FragmentPath', 'DropInPaths', 'SourcePath'])
     const { FragmentPath = '', DropInPaths = '', SourcePath = '' } = shown
     const listed = DROP_IN_ROOTS.map(async root => {
       const directory = `${root}/systemd/system/${name}.d`

@@ -8,7 +8,8 @@ import { waitFor } from '@baton/host/access/commands'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import { SetupError } from '@baton/host/access/setup-error'
-import { systemctl } from '@baton/host/units/systemd'
+import { propertiesOf } from '@baton/host/units/systemd'
+import { systemctl } from '../operations/systemctl.ts'
 import { compareProcesses, type Compared } from '../operations/attributes.ts'
 import type { Host } from '../operations/host.ts'
 import { startAsRecorded, type StartRecord } from '../operations/start-record.ts'
@@ -127,8 +128,8 @@ async function restartController(run: Run, adoption: Adoption, { process }: Daem
   const { host } = run
   const { unit } = adoption
   run.say(`Restarting ${unit}`)
-  const shown = await systemctl(host, 'show', '--property=RestartKillSignal', '--', unit)
-  if (shown.includes('RestartKillSignal=')) await systemctl(host, 'restart', unit)
+  const { RestartKillSignal } = await propertiesOf(host, unit, ['RestartKillSignal'])
+  if (RestartKillSignal !== undefined) await systemctl(host, 'restart', unit)
   else await systemctl(host, 'kill', unit, '--kill-who=main', '--signal=SIGTERM')
   await waitFor(
     host,

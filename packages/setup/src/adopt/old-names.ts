@@ -6,7 +6,7 @@
 import { basename, dirname } from 'node:path'
 import type { Obstacle } from '@baton/host/access/setup-error'
 import { sideEffectsOf, type SideEffect } from '@baton/host/daemons/side-effects'
-import { systemctl, unitOf } from '@baton/host/units/systemd'
+import { unitOf, propertiesOf } from '@baton/host/units/systemd'
 import type { Host, HostFile } from '../operations/host.ts'
 import { dropInPath } from '../operations/unit-writing.ts'
 import { textFile } from './added-files.ts'
@@ -76,8 +76,8 @@ export function coupledUnitOf(adoption: Adoption): string | undefined {
 export async function bindingsOf(host: Host, adoption: Adoption): Promise<readonly Obstacle[]> {
   const old = coupledUnitOf(adoption)
   if (old === undefined) return []
-  const shown = await systemctl(host, 'show', '--property=BindsTo', '--', old)
-  const services = /^BindsTo=(.*)$/m.exec(shown)?.[1]?.match(/\S+\.service/g) ?? []
+  const { BindsTo = [] } = await propertiesOf(host, old, ['BindsTo'])
+  const services = BindsTo.filter(name => name.endsWith('.service'))
   return services.map(other => ({
     text: `${old} has BindsTo=${other}, so a crash there would stop ${adoption.unit} for good.`,
     remedy: `In ${old}, replace BindsTo= with Wants=, and run systemctl daemon-reload.`,
@@ -89,11 +89,8 @@ export async function conflictsOf(host: Host, adoption: Adoption): Promise<reado
   const units = [adoption.unit, ...oldUnitsOf(adoption)]
   const obstacles: Obstacle[] = []
   for (const unit of units) {
-    const shown = await systemctl(host, 'show', '--property=Conflicts', '--', unit)
-    const other = /^Conflicts=(.*)$/m
-      .exec(shown)?.[1]
-      ?.split(' ')
-      .find(name => units.includes(name))
+    const { Conflicts = [] } = await propertiesOf(host, unit, ['Conflicts'])
+    const other = Conflicts.find(name => units.includes(name))
     if (other === undefined) continue
     obstacles.push({
       text: `${unit} has Conflicts=${other}, so a start of the old name could stop ${adoption.unit}.`,

@@ -5,7 +5,7 @@
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { tryScript } from '@baton/host/daemons/try-script'
 import type { Variables } from '@baton/host/access/host-reader'
-import { systemctl } from '@baton/host/units/systemd'
+import { propertiesOf } from '@baton/host/units/systemd'
 import type { Host, HostFile } from '../operations/host.ts'
 import { CLEAN_STOP_LINES, RESTART_LINES } from '../operations/name-node-unit.ts'
 import { startProblems } from '../operations/start-record.ts'
@@ -159,18 +159,19 @@ async function javaVariables(host: Host, { start, identity }: Adoption): Promise
 }
 
 async function rightsOfUnit(host: Host, unit: string): Promise<readonly string[]> {
-  const properties = '--property=SupplementaryGroups,AmbientCapabilities'
-  const shown = await systemctl(host, 'show', properties, '--', unit)
-  return shown.match(/^(?:SupplementaryGroups|AmbientCapabilities)=(?!0$).+$/gm) ?? []
+  const shown = await propertiesOf(host, unit, ['SupplementaryGroups', 'AmbientCapabilities'])
+  return Object.entries(shown)
+    .filter(([, value]) => value !== '' && value !== '0')
+    .map(([name, value]) => `${name}=${value}`)
 }
 
 async function variablesOfUnit(host: Host, unit: string): Promise<Variables> {
-  const shown = await systemctl(host, 'show', '--property=Environment,EnvironmentFiles', '--', unit)
-  const words = /^Environment=(.*)$/m.exec(shown)?.[1]?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? []
+  const shown = await propertiesOf(host, unit, ['Environment', 'EnvironmentFiles'])
+  const words = shown.Environment?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? []
   const pairs = words
     .map(word => (word.startsWith('"') ? word.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : word))
     .map(word => word.split(/=(.*)/s, 2))
-  const paths = [...shown.matchAll(/^EnvironmentFiles=(.*) \(/gm)].map(([, path = '']) => path)
+  const paths = shown.EnvironmentFiles ?? []
   const files = (await Promise.all(paths.map(path => host.read(path)))).join('\n')
   const assigned = [...files.matchAll(/^\s*(\w+)=(["']?)(.*?)\2\s*$/gm)]
   return Object.fromEntries([...pairs, ...assigned.map(([, name, , value]) => [name, value])])

@@ -4,8 +4,8 @@
  */
 import { dirname } from 'node:path'
 import type { Daemon } from '@baton/host/daemons/daemons'
-import { systemctl } from '@baton/host/units/systemd'
 import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import { systemctl } from '../operations/systemctl.ts'
 import type { Host } from '../operations/host.ts'
 import { UNIT_DIRECTORY } from '../operations/unit-writing.ts'
 import { textFile } from './added-files.ts'

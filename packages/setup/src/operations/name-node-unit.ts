@@ -3,7 +3,7 @@ import { commandLineOf, genericOptionsOf, type Daemon } from '@baton/host/daemon
 import { allFlags, ATTACH_FLAG, type Jvm } from '@baton/host/daemons/flags'
 import type { Variables } from '@baton/host/access/host-reader'
 import { mayBeSecret } from '@baton/host/secrets/may-be-secret'
-import { systemctl } from '@baton/host/units/systemd'
+import { propertiesOf } from '@baton/host/units/systemd'
 import { attributeLines, isSessionVariable } from './attributes.ts'
 import { scriptFor } from './hadoop-script.ts'
 import type { Host, HostFile } from './host.ts'
@@ -148,8 +148,8 @@ async function restartLines(
   const detached = (await host.processes()).filter(
     ({ cgroup, parentPid }) => cgroup.endsWith(`/${name}`) && parentPid === 1,
   )
-  const commands = await systemctl(host, 'show', '--property=ExecStart', '--', name)
-  const hasSeveralCommands = commands.split('{ path=').length > 2
+  const { ExecStart = [] } = await propertiesOf(host, name, ['ExecStart'])
+  const hasSeveralCommands = ExecStart.length > 1
   if (detached.length !== 1 || detached[0]?.pid !== process.pid || hasSeveralCommands)
     return undefined
   return [

@@ -1,5 +1,6 @@
 /** Finds out whether anything would restart a NameNode that is killed or exits in a failover. */
 import { restartsAfterFailure, type Exec } from '@baton/runtime'
+import { readUnit } from '@baton/runtime/unit-properties'
 
 const ANSWER_WITHIN_MS = 5_000
 /** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */
@@ -25,14 +26,8 @@ export async function isUnsupervised(
   if (unit === undefined) return true
   if (path.includes('/user@')) return false
   // A process that was started over ssh or by cron is in their unit, which does not restart it.
-  const { stdout } = await exec.run(
-    ['systemctl', 'show', '--property=MainPID,Restart', '--', unit],
-    {
-      env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' },
-      timeoutMs: ANSWER_WITHIN_MS,
-    },
-  )
-  const [, mainPid] = /^MainPID=(\d+)$/m.exec(stdout) ?? []
-  const [, restart = ''] = /^Restart=(.*)$/m.exec(stdout) ?? []
-  return mainPid !== undefined && !(Number(mainPid) === pid && restartsAfterFailure(restart))
+  const options = { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' }, timeoutMs: ANSWER_WITHIN_MS }
+  const run = async (command: readonly string[]) => (await exec.run(command, options)).stdout
+  const { MainPID, Restart = '' } = await readUnit(run, unit, ['MainPID', 'Restart'])
+  return MainPID !== undefined && !(MainPID === pid && restartsAfterFailure(Restart))
 }

@@ -80,7 +80,7 @@ test('a command finds the installed Hadoop last, and accepts --conf in any posit
   const at = path => join(directory, path)
   const site = name =>
     `<configuration><property><name>dfs.nameservices</name><value>${name}</value></property></configuration>`
-  const ofJournalNode = `#!/bin/sh\n[ $3 = baton-journalnode ] && echo Environment=HADOOP_CONF_DIR=${at('journal')}`
+  const ofJournalNode = `#!/bin/sh\n[ $4 = baton-journalnode ] && echo Environment=HADOOP_CONF_DIR=${at('journal')}`
   const files = {
     'home/etc/hadoop/hdfs-site.xml': site('home'),
     'home/bin/hdfs': '',
@@ -88,8 +88,8 @@ test('a command finds the installed Hadoop last, and accepts --conf in any posit
     'my unit/hdfs-site.xml': site('unit'),
     'other/hdfs-site.xml': site('other'),
     'journal/hdfs-site.xml': site('journal'),
-    'variable/systemctl': `#!/bin/sh\necho 'ExecStart=baton zkfc --conf ${at('my unit')} $OPTS ;'`,
-    'shell/systemctl': `#!/bin/sh\necho 'ExecStart=sh -c baton zkfc --conf ${at('other')} >log ;'`,
+    'variable/systemctl': `#!/bin/sh\necho 'ExecStart={ path=/bin/baton ; argv[]=baton zkfc --conf ${at('my unit')} $OPTS ; }'`,
+    'shell/systemctl': `#!/bin/sh\necho 'ExecStart={ path=/bin/sh ; argv[]=sh -c baton zkfc --conf ${at('other')} >log ; }'`,
     'journal/systemctl': ofJournalNode,
     'bin/systemctl': `${ofJournalNode} || echo 'Environment=A=1 "HADOOP_CONF_DIR=${at('my unit')}"'`,
   }

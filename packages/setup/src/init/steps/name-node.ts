@@ -4,7 +4,7 @@ import type { Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '@baton/host/daemons/flags'
 import { tryScript } from '@baton/host/daemons/try-script'
 import { unitsFor } from '@baton/host/daemons/starter'
-import { systemctl, unitOf } from '@baton/host/units/systemd'
+import { unitOf, propertiesOf } from '@baton/host/units/systemd'
 import {
   isDerivedFlag,
   PRIVATE_FILE,
@@ -42,10 +42,6 @@ export function dropInOf(unit: string): string {
 export function putDropIn(step: Step, unit: string, lines: readonly string[]): Promise<void> {
   const text = ['# Written by the steps of baton init.', ...lines, ''].join('\n')
   return step.files.put({ path: dropInOf(unit), text, mode: 0o644 })
-}
-
-async function property({ host }: Step, unit: string, name: string): Promise<string> {
-  return (await systemctl(host, 'show', '--value', `--property=${name}`, unit)).trim()
 }
 
 /** Returns the operator's own unit of the NameNode, if there is one. */
@@ -118,7 +114,7 @@ export async function checkNameNodeStart(step: Step, conf: string): Promise<void
   const unit = await ownUnit(step, running)
   if (unit === undefined) await checkSystemdRunsHadoop(step, conf)
   else {
-    const user = await property(step, unit, 'User')
+    const { User: user } = await propertiesOf(step.host, unit, ['User'])
     if (user && user !== account)
       step.refuse(`${unit} runs as ${user}, but both NameNodes must run as ${account}.`)
     if (running === undefined) {
@@ -241,7 +237,7 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
   await step.systemctl('daemon-reload')
   await host.write({ path: `${STATE}/namenode-unit`, text: `${unit}\n`, mode: 0o600 })
   // The controller can freeze the NameNode only with the same user and group.
-  const group = (await property(step, unit, 'Group')) || step.given.login.gid
+  const group = (await propertiesOf(step.host, unit, ['Group'])).Group || step.given.login.gid
   await putDropIn(step, 'baton-zkfc.service', [
     '[Unit]',
     `After=${unit}`,

@@ -1,0 +1,7 @@
+/** Tells systemd to change something. Throws `SetupError` if that fails. */
+import { must } from '@baton/host/access/commands'
+import type { Host } from './host.ts'
+
+export function systemctl(host: Host, ...words: readonly string[]): Promise<string> {
+  return must(host, ['systemctl', ...words])
+}
