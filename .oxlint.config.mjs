@@ -125,13 +125,24 @@ const ONLY_HASHES = {
   message: 'Use `runtime.random`.',
 }
 const PROGRAMS = { name: 'node:child_process', message: 'Use execa.' }
+/** The package `host` changes nothing. */
+const ONLY_READING = Object.entries({
+  'node:fs':
+    'closeSync constants existsSync fstatSync lstatSync openSync readdirSync readFileSync readlinkSync realpathSync statSync Stats',
+  'node:fs/promises': 'access constants lstat open opendir readdir readFile readlink realpath stat',
+}).map(([name, allowed]) => ({
+  name,
+  allowImportNames: allowed.split(' '),
+  message: 'Code that changes a host belongs in the package `setup`.',
+}))
 const importRule = (layer, more = []) => {
   const lower = LAYERS[layer].flatMap(name => [`!@baton/${name}`, `!@baton/${name}/**`])
   const group = ['@baton/*', '@baton/*/**', ...lower]
   const layers = { group, message: `${layer} may import only: ${LAYERS[layer].join(', ') || '-'}` }
+  const worldly = layer === 'host' ? [PROGRAMS, ...ONLY_READING] : [PROGRAMS]
   return [
     'error',
-    { paths: more.length === 0 ? [PROGRAMS] : [ONLY_HASHES], patterns: [layers, ...more] },
+    { paths: more.length === 0 ? worldly : [ONLY_HASHES], patterns: [layers, ...more] },
   ]
 }
 const NO_NODE = {
