@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../support/paths.ts'
+import { AREA_TESTS } from './area-tests.ts'
 import { changedLines, groupSources, readDecisions } from './decisions.ts'
 
 test.each(readDecisions())('the area $name names sources and tests that exist', area => {
@@ -9,6 +10,10 @@ test.each(readDecisions())('the area $name names sources and tests that exist', 
     expect(paths).not.toEqual([])
     expect(paths.filter(path => !existsSync(join(ROOT, path)))).toEqual([])
   }
+})
+
+test('the guide has a row for each area that has tests', () => {
+  expect(readDecisions().map(({ name }) => name)).toEqual(Object.keys(AREA_TESTS))
 })
 
 test('a listed file gets the tests of its row, and another file those of its folder', () => {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { globSync } from 'tinyglobby'
 import { ROOT } from '../support/paths.ts'
+import { AREA_TESTS } from './area-tests.ts'
 
 /** One run of Stryker. Paths are relative to the checkout, and a source may end in `:FROM-TO`. */
 export interface Area {
@@ -13,18 +14,18 @@ export interface Area {
 
 const HEADING = '## The decisions behind the guarantees'
 
-/** Reads the table in the developers' guide, which is the only copy of the list. */
+/** Reads the areas and their sources from the developers' guide, and adds their tests. */
 export function readDecisions(): Area[] {
   const guide = readFileSync(join(ROOT, 'packages/README.md'), 'utf8')
   const section = guide.split(/^(?=## )/m).find(text => text.startsWith(HEADING)) ?? ''
-  const rows = [...section.matchAll(/^\| `([\w-]+)` \|.*\|(.*)\|(.*)\|$/gm)]
+  const rows = [...section.matchAll(/^\| `([\w-]+)` \|.*\|(.*)\|$/gm)]
   if (rows.length === 0) throw new Error(`packages/README.md has no table under "${HEADING}"`)
   const links = (cell: string) =>
     [...cell.matchAll(/\]\((.+?)\)/g)].map(([, path]) => join('packages', path))
-  return rows.map(([, name, files, tests]) => ({
+  return rows.map(([, name, files]) => ({
     name,
     sources: links(files),
-    tests: links(tests),
+    tests: (AREA_TESTS[name] ?? []).map(path => join('packages', path)),
   }))
 }
 
