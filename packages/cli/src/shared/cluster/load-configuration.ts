@@ -10,8 +10,8 @@ import {
   findUnitConfiguration,
   SITE_FILES,
 } from '@baton/host/configuration/installed-configuration'
-import { findRunningConfiguration } from '@baton/host/configuration/running-configuration'
 import type { ConfigurationPaths } from '@baton/host/configuration/configuration-paths'
+import type { RunningConfiguration } from '@baton/host/configuration/running-configuration'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 
@@ -156,4 +156,10 @@ async function defaultDirectory(disk: Disk, path: string): Promise<string | unde
     if ((await disk.stat(`${path}/${name}`)) !== undefined) return path
   }
   return undefined
+}
+
+/** Loads the search on demand, because most daemons and commands find their files without it. */
+async function findRunningConfiguration(io: CliIo): Promise<RunningConfiguration | undefined> {
+  const search = await import('@baton/host/configuration/running-configuration')
+  return search.findRunningConfiguration(io)
 }
