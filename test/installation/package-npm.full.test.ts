@@ -28,6 +28,7 @@ test('the npm package contains only the program, the manual, licenses and native
   ]
   expect(packed.files.filter(file => !kinds.some(kind => kind.test(file)))).toEqual([])
   expect(packed.files).toContain('deploy/systemd/baton-zkfc.service')
+  expect(packed.files).toContain('deploy/haproxy.cfg')
   expect(packed.files).toContain('packages/NOTICE')
   expect(packed.bytes).toBeLessThan(4_300_000)
 })
