@@ -23,6 +23,7 @@ import {
   readIndirectSecrets,
 } from '@baton/host/collection/configuration-files'
 import { collectLogFiles, collectUnits, usualLogDirectories } from '@baton/host/collection/logs'
+import { tar } from '@baton/host/collection/tar'
 import { Secrets } from '@baton/host/secrets/secrets'
 import { versionText } from '../shared/about.ts'
 import { findConfiguration } from '../shared/cluster/load-configuration.ts'
@@ -30,7 +31,6 @@ import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
-import { tar } from './tar.ts'
 
 interface Options {
   readonly output?: string
