@@ -1,7 +1,6 @@
 /** A fake host with Hadoop's and Baton's commands. `simulated-hdfs.ts` joins several of them. */
 import { dirname } from 'node:path'
-import type { HostProcess, Ran, RunOptions } from '@baton/host/access/host-reader'
-import type { Attributes } from '../src/operations/attributes.ts'
+import type { Attributes, HostProcess, Ran, RunOptions } from '@baton/host/access/host-reader'
 import type { SimulatedHdfs } from './simulated-hdfs.ts'
 import { HDFS_USER, said, StepHost } from './step-host.ts'
 
