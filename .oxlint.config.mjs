@@ -20,7 +20,7 @@ const LAYERS = {
   notifications: ['runtime', 'hadoop', 'zkfc'],
   diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
   host: ['runtime', 'security', 'hadoop', 'server', 'zkfc', 'diagnosis'],
-  setup: ['runtime', 'jute', 'hadoop', 'server', 'client', 'diagnosis', 'host'],
+  setup: ['runtime', 'jute', 'hadoop', 'server', 'client', 'zkfc', 'diagnosis', 'host'],
   console: ['runtime', 'hadoop', 'zkfc', 'notifications', 'diagnosis'],
   'client-agent': ['hadoop', 'runtime'],
   // The drill runs on real clusters, so it must never depend on the demo.

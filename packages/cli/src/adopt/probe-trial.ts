@@ -2,13 +2,12 @@
 import { realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { applyRules, SITE_RULES, type Refusal } from '@baton/diagnosis/check'
-import { CREATE_KEY_FOR_HADOOP, findHadoopKeyFault } from '@baton/diagnosis/status'
-import { promoteKeys, secretKeys, SSH_KEYS, type Configuration } from '@baton/hadoop'
-import { isWildcard, secureClientAddress, type ServerConfig } from '@baton/server'
+import { promoteKeys, type Configuration } from '@baton/hadoop'
 import { nameDirectoriesOf, type Part, type Trial } from '@baton/setup'
-import { FENCING_METHODS_KEY, needsHost } from '@baton/zkfc'
+import { judgeFencing, scriptOptions } from '@baton/setup/probes/fencing'
+import { findNarrowPorts } from '@baton/setup/probes/server'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
-import { notReadable, read } from '@baton/host/access/readable-files'
+import { notReadable } from '@baton/host/access/readable-files'
 import {
   CONTROLLER,
   JOURNAL_NODE,
@@ -22,7 +21,6 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { readServerConfig } from './probe-view.ts'
 
-const PASS_SECRETS_KEY = 'baton.fencing.shell.pass-secrets'
 const NOTHING: Trial = { problems: [], directories: [], narrowPorts: [], hadoopFencing: [] }
 const NO_FILES = { sites: [], servers: [], problems: [], refusals: [], addresses: new Map() }
 
@@ -63,19 +61,6 @@ async function tryServer(io: CliIo, file: string): Promise<Trial> {
   }
 }
 
-/** By default, ZooKeeper listens on every interface, and Baton on fewer. */
-function findNarrowPorts(config: ServerConfig): Trial['narrowPorts'] {
-  const addresses = {
-    clientPortAddress: config.clientAddress,
-    secureClientPortAddress: secureClientAddress(config),
-    'metricsProvider.httpHost': config.metricsAddress,
-    'admin.serverAddress': { host: config.adminHost, port: config.adminPort },
-  }
-  return Object.entries(addresses).flatMap(([key, address]) =>
-    address === undefined || isWildcard(address.host) ? [] : { key, port: address.port },
-  )
-}
-
 async function tryHadoopDaemon(given: Invocation, part: Part, directory: string): Promise<Trial> {
   const { io } = given
   const conf = await loadConfiguration(io, given, () => {})
@@ -114,50 +99,4 @@ async function tryHadoopDaemon(given: Invocation, part: Part, directory: string)
 async function ownView(io: CliIo, all: Configuration): Promise<Configuration> {
   const [own] = await findOwnNameNodes(io, await io.runtime(), all)
   return own === undefined ? all : promoteKeys(all, own.nameserviceId, own.namenodeId)
-}
-
-/** Hadoop gives a fencing script every key, and the script may need one such as a password. */
-function scriptOptions(conf: Configuration): readonly string[] {
-  const hasScript = /\bshell\s*\(/.test(conf.get(FENCING_METHODS_KEY) ?? '')
-  const isSecret = secretKeys(conf)
-  const hasSecret = [...conf.keys()].some(key => isSecret(key) && conf.sourceOf(key) !== 'default')
-  const isDecided = conf.get(PASS_SECRETS_KEY) !== undefined
-  return hasScript && hasSecret && !isDecided ? ['-D', `${PASS_SECRETS_KEY}=true`] : []
-}
-
-/** Hadoop's controller has no lease, and its ssh client reads fewer kinds of keys. */
-async function judgeFencing(conf: Configuration): Promise<Trial['hadoopFencing']> {
-  const methods = (conf.get(FENCING_METHODS_KEY) ?? '')
-    .split('\n')
-    .map(line => line.replace(/#.*/, '').trim())
-    .filter(Boolean)
-  const addMethod = `Add a method that switches the host off to ${FENCING_METHODS_KEY}, or else shell(/bin/true).`
-  if (methods.length === 0) {
-    return [
-      {
-        text: "Hadoop's controller does not start without a fencing method.",
-        remedy: addMethod,
-        isFatal: true,
-      },
-    ]
-  }
-  if (!methods.some(needsHost)) return []
-  const isAlone = methods.every(needsHost)
-  const paths = conf.getTrimmedStrings(SSH_KEYS.keyFiles.key)
-  const files = await Promise.all(
-    paths.map(async path => ({ path, text: (await read(path)) || undefined })),
-  )
-  const noKey = {
-    kind: 'unusable',
-    why: `Hadoop's sshfence needs a key in ${SSH_KEYS.keyFiles.key}`,
-  }
-  const fault = paths.length === 0 ? noKey : findHadoopKeyFault(files)
-  const remedy = `Create a key with ${CREATE_KEY_FOR_HADOOP}, authorize it on the other NameNodes' hosts, and name it in ${SSH_KEYS.keyFiles.key}.`
-  const hostLoss = "With sshfence alone, Hadoop's controller cannot fail over when a host is lost."
-  return [
-    ...(fault
-      ? [{ text: `${fault.why}.`, remedy, isFatal: isAlone && fault.kind === 'unusable' }]
-      : []),
-    ...(isAlone ? [{ text: hostLoss, remedy: addMethod, isFatal: false }] : []),
-  ]
 }

@@ -1,9 +1,8 @@
 /** Reduces the status of a cluster to what an adoption needs. */
-import { askWord, readSrvr } from '@baton/client'
 import { NamenodeProtocol, type Configuration } from '@baton/hadoop'
-import { formatAddress, messageOf, parseAddress, type Address } from '@baton/runtime'
+import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
-import type { Member, View } from '@baton/setup'
+import type { View } from '@baton/setup'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { viewCluster } from '../shared/cluster/view-cluster.ts'
@@ -16,62 +15,6 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
   return io
     .runtime()
     .then(({ disk, exec }) => readZooCfg(disk, file, { environment: io.env, exec }))
-}
-
-export async function viewEnsemble(io: CliIo, file: string): Promise<View> {
-  const { quorum, clientAddress } = await readServerConfig(io, file)
-  const asked = [...(quorum?.verifier.servers.values() ?? [])].map(server => {
-    const isHere = server.sid === quorum?.myId
-    const inLine = quorum?.clientAddresses.get(server.sid)
-    const named = isHere ? clientAddress.host : inLine?.host
-    const host = named === undefined || named === '0.0.0.0' ? server.quorumAddress.host : named
-    // Without ports in the server.N lines, servers on different hosts normally share theirs.
-    return askServer(
-      io,
-      { host, port: inLine?.port ?? clientAddress.port },
-      isHere,
-      !server.observer,
-    )
-  })
-  const single = {
-    ...clientAddress,
-    ...(clientAddress.host === '0.0.0.0' && { host: 'localhost' }),
-  }
-  const members = await Promise.all(
-    quorum === undefined ? [askServer(io, single, true, true)] : asked,
-  )
-  return { groups: [{ nameNodes: [], members }], servers: members }
-}
-
-async function askServer(
-  io: CliIo,
-  address: Address,
-  isHere: boolean,
-  isVoter: boolean,
-): Promise<Member> {
-  const answer = await askWord(await io.runtime(), address, 'srvr')
-  const { mode, software, isNotServing, isDiskFull, isDiskHung } = readSrvr(
-    answer.kind === 'text' ? answer.text : '',
-  )
-  // A port that needs TLS closes the connection.
-  const isRefusing = mode === undefined && !isNotServing && ['text', 'closed'].includes(answer.kind)
-  const fault =
-    isDiskFull || isDiskHung
-      ? 'cannot write to its disk'
-      : mode === undefined || mode === 'read-only'
-        ? isNotServing || mode
-          ? 'is not in a quorum'
-          : 'does not report its state (the command srvr)'
-        : undefined
-  const isBaton = isRefusing ? undefined : software.implementation === 'baton'
-  return {
-    address: formatAddress(address),
-    isHere,
-    isVoter,
-    isBaton,
-    isRefusing,
-    ...(fault && { fault }),
-  }
 }
 
 export async function viewHdfs(io: CliIo, conf: Configuration): Promise<View> {

@@ -1,10 +1,11 @@
 /** Answers the questions of `baton adopt`, in a process with the account and settings of a daemon. */
 import { isPart } from '@baton/setup'
+import { viewEnsemble } from '@baton/setup/probes/server'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
-import { rollEdits, viewEnsemble, viewHdfs } from './probe-view.ts'
+import { readServerConfig, rollEdits, viewHdfs } from './probe-view.ts'
 
 /** Reads one question per line, and prints each answer as a line of JSON. */
 export async function runProbe(given: Invocation): Promise<number> {
@@ -15,7 +16,7 @@ export async function runProbe(given: Invocation): Promise<number> {
   if (!isPart(part)) throw new UsageError('--probe is only for baton adopt itself')
   const answer = async (question: string): Promise<unknown> => {
     if (question === 'trial') return (await import('./probe-trial.ts')).tryPart(given, part, path)
-    if (part === 'server') return viewEnsemble(io, path)
+    if (part === 'server') return viewEnsemble(await io.runtime(), await readServerConfig(io, path))
     const conf = await loadConfiguration(io, given, () => {})
     return (question === 'roll' ? rollEdits : viewHdfs)(io, conf)
   }
