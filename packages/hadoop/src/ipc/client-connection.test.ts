@@ -111,6 +111,22 @@ describe('a client sends what a recorded Java client sent', () => {
     expect(link.sent.length).toBe(1)
     expect(clock.timerCount).toBe(0)
   })
+
+  test('the ping interval begins with the first pending call, and not with an earlier or later one', async () => {
+    const { link, clock, connection } = connect({ pingIntervalMs: 1_000 })
+    const earlier = connection.call(STATUS, {}, NONE)
+    link.onData(encodeSuccess(identity(0), OK))
+    await earlier
+    clock.advance(600)
+    void connection.call(STATUS, {}, NONE)
+    clock.advance(300)
+    void connection.call(STATUS, {}, NONE)
+    link.sent.length = 0
+    clock.advance(699)
+    expect(link.sent).toEqual([])
+    clock.advance(1)
+    expect(link.sent.length).toBe(1)
+  })
 })
 
 describe('how an RPC client handles responses', () => {
