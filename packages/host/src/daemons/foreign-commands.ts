@@ -48,6 +48,9 @@ const CASE_PATTERN = /^\s*[\w"'*-]+(?: *\| *[\w"'*-]+)* *\)/
 const ASSIGNMENT = /(?<=^|[\s;])(\w+)(\+?)=("[^"]*"|'[^']*'|`[^`]*`|\$\(.*\)|\([^)]*\)|[^\s;]*)/g
 const WORD = /[^\s"'`;&|()<>,[\]]+/g
 const PATH_WORDS_MAX = 8
+/** In an absolute path such as /opt/R&D/end.sh, the punctuation may be part of a name. */
+const PUNCTUATED_PATH = /^(?=.*['&,()])\/[^"$]+$/
+const SCRIPT_NAME = /^[\w\p{L}][\w\p{L} .+@'&,()-]*$/u
 const VARIABLE = /\$(?:(\w+)|\{(\w+)(?:\[.\])?(?::?[-=]([^}]*))?\})/g
 
 export interface UnitCommand {
@@ -145,9 +148,11 @@ function* possiblePaths(line: string): Generator<Readonly<Record<'word' | 'previ
     const previous = words[at - 1]?.[0] ?? ''
     yield { word: first[0], previous }
     for (const last of words.slice(at + 1, at + PATH_WORDS_MAX)) {
-      const word = line.slice(first.index, last.index + last[0].length).replace(/["'\\]/g, '')
+      const literal = line.slice(first.index, last.index + last[0].length)
+      const word = literal.replace(/["'\\]/g, '')
       if (/ [/$]/.test(word)) break
       if (word.includes(' ')) yield { word, previous }
+      if (PUNCTUATED_PATH.test(literal)) yield { word: literal, previous }
     }
   }
 }
@@ -230,7 +235,7 @@ async function scriptsFor(
   { file, previous }: { readonly file: string | undefined; readonly previous: string },
 ): Promise<readonly string[]> {
   const name = basename(word)
-  if (!/^\w[\w .+@-]*$/.test(name)) return []
+  if (!SCRIPT_NAME.test(name)) return []
   const isScript =
     /^(?:\.|source|\S*(?:sh|python[\d.]*|perl))$/.test(previous) || name.endsWith('.sh')
   const path = variables.get('PATH')?.split(':') ?? []

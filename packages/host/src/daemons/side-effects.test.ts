@@ -78,6 +78,19 @@ test.each([
   expect(found?.text).toContain('"stop-dfs.sh" (in /opt/site scripts/end it)')
 })
 
+test.each(["/opt/bob's scripts/end.sh", '/opt/R&D/end.sh', '/opt/end (1).sh', '/opt/停止.sh'])(
+  'the script %s is read behind a shell and behind a wrapper',
+  async path => {
+    for (const argument of [path, '/opt/wrapper']) {
+      const { host } = hostWith(`ExecStop={ path=/bin/sh ; argv[]=/bin/sh ${argument} ; }`)
+      host.put('/opt/wrapper', `"${path}" now`)
+      host.put(path, 'stop-dfs.sh')
+      const [found] = await sideEffectsOf(host, TARGET, 'stop')
+      expect(found?.text).toContain(`"stop-dfs.sh" (in ${path})`)
+    }
+  },
+)
+
 test("a unit does not count as startable if Hadoop's script behind env is missing", async () => {
   const { host } = hostWith(
     'ExecStart={ path=/usr/bin/env ; argv[]=/usr/bin/env /my hadoop/bin/hdfs namenode ; }',
