@@ -352,6 +352,18 @@ test('the standby gets any key and file of the first NameNode, and the rest is l
   expect(notes).toMatch(/only on the first host.*nn.keytab, \S+keys\./)
 })
 
+test.each([
+  ['my keys', 'jceks://file'],
+  ["bob's keys", ''],
+])("the standby's host is told that it lacks the file %s", async (name, scheme) => {
+  write(name, '')
+  write('conf/core-site.xml', site({ ...SINGLE, 'of.a.plugin': `${scheme}${at(name)}` }))
+  write('h2/core-site.xml', site(SINGLE))
+  await init()
+  rmSync(at(name))
+  expect(await mergeStandby()).toMatch(new RegExp(`only on the first host.*/${name}`))
+})
+
 /** No other account can enter the usual temporary directory of the tests. */
 function makeRootPublic(): void {
   rmSync(root, { recursive: true })

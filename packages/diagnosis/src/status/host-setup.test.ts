@@ -88,3 +88,13 @@ test('a unit says where its daemon logs, and an old unit that only forwards does
   const { namenode } = (await readHostSetup({ run }, {}, { namenode: 'here' })).units
   expect(namenode).toMatchObject({ name: 'namenode', logDirectories: ['/srv/log', '/opt/h/logs'] })
 })
+
+test("the directories of a unit's logs keep their spaces", async () => {
+  const stdout = [
+    unit('namenode', LOOPS),
+    'Environment="HADOOP_LOG_DIR=/srv/my logs" A=1',
+    'ExecStart={ path=/usr/bin/env ; argv[]=/usr/bin/env /my hadoop/bin/hdfs namenode ; }',
+  ].join('\n')
+  const { units } = await readHostSetup({ run: async () => ({ stdout }) }, {}, { namenode: 'here' })
+  expect(units.namenode.logDirectories).toEqual(['/srv/my logs', '/my hadoop/logs'])
+})

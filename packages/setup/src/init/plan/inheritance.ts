@@ -43,7 +43,12 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
     .map(key => ownValue(conf, key))
   const text = [...values, ...environment.flags, ...Object.values(environment.variables)].join('\n')
   // A space may end a path or belong to it, so both readings count.
-  const named = [...text.matchAll(NAMED_PATH)].flatMap(([word, rest]) => [word, `${word}${rest}`])
+  const embedded = [...text.matchAll(NAMED_PATH)].flatMap(([word, rest]) => [
+    word,
+    `${word}${rest}`,
+  ])
+  // A path that fills a whole value may have any character.
+  const named = [...embedded, ...(text.match(/^\/.+/gm) ?? [])]
   const packed = new Map<string, FileContent>()
   const files: string[] = []
   const paths: string[] = []
