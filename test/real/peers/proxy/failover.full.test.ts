@@ -74,7 +74,10 @@ async function expectServiceFrom(host: number): Promise<void> {
   expect(await get('/')).toContain('dfshealth.html')
   expect(await get('/dfshealth.html')).toContain('Namenode information')
   const { beans } = JSON.parse(await get('/jmx?qry=Hadoop:service=NameNode,name=FSNamesystem'))
-  expect(beans).toMatchObject([{ 'tag.HAState': 'active', 'tag.Hostname': fullName(host) }])
+  expect(beans).toMatchObject([{ 'tag.Hostname': fullName(host) }])
+  // Hadoop caches the role in that bean for ten seconds, but not in this one.
+  const status = JSON.parse(await get('/jmx?qry=Hadoop:service=NameNode,name=NameNodeStatus'))
+  expect(status.beans).toMatchObject([{ State: 'active' }])
   for (const name of client.written.splice(0)) expect((await client.read(name)).text).toBe(name)
 }
 
