@@ -10,9 +10,9 @@ const V8_FLAGS = [
   // It is then so small that waking other threads costs more than collecting it.
   '--no-parallel-scavenge',
   '--no-concurrent-array-buffer-sweeping',
-  // Both optimizing compilers take 14 MB on Node 24. Maglev alone takes 4 MB, and saves a fifth of
-  // the processor time at rest.
+  // The optimizing compilers take 14 MB on Node 24, and a process that mostly waits gains little.
   '--no-turbofan',
+  '--no-maglev',
 ]
 
 /** Implements `CliIo.saveMemory`. */
