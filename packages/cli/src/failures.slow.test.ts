@@ -103,6 +103,11 @@ test.each([
   },
 )
 
+test('a dry run of adopt that fails prints nothing, so that older playbooks stop', async () => {
+  const found = await run(['adopt', 'all', '--json', '--dry-run'])
+  expect(found).toMatchObject({ rc: 1, stdout: '', stderr: TEXT })
+})
+
 test('an unexpected error is reported as internal', async () => {
   const runtime = () => Promise.reject(new TypeError('a bug'))
   const { rc, stdout } = await run(['status', '--json'], { io: { runtime } })

@@ -3,7 +3,10 @@ import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
 import type { FailureFields } from '../shared/command-line/json-failure.ts'
 
-/** The playbooks of 0.7.0 and 0.8.0 take any output for a plan, and follow it unless it has a refusal. */
+/**
+ * The playbooks of 0.7.0 and 0.8.0 take any output for a plan. They can work around a refusal of the
+ * dry run, so a dry run that fails must print nothing.
+ */
 const asFailedPlan: FailureFields = ({ message, remedy }) => ({
   result: 'failed',
   failure: message,
@@ -47,5 +50,6 @@ The risks for --accept:
 - unverified: the daemon's account cannot find out whether the daemons of other hosts are healthy.`)
     .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
     .addsToJsonFailure(asFailedPlan)
+    .omitsJsonFailureWith('dryRun')
     .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
 }

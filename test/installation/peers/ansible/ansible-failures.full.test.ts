@@ -15,7 +15,7 @@ const PLAN = { steps: [], refusals: [], warnings: [], result: 'done' }
 
 const STAND_IN = `#!/bin/sh
 case "$*" in
-  $FAILING) cat "$0.$1.out"; cat "$0.$1.err" >&2; exit 1 ;;
+  $FAILING) case "$*" in *--dry-run*) ;; *) cat "$0.$1.out" ;; esac; cat "$0.$1.err" >&2; exit 1 ;;
   'adopt --json') echo '${JSON.stringify(OVERVIEW)}' ;;
   adopt*) echo '${JSON.stringify(PLAN)}' ;;
   *) echo '{}' ;;

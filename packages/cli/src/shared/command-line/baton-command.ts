@@ -66,6 +66,7 @@ export class BatonCommand extends Command {
   #usageExitCode: number = EXIT.usage
   #formatUsageError: ((message: string) => string) | undefined
   #failureFields: FailureFields | undefined
+  #optionWithoutJsonFailure = ''
   #hasHandler = false
   #printsData = false
   #interruptedExitCode: number | undefined
@@ -113,6 +114,12 @@ export class BatonCommand extends Command {
   /** Adds fields to the error object of `--json`, for callers that expect them in any output. */
   addsToJsonFailure(fieldsOf: FailureFields): this {
     this.#failureFields = fieldsOf
+    return this
+  }
+
+  /** With this option, a failure prints no error object, for callers that rely on empty output. */
+  omitsJsonFailureWith(option: string): this {
+    this.#optionWithoutJsonFailure = option
     return this
   }
 
@@ -177,7 +184,8 @@ export class BatonCommand extends Command {
       wrappingIo(run.io).stderr(failure.text)
     }
     const { exitCode } = failure ?? run
-    if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput) {
+    const isOmitted = run.selected.getOptionValue(run.selected.#optionWithoutJsonFailure) === true
+    if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput && !isOmitted) {
       const described = failure ?? transcript.describeFailure(exitCode)
       printJsonFailure(run.io, described, run.selected.#failureFields)
     }
