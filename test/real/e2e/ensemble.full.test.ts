@@ -199,7 +199,8 @@ const isAlive = (pid: number): boolean => {
   }
 }
 
-describe.concurrent('baton server --ensemble', () => {
+// These tests run in turn, because `freeClientPort` does not reserve its ports.
+describe('baton server --ensemble', () => {
   test('a local ensemble survives a killed leader, keeps its data across restarts, and stops when the command is killed', async () => {
     const teardown = new Teardown()
     const { path, remove } = temporaryDirectory('e2e-trial')
