@@ -41,13 +41,30 @@ test('the late rejection of a ticket that was already replaced asks no KDC', asy
   expect([await late.replace('refused'), world.askedAt]).toEqual([true, [0]])
 })
 
-test('a host that dies during a login and returns with new keys gets a new ticket', async () => {
-  const { world, ticket } = setUp()
-  await ticket.choose().replace('closed')
-  world.seconds = 10
-  expect(await ticket.choose().replace('refused')).toBe(true)
-  expect(ticket.choose().cache).toBe('cache 2')
-})
+test.each([1, 2])(
+  'a host that ends %i logins and returns with new keys gets a new ticket',
+  async count => {
+    const { world, ticket } = setUp()
+    for (let at = 0; at < count; at++) await ticket.choose().replace('closed')
+    world.seconds = 10
+    expect(await ticket.choose().replace('refused')).toBe(true)
+    expect(ticket.choose().cache).toBe('cache 2')
+  },
+)
+
+test.each(['closed', 'refused'])(
+  'the original ticket and its replacement take turns while both logins are %s',
+  async rejection => {
+    const { ticket } = setUp()
+    const caches = []
+    while (caches.length < 4) {
+      const chosen = ticket.choose()
+      caches.push(chosen.cache)
+      await chosen.replace(rejection)
+    }
+    expect(caches).toEqual([undefined, 'cache 1', undefined, 'cache 1'])
+  },
+)
 
 test.each([
   ['it expires', world => world.caches.clear()],

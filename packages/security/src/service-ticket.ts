@@ -45,6 +45,8 @@ export class ServiceTicket {
   #origin: string | undefined
   #original: Ticket = { isRefused: false }
   #replacement: Required<Ticket> | undefined
+  /** A replacement that has been rejected more recently than the original ticket. */
+  #lastRejected: Ticket | undefined
   #fetching: Promise<void> | undefined
   #fetchedAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = 0
@@ -71,19 +73,24 @@ export class ServiceTicket {
     // A connection can close for any reason, and the KDC may have a key that the service has not
     // received yet. Only the original ticket works then.
     if (this.#replacement?.isRefused === true && !this.#original.isRefused) return this.#original
+    // A rejection does not prove that the ticket was at fault, so the two tickets take turns.
+    if (this.#replacement === this.#lastRejected) return this.#original
     return this.#replacement ?? this.#original
   }
 
   async #replace(ticket: Ticket, rejection: Rejection): Promise<boolean> {
     if (rejection === 'refused') ticket.isRefused = true
     const best = this.#best()
+    if (ticket === this.#original) this.#lastRejected = undefined
     // Another login, or a renewal, may have fetched a newer ticket in the meantime.
     if (ticket !== best && ticket !== this.#replacement && !best.isRefused) return true
     if (this.#options.now() - this.#fetchedAtMs >= this.#pauseMs) {
       this.#fetching ??= this.#fetch().finally(() => (this.#fetching = undefined))
     }
     await this.#fetching
-    return ticket !== this.#best()
+    const isReplaced = ticket !== this.#best()
+    if (ticket === this.#replacement) this.#lastRejected = ticket
+    return isReplaced
   }
 
   async #fetch(): Promise<void> {
