@@ -4,6 +4,7 @@ import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
 import type { View } from '@baton/setup'
 import { findOwnNameNodes } from '@baton/host/daemons/local-daemons'
+import type { Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
 import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -17,8 +18,12 @@ export function readServerConfig(io: CliIo, file: string): Promise<ServerConfig>
     .then(({ disk, exec }) => readZooCfg(disk, file, { environment: io.env, exec }))
 }
 
-export async function viewHdfs(io: CliIo, conf: Configuration): Promise<View> {
-  const { nameservices, otherJournals } = await viewCluster(io, { conf, asksForUpgrade: true })
+export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Promise<View> {
+  const { nameservices, otherJournals } = await viewCluster(io, {
+    conf,
+    login,
+    asksForUpgrade: true,
+  })
   const own = await findOwnNameNodes(io, await io.runtime(), conf)
   const groups = nameservices.map(({ name, nameNodes, journalnode = [] }) => ({
     nameNodes: nameNodes.map(node => ({
@@ -32,23 +37,33 @@ export async function viewHdfs(io: CliIo, conf: Configuration): Promise<View> {
 }
 
 /** Returns the refusals. A standby also rolls the edit log every two minutes, so none is fatal. */
-export function rollEdits(io: CliIo, conf: Configuration): Promise<readonly string[]> {
-  return withWatches(io, conf, undefined, async (watches, login) => {
-    const nameNodes = (await queryStatuses(watches)).flatMap(status => status.nameNodes)
-    const ipc = (await ipcClients(io, conf, login))()
-    // A NameNode that hides its state may be the active one. A standby only refuses the call.
-    const rolled = nameNodes
-      .filter(({ state, isDenied }) => state === 'active' || isDenied)
-      .map(({ address }) =>
-        ipc.call(
-          parseAddress(address),
-          NamenodeProtocol.rollEditLog,
-          {},
-          { rpcTimeoutMs: CALL_MS },
-        ),
-      )
-    const results = await Promise.allSettled(rolled)
-    ipc.close()
-    return results.flatMap(one => (one.status === 'rejected' ? messageOf(one.reason) : []))
-  })
+export function rollEdits(
+  io: CliIo,
+  conf: Configuration,
+  login: Login,
+): Promise<readonly string[]> {
+  return withWatches(
+    io,
+    conf,
+    undefined,
+    async watches => {
+      const nameNodes = (await queryStatuses(watches)).flatMap(status => status.nameNodes)
+      const ipc = (await ipcClients(io, conf, login))()
+      // A NameNode that hides its state may be the active one. A standby only refuses the call.
+      const rolled = nameNodes
+        .filter(({ state, isDenied }) => state === 'active' || isDenied)
+        .map(({ address }) =>
+          ipc.call(
+            parseAddress(address),
+            NamenodeProtocol.rollEditLog,
+            {},
+            { rpcTimeoutMs: CALL_MS },
+          ),
+        )
+      const results = await Promise.allSettled(rolled)
+      ipc.close()
+      return results.flatMap(one => (one.status === 'rejected' ? messageOf(one.reason) : []))
+    },
+    { login },
+  )
 }

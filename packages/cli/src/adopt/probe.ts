@@ -1,6 +1,7 @@
 /** Answers the questions of `baton adopt`, in a process with the account and settings of a daemon. */
 import { isPart } from '@baton/setup'
 import { viewEnsemble } from '@baton/setup/probes/server'
+import { daemonLogin } from '../shared/cluster/command-login.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -18,7 +19,10 @@ export async function runProbe(given: Invocation): Promise<number> {
     if (question === 'trial') return (await import('./probe-trial.ts')).tryPart(given, part, path)
     if (part === 'server') return viewEnsemble(await io.runtime(), await readServerConfig(io, path))
     const conf = await loadConfiguration(io, given, () => {})
-    return (question === 'roll' ? rollEdits : viewHdfs)(io, conf)
+    const login = await daemonLogin(io, conf, part === 'journalnode' ? part : 'namenode')
+    // The probe keeps running, because a new process would try a rejected key again.
+    if (!login.ok) return { failure: login.reason }
+    return (question === 'roll' ? rollEdits : viewHdfs)(io, conf, login.value)
   }
   io.stdout('ready\n')
   for (let question = await io.readLine(); question; question = await io.readLine()) {

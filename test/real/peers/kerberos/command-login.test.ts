@@ -17,6 +17,7 @@ import { createNodeHost } from '@baton/setup/node'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   callerLogin,
+  daemonLogin,
   openLogin,
   openReadingLogin,
 } from '../../../../packages/cli/src/shared/cluster/command-login.ts'
@@ -69,7 +70,7 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     directory = mkdtempSync(join(tmpdir(), 'command-login-'))
     teardown.add(() => rmSync(directory, { recursive: true }))
     kdc = await Kdc.start(directory, teardown)
-    const services = ['nn', 'jn', 'stale', 'rotated'].map(name => [
+    const services = ['nn', 'jn', 'stale', 'rotated', 'adopted'].map(name => [
       name,
       kdc.keytab(`${name}/localhost`),
     ])
@@ -119,6 +120,30 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     })
     expect(said).toEqual([expect.stringMatching(/cannot log in as stale.*(integrity|Preauth)/)])
     expect(kdc.requestsOf('stale/localhost')).toEqual(['AS_REQ'])
+  })
+
+  test.each([
+    [NN, true],
+    [JN, false],
+  ])("for a JournalNode's adoption is %s, in spite of a ticket", async (name, hasNameNode) => {
+    await kdc.logIn('alice', keytabs.alice)
+    const { io, conf } = await newCommand({ hasNameNode })
+    expect((await daemonLogin(io, conf, 'journalnode')).value.caller.name).toBe(name)
+  })
+
+  test('for an adoption fails as long as the daemon could not log in again', async () => {
+    await kdc.logIn('alice', keytabs.alice)
+    kdc.lockAfter('adopted/localhost', 2)
+    const { io, conf } = await newCommand({ service: 'adopted' })
+    const logIn = () => daemonLogin(io, conf, 'namenode')
+    expect((await logIn()).ok).toBe(true)
+    await kdc.stop()
+    expect((await logIn().finally(() => kdc.begin())).reason).toContain('any KDC')
+    expect((await logIn()).ok).toBe(true)
+    kdc.changeKey('adopted/localhost')
+    for (let attempt = 0; attempt < 3; attempt++)
+      expect((await logIn()).reason).toContain('Preauthentication failed')
+    await kdc.logIn('adopted/localhost', kdc.currentKeytab('adopted/localhost'))
   })
 
   test('locks no daemon out if the key changes while the command keeps running', async () => {

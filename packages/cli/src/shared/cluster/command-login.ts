@@ -6,6 +6,7 @@
  * - `openLogin` uses one if the caller has no valid ticket. It is for changes, so a denied person
  *   stays denied.
  * - `openReadingLogin` also uses one if the caller is denied.
+ * - `daemonLogin` always uses one. It is for a process with the account and settings of a daemon.
  */
 import { stat } from 'node:fs/promises'
 import type { Caller } from '@baton/diagnosis/status'
@@ -41,7 +42,7 @@ interface Choices {
 /** The attempts of each running command, by principal. Repeated failures could lock a daemon out. */
 const attempts = new WeakMap<CliIo, Map<string, Promise<Login | undefined>>>()
 
-/** Rejects with `GssError` if this host cannot use Kerberos, like the other two functions. */
+/** Rejects with `GssError` if this host cannot use Kerberos, like the other functions. */
 export async function callerLogin(io: CliIo, conf: Configuration): Promise<Login> {
   const { own } = await listChoices(io, conf)
   // A service may get its ticket later, and may have a keytab that the site files do not name.
@@ -74,22 +75,55 @@ export async function openReadingLogin(
   return other.caller.isNameNode || (await countDenials(other)) < count ? other : own
 }
 
+/** Asks the KDC at each call, so a success shows that the daemon could log in after a restart. */
+export async function daemonLogin(
+  io: CliIo,
+  conf: Configuration,
+  daemon: DaemonKeytab['daemon'],
+): Promise<Result<Login>> {
+  if (!isKerberosOn(conf)) return succeed(await openLogin(io, conf))
+  // A JournalNode sees more with the keytab of its host's NameNode, if it can read that.
+  const all = (await listKeytabs(io, conf)).filter(one => ['namenode', daemon].includes(one.daemon))
+  const readable = await Promise.all(all.map(one => ifReadable(io, conf, one)))
+  const chosen = readable.flat()[0] ?? all.at(-1)
+  if (chosen === undefined)
+    return fail(`dfs.${daemon}.keytab.file and its principal give no login for this host.`)
+  const credential = { keytab: chosen.keytab, principal: chosen.principal, isBorrowed: true }
+  try {
+    await (await LibGssapi.load()).renew(credential)
+  } catch (error) {
+    if (error instanceof GssError) return fail(error.message)
+    throw error
+  }
+  const caller = {
+    name: chosen.principal,
+    usesKerberos: true,
+    isNameNode: chosen.daemon === 'namenode',
+    isOtherAccount: process.getuid?.() === 0,
+  }
+  return succeed({ credential, caller })
+}
+
+async function listKeytabs(io: CliIo, conf: Configuration): Promise<readonly DaemonKeytab[]> {
+  const gssapi = await LibGssapi.load()
+  gssapi.hurry()
+  const patient = await io.runtime()
+  const runtime: Runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
+  return (await listDaemonKeytabs(io, runtime, conf)).map(one => ({
+    ...one,
+    principal: gssapi.principal(one.principal),
+  }))
+}
+
 async function listChoices(io: CliIo, conf: Configuration): Promise<Choices> {
   if (!isKerberosOn(conf)) {
     const name = userName(io)
     const caller = { name, usesKerberos: false, isNameNode: name === accountOf(conf) }
     return { own: { credential: 'ticketCache', caller } }
   }
-  const gssapi = await LibGssapi.load()
-  gssapi.hurry()
-  const patient = await io.runtime()
-  const runtime: Runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
-  const all = (await listDaemonKeytabs(io, runtime, conf)).map(one => ({
-    ...one,
-    principal: gssapi.principal(one.principal),
-  }))
+  const all = await listKeytabs(io, conf)
   const [keytab] = (await Promise.all(all.map(one => ifReadable(io, conf, one)))).flat()
-  const principal = await gssapi.loggedInPrincipal()
+  const principal = await (await LibGssapi.load()).loggedInPrincipal()
   const caller = {
     name: principal ?? io.processUser,
     usesKerberos: true,

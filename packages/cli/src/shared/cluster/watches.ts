@@ -27,7 +27,7 @@ interface WatchOptions {
   /** The command that a denied caller is advised to repeat. The default is `status`. */
   readonly command?: string
   /** The default is the login for commands that only read. */
-  readonly login?: Login
+  readonly login?: Login | undefined
 }
 
 /**
