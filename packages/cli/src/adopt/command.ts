@@ -50,6 +50,6 @@ The risks for --accept:
 - unverified: the daemon's account cannot find out whether the daemons of other hosts are healthy.`)
     .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
     .addsToJsonFailure(asFailedPlan)
-    .omitsJsonFailureWith('dryRun')
+    .omitsJsonFailureWith('--dry-run')
     .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
 }

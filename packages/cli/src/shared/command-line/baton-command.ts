@@ -66,7 +66,7 @@ export class BatonCommand extends Command {
   #usageExitCode: number = EXIT.usage
   #formatUsageError: ((message: string) => string) | undefined
   #failureFields: FailureFields | undefined
-  #optionWithoutJsonFailure = ''
+  #optionWithoutJsonFailure: string | undefined
   #hasHandler = false
   #printsData = false
   #interruptedExitCode: number | undefined
@@ -184,7 +184,8 @@ export class BatonCommand extends Command {
       wrappingIo(run.io).stderr(failure.text)
     }
     const { exitCode } = failure ?? run
-    const isOmitted = run.selected.getOptionValue(run.selected.#optionWithoutJsonFailure) === true
+    // A wrong value ends the parsing, which may not have reached that option.
+    const isOmitted = argv.some(arg => arg === run.selected.#optionWithoutJsonFailure)
     if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput && !isOmitted) {
       const described = failure ?? transcript.describeFailure(exitCode)
       printJsonFailure(run.io, described, run.selected.#failureFields)
