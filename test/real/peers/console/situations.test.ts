@@ -49,11 +49,14 @@ async function onShown({ text, advice }: Shown): Promise<void> {
   // The reader of a page does not have the console's HADOOP_CONF_DIR, so the page names the directory.
   const comparable = (lines: readonly string[]): string =>
     withoutTimes(lines.join('\n')).replaceAll(/ --conf(ig)? \S+/g, '')
+  // If the console's user lacks a right, only starting the console as another user helps.
+  const expected = comparable(advice.map(line => `→ ${line}`)).replace(
+    /(not as \S+: sudo -u \w+ baton) status/,
+    '$1 console',
+  )
   await withPage(async page => {
     const remedies = page.locator('.findings .remedy')
-    await expect
-      .poll(async () => comparable(await remedies.allTextContents()))
-      .toBe(comparable(advice.map(line => `→ ${line}`)))
+    await expect.poll(async () => comparable(await remedies.allTextContents())).toBe(expected)
   })
 }
 
