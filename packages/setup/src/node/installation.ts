@@ -48,7 +48,7 @@ export async function findInstallation(
   if (odd !== undefined) {
     throw new SetupError(
       'input',
-      `"${odd}" cannot be written into a systemd unit: use a name with only letters, digits and . _ - /`,
+      `"${odd}" cannot be written into a systemd unit: use a path or name without spaces, and with only letters, digits and . _ - /`,
     )
   }
   const login = await findLogin(host, user)

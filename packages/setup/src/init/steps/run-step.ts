@@ -42,10 +42,16 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
     )
   }
   const plan = await readStepPlan(host, directory)
-  if (!plan.next.has(name) || (allowsDifferences && name !== 'undo')) {
+  if (!plan.next.has(name)) {
     throw new SetupError(
       'usage',
-      `the steps of this host are ${plan.stepNames}, and only undo has an option. See ${directory}/steps.txt`,
+      `this host has no step "${name}". Its steps are ${plan.stepNames}. See ${directory}/steps.txt`,
+    )
+  }
+  if (allowsDifferences && name !== 'undo') {
+    throw new SetupError(
+      'usage',
+      `only the step undo has an option. Run: ${directory}/step ${name}`,
     )
   }
   const found = await requireRightHost(around, plan)

@@ -169,3 +169,13 @@ test('the undo on the first host ends only when HDFS has left safe mode', async 
   const { operations } = await (await before(BY_HAND, 'h1 undo')).run('h1 undo')
   expect(operations.join()).toContain('hdfs://h1:8020 -safemode wait')
 })
+
+test.each([
+  ['h2 undone', 'this host has no step "undone"'],
+  ['h2 check --allow-differences', 'only the step undo has an option'],
+])('the mistaken command "%s" is told that %s', async (command, message) => {
+  expect(await setUp(BY_HAND).run(command)).toMatchObject({
+    isDone: false,
+    text: expect.stringContaining(message),
+  })
+})
