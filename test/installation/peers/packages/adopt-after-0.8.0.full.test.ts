@@ -6,6 +6,7 @@ import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
 import { NEEDRESTART_EXEMPTION } from '../../systemd/upgrade.ts'
 import { activeOf, JavaPair } from './java-pair.ts'
 import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
+import { keytabOf } from './secured-site.ts'
 
 const RELEASE_080 = '7ac761ac'
 const ZKCLI = 'baton zkcli -server localhost:2181'
@@ -25,6 +26,18 @@ async function expectSmoothInstall(pair: JavaPair, deb: string, baton?: string):
   const before = await observe()
   await installEverywhere(pair, deb, baton)
   expect(await observe()).toEqual(before)
+}
+
+/** The running controller still has its ticket, but Hadoop's could not log in. */
+async function expectNoUndoWithoutKeytab(pair: JavaPair): Promise<void> {
+  const [first] = pair.hosts
+  const keytab = keytabOf('nn')
+  const before = await first.property('baton-zkfc', 'MainPID')
+  await first.mustRun(`mv ${keytab} ${keytab}.saved`)
+  const ended = await first.run('baton adopt zkfc --undo --yes')
+  await first.mustRun(`mv ${keytab}.saved ${keytab}`)
+  expect(ended).toMatchObject({ exitCode: 1, text: expect.stringContaining(keytab) })
+  expect(await first.property('baton-zkfc', 'MainPID'), ended.text).toBe(before)
 }
 
 test.runIf(canBoot)(
@@ -50,6 +63,7 @@ test.runIf(canBoot)(
         expect(await host.mustRun(`cat ${NEEDRESTART_EXEMPTION}`)).toContain('^baton-')
         expect(await host.mustRun('baton adopt')).not.toContain('outdated')
       }
+      await expectNoUndoWithoutKeytab(pair)
 
       // This release undoes two records of 0.8.0, and writes its own records, events and znodes.
       await first.mustRun('baton adopt server zkfc --undo --yes')

@@ -40,7 +40,8 @@ const SERVICES: Readonly<Record<string, readonly string[]>> = {
   host4: ['HTTP', 'dn'],
 }
 
-const keytabOf = (service: string): string => `/etc/security/keytabs/${service}.service.keytab`
+export const keytabOf = (service: string): string =>
+  `/etc/security/keytabs/${service}.service.keytab`
 const fullName = (host: SystemdHost): string => `${host.name.replace('host', 'nn')}.example.com`
 
 /** Returns the command that fetches the ticket of the superuser or of the ordinary user. */
