@@ -67,6 +67,18 @@ test.each(['closed', 'refused'])(
 )
 
 test.each([
+  ['closed', 'the original'],
+  ['refused', 'cache 2'],
+])('if the original ticket was %s, a closed login much later leads to %s', async (first, cache) => {
+  const { world, ticket } = setUp()
+  await ticket.choose().replace(first)
+  world.seconds = 60
+  await ticket.choose().replace('closed')
+  expect(ticket.choose().cache ?? 'the original').toBe(cache)
+  expect(world.askedAt).toEqual([0, 60])
+})
+
+test.each([
   ['it expires', world => world.caches.clear()],
   ['all tickets are renewed', world => (world.origin = 'second')],
 ])('a replacement is used until %s', async (_, change) => {

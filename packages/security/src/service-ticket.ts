@@ -45,8 +45,8 @@ export class ServiceTicket {
   #origin: string | undefined
   #original: Ticket = { isRefused: false }
   #replacement: Required<Ticket> | undefined
-  /** A replacement that has been rejected more recently than the original ticket. */
-  #lastRejected: Ticket | undefined
+  /** A replacement that is not used until the original ticket has been rejected again. */
+  #waiting: Ticket | undefined
   #fetching: Promise<void> | undefined
   #fetchedAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = 0
@@ -74,14 +74,14 @@ export class ServiceTicket {
     // received yet. Only the original ticket works then.
     if (this.#replacement?.isRefused === true && !this.#original.isRefused) return this.#original
     // A rejection does not prove that the ticket was at fault, so the two tickets take turns.
-    if (this.#replacement === this.#lastRejected) return this.#original
+    if (this.#replacement === this.#waiting) return this.#original
     return this.#replacement ?? this.#original
   }
 
   async #replace(ticket: Ticket, rejection: Rejection): Promise<boolean> {
     if (rejection === 'refused') ticket.isRefused = true
     const best = this.#best()
-    if (ticket === this.#original) this.#lastRejected = undefined
+    if (ticket === this.#original) this.#waiting = undefined
     // Another login, or a renewal, may have fetched a newer ticket in the meantime.
     if (ticket !== best && ticket !== this.#replacement && !best.isRefused) return true
     if (this.#options.now() - this.#fetchedAtMs >= this.#pauseMs) {
@@ -89,7 +89,10 @@ export class ServiceTicket {
     }
     await this.#fetching
     const isReplaced = ticket !== this.#best()
-    if (ticket === this.#replacement) this.#lastRejected = ticket
+    // A newer replacement waits too. Otherwise rare logins would never return to the original.
+    const mayOriginalWork =
+      ticket !== this.#original && rejection === 'closed' && !this.#original.isRefused
+    if (ticket === this.#replacement || mayOriginalWork) this.#waiting = this.#replacement
     return isReplaced
   }
 
