@@ -21,7 +21,7 @@ export async function runProbe(given: Invocation): Promise<number> {
     const conf = await loadConfiguration(io, given, () => {})
     const login = await daemonLogin(io, conf, part === 'journalnode' ? part : 'namenode')
     // The probe keeps running, because a new process would try a rejected key again.
-    if (!login.ok) return { failure: login.reason }
+    if (!login.ok) return { failure: `as ${io.processUser}, ${login.reason}` }
     return (question === 'roll' ? rollEdits : viewHdfs)(io, conf, login.value)
   }
   io.stdout('ready\n')

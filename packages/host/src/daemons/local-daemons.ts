@@ -1,7 +1,6 @@
 /** Finds out which daemons of the site files belong to this host, and how they log in. */
 import {
   canonicalHostName,
-  ConfigurationError,
   localIdentity,
   localNameNodes,
   nameNodeIdentity,
@@ -32,7 +31,10 @@ export async function findOwnNameNodes(
     : localNameNodes(conf, io.localAddresses(), resolve)
 }
 
-/** Lists the logins of this host's NameNodes, and then the one that a JournalNode would have here. */
+/**
+ * Lists the logins of this host's NameNodes, and then the one that a JournalNode would have here.
+ * Rejects with `ConfigurationError`.
+ */
 export async function listDaemonKeytabs(
   io: HostIo,
   runtime: Runtime,
@@ -48,20 +50,14 @@ export async function listDaemonKeytabs(
     const principal = await ownPrincipal(view, { keys, host }, runtime.network)
     return [{ daemon, keytab, principal, namedIn: listSources(conf) }]
   }
-  try {
-    const ofNameNodes = (await findOwnNameNodes(io, runtime, conf)).map(async one => {
-      const view = promoteKeys(conf, one.nameserviceId, one.namenodeId)
-      return describe('namenode', view, nameNodeIdentity(view).host)
-    })
-    const ofJournalNode = findJournalHost(io, runtime, conf).then(host =>
-      describe('journalnode', conf, host),
-    )
-    return (await Promise.all([...ofNameNodes, ofJournalNode])).flat()
-  } catch (error) {
-    // No daemon starts with such files, and the command must live to report that.
-    if (error instanceof ConfigurationError) return []
-    throw error
-  }
+  const ofNameNodes = (await findOwnNameNodes(io, runtime, conf)).map(async one => {
+    const view = promoteKeys(conf, one.nameserviceId, one.namenodeId)
+    return describe('namenode', view, nameNodeIdentity(view).host)
+  })
+  const ofJournalNode = findJournalHost(io, runtime, conf).then(host =>
+    describe('journalnode', conf, host),
+  )
+  return (await Promise.all([...ofNameNodes, ofJournalNode])).flat()
 }
 
 async function findJournalHost(io: HostIo, runtime: Runtime, conf: Configuration): Promise<string> {

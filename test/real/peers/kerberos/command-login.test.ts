@@ -31,7 +31,12 @@ const teardown = new Teardown()
 let directory, kdc, keytabs, cache
 
 /** Returns the surroundings of a new command, and the lines that it prints. */
-async function newCommand({ hasNameNode = true, service = 'nn', owner = process.getuid() } = {}) {
+async function newCommand({
+  hasNameNode = true,
+  service = 'nn',
+  owner = process.getuid(),
+  more = {},
+} = {}) {
   const keys = {
     'hadoop.security.authentication': 'kerberos',
     'dfs.nameservices': 'a',
@@ -42,6 +47,7 @@ async function newCommand({ hasNameNode = true, service = 'nn', owner = process.
     'dfs.journalnode.rpc-address': 'localhost:8485',
     'dfs.journalnode.kerberos.principal': `jn/_HOST@${REALM}`,
     'dfs.journalnode.keytab.file': keytabs.jn,
+    ...more,
   }
   const file = join(directory, 'hdfs-site.xml')
   const properties = Object.entries(keys).map(([key, value]) => property(key, value))
@@ -144,6 +150,21 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     for (let attempt = 0; attempt < 3; attempt++)
       expect((await logIn()).reason).toContain('Preauthentication failed')
     await kdc.logIn('adopted/localhost', kdc.currentKeytab('adopted/localhost'))
+  })
+
+  test.each([
+    ['hadoop.security.auth_to_local', 'RULE:[2:$1](other)s/.*/hdfs/'],
+    ['dfs.ha.namenode.id', 'nn9'],
+  ])('for an adoption names a wrong %s, and other commands go on', async (key, value) => {
+    await kdc.logIn('alice', keytabs.alice)
+    const more = {
+      'dfs.ha.namenodes.a': 'nn1,nn2',
+      'dfs.namenode.rpc-address.a.nn2': 'localhost:8021',
+      [key]: value,
+    }
+    const { io, conf } = await newCommand({ more })
+    await expect(daemonLogin(io, conf, 'namenode')).rejects.toThrow(key)
+    expect(await nameOf(openLogin(io, conf))).toBe(`alice@${REALM}`)
   })
 
   test('locks no daemon out if the key changes while the command keeps running', async () => {

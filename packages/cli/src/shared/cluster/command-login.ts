@@ -10,7 +10,7 @@
  */
 import { stat } from 'node:fs/promises'
 import type { Caller } from '@baton/diagnosis/status'
-import { isKerberosOn, type Configuration } from '@baton/hadoop'
+import { authToLocal, ConfigurationError, isKerberosOn, type Configuration } from '@baton/hadoop'
 import { fail, limitLookups, succeed, visibleText, within } from '@baton/runtime'
 import type { Result, Runtime } from '@baton/runtime'
 import { hostPath } from '@baton/runtime/node/host-root'
@@ -75,7 +75,10 @@ export async function openReadingLogin(
   return other.caller.isNameNode || (await countDenials(other)) < count ? other : own
 }
 
-/** Asks the KDC at each call, so a success shows that the daemon could log in after a restart. */
+/**
+ * Asks the KDC at each call, so a success shows that the daemon could log in after a restart.
+ * Rejects with `ConfigurationError`.
+ */
 export async function daemonLogin(
   io: CliIo,
   conf: Configuration,
@@ -89,8 +92,10 @@ export async function daemonLogin(
   if (chosen === undefined)
     return fail(`dfs.${daemon}.keytab.file and its principal give no login for this host.`)
   const credential = { keytab: chosen.keytab, principal: chosen.principal, isBorrowed: true }
+  const gssapi = await LibGssapi.load()
+  requireUserName(conf, gssapi, chosen.principal)
   try {
-    await (await LibGssapi.load()).renew(credential)
+    await gssapi.renew(credential)
   } catch (error) {
     if (error instanceof GssError) return fail(error.message)
     throw error
@@ -102,6 +107,17 @@ export async function daemonLogin(
     isOtherAccount: process.getuid?.() === 0,
   }
   return succeed({ credential, caller })
+}
+
+/** A daemon does not start unless a rule turns its own principal into a user name. */
+function requireUserName(conf: Configuration, gssapi: LibGssapi, principal: string): void {
+  try {
+    authToLocal(conf, gssapi).shortName(principal)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    const why = `${error.message}. Add a rule for that principal`
+    throw conf.problem('hadoop.security.auth_to_local', why)
+  }
 }
 
 async function listKeytabs(io: CliIo, conf: Configuration): Promise<readonly DaemonKeytab[]> {
@@ -121,7 +137,11 @@ async function listChoices(io: CliIo, conf: Configuration): Promise<Choices> {
     const caller = { name, usesKerberos: false, isNameNode: name === accountOf(conf) }
     return { own: { credential: 'ticketCache', caller } }
   }
-  const all = await listKeytabs(io, conf)
+  const all = await listKeytabs(io, conf).catch((error: unknown) => {
+    // No daemon starts with such files, and the command must live to report that.
+    if (error instanceof ConfigurationError) return []
+    throw error
+  })
   const [keytab] = (await Promise.all(all.map(one => ifReadable(io, conf, one)))).flat()
   const principal = await (await LibGssapi.load()).loggedInPrincipal()
   const caller = {
