@@ -5,6 +5,8 @@ import { ROOT } from '../paths.ts'
 
 /** Matches the test files that may start the `baton` program. All others import the sources. */
 const STARTS_PROGRAM = /^test\/\w+\/(e2e|peers|surface)\/|\/bug-report\/|\.full\.test\.ts$/
+/** This test bundles its own copy, while `.ci/run` packs the bundle of the checkout. */
+const HAS_OWN_COPY = /^test\/installation\/decoy\//
 
 /** Vitest's global setup. It bundles the program before each run that needs it. */
 export default async function setup(project: TestProject): Promise<void> {
@@ -13,6 +15,7 @@ export default async function setup(project: TestProject): Promise<void> {
 }
 
 async function bundleFor(paths: readonly string[]): Promise<void> {
-  if (!paths.some(path => STARTS_PROGRAM.test(relative(ROOT, path)))) return
+  const files = paths.map(path => relative(ROOT, path))
+  if (!files.some(file => STARTS_PROGRAM.test(file) && !HAS_OWN_COPY.test(file))) return
   await execa(process.execPath, [join(ROOT, 'packages/cli/bundle.mjs')], { stdio: 'inherit' })
 }
