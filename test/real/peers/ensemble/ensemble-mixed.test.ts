@@ -28,7 +28,9 @@ test('a session survives a Java leader that fails before its first txn', async (
   expect(await ensemble.leader()).toBe(baton)
 
   expect(await readLock()).toMatchObject({ ephemeralOwner: client.session.id })
-  expect(baton.child.log).not.toContain('has seen a newer zxid')
+  // The client may arrive while Baton still follows. It is then refused, as by a Java follower.
+  const [asLeader] = /"state":"leading".*/s.exec(baton.child.log)
+  expect(asLeader).not.toContain('has seen a newer zxid')
 })
 
 function ignoreConnectionLoss(error) {
