@@ -48,3 +48,20 @@ test('an unreadable journal is mentioned once', () => {
   })
   expect(screen(...findings).filter(line => line.includes('journalctl'))).toHaveLength(1)
 })
+
+test.each([
+  ['nobody', 2],
+  ['perhaps', 2],
+  ['unfenced', 2],
+  ['covered', 0],
+])('the forecast %s appears for %i of a faulty and a healthy nameservice', (outcome, count) => {
+  const statuses = [[DOWN], []].map(findings => ({
+    ...{ nameservice: 'c', verdict: { text: 'the verdict' }, findings, actions: [] },
+    ...{ journalNodes: [], coordinationServers: [], hostLoss: { outcome, text: 'the forecast' } },
+    nameNodes: [{ id: 'nn1', state: 'active', controller: null }],
+  }))
+  const forecast = 'if the host of nn1 loses power or network: the forecast'
+  expect(renderBrief(statuses, { columns: 100 }).filter(line => line === forecast)).toHaveLength(
+    count,
+  )
+})

@@ -9,6 +9,7 @@ import {
   describeAction,
   render,
   renderAdvice,
+  renderForecast,
   renderVerdict,
 } from '../shared/reports/render-status.ts'
 
@@ -25,15 +26,24 @@ export function renderBrief(statuses: readonly NameserviceStatus[], page: Page):
   const healthy = statuses.filter(status => !faulty.includes(status))
   return [
     ...faulty.flatMap((status, at) => [...(at > 0 ? [''] : []), ...renderFaulty(status, page)]),
-    ...healthy.flatMap(status => renderVerdict(status, page)),
+    ...healthy.flatMap(status => [
+      ...renderVerdict(status, page),
+      ...renderBadForecast(status, page),
+    ]),
   ]
+}
+
+/** The short form may drop good news, but never bad news. */
+function renderBadForecast(status: NameserviceStatus, page: Page): readonly string[] {
+  if (status.hostLoss?.outcome === 'covered') return []
+  return renderForecast(status).flatMap(line => wrap(line, page, '  '))
 }
 
 function renderFaulty(status: NameserviceStatus, page: Page): readonly string[] {
   const causes = listCauses(status.findings)
   const faults = causes.filter(isPresentFault)
   const head = renderVerdict(status, page)
-  const foot = ['', ...renderRest(status, causes, page)]
+  const foot = ['', ...renderBadForecast(status, page), ...renderRest(status, causes, page)]
   const advice = faults.map(finding => renderAdvice(finding, page))
   let room = Math.max(LOG_LINES_MIN, SCREEN_LINES - [head, foot, ...advice].flat().length)
   const body = faults.flatMap((finding, at) => {

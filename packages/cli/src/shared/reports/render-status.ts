@@ -196,7 +196,7 @@ function choose(value: boolean | null, yes: string, no: string): string {
  * name the daemons that are down, because the list of problems in the same output already does.
  */
 export function renderServices(status: NameserviceStatus): readonly string[] {
-  const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
+  const { coordinationServers: servers, journalNodes } = status
   const lines: string[] = []
   if (servers.length > 0) {
     const serving = servers.filter(one => one.mode !== null && !one.isDiskFull && !one.isDiskHung)
@@ -227,11 +227,13 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     const count = `${answering.length + blankCount + deniedCount} of ${journalNodes.length}`
     lines.push(`JournalNodes: ${count} answer${denied}${blank}${usable}${held}`)
   }
-  if (hostLoss !== null) {
-    const active = nameNodes.find(({ state }) => state === 'active')?.id
-    lines.push(`if the host of ${active} loses power or network: ${hostLoss.text}`)
-  }
-  return lines
+  return [...lines, ...renderForecast(status)]
+}
+
+export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): readonly string[] {
+  if (!hostLoss) return []
+  const active = nameNodes.find(({ state }) => state === 'active')?.id
+  return [`if the host of ${active} loses power or network: ${hostLoss.text}`]
 }
 
 type Member = readonly [name: string, software: Software]
