@@ -24,7 +24,7 @@ test('every command runs under its declared name, and its help shows its options
 test('every help fits a terminal of 80 columns, and has the same words as in a pipe', async () => {
   const text = await everyHelp(80)
   expect(overflowingLines(text, 80)).toEqual([])
-  expect(text.split(/\s+/)).toEqual((await everyHelp(undefined)).split(/\s+/))
+  expect(text.split(/\s+/)).toEqual((await everyHelp(undefined)).replaceAll('`', '').split(/\s+/))
 })
 
 test.each(['version', '-v'])('baton %s prints the same as baton --version', async line => {

@@ -1,5 +1,5 @@
 /** Declares `baton` itself, and runs a command line. */
-import { BUILD, nearest } from '@baton/runtime'
+import { BUILD, nearest, unmarked } from '@baton/runtime'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'
 import { UsageError } from './shared/command-line/errors.ts'
@@ -81,8 +81,14 @@ function namesOf(commands: CommandGroups): readonly string[] {
 export async function runProgram(
   commands: CommandGroups,
   argv: readonly string[],
-  io: CliIo,
+  streams: CliIo,
 ): Promise<number> {
+  const io: CliIo = {
+    ...streams,
+    stdout: (text, how) => streams.stdout(how === 'raw' ? text : unmarked(text), how),
+    stderr: text => streams.stderr(unmarked(text)),
+    progress: text => streams.progress(unmarked(text)),
+  }
   try {
     const leading = parseGenericOptions(argv)
     const [name = ''] = leading.rest

@@ -1,4 +1,3 @@
-import { findCommands } from '@baton/runtime/command-spans'
 import { declareProgram } from '../src/main.ts'
 import { run } from './test-io.ts'
 
@@ -20,7 +19,7 @@ export async function everyHelp(columns) {
 export function overflowingLines(text, columns) {
   return text.split(/\r?\n/).filter(line => {
     const content = line.replace(/^[ |>-]*(?:\d+\. )?/, '').replace(/[.,;:]$/, '')
-    const isCommand = findCommands(content).some(({ start, end }) => end - start === content.length)
+    const isCommand = /^(?:sudo|baton|hdfs) (?!.*[.,;:] )/.test(content)
     return line.length > columns && content.includes(' ') && !isCommand
   })
 }

@@ -3,7 +3,7 @@
  * the focus, the selection and the scroll position. Strings are inserted as text, never as HTML,
  * and control characters such as right-to-left marks are made visible.
  */
-import { visibleText } from '@baton/runtime'
+import { unmarked, visibleText } from '@baton/runtime'
 
 export type Child = Node | string | undefined | readonly Child[]
 type Attributes = Readonly<Record<string, string | number | boolean | undefined>>
@@ -38,7 +38,7 @@ export function folded(
 function filled(made: Element, attributes: Attributes, children: readonly Child[]): Element {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== undefined && value !== false)
-      made.setAttribute(name, value === true ? '' : visibleText(`${value}`))
+      made.setAttribute(name, value === true ? '' : visibleText(unmarked(`${value}`)))
   }
   for (const node of nodesOf(children)) made.append(node)
   return made
@@ -46,7 +46,7 @@ function filled(made: Element, attributes: Attributes, children: readonly Child[
 
 function nodesOf(child: Child): readonly (Node | string)[] {
   if (child === undefined) return []
-  if (typeof child === 'string') return [visibleText(child)]
+  if (typeof child === 'string') return [visibleText(unmarked(child))]
   return child instanceof Node ? [child] : child.flatMap(nodesOf)
 }
 

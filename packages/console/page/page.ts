@@ -1,7 +1,7 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
-import { ageText, visibleText } from '@baton/runtime'
+import { ageText, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
@@ -47,7 +47,7 @@ const news = document.querySelector('#news') as Element
 function connect(): void {
   stream?.close()
   heardAt = performance.now()
-  stream = new EventSource('events')
+  stream = new EventSource('events?marked')
   stream.addEventListener('status', ({ data }: MessageEvent<string>) => take(JSON.parse(data)))
   stream.addEventListener('history', ({ data }: MessageEvent<string>) => {
     take({ history: JSON.parse(data) as ConsoleHistory })
@@ -188,7 +188,7 @@ function show(): void {
       : sortByUrgency(parts).map(oneOfMany),
   )
   update(page, wanted)
-  const text = warning?.firstChild?.textContent ?? visibleText(titleText(parts))
+  const text = warning?.firstChild?.textContent ?? visibleText(unmarked(titleText(parts)))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
   document.title = text

@@ -1,5 +1,3 @@
-import { findCommands } from '@baton/runtime/command-spans'
-
 /** Formats a time in UTC, like all other output of Baton. */
 export function timeOfDay(atMs: number): string {
   return new Date(atMs).toISOString().slice(11, 19)
@@ -28,7 +26,6 @@ export function countText(count: number, noun: string): string {
 
 /** Capitalizes the first word, unless it is a command or a name, as in `nn1` or `root at ops`. */
 export function capital(text: string): string {
-  if (findCommands(text)[0]?.start === 0) return text
   return /^(?!sshfence|systemd)[a-z]+(?![\w.@/(-]|:\d| at )/.test(text)
     ? text.slice(0, 1).toUpperCase() + text.slice(1)
     : text

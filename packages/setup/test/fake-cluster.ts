@@ -8,6 +8,7 @@ import { recordPath } from '../src/adopt/records.ts'
 import { surveyHost, type Request } from '../src/adopt/survey.ts'
 import { FakeHost, javaCommand } from './fake-host.ts'
 import RECORDS_OF_070 from './records-of-0.7.0.json' with { type: 'json' }
+import { asPiped } from '../../runtime/test/as-piped.ts'
 
 /** `runuser` and `su` are init scripts that switch to the daemon's account with that program. */
 export type Layout = 'hand' | 'units' | 'runuser' | 'su'
@@ -120,7 +121,9 @@ export class FakeCluster implements Cluster {
       accepted: [],
       ...request,
     }
-    return planAdoption(await surveyHost({ host: this.host, cluster: this, profile: '' }, all), all)
+    return asPiped(
+      planAdoption(await surveyHost({ host: this.host, cluster: this, profile: '' }, all), all),
+    )
   }
 
   /** Runs the whole command. Rejects if it refuses or fails. */

@@ -2,7 +2,7 @@
  * HDFS on several fake hosts, as far as the steps of `baton init` can tell. A client writes whenever
  * a NameNode serves, so a NameNode that serves without the latest txid has lost data.
  */
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, unmarked } from '@baton/runtime'
 import { runStep } from '../src/init/steps/run-step.ts'
 import { HadoopHost, IMAGE, JOURNAL, ZNODE, type Process } from './hadoop-host.ts'
 import { HDFS_USER } from './step-host.ts'
@@ -254,7 +254,7 @@ export class SimulatedHdfs {
       return false
     })
     const isDone = await Promise.race([running, killed])
-    return { isDone, text, operations }
+    return { isDone, text: unmarked(text), operations }
   }
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../../../packages/setup/src/operations/unit-writing.ts'
 import { waitFor } from '../../../packages/host/src/access/commands.ts'
 import { createNodeHost } from '../../../packages/setup/src/node/node-host.ts'
+import { asPiped } from '../../../packages/runtime/test/as-piped.ts'
 
 const host = createNodeHost()
 const find = () =>
@@ -30,7 +31,7 @@ const describe = async ({ process: { pid, env } }) => ({
 })
 
 const OPERATIONS = {
-  effects: async daemon => (await sideEffectsOf(host, daemon)).map(({ text }) => text),
+  effects: async daemon => asPiped(await sideEffectsOf(host, daemon)).map(({ text }) => text),
 
   /** Like a careless plan, this asks nothing first. */
   async restart(daemon) {

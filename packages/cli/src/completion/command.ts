@@ -1,4 +1,5 @@
 import { Argument } from 'commander'
+import { markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { InputError } from '../shared/command-line/errors.ts'
 import { manualPage } from './manual-page.ts'
@@ -23,7 +24,7 @@ export function completionCommand(loadProgram: () => Promise<BatonCommand>): Bat
       ['baton completion bash > /etc/bash_completion.d/baton'],
       ['baton completion zsh > /usr/local/share/zsh/site-functions/_baton'],
       ['source <(baton completion bash)', 'only for this shell'],
-      ['baton completion man | man -l -', 'the page that `man baton` shows'],
+      ['baton completion man | man -l -', markQuoted('the page that `man baton` shows')],
     )
     .exitCodes('0; 1 for wrong arguments.')
     .usageExitCode(1)

@@ -1,4 +1,4 @@
-import { RunFailure } from '@baton/runtime'
+import { cmd, RunFailure } from '@baton/runtime'
 import type { TourResult } from '@baton/drill'
 import { playDemo, TOUR, Narrator, type TourStep } from '@baton/demo'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
@@ -37,7 +37,7 @@ export function runDemoCommand({ io, options }: Invocation<Flags>): Promise<numb
   if (options.playground) return runDemo(io, { ...options, keep: true, tour: [] })
   const format = options.verbose ? formatSummary : formatVerdict
   const command = io.env['npm_lifecycle_event'] === 'start' ? 'npm start --' : 'baton demo'
-  const next = options.keep ? '' : `Try it yourself: ${command} --playground`
+  const next = options.keep ? '' : `Try it yourself: ${cmd`${command} --playground`}`
   return runDemo(io, { ...options, tour: TOUR, summary: result => `${format(result)}\n${next}` })
 }
 

@@ -1,3 +1,4 @@
+import { markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { secondsParser } from '../shared/command-line/common-options.ts'
 
@@ -42,7 +43,7 @@ export function agentStatusCommand(): BatonCommand {
   return withAgentOptions('agent-status')
     .summary('ask the fence agent of a host for its power, and change nothing')
     .description(`Runs only the status action of a host's fence agent. As a line of baton.fencing.shell.checks, write
-\`shell(baton fence agent) => baton fence agent-status\`, with the same options on both sides.`)
+${markQuoted('`shell(baton fence agent) => baton fence agent-status`')}, with the same options on both sides.`)
     .argument('[host]', 'a section of the file (default: the target of the rehearsal)')
     .examples(['baton fence agent-status nn2.example.com', "as the controllers' account"])
     .exitCodes('0 the agent works; 1 it does not; 2 for wrong arguments or configuration.')

@@ -1,9 +1,10 @@
+import { markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { COMMANDS } from './haadmin-usage.ts'
 
 export function haadminCommand(): BatonCommand {
   return new BatonCommand('haadmin')
-    .description('show and change the state of NameNodes, like `hdfs haadmin`')
+    .description(markQuoted('show and change the state of NameNodes, like `hdfs haadmin`'))
     .usage('[-ns <nameserviceId>] <-command> [arguments...]')
     .examples(
       ['baton haadmin -getAllServiceState'],

@@ -5,6 +5,7 @@ import { makeFolders, makePlan, makeReport, mergeInto, readSite, runStep } from 
 import { SetupError } from '@baton/host/access/setup-error'
 import type { PlanOptions } from '@baton/setup'
 import { createNodeMachine, findInstallation, writeDirectory, type Owner } from '@baton/setup/node'
+import { unmarked } from '@baton/runtime'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, InputError, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -82,7 +83,7 @@ async function init(typed: Invocation<Options>): Promise<number> {
   )
   const owner = userOfSudo(io)
   const report = makeReport(plan, { directory, isRoot: io.processUser === 'root' && !owner })
-  const stepsText = linesText(reportLines(report))
+  const stepsText = unmarked(linesText(reportLines(report)))
   const folders = await makeFolders(plan, report, { deployDirectory: DEPLOY_DIRECTORY, stepsText })
   await writeDirectory(directory, folders, owner)
   if (options.json) printJson(io, report)

@@ -1,5 +1,6 @@
 /** Formats the report of `baton init` for the operator. */
 import type { Difference, Report, Step } from '@baton/setup'
+import { cmd } from '@baton/runtime'
 import { plain, tableLines, wrap } from '../shared/io/text-page.ts'
 
 const PAGE = { columns: 80, hasColours: false }
@@ -19,7 +20,7 @@ function differenceLines(all: readonly Difference[]): readonly string[] {
 function stepLines(steps: readonly Step[]): readonly string[] {
   return steps.flatMap(({ host, purpose, command }, at) => [
     `${String(at + 1).padStart(2)}. On ${host}: ${purpose}`,
-    `      ${command}`,
+    `      ${cmd`${command}`}`,
   ])
 }
 

@@ -1,10 +1,13 @@
+import { markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
 
 export function journalnodeCommand(): BatonCommand {
   return new BatonCommand('journalnode')
     .description(
-      'run a JournalNode, which stores the edit log of the NameNodes, like `hdfs journalnode`',
+      markQuoted(
+        'run a JournalNode, which stores the edit log of the NameNodes, like `hdfs journalnode`',
+      ),
     )
 
     .examples(

@@ -1,7 +1,7 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { adviceOnRights } from '@baton/diagnosis/status'
 import { commandCompleter, isDenial, requireOffered } from '@baton/hadoop'
-import { sleep, minuteText, type Address } from '@baton/runtime'
+import { markQuoted, minuteText, sleep, type Address } from '@baton/runtime'
 import {
   causeOfPause,
   PAUSE_MS_MAX,
@@ -118,7 +118,9 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
     : `${whom} is NOT paused: no controller accepted the request`
   const foot = knows
     ? [
-        'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
+        markQuoted(
+          'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
+        ),
         ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
       ].map(commandCompleter(controllers.conf, controllers.nameservice))
     : []
@@ -127,7 +129,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
 
 const NONE_ACTIVE =
   'BUT NO NAMENODE IS ACTIVE NOW. A failover that has begun continues, unless it needs fencing. ' +
-  'Check `baton status`. If nothing changes, run `baton resume`'
+  markQuoted('Check `baton status`. If nothing changes, run `baton resume`')
 
 /** Returns true only if every controller has answered that its NameNode is not active. */
 function isNoneActive(answered: readonly Answered[]): boolean {

@@ -1,9 +1,12 @@
+import { markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
 
 export function zkfcCommand(): BatonCommand {
   return new BatonCommand('zkfc')
-    .description('run the failover controller for the NameNode on this host, like `hdfs zkfc`')
+    .description(
+      markQuoted('run the failover controller for the NameNode on this host, like `hdfs zkfc`'),
+    )
     .usage('[-formatZK [-force] [-nonInteractive]]')
     .examples(
       ['baton zkfc -formatZK -nonInteractive', 'once, before the first controller starts'],

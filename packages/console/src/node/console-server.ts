@@ -60,7 +60,7 @@ const FILES: Readonly<Record<string, readonly [file: string, type: string]>> = {
 /** `X-Accel-Buffering` tells a reverse proxy to forward each event at once. */
 const EVENT_STREAM_HEADERS = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
 
-type Route = () => HttpAnswer | Promise<HttpAnswer>
+type Route = (query?: string) => HttpAnswer | Promise<HttpAnswer>
 
 /** Serves the page's files from `directory`. Rejects with `NetworkError` if it cannot listen. */
 export async function serveConsole(
@@ -72,10 +72,10 @@ export async function serveConsole(
   const routes = new Map<string, Route>([
     [
       '/events',
-      () => ({
+      query => ({
         status: 200,
         headers: EVENT_STREAM_HEADERS,
-        body: reader => feed.join(new EventStream(reader)),
+        body: reader => feed.join(new EventStream(reader, query === 'marked')),
       }),
     ],
     ['/status.json', async () => textAnswer(200, await feed.now(), 'application/json')],
@@ -89,11 +89,11 @@ export async function serveConsole(
   const answer = async (target: string, request: HttpRequest): Promise<HttpAnswer> => {
     const refusal = refuseForeignHost(request, address)
     if (refusal !== undefined) return refusal
-    const [path = '/'] = target.split('?')
+    const [path = '/', query] = target.split('?')
     // The liveness route needs no login: load balancers cannot log in, and it reveals nothing.
     const admission = path === LIVE ? undefined : await logIn?.identify(target, request)
     if (admission?.status !== undefined) return admission
-    const found = await (routes.get(path) ?? notFound)()
+    const found = await (routes.get(path) ?? notFound)(query)
     return { ...found, headers: { ...found.headers, ...admission?.headers } }
   }
   const start = nodeHttp(logger, tls, { connectionsMax: CONNECTIONS_MAX })

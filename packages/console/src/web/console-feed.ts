@@ -1,4 +1,4 @@
-import { within, type Cancel, type Clock } from '@baton/runtime'
+import { unmarked, within, type Cancel, type Clock } from '@baton/runtime'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory } from './failovers.ts'
 
@@ -95,7 +95,7 @@ export class ConsoleFeed {
   async now(): Promise<string> {
     await this.statuses()
     const { status = '{}', history = '{}' } = Object.fromEntries(this.#shown)
-    return `${status.slice(0, -1)},"history":${history}}`
+    return unmarked(`${status.slice(0, -1)},"history":${history}}`)
   }
 
   get #isFresh(): boolean {

@@ -1,4 +1,4 @@
-import type { HttpReader } from '@baton/runtime'
+import { unmarked, type HttpReader } from '@baton/runtime'
 import type { Message, Viewer } from './console-feed.ts'
 
 /**
@@ -8,9 +8,12 @@ import type { Message, Viewer } from './console-feed.ts'
 export class EventStream implements Viewer {
   readonly #reader: HttpReader
   readonly #waiting = new Map<Message, string>()
+  readonly #format: (text: string) => string
   #isFull = false
 
-  constructor(reader: HttpReader) {
+  /** Only Baton's own page asks for the marks of commands. */
+  constructor(reader: HttpReader, keepsMarks = false) {
+    this.#format = keepsMarks ? String : unmarked
     this.#reader = reader
     reader.onDrain = () => this.#onDrain()
     reader.write('retry: 1000\n\n')
@@ -22,7 +25,7 @@ export class EventStream implements Viewer {
 
   show(message: Message, text: string): void {
     if (this.#isFull) this.#waiting.set(message, text)
-    else this.#isFull = !this.#reader.write(`event: ${message}\ndata: ${text}\n\n`)
+    else this.#isFull = !this.#reader.write(`event: ${message}\ndata: ${this.#format(text)}\n\n`)
   }
 
   #onDrain(): void {

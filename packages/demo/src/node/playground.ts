@@ -1,5 +1,5 @@
 /** Tells the user how to work with a demo cluster that stays up. */
-import { shellWord } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import { clusterVariablesIn, HOST_ROOT } from '@baton/runtime/node/host-root'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ baton() { ${program.map(shellWord).join(' ')} "$@"; }
   )
   return `The playground runs until Ctrl-C. In another terminal, first enter:
 
-  . ${shellWord(file)}
+  ${cmd`. ${shellWord(file)}`}
 
 Then try these commands, or follow deploy/tutorial.md:
 

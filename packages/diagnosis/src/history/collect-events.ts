@@ -1,6 +1,6 @@
 import { REDIS_URL } from '@baton/notifications/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
-import { DiskError, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
+import { DiskError, markQuoted, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
 import { mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 
@@ -38,7 +38,7 @@ export async function collectEvents(
       if (!(error instanceof DiskError)) throw error
       const advice =
         error.code === 'EACCES'
-          ? ': run this as the user of the controller: `sudo -u hdfs baton …`'
+          ? markQuoted(': run this as the user of the controller: `sudo -u hdfs baton …`')
           : ''
       problems.push(
         `the events of the controller in ${directory} cannot be read (${error.code})${advice}`,

@@ -3,6 +3,7 @@ import { commandTo } from '../core/status/commands.ts'
 import { adviseInsteadOfStart } from '../core/status/silent-daemons.ts'
 import { REFUSED } from '../core/status/facts.ts'
 import { readHostSetup } from './host-setup.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 
 const unit = (name, more = '') =>
   `Id=${name}.service\nLoadState=loaded\n${more.replaceAll(' ', '\n')}`
@@ -65,16 +66,17 @@ test.each([
   const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
   const refused = REFUSED
   expect(
-    adviseInsteadOfStart(view, daemon, 'here', refused) ?? commandTo(view, 'start', daemon),
+    asPiped(adviseInsteadOfStart(view, daemon, 'here', refused)) ??
+      asPiped(commandTo(view, 'start', daemon)),
   ).toMatch(advice)
-  expect(adviseInsteadOfStart(view, daemon, 'elsewhere', refused)).toBeUndefined()
+  expect(asPiped(adviseInsteadOfStart(view, daemon, 'elsewhere', refused))).toBeUndefined()
 })
 
 test("a NameNode's host without a coordination server names Baton's unit first", async () => {
   const units = [unit('baton-server', STOPPED), unit('baton-zkfc', 'ActiveState=active')]
   const run = async () => ({ stdout: units.join('\n\n') })
   const setup = await readHostSetup({ run }, {}, { zkfc: 'here' })
-  expect(commandTo({ setup }, 'start', 'server')).toMatch(
+  expect(asPiped(commandTo({ setup }, 'start', 'server'))).toMatch(
     /^systemctl start baton-server .*zkServer/,
   )
 })

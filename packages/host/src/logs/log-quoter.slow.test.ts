@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { emptyHost } from '../../../cli/test/test-io.ts'
 import { renderLogs } from '../../../cli/src/shared/reports/render-logs.ts'
 import { LogQuoter } from './log-quoter.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 
 const LOG = 'hadoop-hdfs-namenode-here.log'
 const NAME_NODE = {
@@ -57,7 +58,9 @@ function install() {
     }
     const watch = { logSubjectsOf: () => [{ ...NAME_NODE, ...subject }] }
     const [finding] = await new LogQuoter(io, Configuration.fromEntries([])).quote(watch, [{}])
-    return renderLogs(finding, { hasColours: false }).join('\n').replaceAll(root, '')
+    return asPiped(renderLogs(finding, { hasColours: false }))
+      .join('\n')
+      .replaceAll(root, '')
   }
   return { root, put, quote }
 }

@@ -87,8 +87,8 @@ const IS_OUTVOTED_IN_PROGRESS =
 const ON_NONE =
   'start any JournalNode that is down, since it may have the edits, or copy the finalized file ' +
   'from a NameNode or a backup into the directory current of each JournalNode. Otherwise do not stop any ' +
-  'NameNode, because a running one has applied them. Save them in its image: run hdfs dfsadmin ' +
-  '-fs hdfs://ITS-HOST:PORT with -safemode enter, then with -saveNamespace, then with -safemode leave. ' +
+  'NameNode, because a running one has applied them. Save them in its image: run ' +
+  'hdfs dfsadmin -fs hdfs://ITS-HOST:PORT with -safemode enter, then with -saveNamespace, then with -safemode leave. ' +
   'Then rebuild the other with hdfs namenode -bootstrapStandby'
 const NO_MAJORITY =
   'keep all copies: no majority of all JournalNodes agrees, so the correct copy is unknown; ' +

@@ -1,6 +1,7 @@
 import { Writable } from 'node:stream'
 import { isatty } from 'node:tty'
 import type { DestinationStream } from 'pino'
+import { unmarked } from '../command-spans.ts'
 import type { Logger } from '../logger.ts'
 import { visibleText } from '../visible-text.ts'
 import { LogFile } from './log-file.ts'
@@ -61,7 +62,7 @@ function stderrStream(): DestinationStream {
 const COLOURS: ReadonlyMap<string, string> = new Map([['\x1b', '\x1b']])
 
 function visibleStream(target: DestinationStream): DestinationStream {
-  return { write: text => target.write(visibleText(text, COLOURS)) }
+  return { write: text => target.write(visibleText(unmarked(text), COLOURS)) }
 }
 
 async function prettyStream(

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { cmd } from '@baton/runtime'
 import { FakeCluster } from '../../test/fake-cluster.ts'
 
 const ADOPTED = [
@@ -31,7 +32,7 @@ describe.each(['hand', 'units', 'runuser'] as const)(
       const before = stateOf(cluster)
       cluster.host.crashes = /baton/
       await expect(cluster.adopt()).rejects.toThrow(
-        'The JournalNode has exited after its start. See journalctl -u baton-journalnode.service. The previous JournalNode runs as before.',
+        `The JournalNode has exited after its start. See ${cmd`journalctl -u baton-journalnode.service`}. The previous JournalNode runs as before.`,
       )
       expect(stateOf(cluster)).toEqual(before)
     })

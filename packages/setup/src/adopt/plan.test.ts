@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { FakeCluster } from '../../test/fake-cluster.ts'
 import { javaCommand } from '../../test/fake-host.ts'
 import { makeOverview } from './overview.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 
 const DOWN = { fault: 'is down' }
 const reasons = async (cluster: FakeCluster, request = {}) =>
@@ -242,7 +243,7 @@ test('the way back replaces a controller during an outage, and a member that is 
 
 test("the next step takes the active NameNode's host last", async () => {
   const cluster = new FakeCluster()
-  const next = async () => (await makeOverview(cluster.host, cluster, true)).next
+  const next = async () => asPiped(await makeOverview(cluster.host, cluster, true)).next
   const finish = (number: number) =>
     Object.assign(cluster.changes, {
       [`jn${number}`]: { isBaton: true },
@@ -286,7 +287,7 @@ test("the next step passes over another application's ZooKeeper", async () => {
   cluster.quorum = [{ address: 'host2:1', isHere: false, isBaton: true, isVoter: true }]
   await cluster.adopt()
   Object.assign(cluster.changes, { jn1: { isBaton: true }, nn1: { controller: { isBaton: true } } })
-  expect((await makeOverview(cluster.host, cluster, true)).next).toMatch(/^On host3/)
+  expect(asPiped(await makeOverview(cluster.host, cluster, true)).next).toMatch(/^On host3/)
 })
 
 test("on a host with only ZooKeeper, all needs the controllers' znode", async () => {

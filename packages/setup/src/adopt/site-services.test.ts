@@ -4,6 +4,7 @@ import { FakeCluster, siteUnitOf } from '../../test/fake-cluster.ts'
 import { javaCommand } from '../../test/fake-host.ts'
 import { makeOverview } from './overview.ts'
 import { PARTS } from './parts.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 
 const NAME_NODE = siteUnitOf('namenode')
 const IN_SITE_UNIT = `namenode:java:${NAME_NODE}`
@@ -11,7 +12,7 @@ const IN_OWN_UNIT = 'namenode:java:baton-namenode.service'
 const dropInOf = ({ host }: FakeCluster, unit: string) =>
   host.files.get(`/etc/systemd/system/${unit}.d/10-baton-adopt.conf`)
 const overviewOf = (cluster: FakeCluster, options = {}) =>
-  makeOverview(cluster.host, cluster, true, options)
+  makeOverview(cluster.host, cluster, true, options).then(asPiped)
 
 test.each(['units', 'runuser', 'su'] as const)(
   'each old name stops and starts the adopted daemon (%s)',

@@ -1,4 +1,5 @@
 /** Makes sure that a command with `--json` prints JSON also if it fails or refuses. */
+import { unmarked } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import { UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
@@ -72,7 +73,7 @@ export function printJsonFailure(
 }
 
 function findRemedy(message: string): string | undefined {
-  return (ARROW.exec(message) ?? IMPERATIVE.exec(message))?.[0]
+  return (ARROW.exec(message) ?? IMPERATIVE.exec(unmarked(message)))?.[0]
 }
 
 /** Notes what a command prints, for a command that prints its failure instead of throwing it. */

@@ -1,6 +1,5 @@
 /** Formats text for people: wraps it to the terminal's width, and adds colours if supported. */
-import { visibleLine, visibleText } from '@baton/runtime'
-import { findCommands } from '@baton/runtime/command-spans'
+import { cmd, splitAtCommands, unmarked, unquoted, visibleLine, visibleText } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 
 export interface Page {
@@ -56,7 +55,7 @@ export function detectPage({ env, columns }: Pick<CliIo, 'env' | 'columns'>): Pa
  * split: if it is wider than the page, the terminal continues the line, and it can still be copied.
  */
 export function wrap(text: string, { columns }: Page, indent: string): readonly string[] {
-  const whole = plain(text)
+  const whole = plain(Number.isFinite(columns) ? unquoted(text) : text)
   if (columns === undefined || shownWidth(whole) <= columns) return [whole]
   const lines: string[] = []
   let line = ''
@@ -78,10 +77,10 @@ function indented(piece: string, indent: string, columns: number): string {
 
 /** Splits text before the spaces at which a line may end. */
 function unbreakablePieces(text: string): readonly string[] {
-  const commands = findCommands(text)
-  const starts = [...text.matchAll(BREAK)]
-    .map(({ index }) => index)
-    .filter(at => !commands.some(({ start, end }) => start < at && at < end))
+  const solid = splitAtCommands(text).map((part, at) =>
+    at % 2 === 0 ? part : cmd`${'x'.repeat(part.length)}`,
+  )
+  const starts = [...solid.join('').matchAll(BREAK)].map(({ index }) => index)
   return [0, ...starts].map((start, at) => text.slice(start, starts[at]))
 }
 
@@ -91,7 +90,10 @@ export function shownWidth(line: string): number {
 }
 
 /** Puts untrusted text on one line and escapes its control characters. */
-export const plain = visibleLine
+export function plain(text: string): string {
+  const parts = splitAtCommands(text).map(visibleLine)
+  return parts.map((part, at) => (at % 2 === 0 ? part : cmd`${part}`)).join('')
+}
 
 /** Formats a table. Each column is as wide as its widest cell, and columns are two spaces apart. */
 export function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
@@ -137,7 +139,8 @@ export function findingLines(
  * Prepares a command's output for printing by escaping its control characters. If the output goes
  * to a terminal, the colour placeholders that `paint` inserted become real colour codes.
  */
-export function shownText(text: string, isTerminal: boolean): string {
+export function shownText(marked: string, isTerminal: boolean): string {
+  const text = unmarked(marked)
   if (colourMark === undefined) return visibleText(text)
   const [first = '', ...painted] = text.split(colourMark).map(part => visibleText(part))
   const rest = painted.map(part => (isTerminal ? `\x1b[${part}` : part.replace(/^[\d;]+m/, '')))

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
+import { cmd } from '@baton/runtime'
 import { paint, shownText } from './text-page.ts'
 import { wrapLines, wrappingIo } from './wrapping-io.ts'
 
 const PROSE = 'the standby does not answer, because its host has been down for 10 s'
-const COMMAND = 'sudo -u hdfs baton --conf /etc/hadoop/conf status -ns mycluster'
+const COMMAND = cmd`sudo -u hdfs baton --conf /etc/hadoop/conf status -ns mycluster`
 const PATH = '/long'.repeat(12)
 
 test.each([

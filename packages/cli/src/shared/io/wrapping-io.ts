@@ -1,4 +1,5 @@
 /** Wraps what a command prints on a terminal, so that no command has to do that by itself. */
+import { unquoted } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 import { shownWidth, wrap } from './text-page.ts'
 
@@ -23,8 +24,8 @@ export function wrappingIo(io: CliIo, { printsData = false } = {}): CliIo {
 
 /** Wraps each line that is too long. It continues below its own text, or below its last cell. */
 export function wrapLines(text: string, columns: number | undefined): string {
-  if (columns === undefined) return text
-  return text
+  if (columns === undefined || columns === Infinity) return text
+  return unquoted(text)
     .split('\n')
     .flatMap(line => wrapLine(line, columns))
     .join('\n')

@@ -1,6 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { judgeRunning } from './running-rules.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 test('if no daemon answers, check has one notice, which names --offline and baton status', () => {
   const silent = port => ({ address: `node1:${port}`, silence: 'it refuses connections' })
@@ -22,7 +23,7 @@ test('if no daemon answers, check has one notice, which names --offline and bato
     unreadableClocks: [],
     log4j: '',
   }
-  expect(judgeRunning(running)).toMatchObject([
+  expect(asPiped(judgeRunning(running))).toMatchObject([
     {
       rule: 'nothing-answers',
       severity: 'notice',

@@ -4,7 +4,7 @@
  */
 import { effectiveKey, localPath, suffixed } from '@baton/hadoop'
 import type { Configuration, Identity } from '@baton/hadoop'
-import { shellWord } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about, isSet, nameservicesOf } from './name-nodes.ts'
@@ -191,7 +191,7 @@ function findForeign(
       const { daemon, key } = storage
       const owner = entry.ownerId === 0 ? 'root' : `the user with the id ${entry.ownerId}`
       const why = `the owner of ${entry.path} is ${owner}, and its permissions keep other users from writing there. A ${daemon} of another user cannot use it, and may log that it is not formatted`
-      const remedy = `do not format. Unless the ${daemon} runs as ${owner}, give it its files: sudo chown -R USER: ${shellWord(directory)}`
+      const remedy = `do not format. Unless the ${daemon} runs as ${owner}, give it its files: ${cmd`sudo chown -R USER: ${shellWord(directory)}`}`
       return about(conf, key, why, remedy)
     }),
   )

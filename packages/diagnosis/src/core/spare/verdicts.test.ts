@@ -9,6 +9,7 @@ import { viewNameNode } from './name-node-view.ts'
 import { findObstacles } from './obstacles.ts'
 import { viewServers } from './server-members.ts'
 import { judgeStop } from './stop-verdict.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 const answered = value => ({ kind: 'answered', value })
 const software = { implementation: 'java' }
@@ -60,9 +61,9 @@ function nameservice({ here = 'h2', report = answered([]), before, voterCount, a
 
 const cluster = (...changes) => ({ nameservices: changes.map(nameservice), otherJournals: [] })
 const stop = ({ named = [], running = [], ...changes }) =>
-  judgeStop(cluster(changes), { named, running })
+  asPiped(judgeStop(cluster(changes), { named, running }))
 const fence = (...changes) =>
-  judgeTestFence(cluster(...changes), { nameserviceId: 'a', namenodeId: 'nn2' })
+  asPiped(judgeTestFence(cluster(...changes), { nameserviceId: 'a', namenodeId: 'nn2' }))
 const dataNodes = (...all) => ({ all: { dataNodes: all.map(isHere => ({ isHere })) } })
 
 test.each([

@@ -2,6 +2,7 @@
  * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
  * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
+import { cmd } from '@baton/runtime'
 import { hostOf } from './answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
@@ -60,7 +61,7 @@ export function scriptTo(view: Setup, verb: Verb | 'stop', daemon: Daemon): stri
   const isHadoop2 = view.nameNodes?.some(
     ({ software }) => software?.implementation === 'java' && software.version?.startsWith('2.'),
   )
-  return `${isHadoop2 ? 'hadoop-daemon.sh' : 'hdfs --daemon'} ${verb} ${daemon}`
+  return cmd`${isHadoop2 ? 'hadoop-daemon.sh' : 'hdfs --daemon'} ${verb} ${daemon}`
 }
 
 /** Returns the command for an ordinary host. For a pod, `adviseInsteadOfStart` comes first. */
@@ -73,7 +74,7 @@ export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string
     if (daemon === 'namenode' || runsJava(view, daemon, host)) return script
     if (daemon !== 'server' && !isUnknown)
       return `${script} (without Baton's shell profile: baton ${daemon})`
-    const byHand = `${verb === 'start' ? '' : 'stop its process, then '}baton ${daemon}${daemon === 'server' ? ' ZOO_CFG' : ''}`
+    const byHand = `${verb === 'start' ? '' : 'stop its process, then '}${cmd`baton ${daemon}${daemon === 'server' ? ' ZOO_CFG' : ''}`}`
     return isUnknown ? either(byHand) : byHand
   }
   const unit = view.setup?.units[daemon]

@@ -4,6 +4,7 @@ import { findCause, listCauses } from '../findings.ts'
 import { NO_ANSWER, REFUSED, type NameserviceFacts } from './facts.ts'
 import { buildStatus, type NameserviceStatus } from './status.ts'
 import { EXIT_CODES } from './verdict.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 /* Generates clusters in which a few things are wrong, and checks that no report contradicts itself. */
 
@@ -243,7 +244,7 @@ const IS_FULL = import.meta.env.MODE === 'full'
 
 test('the verdict, the findings, the estimate and the exit code of one report are consistent', () => {
   const isConsistent = fc.property(clusters, facts => {
-    const status = buildStatus(facts)
+    const status = asPiped(buildStatus(facts))
     const broken = Object.keys(RULES).filter(name => !RULES[name]?.(status, facts))
     if (broken.length > 0)
       expect.fail(`${broken.join('; ')}\n${status.verdict.text}\n${adviceOf(status)}`)
@@ -288,12 +289,12 @@ test('the advice ends: each screen names something that is really wrong, until n
   const ends = fc.property(clusters, start => {
     let facts = start
     for (let round = 0; round < 6; round++) {
-      const shown = listCauses(buildStatus(facts).findings)
+      const shown = listCauses(asPiped(buildStatus(facts)).findings)
       facts = shown.reduce(repair, facts)
       // The controllers make a NameNode active by themselves.
       if (shown.some(({ rule }) => rule === 'no-active')) facts = repair(facts, { about: 'nn1' })
     }
-    expect(buildStatus(facts).findings).toEqual([])
+    expect(asPiped(buildStatus(facts)).findings).toEqual([])
   })
   fc.assert(ends, IS_FULL ? { numRuns: 10_000 } : { seed: 1, numRuns: 200 })
 })
@@ -310,7 +311,7 @@ function inPods(facts: NameserviceFacts): NameserviceFacts {
 
 test('in a pod, no advice is meant for hosts, and none deletes a pod only because a daemon is silent', () => {
   const fitsPods = fc.property(clusters.map(inPods), facts => {
-    for (const { rule, remedy } of buildStatus(facts).findings) {
+    for (const { rule, remedy } of asPiped(buildStatus(facts)).findings) {
       expect(remedy).not.toMatch(/systemctl|journalctl|--daemon|ZOO_CFG|power|firewall|its process/)
       expect(remedy).not.toMatch(
         /baton status on|: kubectl[^;]* on (?:nn|zk|jn)-\d|pod \S+ --force/,

@@ -3,6 +3,7 @@
  * as consequences. Each rule sees only its own components, and would advise restarting daemons that
  * cannot be reached, or that are working.
  */
+import { cmd } from '@baton/runtime'
 import { causeOf, controllerName, hostOf, isLate, isRefused, isUnresolved } from './answers.ts'
 import { withCause } from './consequences.ts'
 import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
@@ -76,7 +77,7 @@ function explainCutOff(
   }
   const isSafe = (finding: Finding): boolean =>
     finding.rule === 'frozen' || advisesRestart(finding, local)
-  const remedy = `first run baton status ${runsInPods(view) ? 'in another pod' : 'on another host'}`
+  const remedy = `first run ${cmd`baton status`} ${runsInPods(view) ? 'in another pod' : 'on another host'}`
   return [
     cutOff,
     ...findings.map(one => {

@@ -7,6 +7,7 @@ import { listCauses } from '../findings.ts'
 import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
 import { JOURNAL_NODE_RULES } from './rules/journal-nodes.ts'
 import { buildStatus } from './status.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 /* A cluster with Hadoop's own daemons on the hosts h1 to h3, as seen from h2. */
 
@@ -50,19 +51,21 @@ const hostsWith = ownIp =>
 const lock = { namenodeId: 'nn1', session: '0x1', sinceMs: 0, controllerAddress: 'h1:8019' }
 
 function statusOf(changes) {
-  return buildStatus({
-    ...{ nameservice: 'ns', atMs: 0, adviceOnRights: '', misconfigured: '' },
-    ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
-    nameNodes: [nameNode(1), nameNode(2)],
-    election: tell({ isFormatted: true, lock, breadcrumb: 'nn1', pauses: [] }),
-    coordinationServers: [
-      { address: 'h3:2181', answer: tell({ mode: 'standalone', zxid: '0x1' }) },
-    ],
-    journalNodes: [1, 2, 3].map(n => journalNode(n)),
-    hosts: hostsWith('10.0.0.2'),
-    listeners: [],
-    ...changes,
-  })
+  return asPiped(
+    buildStatus({
+      ...{ nameservice: 'ns', atMs: 0, adviceOnRights: '', misconfigured: '' },
+      ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
+      nameNodes: [nameNode(1), nameNode(2)],
+      election: tell({ isFormatted: true, lock, breadcrumb: 'nn1', pauses: [] }),
+      coordinationServers: [
+        { address: 'h3:2181', answer: tell({ mode: 'standalone', zxid: '0x1' }) },
+      ],
+      journalNodes: [1, 2, 3].map(n => journalNode(n)),
+      hosts: hostsWith('10.0.0.2'),
+      listeners: [],
+      ...changes,
+    }),
+  )
 }
 
 function screenOf(changes) {

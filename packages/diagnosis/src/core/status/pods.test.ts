@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { commandForLog } from './commands.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 test.each([
   ['namenode-0', 'kubectl -n own logs namenode-0 -c controller --tail=50'],
@@ -10,6 +11,6 @@ test.each([
   ['nn-1.example.com', 'journalctl -u baton-zkfc -n 50 on nn-1.example.com'],
   ['10.0.0.1', 'journalctl -u baton-zkfc -n 50 on 10.0.0.1'],
 ])('a command in a pod finds the log of the controller at %s with "%s"', (host, command) => {
-  expect(commandForLog({ kubernetes: { namespace: 'own' } }, 'zkfc', [host])).toBe(command)
-  expect(commandForLog({}, 'zkfc', [host])).toMatch(/^journalctl/)
+  expect(asPiped(commandForLog({ kubernetes: { namespace: 'own' } }, 'zkfc', [host]))).toBe(command)
+  expect(asPiped(commandForLog({}, 'zkfc', [host]))).toMatch(/^journalctl/)
 })

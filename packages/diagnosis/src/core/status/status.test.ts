@@ -9,6 +9,7 @@ import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { takeoverBy } from './readiness.ts'
 import { buildStatus as buildFromAnswers } from './status.ts'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 /** Lets each of Baton's controllers that has no answer yet confirm what the facts show. */
 function buildStatus(facts: NameserviceFacts) {
@@ -20,7 +21,7 @@ function buildStatus(facts: NameserviceFacts) {
     const takeover = seen && { ...seen, isConfirmed: true }
     return { ...node, controller: { takeover, ...controller } }
   })
-  return buildFromAnswers({ ...facts, nameNodes })
+  return asPiped(buildFromAnswers({ ...facts, nameNodes }))
 }
 
 const tell = <T>(value: T): Answer<T> => ({ kind: 'answered', value })
@@ -1462,7 +1463,7 @@ test.each([
     const { status } = seenFromFirstHost(lost, answer, differs)
     const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
     const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
-    const findings = merged(judgeRunning({ site, statuses: [status], ...unasked }))
+    const findings = merged(asPiped(judgeRunning({ site, statuses: [status], ...unasked })))
     expect(listCauses(findings)).toMatchObject([{ rule, severity: 'warning' }])
     expect(findings.filter(one => one.rule === 'no-answer')).toHaveLength(count)
   },
@@ -1532,7 +1533,7 @@ test('slow disks of the coordination servers are named, and are a warning once t
 const checkWith = (facts: object) => {
   const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
   const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
-  return judgeRunning({ site, statuses: [buildStatus({ ...well, ...facts })], ...unasked })
+  return asPiped(judgeRunning({ site, statuses: [buildStatus({ ...well, ...facts })], ...unasked }))
 }
 const takesPart = { role: 'active', session: { state: 'connected' } }
 
@@ -1569,7 +1570,7 @@ test('without a ticket, baton check shows one finding, and does not advise start
   })
   const site = { name: 'nn1', isHere: true, conf: Configuration.fromEntries([]) }
   const unasked = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [] }
-  const findings = merged(judgeRunning({ site, statuses: [status], ...unasked }))
+  const findings = merged(asPiped(judgeRunning({ site, statuses: [status], ...unasked })))
   expect(listCauses(findings)).toMatchObject([{ rule: 'not-let-in', remedy: 'run kinit' }])
   expect(findings.map(({ remedy }) => remedy).join()).not.toContain('start it')
 })
@@ -1745,7 +1746,7 @@ test.each([
   'status uses what it can observe if the controller of the standby is %s',
   (_, of, more, text) => {
     const nameNodes = [nn1, nameNode('nn2', 'standby', of)]
-    expect(buildFromAnswers({ ...well, nameNodes, ...more }).verdict.survival).toBe(text)
+    expect(asPiped(buildFromAnswers({ ...well, nameNodes, ...more })).verdict.survival).toBe(text)
   },
 )
 

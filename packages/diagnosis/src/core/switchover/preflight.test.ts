@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { unmarked } from '@baton/runtime'
 import { preflight, refused, withBusyChecks } from './preflight.ts'
 import { withStepDownCheck } from './step-down.ts'
 
@@ -224,7 +225,7 @@ test.each([
       withStepDownCheck(preflight(found, undefined, []), { isSaving: false, allowsFencing })
     expect(check(false).isReady).toBe(isReady)
     expect(check(false).checks.at(-1).value).not.toBe('possible now')
-    expect(check(false).findings[0].remedy.endsWith('nn2 --allow-fencing')).toBe(!isReady)
+    expect(unmarked(check(false).findings[0].remedy).endsWith('nn2 --allow-fencing')).toBe(!isReady)
     expect(withBusyChecks(check(true), []).isReady).toBe(true)
     expect(check(true).needsFencing === true).toBe(isBusy || !isReady)
   },

@@ -3,7 +3,7 @@
  * that this is the right host and that the earlier steps were done, and lists all obstacles. Later
  * it stops at the first error, cleans up, and may then be repeated.
  */
-import { DiskError, javaDate, NetworkError, withFile } from '@baton/runtime'
+import { cmd, DiskError, javaDate, NetworkError, unmarked, withFile } from '@baton/runtime'
 import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
 import { SetupError } from '@baton/host/access/setup-error'
@@ -38,7 +38,7 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
   if (await host.stat(`${directory}/state.sh`)) {
     throw new SetupError(
       'input',
-      `${directory} is from an earlier release, and has its own scripts. Run: ${directory}/step ${name}`,
+      `${directory} is from an earlier release, and has its own scripts. Run: ${cmd`${directory}/step ${name}`}`,
     )
   }
   const plan = await readStepPlan(host, directory)
@@ -51,7 +51,7 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
   if (allowsDifferences && name !== 'undo') {
     throw new SetupError(
       'usage',
-      `only the step undo has an option. Run: ${directory}/step ${name}`,
+      `only the step undo has an option. Run: ${cmd`${directory}/step ${name}`}`,
     )
   }
   const found = await requireRightHost(around, plan)
@@ -67,13 +67,14 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
     ...found,
     plan,
     scratch,
-    log: text => appendToLog(around, text),
+    log: text => appendToLog(around, unmarked(text)),
   })
   try {
     await must(host, ['install', '-d', '-m', '700', '-o', plan.account, `${scratch}/tickets`])
     await must(host, ['chmod', '711', scratch])
     await perform(step, request)
-    print(`Done. ${plan.next.get(name)}\n`)
+    // The sentence comes from plan.sh, which has no marks, and usually ends with a command.
+    print(`Done. ${cmd`${plan.next.get(name)}`}\n`)
     return true
   } catch (error) {
     await cleanUp(step, error)

@@ -1,6 +1,6 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
-import { durationText } from '@baton/runtime'
+import { cmd, durationText } from '@baton/runtime'
 import {
   hasDiskFault,
   isDown,
@@ -234,7 +234,7 @@ export const LOST_COORDINATION_RULES = defineRules([
         return [{ about, why, remedy, gist }]
       }
       const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
-      const format = `baton zkfc -formatZK${isBaton ? '' : " (Hadoop's own: hdfs zkfc -formatZK)"}`
+      const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : " (Hadoop's own: hdfs zkfc -formatZK)"}`
       const why = `it has no znode for the controllers of ${nameservice}`
       const remedy =
         `if the nameservice is new: ${format}. Otherwise compare its name, ha.zookeeper.quorum and` +

@@ -1,5 +1,5 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
-import { durationText } from '@baton/runtime'
+import { durationText, markQuoted } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
@@ -46,7 +46,7 @@ export function adviseOnFailure(view: View, failing: Failing): string {
   // The finding about a failed fence gives the reason already.
   const reason =
     failure.unfenced === null ? `${node.id} cannot become active: ${failure.reason}. ` : ''
-  return reason + FAILURE_ADVICE[failure.kind]
+  return reason + markQuoted(FAILURE_ADVICE[failure.kind])
 }
 
 /** A NameNode that answers the waiting controller steps down, and then needs no fencing. */

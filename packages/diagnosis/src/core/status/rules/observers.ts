@@ -1,4 +1,5 @@
 /** Advice for a nameservice in which only an observer is left to take over. */
+import { cmd } from '@baton/runtime'
 import { valueOf } from '../answers.ts'
 import { adviseStart } from '../silent-daemons.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -24,5 +25,5 @@ export function adviseOnObserver(view: View): string | undefined {
     controller === undefined || controller.answer.kind === 'answered'
       ? ''
       : `. Then ${adviseStart(view, 'zkfc', host, controller.answer)}`
-  return `make the observer ${id} a standby, so that it can take over: baton haadmin -transitionToStandby${byForce} ${id}${answer}${start}`
+  return `make the observer ${id} a standby, so that it can take over: ${cmd`baton haadmin -transitionToStandby${byForce} ${id}`}${answer}${start}`
 }

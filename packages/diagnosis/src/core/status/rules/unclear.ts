@@ -1,6 +1,7 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { needsHost } from '@baton/zkfc'
+import { cmd } from '@baton/runtime'
 import { aboutFencing, causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
 import { adviseStatusOn, firewallOf } from '../commands.ts'
 import {
@@ -150,7 +151,7 @@ export const NOTICE_RULES = defineRules([
           ? `on the host of the standby: ${adviceOnRights}`
           : causeOf(failures) === 'wrongHost' && other !== undefined
             ? `${adviseStatusOn(view, other.host)}, which tests them from there`
-            : `run ${sudo}baton fence test on the host of the standby: deploy/fencing.md`
+            : `run ${cmd`${sudo}baton fence test`} on the host of the standby: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
