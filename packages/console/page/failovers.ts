@@ -1,6 +1,6 @@
 /** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
-import { durationText, maxOf } from '@baton/runtime'
+import { cmd, durationText, maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { drawing, element, type Child } from './dom.ts'
 import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'
@@ -173,7 +173,11 @@ function steps({ steps: all, omittedCount }: Failover): Element {
     { class: 'steps' },
     all.map(({ atMs, who, what, output }, at) => [
       at === half
-        ? element('li', {}, withCode(`… ${omittedCount} more, which baton explain --json shows …`))
+        ? element(
+            'li',
+            {},
+            withCode(`… ${omittedCount} more, which ${cmd`baton explain --json`} shows …`),
+          )
         : undefined,
       element(
         'li',

@@ -13,6 +13,7 @@ import {
 import { SetupError } from '@baton/host/access/setup-error'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
 import { holdHost } from '@baton/setup/node/host-lock'
+import { cmd } from '@baton/runtime'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
 import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -63,7 +64,7 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
     throw new UsageError('--json needs --yes or --dry-run')
   if (io.processUser !== 'root') {
     throw new CommandFailure(
-      `only root can read and replace daemons: sudo baton adopt ${args.join(' ')}`,
+      `only root can read and replace daemons: ${cmd`sudo baton adopt ${args.join(' ')}`}`,
     )
   }
   const [isAll, isUndo, isDryRun] = [

@@ -3,7 +3,7 @@
  * clients would wait for a dead host is only advice, because a long wait is the safe choice.
  */
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
-import { durationText } from '@baton/runtime'
+import { cmd, durationText } from '@baton/runtime'
 import {
   applyRules,
   CLIENT_RULES,
@@ -58,7 +58,7 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
     ...wrap(
-      '  -> run baton client-agent on the hosts of applications (this check does not see whether it runs), or see baton client-config --fast for older kernels',
+      `  -> run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`,
       page,
       '     ',
     ),
@@ -72,6 +72,6 @@ function describe(advice: ClientAdvice): string {
   const { waitMs, beforeHadoop34Ms, withAgentMs, limitedBy } = advice
   const wait = `if the host of the active NameNode dies, ${clients} wait up to ${durationText(waitMs)} (${limitedBy})`
   const older = `; clients of Hadoop 3.3 or older wait up to ${durationText(beforeHadoop34Ms)}`
-  const agent = `With Baton's controllers, and while baton client-agent runs on this host, they wait up to ${durationText(withAgentMs)}`
+  const agent = `With Baton's controllers, and while ${cmd`baton client-agent`} runs on this host, they wait up to ${durationText(withAgentMs)}`
   return `${wait}${beforeHadoop34Ms === waitMs ? '' : older}. ${agent}`
 }

@@ -11,6 +11,7 @@ import {
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
+import { cmd } from '@baton/runtime'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
@@ -88,6 +89,6 @@ function countBySeverity(findings: readonly Finding[]): string {
     return count === 0 ? [] : [`${count} ${grade}${count === 1 ? '' : 's'}`]
   })
   return counts.length === 0
-    ? 'nothing is wrong in what was checked. baton status says whether HDFS serves clients'
+    ? `nothing is wrong in what was checked. ${cmd`baton status`} says whether HDFS serves clients`
     : counts.join(', ')
 }

@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 
@@ -7,7 +8,7 @@ export function clientConfigCommand(): BatonCommand {
     .addOption(nameserviceOption())
     .option(
       '--fast',
-      'let clients leave a dead host without baton client-agent; prints the steps and the risks',
+      `let clients leave a dead host without ${cmd`baton client-agent`}; prints the steps and the risks`,
     )
     .addOption(jsonOption())
     .examples(
@@ -17,7 +18,7 @@ export function clientConfigCommand(): BatonCommand {
     )
     .notes(`
 The command changes no file. Copy the settings to the hosts of your applications. They do not end the wait
-of a client that is connected to a dead host: that needs baton client-agent, or --fast.
+of a client that is connected to a dead host: that needs ${cmd`baton client-agent`}, or --fast.
 See "The settings" in deploy/clients.md.`)
     .exitCodes('0; 2 for wrong arguments or configuration.')
     .printsData()

@@ -12,7 +12,14 @@ import {
 } from '@baton/hadoop'
 import { textOfFile } from '@baton/security'
 import { InputError } from '../shared/command-line/errors.ts'
-import { DiskError, readFile, type Address, type Runtime, type TlsSource } from '@baton/runtime'
+import {
+  cmd,
+  DiskError,
+  readFile,
+  type Address,
+  type Runtime,
+  type TlsSource,
+} from '@baton/runtime'
 
 const HTTP_TYPE = 'hadoop.http.authentication.type'
 const PASSWORDS_BYTES_MAX = 1024 * 1024
@@ -92,7 +99,7 @@ async function readPasswords(path: string, { disk, logger }: Runtime): Promise<P
     if (((await stat(path)).mode & 0o077) !== 0) {
       logger.warn(
         {},
-        `other users of this host can read the passwords in ${path}: chmod 600 ${path}`,
+        `other users of this host can read the passwords in ${path}: ${cmd`chmod 600 ${path}`}`,
       )
     }
     return PasswordLogIn.read(textOfFile(bytes))

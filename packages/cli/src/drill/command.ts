@@ -1,4 +1,5 @@
 import { Argument, Option } from 'commander'
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { DRILL_KINDS, parseDrillKind } from './drill-kind.ts'
@@ -28,7 +29,7 @@ export function drillCommand(): BatonCommand {
         ],
       )
       .notes(`
-The drill uses the cluster that baton demo --playground has left running on this machine, or starts one and
+The drill uses the cluster that ${cmd`baton demo --playground`} has left running on this machine, or starts one and
 removes it afterwards. The report shows how long a client could not write and why, unnecessary failovers,
 and lost writes.
 

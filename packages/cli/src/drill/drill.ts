@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import type { DrillKind } from '@baton/drill'
 import { requestDrill, DEMO_DRILLS } from '@baton/demo'
 import { connectToDemo } from '@baton/demo/running'
+import { cmd } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { runDemo } from '../demo/demo.ts'
@@ -42,7 +43,7 @@ async function drillRunning(
   if (kind === 'power-off') {
     throw new InputError(
       'power-off works only on the demo cluster, without -ns. On a real cluster, use isolate, or switch ' +
-        'the host off yourself and look at baton status --watch',
+        `the host off yourself and look at ${cmd`baton status --watch`}`,
     )
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')

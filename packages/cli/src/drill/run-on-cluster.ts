@@ -2,7 +2,7 @@
 import { drillCluster, Refusal, type DrillTools } from '@baton/drill/cluster'
 import type { ClusterDrillKind } from '@baton/drill'
 import { confirm } from '@baton/hadoop'
-import { RunFailure } from '@baton/runtime'
+import { cmd, RunFailure } from '@baton/runtime'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
 import { runPreflight, type Overrides } from '../shared/switchover/run-preflight.ts'
@@ -30,7 +30,7 @@ export async function runOnCluster(
     const isBefore = error instanceof Refusal
     throw new CommandFailure(
       tools.completeCommands(
-        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See baton status`,
+        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See ${cmd`baton status`}`,
       ),
     )
   }

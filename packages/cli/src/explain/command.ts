@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import {
   countParser,
@@ -11,7 +12,7 @@ export function explainCommand(): BatonCommand {
     .description('describe a failover step by step, or why there is none now')
     .argument(
       '[number]',
-      'the number of a change in baton history (default: 1, the newest)',
+      `the number of a change in ${cmd`baton history`} (default: 1, the newest)`,
       countParser('the number of a change'),
     )
     .addOption(nameserviceOption('only this nameservice'))

@@ -1,4 +1,4 @@
-import { markQuoted } from '@baton/runtime'
+import { cmd, markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { secondsParser } from '../shared/command-line/common-options.ts'
 
@@ -17,7 +17,7 @@ export function agentCommand(): BatonCommand {
   return withAgentOptions('agent')
     .summary('the fencing method that switches a host off with a ClusterLabs fence agent')
     .description(`Switches the host of the old active NameNode OFF with a ClusterLabs fence agent, and confirms that it
-is off. Write it as shell(baton fence agent) in dfs.ha.fencing.methods.`)
+is off. Write it as shell(${cmd`baton fence agent`}) in dfs.ha.fencing.methods.`)
     .examples(['baton fence agent --timeout 90', 'inside shell(...), for a slow cloud'])
     .notes(`
 The file has a section for each NameNode, named by its host or IP address, with :PORT if two share it.

@@ -1,5 +1,5 @@
 /** `baton fence agent` and `baton fence agent-status`. */
-import { NetworkError, type Network } from '@baton/runtime'
+import { cmd, NetworkError, type Network } from '@baton/runtime'
 import { readAgent, type Agent } from '@baton/zkfc/node/fence-agent/agent-file'
 import { runAgent, type AgentResult } from '@baton/zkfc/node/fence-agent/agent-process'
 import { findTarget, type AgentTarget } from '@baton/zkfc/node/fence-agent/agent-target'
@@ -21,7 +21,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 export async function switchOff({ io, runtime, options }: Invocation<Options>): Promise<number> {
   if (io.env['BATON_FENCING_REHEARSAL']) {
     throw new InputError(
-      'this command cuts the power, so it is no check. Use baton fence agent-status',
+      `this command cuts the power, so it is no check. Use ${cmd`baton fence agent-status`}`,
     )
   }
   const target = findTarget(io.env)
@@ -71,7 +71,7 @@ export async function showStatus({
   // An account that may read the power is not always allowed to switch it.
   if (io.env['BATON_FENCING_REHEARSAL']) io.stdout('BATON_FENCING_PROOF=partly\n')
   io.stdout(
-    `${said}${agent.isExposed ? `; all users can read the password: chmod 600 ${file}` : ''}\n`,
+    `${said}${agent.isExposed ? `; all users can read the password: ${cmd`chmod 600 ${file}`}` : ''}\n`,
   )
   return EXIT.ok
 }

@@ -1,4 +1,4 @@
-import { markQuoted } from '@baton/runtime'
+import { cmd, markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { COMMANDS } from './haadmin-usage.ts'
 
@@ -13,14 +13,14 @@ export function haadminCommand(): BatonCommand {
       ['baton haadmin -help', 'all commands; -help <command> for one of them'],
     )
     .notes(`
-For a manual failover, use baton switchover, which first checks that it can work.
+For a manual failover, use ${cmd`baton switchover`}, which first checks that it can work.
 
 --json works with every command that prints a state.
 
 Without automatic failover, -failover runs a fencing script against BOTH NameNodes if the old one does not
 step down. Read "Without automatic failover" in deploy/fencing.md first.`)
     .exitCodes(`
-0, or 255 for every failure (like hdfs haadmin); 130 if a -failover without controllers was
+0, or 255 for every failure (like ${cmd`hdfs haadmin`}); 130 if a -failover without controllers was
 interrupted.`)
     .runsWithJavaSyntax(
       async () => (await import('./haadmin.ts')).runHaAdmin,

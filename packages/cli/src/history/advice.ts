@@ -1,7 +1,8 @@
 /** What is left for the operator to do after the automatic actions of a change. */
 import type { AutomaticAction, ControllerEvent, RoleChange } from '@baton/zkfc'
+import { cmd } from '@baton/runtime'
 
-const NEVER_CONTINUE = 'Never continue it by hand (kill -CONT)'
+const NEVER_CONTINUE = `Never continue it by hand (${cmd`kill -CONT`})`
 
 /**
  * Returns one piece of advice for each NameNode that is not known to run again. `events` are all
@@ -18,7 +19,7 @@ export function adviseAfter(
       const correct = wasFrozen ? 'Check the network and the load of its host' : 'Correct the cause'
       return [
         `${id} has not answered its controller since it was killed, and its own log has no trace of the kill. ` +
-          `${correct}, and start ${id} unless that happens by itself: baton status says how.`,
+          `${correct}, and start ${id} unless that happens by itself: ${cmd`baton status`} says how.`,
       ]
     }
     const isOutdated = events.some(

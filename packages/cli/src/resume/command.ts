@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 
@@ -19,7 +20,7 @@ export function resumeCommand(): BatonCommand {
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 
 If you stop a controller while safe mode protects blocks, the controller pauses failovers. To end that
-pause, start the controller again. baton resume ends that pause only with --force.`)
+pause, start the controller again. ${cmd`baton resume`} ends that pause only with --force.`)
     .exitCodes(
       '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
     )

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import type { LogLevel } from '@baton/runtime/node'
 import { InvalidArgumentError, Option } from 'commander'
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption } from '../shared/command-line/common-options.ts'
 import { backupCommand, checkCommand, restoreCommand } from './data/commands.ts'
@@ -15,7 +16,9 @@ const USAGE = `[--log-level <level>] [--until-stdin-ends] <zoo.cfg>
 
 export function serverCommand(): BatonCommand {
   return new BatonCommand('server')
-    .description('run a coordination server in the foreground, like zkServer.sh start-foreground')
+    .description(
+      `run a coordination server in the foreground, like ${cmd`zkServer.sh start-foreground`}`,
+    )
     .usage(USAGE)
     .argument('[zoo.cfg...]')
     .addOption(
@@ -65,7 +68,7 @@ export function serverCommand(): BatonCommand {
       ],
     )
     .notes(`
-With --ensemble, a server that ends is not started again; baton server <dir>/server1/zoo.cfg starts the
+With --ensemble, a server that ends is not started again; ${cmd`baton server <dir>/server1/zoo.cfg`} starts the
 first one. The next start uses the data in --dir. --json prints one object per line. Its event is serving
 (with connectString and servers), ended (with id, exitCode and signal) or stopped.
 

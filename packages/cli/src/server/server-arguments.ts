@@ -1,5 +1,5 @@
 /** Checks which of its two forms a command line of `baton server` has. */
-import type { Disk } from '@baton/runtime'
+import { cmd, type Disk } from '@baton/runtime'
 import type { LogLevel } from '@baton/runtime/node'
 import { UsageError } from '../shared/command-line/errors.ts'
 
@@ -95,12 +95,18 @@ export function toServerArguments(
 
 /** What to use in place of each command of `zkServer.sh`. */
 const ZK_SERVER_COMMANDS: ReadonlyMap<string, string> = new Map([
-  ['start', 'systemctl start baton-server, or baton server <zoo.cfg> in the foreground'],
-  ['start-foreground', 'baton server <zoo.cfg>'],
-  ['status', 'baton ensemble [--server <host:port>], which shows the leader and its followers'],
-  ['stop', 'systemctl stop baton-server, or Ctrl-C for a server in the foreground'],
-  ['restart', 'systemctl restart baton-server'],
-  ['version', 'baton version'],
+  [
+    'start',
+    `${cmd`systemctl start baton-server`}, or ${cmd`baton server <zoo.cfg>`} in the foreground`,
+  ],
+  ['start-foreground', cmd`baton server <zoo.cfg>`],
+  [
+    'status',
+    `${cmd`baton ensemble`} [--server <host:port>], which shows the leader and its followers`,
+  ],
+  ['stop', `${cmd`systemctl stop baton-server`}, or Ctrl-C for a server in the foreground`],
+  ['restart', cmd`systemctl restart baton-server`],
+  ['version', cmd`baton version`],
 ])
 
 /** Throws `UsageError` if `word` is a command of `zkServer.sh`, unless a file has that name. */

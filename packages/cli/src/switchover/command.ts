@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
@@ -11,7 +12,7 @@ export function switchoverCommand(): BatonCommand {
     )
     .addOption(nameserviceOption())
     .option('--to <namenode>', 'the same as the argument')
-    .option('--reason <text>', 'the reason, which baton history shows')
+    .option('--reason <text>', `the reason, which ${cmd`baton history`} shows`)
     .option('--dry-run', 'only check, and change nothing')
     .option(
       '--force',
@@ -39,7 +40,7 @@ ${WHEN_TO_USE}
 
 The command checks the target, the controllers, the fencing, the JournalNodes and the coordination servers,
 and estimates the outage. If it finds a problem, it changes nothing and says what to do. Run it on the host
-of a NameNode as the NameNode's user (sudo -u hdfs baton switchover).
+of a NameNode as the NameNode's user (${cmd`sudo -u hdfs baton switchover`}).
 See "Switch over" in deploy/operation.md.`)
     .exitCodes(`
 0 the other NameNode is active (with --dry-run: it could become active); 1 it is not, or the

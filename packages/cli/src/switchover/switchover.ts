@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
-import { durationText, minuteText } from '@baton/runtime'
+import { cmd, durationText, minuteText } from '@baton/runtime'
 import { describeFencing, roleChanges } from '@baton/zkfc'
 import { isSerious, preflight, type Preflight } from '@baton/diagnosis/switchover'
 import { expectedOutage, outageText, type ExpectedOutage } from '@baton/diagnosis/expected-outage'
@@ -130,7 +130,7 @@ class Switchover {
     const lines = isReady
       ? [
           this.#tools.completeCommands(
-            `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
+            `To fail over manually, run: ${cmd`baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`}`,
           ),
         ]
       : render([status], detectPage(io))
@@ -215,7 +215,7 @@ class Switchover {
     if (interrupt.signal.aborted) {
       io.stderr(
         this.#tools.completeCommands(
-          `Interrupted: the controller of ${to.id} continues by itself. See baton status\n`,
+          `Interrupted: the controller of ${to.id} continues by itself. See ${cmd`baton status`}\n`,
         ),
       )
       return undefined

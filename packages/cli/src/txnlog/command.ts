@@ -1,4 +1,5 @@
 import { Argument } from 'commander'
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption } from '../shared/command-line/common-options.ts'
 import { parseZxid, pathOption } from '../shared/stored-state/options.ts'
@@ -86,7 +87,7 @@ function cutCommand(): BatonCommand {
     .addOption(jsonOption())
     .examples(['baton txnlog cut log.500000001 0x500000123 /tmp/log.500000001'])
     .notes(`
-To roll a whole server back to a txn: baton server restore zoo.cfg zoo.cfg --replace --at <zxid>`)
+To roll a whole server back to a txn: ${cmd`baton server restore zoo.cfg zoo.cfg --replace --at <zxid>`}`)
     .exitCodes(`
 0; 1 if the log lacks that txn or is damaged before it, or if the new file already
 exists; 2 for wrong arguments.`)

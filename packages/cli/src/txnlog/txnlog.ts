@@ -3,6 +3,7 @@ import { decodeTxn, formatZxid, listDataFiles } from '@baton/server'
 import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
 import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
 import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
+import { cmd } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -33,7 +34,7 @@ async function findLogs(run: Invocation, given: string): Promise<readonly string
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
   const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
-    throw new CommandFailure(`${given} is a snapshot: use baton snapshot show ${given}`)
+    throw new CommandFailure(`${given} is a snapshot: use ${cmd`baton snapshot show ${given}`}`)
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
   if (logs.length > 0) return logs.map(({ path }) => path)

@@ -4,7 +4,7 @@ import { createConnection, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Configuration } from '@baton/hadoop'
-import { parentDirectory } from '@baton/runtime'
+import { cmd, parentDirectory } from '@baton/runtime'
 
 /** The name prefix of a demo's temporary directory, by which `baton drill` finds it. */
 export const DIRECTORY_PREFIX = 'baton-demo-'
@@ -21,7 +21,7 @@ export function startInDemo(conf: Configuration): ((namenodeId: string) => strin
   const file = conf.sourceOf('dfs.nameservices')
   if (!file.startsWith(join(tmpdir(), DIRECTORY_PREFIX))) return undefined
   const directory = parentDirectory(file)
-  return id => `baton --conf ${directory} reference-namenode --id ${id}`
+  return id => cmd`baton --conf ${directory} reference-namenode --id ${id}`
 }
 
 export interface DemoConnection {

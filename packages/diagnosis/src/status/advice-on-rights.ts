@@ -1,5 +1,5 @@
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
-import { shellWord } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import type { Caller } from '../core/status/facts.ts'
 
 /**
@@ -13,8 +13,8 @@ export function adviceOnRights(
 ): string {
   if (!isKerberosOn(conf)) {
     const how = isNameNode
-      ? `sudo -u USER baton ${command}, where USER owns the process of the NameNode`
-      : `sudo -u hdfs baton ${command}`
+      ? `${cmd`sudo -u USER baton ${command}`}, where USER owns the process of the NameNode`
+      : cmd`sudo -u hdfs baton ${command}`
     return `run the command as the NameNodes' user, not as ${name}: ${how}`
   }
   if (failedKeytab !== undefined)
@@ -23,9 +23,9 @@ export function adviceOnRights(
     return `${name} is the NameNode's own principal, so check the KDC, the keytabs, hadoop-policy.xml and hadoop.security.auth_to_local`
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file')
   const principal = conf.getTrimmed('dfs.namenode.kerberos.principal')
-  const asAccount = `on a NameNode's host, run: sudo -u hdfs baton ${command}`
+  const asAccount = `on a NameNode's host, run: ${cmd`sudo -u hdfs baton ${command}`}`
   if (keytab === undefined || principal === undefined)
     return `${asAccount}. Or get the ticket of a NameNode with kinit`
   const own = principal.split('_HOST').map(shellWord).join('$(hostname -f)')
-  return `${asAccount}. If that user is denied too, first run: sudo -u hdfs kinit -k -t ${shellWord(keytab)} ${own}`
+  return `${asAccount}. If that user is denied too, first run: ${cmd`sudo -u hdfs kinit -k -t ${shellWord(keytab)} ${own}`}`
 }

@@ -20,7 +20,7 @@ import {
   type LogIn,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, formatAddress, isIpLiteral, NetworkError } from '@baton/runtime'
+import { assert, cmd, formatAddress, isIpLiteral, NetworkError } from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/runtime'
 import {
   ControlClient,
@@ -720,8 +720,8 @@ async function openCoordination(
     return {
       ...parseConnectString(config.quorum),
       deleteBreadcrumbCommand: isSecured
-        ? 'baton zkfc -formatZK -force'
-        : `baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
+        ? cmd`baton zkfc -formatZK -force`
+        : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,
       ensemble: new EnsembleComparison(runtime, withLogin),

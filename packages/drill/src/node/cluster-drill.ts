@@ -13,7 +13,7 @@ import {
   zkfcAddress,
 } from '@baton/hadoop'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { RunFailure } from '@baton/runtime'
+import { cmd, RunFailure } from '@baton/runtime'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { signalProcess } from '@baton/runtime/node/own-processes'
 import type { ClusterDrillKind } from '../core/drill-kinds.ts'
@@ -158,7 +158,7 @@ async function measure(
     if (result !== undefined) return result
     tools.warn(
       tools.completeCommands(
-        'Interrupted: all frozen processes have been resumed. See baton status',
+        `Interrupted: all frozen processes have been resumed. See ${cmd`baton status`}`,
       ),
     )
     return undefined
@@ -204,7 +204,7 @@ async function prepareFault(
       if (watch.stateOf(from) !== 'down') return
       say(
         tools.completeCommands(
-          `\n${from} is down. Start it again, unless that happens by itself: baton status says how`,
+          `\n${from} is down. Start it again, unless that happens by itself: ${cmd`baton status`} says how`,
         ),
       )
     },

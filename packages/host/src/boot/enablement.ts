@@ -1,5 +1,6 @@
 /** Finds out whether systemd would try to start a unit at the next boot. */
 import type { BootObstacle } from '@baton/diagnosis/check'
+import { cmd } from '@baton/runtime'
 import type { HostReader } from '../access/host-reader.ts'
 import type { UnitFiles } from '../units/unit-files.ts'
 import { propertiesOf } from '../units/systemd.ts'
@@ -37,10 +38,10 @@ async function checkWanted(host: HostReader, { name, paths }: UnitFiles): Promis
     return { is: 'unknown', why: `${TriggeredBy.join(' ')} decides when it starts` }
   if (!isOff) return { is: 'unknown', why: 'no target of a boot was seen to start it' }
   const remedies: Readonly<Record<string, string>> = {
-    masked: `sudo systemctl unmask ${name} && sudo systemctl enable ${name}`,
+    masked: cmd`sudo systemctl unmask ${name} && sudo systemctl enable ${name}`,
     transient: 'give the daemon a unit with a file',
   }
-  const remedy = remedies[state] ?? `sudo systemctl enable ${name}`
+  const remedy = remedies[state] ?? cmd`sudo systemctl enable ${name}`
   return {
     is: 'not-started',
     obstacle: {
@@ -82,7 +83,7 @@ async function checkConditions(host: HostReader, unit: UnitFiles): Promise<Enabl
         result = { is: 'unknown', why: `its start depends on ${key}=` }
       } else if (Boolean(await test(host, path)) === (not === '!')) {
         const why = `${unit.name} has ${key}=${value}, which is not met`
-        const remedy = `see systemctl cat ${unit.name}`
+        const remedy = `see ${cmd`systemctl cat ${unit.name}`}`
         return { is: 'held-back', obstacle: { why, files: [], remedy } }
       }
     }

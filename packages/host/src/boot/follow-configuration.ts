@@ -2,7 +2,7 @@
 import { basename, isAbsolute, join } from 'node:path'
 import type { BootDaemon } from '@baton/diagnosis/check'
 import { Configuration, ConfigurationError, hadoopDefault } from '@baton/hadoop'
-import { DiskError, type Disk } from '@baton/runtime'
+import { cmd, DiskError, type Disk } from '@baton/runtime'
 import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../configuration/installed-configuration.ts'
 import { CannotFollow } from '../units/unit-files.ts'
@@ -36,7 +36,9 @@ export async function followConfiguration(
     const isKnown = [DiskError, ConfigError, ConfigurationError].some(one => error instanceof one)
     if (!isKnown) throw error
     // The daemon may have further settings, so only its own start could prove a mistake.
-    throw new CannotFollow(`its configuration has a problem, which baton check ${path} shows`)
+    throw new CannotFollow(
+      `its configuration has a problem, which ${cmd`baton check ${path}`} shows`,
+    )
   }
 }
 

@@ -1,5 +1,6 @@
 /** Tries, as a unit's account and without a change, the files and directories that its start needs. */
 import type { BootObstacle, ServerStart } from '@baton/diagnosis/check'
+import { cmd } from '@baton/runtime'
 import type { HostReader } from '../access/host-reader.ts'
 import type { UnitFiles } from '../units/unit-files.ts'
 
@@ -88,7 +89,7 @@ export class StartTrial {
   /** Records a reason for which the start would fail. */
   fail(why: string, path?: string): void {
     const { name } = this.unit
-    const remedy = `correct that before the daemon's next start, or change the unit, which systemctl cat ${name} shows`
+    const remedy = `correct that before the daemon's next start, or change the unit, which ${cmd`systemctl cat ${name}`} shows`
     this.failures.push({ why, files: path === undefined ? this.unit.paths : [path], remedy })
   }
 

@@ -5,6 +5,7 @@
 import { basename } from 'node:path'
 import { parseUnits, showCommand } from '@baton/runtime/unit-properties'
 import type { DependencyName, UnitProperties } from '@baton/runtime/unit-properties'
+import { cmd } from '@baton/runtime'
 import { maskedUnit } from '../units/masked-unit.ts'
 import type { HostReader, HostProcess } from '../access/host-reader.ts'
 import type { Obstacle } from '../access/setup-error.ts'
@@ -134,12 +135,12 @@ async function foreignCommands(host: HostReader, shown: Shown): Promise<readonly
   if (found === undefined) return []
   const own =
     kind === 'server'
-      ? 'zkServer.sh start and stop'
-      : `hdfs --daemon start ${kind} and stop ${kind}`
+      ? `${cmd`zkServer.sh start`} and stop`
+      : `${cmd`hdfs --daemon start ${kind}`} and stop ${kind}`
   return [
     {
       text: `${unit} may start or stop more than the ${kind}: its ${found}.`,
-      remedy: `Do not stop that unit. With "systemctl edit --full ${unit}", give it commands for this daemon alone, such as ${own}, and move the rest to other units.`,
+      remedy: `Do not stop that unit. With "${cmd`systemctl edit --full ${unit}`}", give it commands for this daemon alone, such as ${own}, and move the rest to other units.`,
     },
   ]
 }
@@ -192,7 +193,7 @@ async function startedUnits(host: HostReader, shown: Shown): Promise<readonly Si
     if (!other.isActive) continue
     effects.push({
       text: `systemd would stop ${other.unit} at the start of ${shown.unit}.`,
-      remedy: 'Remove Conflicts= from both units, and run systemctl daemon-reload.',
+      remedy: `Remove Conflicts= from both units, and run ${cmd`systemctl daemon-reload`}.`,
     })
   }
   return effects
@@ -230,7 +231,7 @@ async function stoppedUnits(
       continue
     effects.push({
       text: `systemd would stop ${unit} together with ${shown.unit}.`,
-      remedy: `In ${unit}, replace Requires=, BindsTo= or PartOf= with Wants= for ${cause}, and run systemctl daemon-reload. If ${cause} has PropagatesStopTo=, remove that.`,
+      remedy: `In ${unit}, replace Requires=, BindsTo= or PartOf= with Wants= for ${cause}, and run ${cmd`systemctl daemon-reload`}. If ${cause} has PropagatesStopTo=, remove that.`,
       isDependent: true,
     })
   }
@@ -250,7 +251,7 @@ async function unitsAtEnd(host: HostReader, shown: Shown): Promise<readonly Side
   }
   return settings.map(setting => ({
     text: `${shown.unit} has ${setting}, which the end of the ${shown.kind} may set off.`,
-    remedy: `Remove that setting with "systemctl edit --full ${shown.unit}".`,
+    remedy: `Remove that setting with "${cmd`systemctl edit --full ${shown.unit}`}".`,
   }))
 }
 

@@ -3,7 +3,7 @@
  * a step. If the new daemon fails, the step starts the previous one again. The record is written first
  * and removed last, so the same command can continue after a kill or a power loss.
  */
-import { messageOf } from '@baton/runtime'
+import { cmd, messageOf } from '@baton/runtime'
 import { waitFor } from '@baton/host/access/commands'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
@@ -71,7 +71,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
     why = await awaitCounting(run, adoption, unit)
   } catch (error) {
     if (error instanceof Interruption) throw error
-    return fallBack(run, step, `${messageOf(error)} See journalctl -u ${unit}.`)
+    return fallBack(run, step, `${messageOf(error)} See ${cmd`journalctl -u ${unit}`}.`)
   }
   if (why !== undefined) {
     const text = `${unit} runs, but the ${NOUNS[part]} is not ready after ${run.waitMs / 1000} s: ${why}.`
@@ -91,7 +91,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
       `WARNING ${unit} does not pass ${ATTACH_FLAG} on. Add it to HDFS_NAMENODE_OPTS in hadoop-env.sh, or with Hadoop 2 to HADOOP_NAMENODE_OPTS.`,
     )
   if (!restartsByItself(now))
-    say(`WARNING ${unit} would not restart the NameNode: see systemctl cat ${unit}.`)
+    say(`WARNING ${unit} would not restart the NameNode: see ${cmd`systemctl cat ${unit}`}.`)
 }
 
 async function reportLosses(
@@ -134,7 +134,7 @@ async function restartController(run: Run, adoption: Adoption, { process }: Daem
   await waitFor(
     host,
     SETTLE_MS,
-    `${unit} has not restarted. See journalctl -u ${unit}.`,
+    `${unit} has not restarted. See ${cmd`journalctl -u ${unit}`}.`,
     async () => (await processesOf(host, 'zkfc')).some(one => one.process.pid !== process.pid),
   )
   // The cluster may be down for other reasons, so only an exit of the controller is a failure.
@@ -286,7 +286,7 @@ async function requireDispensable(
   failure: string,
 ): Promise<void> {
   if (!mayBeNeeded(part, await cluster.view(await askerOf(host, identity)))) return
-  const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see baton status.`
+  const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see ${cmd`baton status`}.`
   throw new SetupError('failure', `${failure} ${text} ${CONTINUE}`)
 }
 

@@ -7,6 +7,7 @@ import { basename, dirname } from 'node:path'
 import type { Obstacle } from '@baton/host/access/setup-error'
 import { sideEffectsOf, type SideEffect } from '@baton/host/daemons/side-effects'
 import { unitOf, propertiesOf } from '@baton/host/units/systemd'
+import { cmd } from '@baton/runtime'
 import type { Host, HostFile } from '../operations/host.ts'
 import { dropInPath } from '../operations/unit-writing.ts'
 import { textFile } from './added-files.ts'
@@ -80,7 +81,7 @@ export async function bindingsOf(host: Host, adoption: Adoption): Promise<readon
   const services = BindsTo.filter(name => name.endsWith('.service'))
   return services.map(other => ({
     text: `${old} has BindsTo=${other}, so a crash there would stop ${adoption.unit} for good.`,
-    remedy: `In ${old}, replace BindsTo= with Wants=, and run systemctl daemon-reload.`,
+    remedy: `In ${old}, replace BindsTo= with Wants=, and run ${cmd`systemctl daemon-reload`}.`,
   }))
 }
 
@@ -94,7 +95,7 @@ export async function conflictsOf(host: Host, adoption: Adoption): Promise<reado
     if (other === undefined) continue
     obstacles.push({
       text: `${unit} has Conflicts=${other}, so a start of the old name could stop ${adoption.unit}.`,
-      remedy: `Remove that setting from ${unit}, and run systemctl daemon-reload.`,
+      remedy: `Remove that setting from ${unit}, and run ${cmd`systemctl daemon-reload`}.`,
     })
   }
   return obstacles

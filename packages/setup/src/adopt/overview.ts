@@ -1,5 +1,5 @@
 /** What `baton adopt` shows without arguments: this host's daemons, and the cluster's next step. */
-import { shellWord } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import type { Host } from '../operations/host.ts'
@@ -48,7 +48,7 @@ export async function makeOverview(
   )
   const next = isRoot
     ? await findNextStep(host, cluster, { all, daemons, records, isUndo })
-    : 'Run sudo baton adopt to see the next step.'
+    : `Run ${cmd`sudo baton adopt`} to see the next step.`
   return { host: host.name, daemons, next }
 }
 
@@ -92,17 +92,18 @@ async function findNextStep(
 ): Promise<string> {
   const open = Object.values(records).find(({ isFinished }) => !isFinished)
   if (open !== undefined) {
-    return `An earlier command has not finished. Run baton adopt ${open.part}, or add --undo to go back.`
+    return `An earlier command has not finished. Run ${cmd`baton adopt ${open.part}`}, or add --undo to go back.`
   }
   const isOutdated = daemons.some(({ outdated }) => outdated.length > 0)
-  if (isOutdated && !isUndo) return 'To bring this host up to date, run as root: baton adopt all'
+  if (isOutdated && !isUndo)
+    return `To bring this host up to date, run as root: ${cmd`baton adopt all`}`
   const own = PARTS.flatMap(part => all.filter(({ kind, conf }) => kind === part && conf !== ''))
   if (own.some(({ starter }) => starter.by === 'manager')) {
     return 'A manager runs daemons of this host. Follow "By hand" in deploy/migrate.md.'
   }
   const asker = own.find(({ kind }) => kind === 'namenode' || kind === 'zkfc') ?? own[0]
   if (asker === undefined || !isPart(asker.kind)) {
-    return 'Run baton adopt on a host with a running NameNode, JournalNode or ZooKeeper.'
+    return `Run ${cmd`baton adopt`} on a host with a running NameNode, JournalNode or ZooKeeper.`
   }
   // The record also has the system properties to which the site files refer.
   const recorded = records[asker.kind]?.identity
@@ -143,7 +144,7 @@ function nextStep(view: View, asker: Daemon, progress: Progress): string {
   if (step !== undefined) return step
   const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
   if (unknown.length === 0) return describeEnd(view, progress)
-  return `This host is done, but cannot see which software runs on ${unknown.join(' and ')}. There, sudo baton adopt lists the daemons.`
+  return `This host is done, but cannot see which software runs on ${unknown.join(' and ')}. There, ${cmd`sudo baton adopt`} lists the daemons.`
 }
 
 /** The hosts without an active NameNode come first, and this host before the others. */
@@ -162,11 +163,11 @@ function findHostStep(
   const free = hosts.filter(name => !active.some(one => hostOf(one) === name))
   // An undo leaves a daemon alone that Baton has not adopted.
   const isWorkHere = hasWorkHere || (!isUndo && left.some(({ isHere }) => isHere))
-  const command = `run as root: baton adopt all${isUndo ? ' --undo' : ''}`
+  const command = `run as root: ${cmd`baton adopt all${isUndo ? ' --undo' : ''}`}`
   if (isWorkHere && !active.some(({ isHere }) => isHere)) return `On this host, ${command}`
   if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
   if (!isWorkHere && hosts.length === 0) return undefined
-  const switchover = `sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
+  const switchover = cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
   const last = isWorkHere ? 'this host' : hosts.join(', then on ')
   return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
 }
@@ -177,11 +178,11 @@ function describeEnd(view: View, { isUndo }: Progress): string {
   if (!isUndo) {
     return seesHdfs
       ? `Nothing is left to adopt: all ${parts} are Baton's.`
-      : "All coordination servers are Baton's. For HDFS, run baton adopt on the host of a NameNode."
+      : `All coordination servers are Baton's. For HDFS, run ${cmd`baton adopt`} on the host of a NameNode.`
   }
   if (partsOf(view).some(({ isBaton }) => isBaton))
     return 'Baton\'s remaining daemons were not adopted. Follow "By hand" in deploy/migrate.md.'
   return seesHdfs
     ? `Nothing is left to undo: all ${parts} that answer are Java's.`
-    : "No coordination server that answers is Baton's. For HDFS, run baton status on the host of a NameNode."
+    : `No coordination server that answers is Baton's. For HDFS, run ${cmd`baton status`} on the host of a NameNode.`
 }

@@ -1,6 +1,6 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
 import { UPGRADING } from '@baton/diagnosis/spare'
-import { restartsAfterFailure } from '@baton/runtime'
+import { cmd, restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { SideEffect } from '@baton/host/daemons/side-effects'
 import { describeStart, type StartRecord } from '../operations/start-record.ts'
@@ -72,7 +72,7 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
   if (isUndo && record === undefined) {
     const isByHand = daemon?.software === 'baton'
     return isByHand
-      ? [`baton adopt has not started Baton's ${noun}, so that stays. ${BY_HAND}`]
+      ? [`${cmd`baton adopt`} has not started Baton's ${noun}, so that stays. ${BY_HAND}`]
       : []
   }
   if (another !== undefined) {
@@ -87,7 +87,7 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
   }
   if (daemon !== undefined && facts.whyForeign !== undefined) {
     return [
-      `The ZooKeeper in process ${daemon.process.pid} is left alone, because ${facts.whyForeign}. If HDFS uses that ZooKeeper, run baton adopt server.`,
+      `The ZooKeeper in process ${daemon.process.pid} is left alone, because ${facts.whyForeign}. If HDFS uses that ZooKeeper, run ${cmd`baton adopt server`}.`,
     ]
   }
   if (record !== undefined && isUndo) return planUndo(facts, record)
@@ -126,7 +126,7 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
     const text = `Continue the adoption of the ${noun}: start ${unit}, and wait until it is ready.`
     entries.push({ action: 'adopt', adoption: record, text })
   } else if (daemon === undefined) {
-    entries.push(`The ${noun} is adopted, but stopped: systemctl enable --now ${unit}`)
+    entries.push(`The ${noun} is adopted, but stopped: ${cmd`systemctl enable --now ${unit}`}`)
   }
   if (update === undefined) return entries
   const adoption = { ...update.adoption, isFinished: true }
@@ -146,7 +146,7 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
     ...protectCluster(facts, false),
     ...problemsOf(facts.trial).map(problem => ({
       text: `The ${noun} would not start again: ${problem}`,
-      remedy: `Correct that. To test it, run baton check as ${adoption.identity.user}.`,
+      remedy: `Correct that. To test it, run ${cmd`baton check`} as ${adoption.identity.user}.`,
     })),
   ]
 }
@@ -209,7 +209,7 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
     proposal.capabilities.length > 0 &&
       `Like the Java ${noun}, Baton's gets AmbientCapabilities=${proposal.capabilities.join(' ')}.`,
     proposal.missesBoot &&
-      `${adoption.unit} does not start at a boot. To change that: systemctl enable ${adoption.unit}`,
+      `${adoption.unit} does not start at a boot. To change that: ${cmd`systemctl enable ${adoption.unit}`}`,
     starter.by === 'hand' &&
       record === undefined &&
       (starter.inside === undefined
@@ -253,7 +253,7 @@ function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
 /** ZooKeeper's recorded command line follows no upgrade, but an undo accepts a server that runs. */
 export function adviseStartByHand(record: Adoption | undefined): string | undefined {
   if (record?.part !== 'server' || record.start.by !== 'command') return undefined
-  return `If ZooKeeper or Java has changed, make sure that the cluster can do without this server, and run "systemctl stop ${record.unit}". Then start ZooKeeper as ${record.start.user}, for example with "zkServer.sh start", and repeat this command.`
+  return `If ZooKeeper or Java has changed, make sure that the cluster can do without this server, and run "${cmd`systemctl stop ${record.unit}`}". Then start ZooKeeper as ${record.start.user}, for example with "${cmd`zkServer.sh start`}", and repeat this command.`
 }
 
 function refusalOf({ text, remedy, isDependent }: SideEffect): Refusal {
@@ -277,7 +277,7 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
     proposal.isUpgrading && UPGRADING,
     proposal.mayChangeHadoop && {
       text: `${adoption.unit} may start another Hadoop than the one that the NameNode runs now.`,
-      remedy: `Make that unit start this Hadoop. Then stop the standby NameNode, and run: systemctl start ${adoption.unit}`,
+      remedy: `Make that unit start this Hadoop. Then stop the standby NameNode, and run: ${cmd`systemctl start ${adoption.unit}`}`,
     },
     differences.length > 0 && {
       text: `In its new unit, the NameNode would differ: ${differences.join('; ')}.`,
@@ -294,7 +294,7 @@ function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly
         ? `The NameNode's directories were not compared with its files: ${problem}`
         : {
             text: `Baton's ${noun} cannot use this configuration: ${problem}`,
-            remedy: `Correct that. To test it, run baton check as ${adoption.identity.user}.`,
+            remedy: `Correct that. To test it, run ${cmd`baton check`} as ${adoption.identity.user}.`,
           },
     ),
     ...proposal.missingDirectories.map(path => ({
@@ -361,7 +361,7 @@ function requireRestart(
     "Baton's controller may kill the NameNode of this host, and nothing would restart it."
   if (isUndo) {
     const stays = parts.zkfc.daemons.some(({ software }) => software === 'baton') && !has('zkfc')
-    const remedy = 'Take the controller back too: baton adopt zkfc namenode --undo.'
+    const remedy = `Take the controller back too: ${cmd`baton adopt zkfc namenode --undo`}.`
     return stays && has('namenode') ? [{ text, remedy, risk: 'no-restart' }] : []
   }
   const {
@@ -370,7 +370,7 @@ function requireRestart(
   } = parts.namenode
   const isRestarted = daemon === undefined ? record !== undefined : restartsByItself(daemon)
   if (!has('zkfc') || has('namenode') || isRestarted) return []
-  const remedy = 'Adopt the running NameNode too: baton adopt namenode zkfc.'
+  const remedy = `Adopt the running NameNode too: ${cmd`baton adopt namenode zkfc`}.`
   return [{ text, remedy, risk: 'no-restart' }]
 }
 
@@ -397,7 +397,7 @@ function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean):
 
 export function heldBy(holder: string): Refusal {
   return {
-    text: `${holder} is running baton adopt now, and two hosts at once could cost a quorum its majority.`,
+    text: `${holder} is running ${cmd`baton adopt`} now, and two hosts at once could cost a quorum its majority.`,
     remedy:
       'Run this command again when that host has finished. After a kill or a reboot, its lock ends within about 30 s.',
   }

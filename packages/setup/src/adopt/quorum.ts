@@ -1,5 +1,6 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it counts again. */
 import { findObstacles } from '@baton/diagnosis/spare'
+import { cmd } from '@baton/runtime'
 import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
@@ -21,7 +22,7 @@ export function reasonsToKeep(
     return [
       {
         text,
-        remedy: 'Run baton check as its account, and correct the addresses.',
+        remedy: `Run ${cmd`baton check`} as its account, and correct the addresses.`,
         kind: 'unseen',
       },
     ]

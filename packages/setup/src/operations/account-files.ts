@@ -8,6 +8,7 @@ import type { Daemon } from '@baton/host/daemons/daemons'
 import type { Account } from '@baton/host/access/host-reader'
 import { requireNone, type Obstacle } from '@baton/host/access/setup-error'
 import { maskedUnit } from '@baton/host/units/masked-unit'
+import { cmd } from '@baton/runtime'
 import type { Host } from './host.ts'
 
 const LINK_DEPTH_MAX = 40
@@ -51,7 +52,7 @@ export async function followLinks(host: Host, path: string): Promise<Followed> {
   const text = `${link} is a symbolic link whose owner does not own its target.`
   return {
     path: real,
-    problem: { text, remedy: `If the target is right, run: chown -h root ${link}` },
+    problem: { text, remedy: `If the target is right, run: ${cmd`chown -h root ${link}`}` },
   }
 }
 
@@ -104,7 +105,7 @@ export async function creatorOf(
 export function directoryObstacle(directory: string, user: string): Obstacle {
   return {
     text: `${directory} is missing, ${user} cannot create it, and root gives away no directory there.`,
-    remedy: `If the path is right, run: install -d -m 700 -o ${user} ${directory}`,
+    remedy: `If the path is right, run: ${cmd`install -d -m 700 -o ${user} ${directory}`}`,
   }
 }
 

@@ -1,4 +1,5 @@
 import { Option } from 'commander'
+import { cmd } from '@baton/runtime'
 import { BatonCommand } from '../../shared/command-line/baton-command.ts'
 import { jsonOption } from '../../shared/command-line/common-options.ts'
 import { atOption, pathOption } from '../../shared/stored-state/options.ts'
@@ -42,7 +43,7 @@ export function restoreCommand(): BatonCommand {
   return new BatonCommand('restore')
     .summary('restore a backup into a stopped server or a running service')
     .description(`Restores a backup into the data directory of a stopped server, or into a running service. The backup
-may come from another ensemble. <backup> is a file made by baton server backup, a snapshot of
+may come from another ensemble. <backup> is a file made by ${cmd`baton server backup`}, a snapshot of
 ZooKeeper, or the data directory or zoo.cfg of a server.`)
     .argument('<zoo.cfg or host:port>')
     .argument('<backup>')
@@ -103,7 +104,7 @@ a server has received a snapshot from its leader. The server may be running. Not
       ],
     )
     .notes(`
-Sources with the same zxid must have the same digest. If not, baton snapshot compare shows the differences.`)
+Sources with the same zxid must have the same digest. If not, ${cmd`baton snapshot compare`} shows the differences.`)
     .exitCodes(`
 0 no problem was found; 1 there is a problem; 2 for wrong arguments or a wrong zoo.cfg.`)
     .runsLazily(async () => (await import('./server-data.ts')).runCheck)

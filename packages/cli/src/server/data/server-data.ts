@@ -12,6 +12,7 @@ import {
   selectZnodes,
 } from '@baton/setup/restore/restore-running'
 import type { CounterGap } from '@baton/setup/restore/restore-running'
+import { cmd } from '@baton/runtime'
 import type { CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import { CommandFailure } from '../../shared/command-line/errors.ts'
@@ -190,7 +191,7 @@ async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   if (owner === undefined || owner.uid === 0) return
   throw new CommandFailure(
     `${dataDir} belongs to another user. If root restores the files, the server cannot read them. ` +
-      `Run this as that user: sudo -u '#${owner.uid}' baton server restore …`,
+      `Run this as that user: ${cmd`sudo -u '#${owner.uid}' baton server restore …`}`,
   )
 }
 

@@ -3,7 +3,7 @@
  * a real process with its own files. A server that exits is not restarted, so that users can kill
  * one and watch how the ensemble reacts.
  */
-import { DiskError, formatAddress, RunFailure } from '@baton/runtime'
+import { cmd, DiskError, formatAddress, RunFailure } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
 import { until } from '@baton/runtime/node/until'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '@baton/runtime/node/own-processes'
@@ -148,10 +148,10 @@ function servingText(connectString: string, servers: readonly Server[]): string 
         `  server ${id}  ${clientAddress}  ${mode.padEnd(8)}  pid ${pid}  ${directory}`,
     ),
     'Try:',
-    `  baton zkcli -server ${connectString} create /greeting hello`,
-    `  baton ensemble --server ${connectString}`,
-    `  kill -9 ${leader?.pid}   # the ${leader?.mode}: the others continue`,
-    `  baton server ${leader?.directory}/zoo.cfg   # starts it again`,
+    `  ${cmd`baton zkcli -server ${connectString} create /greeting hello`}`,
+    `  ${cmd`baton ensemble --server ${connectString}`}`,
+    `  ${cmd`kill -9 ${leader?.pid}   # the ${leader?.mode}: the others continue`}`,
+    `  ${cmd`baton server ${leader?.directory}/zoo.cfg   # starts it again`}`,
     'Ctrl-C stops all servers that were started here. The next start with this directory uses their data.',
   ].join('\n')
 }
@@ -159,5 +159,5 @@ function servingText(connectString: string, servers: readonly Server[]): string 
 function endText({ exitCode, signal }: ProcessEnd, others: number, file: string): string {
   const how = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`
   const rest = others === 1 ? '1 other is still running' : `${others} others are still running`
-  return `${how}; ${rest}. Start it again: baton server ${file}`
+  return `${how}; ${rest}. Start it again: ${cmd`baton server ${file}`}`
 }

@@ -1,5 +1,6 @@
 import type { Configuration } from '@baton/hadoop'
 import { connectToDemo } from '@baton/demo/running'
+import { cmd } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import { missingConfigurationHint, loadConfiguration, type Named } from './load-configuration.ts'
 
@@ -17,6 +18,6 @@ export async function loadNearest(
   if (demo === undefined) return loadConfiguration(io, options, warn)
   demo.socket.destroy()
   const conf = demo.configuration
-  io.stderr(`Using the demo that runs on this machine: baton --conf ${conf}\n`)
+  io.stderr(`Using the demo that runs on this machine: ${cmd`baton --conf ${conf}`}\n`)
   return loadConfiguration(io, { ...options, conf }, warn)
 }

@@ -6,6 +6,7 @@
  * - the options of Hadoop's `hdfs` script, so that existing start scripts keep working.
  */
 import type { LogLevel } from '@baton/runtime/node'
+import { cmd } from '@baton/runtime'
 import { UsageError } from './errors.ts'
 
 export interface GenericOptions {
@@ -68,8 +69,8 @@ const SCRIPT_INTERNAL = "only Hadoop's own scripts use it; remove it"
 /** Options of the `hdfs` script that Baton does not support, with advice on what to do instead. */
 const REFUSED: Readonly<Record<string, string>> = {
   '--daemon':
-    'baton runs in the foreground. Use systemd to start and stop it (systemctl start, stop, status; the' +
-    ' units are in the folder that baton --help names), or stop it with SIGTERM',
+    `baton runs in the foreground. Use systemd to start and stop it (${cmd`systemctl start`}, stop, status; the` +
+    ` units are in the folder that ${cmd`baton --help`} names), or stop it with SIGTERM`,
   '--workers': OTHER_HOSTS,
   '--hosts': OTHER_HOSTS,
   '--hostnames': OTHER_HOSTS,

@@ -1,5 +1,5 @@
 /** Makes sure that a command with `--json` prints JSON also if it fails or refuses. */
-import { unmarked } from '@baton/runtime'
+import { cmd, unmarked } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import { UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
@@ -10,7 +10,7 @@ const REMEDIES = {
   input: 'Correct the setting, file or name in the message.',
   failed: 'Correct the cause in the message, and run the command again.',
   interrupted: 'Run the command again, if its work is still needed.',
-  internal: 'This is a fault in Baton. Report it with the archive of baton bug-report.',
+  internal: `This is a fault in Baton. Report it with the archive of ${cmd`baton bug-report`}.`,
 } as const
 type FailureCode = keyof typeof REMEDIES
 

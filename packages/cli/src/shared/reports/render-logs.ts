@@ -1,18 +1,20 @@
 /** Formats the lines that a finding quotes from logs. */
 import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
 import { FORBIDDEN } from '@baton/host/logs/log-reader'
+import { cmd } from '@baton/runtime'
 import { wrap, type Page } from '../io/text-page.ts'
 
 const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
-const NO_SHUTDOWN =
-  "its last process is gone, and logged no shutdown message. If it was killed or crashed, the kernel's log may say why: journalctl -k"
+const NO_SHUTDOWN = `its last process is gone, and logged no shutdown message. If it was killed or crashed, the kernel's log may say why: ${cmd`journalctl -k`}`
 
 export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
   const lines = logs.flatMap(log => renderLog(log, page))
   const needsRoot = logs.some(({ unread }) => unread.some(({ why }) => why === FORBIDDEN))
   const advice = [
-    needsRoot ? 'for the logs that this user may not read, run baton status as root' : [],
-    logHosts.length > 0 ? `for the logs on ${logHosts.join(', ')}, run baton status there` : [],
+    needsRoot ? `for the logs that this user may not read, run ${cmd`baton status`} as root` : [],
+    logHosts.length > 0
+      ? `for the logs on ${logHosts.join(', ')}, run ${cmd`baton status`} there`
+      : [],
   ]
   return [...lines, ...advice.flat().flatMap(line => wrap(`  ${line}`, page, '     '))]
 }

@@ -1,7 +1,7 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, isDenial, zkfcAddress } from '@baton/hadoop'
-import { durationText, sleep } from '@baton/runtime'
+import { cmd, durationText, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 
@@ -105,7 +105,7 @@ async function untilSettled(
     const isSettled = work === undefined && (hasActive || clock.now() - busyAtMs > GAP_MS_MAX)
     if (isSettled || signal?.aborted) return status
     if (work !== undefined && work !== printed) {
-      io.stderr(completeCommands(`Waiting: ${work}. baton status shows the progress\n`))
+      io.stderr(completeCommands(`Waiting: ${work}. ${cmd`baton status`} shows the progress\n`))
       printed = work
     }
     await sleep(clock, POLL_MS, signal)

@@ -1,5 +1,5 @@
 /** Reports what would keep a daemon of this host from starting at the next boot. */
-import { shellWord } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import type { ServerStart } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 
@@ -74,8 +74,8 @@ export const BOOT_RULES: readonly Rule<BootFacts>[] = [
       (lostProfile === undefined ? [] : [lostProfile]).map(({ path, original }) => ({
         key: '',
         files: [path],
-        why: 'the shell profile that baton adopt has installed is missing, so hdfs --daemon, start-dfs.sh and stop-dfs.sh bypass the units of the adopted daemons',
-        remedy: `sudo install -D -m 644 ${shellWord(original)} ${shellWord(path)}. If a tool generates that directory, add the file there too`,
+        why: `the shell profile that ${cmd`baton adopt`} has installed is missing, so ${cmd`hdfs --daemon`}, start-dfs.sh and stop-dfs.sh bypass the units of the adopted daemons`,
+        remedy: `${cmd`sudo install -D -m 644 ${shellWord(original)} ${shellWord(path)}`}. If a tool generates that directory, add the file there too`,
       })),
   },
 ]

@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import type { Running } from './facts.ts'
 import type { Found } from './findings.ts'
 
@@ -21,8 +22,7 @@ export function findRequestLog({ site, statuses, log4j }: Running): readonly Fou
       topic: 'the request log',
       files: [`${site.directory}/log4j.properties`],
       why: "this file does not configure the logger http.requests, so a NameNode writes a line to its log for each request to its web port. Baton's controllers and console send such requests every few seconds",
-      remedy:
-        "add the line log4j.logger.http.requests=WARN on the NameNodes' hosts. Until their next restart, run for each: hadoop daemonlog -setlevel HOST:WEB_PORT http.requests WARN",
+      remedy: `add the line log4j.logger.http.requests=WARN on the NameNodes' hosts. Until their next restart, run for each: ${cmd`hadoop daemonlog -setlevel HOST:WEB_PORT http.requests WARN`}`,
     },
   ]
 }

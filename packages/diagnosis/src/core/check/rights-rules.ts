@@ -1,5 +1,6 @@
 /** Checks the permissions of the keys, passwords and controller state on this host. */
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
+import { cmd } from '@baton/runtime'
 import type { SensitiveFile } from './facts.ts'
 import type { Rule } from './findings.ts'
 
@@ -50,7 +51,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
           const remedy =
             path === source
               ? adviseSeparateFile(key)
-              : `chmod ${key === STATE_KEY ? '700' : '600'} ${path}, as the controllers' user`
+              : `${cmd`chmod ${key === STATE_KEY ? '700' : '600'} ${path}`}, as the controllers' user`
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
   },

@@ -22,7 +22,7 @@ import {
   WEB_REFUSAL_ADVICE,
 } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
-import { formatAddress, nearest, type Address } from '@baton/runtime'
+import { cmd, formatAddress, nearest, type Address } from '@baton/runtime'
 import {
   BadFencingConfigurationError,
   FENCING_METHODS_KEY,
@@ -185,7 +185,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         // Without such a method, a lost host is replaced only if the lease works.
         const remedy = methods.every(method => FENCES_NOTHING.test(method))
           ? 'put sshfence on a line before it'
-          : 'remove it only when the lease works, or when another method can switch a host off. baton status says whether the lease works'
+          : `remove it only when the lease works, or when another method can switch a host off. ${cmd`baton status`} says whether the lease works`
         return { why, remedy }
       }),
   },
@@ -291,8 +291,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
 
 const ONLY_CLIENT_SETTINGS = {
   why: `is not set, and neither is ${SHARED_EDITS}: these files have only the settings of clients, like those that Cloudera Manager writes to /etc/hadoop/conf`,
-  remedy:
-    'give Baton the files of the daemons: see "With Ambari or Cloudera Manager" in deploy/migrate.md. On the host of an application, run baton check --client',
+  remedy: `give Baton the files of the daemons: see "With Ambari or Cloudera Manager" in deploy/migrate.md. On the host of an application, run ${cmd`baton check --client`}`,
 }
 
 /** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */
@@ -331,7 +330,7 @@ function findHealthBackoff(conf: Configuration): readonly Found[] {
       "lets an overloaded NameNode reject its health checks. Hadoop's controller then fails over at once, and Baton's if that outlasts its wait for a busy NameNode. Fencing usually kills the NameNode"
     const add =
       own === undefined ? `set ${LIFELINE_ADDRESS}.${nameserviceId}.ID for each NameNode, and ` : ''
-    const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after baton switchover, and each controller after its NameNode`
+    const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after ${cmd`baton switchover`}, and each controller after its NameNode`
     return [about(conf, key, why, remedy)]
   })
   return [...new Map(found.map(one => [one.key, one])).values()]

@@ -3,7 +3,7 @@
  * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
  * cluster has a standby again.
  */
-import { restartsAfterFailure } from '@baton/runtime'
+import { cmd, restartsAfterFailure } from '@baton/runtime'
 import type { Rule } from './findings.ts'
 
 export interface Unit {
@@ -41,7 +41,7 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
           key: 'Restart',
           files,
           why: `"${restart}" in ${name}: a NameNode exits when it is replaced, and there is no standby until somebody starts it again`,
-          remedy: `systemctl edit ${name}, and add the lines [Service] and Restart=on-failure`,
+          remedy: `${cmd`systemctl edit ${name}`}, and add the lines [Service] and Restart=on-failure`,
         })),
   },
   {
@@ -57,13 +57,13 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
           const [unit, another] = units
           const move =
             unit === undefined || another !== undefined
-              ? 'run sudo baton adopt namenode, which restarts it in a unit with Restart=on-failure'
-              : `stop it in the way in which it was started, and run systemctl start ${unit.name}`
+              ? `run ${cmd`sudo baton adopt namenode`}, which restarts it in a unit with Restart=on-failure`
+              : `stop it in the way in which it was started, and run ${cmd`systemctl start ${unit.name}`}`
           return {
             key: 'Restart',
             files: [],
             why: `systemd would not restart the NameNode of this host (process ${pid}), as after start-dfs.sh or an init script. After it has been fenced, there is no standby until somebody starts it again`,
-            remedy: `unless a cluster manager restarts it: if it is active, baton switchover must succeed first. Then ${move}`,
+            remedy: `unless a cluster manager restarts it: if it is active, ${cmd`baton switchover`} must succeed first. Then ${move}`,
           }
         }),
   },

@@ -1,4 +1,5 @@
 /** The view of a cluster by which the loss of one host is judged. `isHere` means "on that host". */
+import { cmd } from '@baton/runtime'
 
 /** The order of an adoption. The controller is last, because it may kill the NameNode. */
 export const PARTS = ['journalnode', 'server', 'namenode', 'zkfc'] as const
@@ -128,4 +129,4 @@ export interface Obstacle {
   readonly risk?: 'unverified'
 }
 
-export const SEE_STATUS = 'Repair what baton status reports, and run this command again.'
+export const SEE_STATUS = `Repair what ${cmd`baton status`} reports, and run this command again.`

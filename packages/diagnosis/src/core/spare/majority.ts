@@ -1,5 +1,6 @@
 /** Decides whether a quorum keeps its majority without the members of a host. */
 import { majorityOf } from '@baton/journal'
+import { cmd } from '@baton/runtime'
 import { NOUNS, SEE_STATUS } from './cluster.ts'
 import type { Loss, Member, Obstacle, QuorumPart } from './cluster.ts'
 
@@ -25,7 +26,7 @@ const INSTEAD_OF_WAITING: Readonly<Partial<Record<Loss['purpose'], string>>> = {
   stop: ', or add --wait 300',
   fence: ', and run this command again while a client writes',
 }
-const CHECK_ELSEWHERE = "Check with baton status on a NameNode's host that all of them are healthy"
+const CHECK_ELSEWHERE = `Check with ${cmd`baton status`} on a NameNode's host that all of them are healthy`
 const HOW_TO_SHOW: Readonly<Record<QuorumPart, string>> = {
   journalnode: 'let this caller read /jmx of the NameNodes and the JournalNodes',
   server: 'allow srvr in 4lw.commands.whitelist',
@@ -73,12 +74,15 @@ export function requireMajority(quorum: Quorum, loss: Loss): readonly Obstacle[]
   if (wouldSuffice('isJoining')) {
     const wait = INSTEAD_OF_WAITING[loss.purpose] ?? ''
     return [
-      { kind, text, remedy: `${NEXT_SEGMENT}${wait}. If that does not help, see baton status.` },
+      {
+        kind,
+        text,
+        remedy: `${NEXT_SEGMENT}${wait}. If that does not help, see ${cmd`baton status`}.`,
+      },
     ]
   }
   if (wouldSuffice('isCutOff')) {
-    const remedy =
-      "Run baton status on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there."
+    const remedy = `Run ${cmd`baton status`} on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there.`
     return [{ kind, text, remedy }]
   }
   if (wouldSuffice('isRefusing')) {

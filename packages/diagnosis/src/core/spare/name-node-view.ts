@@ -1,5 +1,6 @@
 /** Reduces the status of a NameNode to what the loss of a host depends on. */
 import { describeStall } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
 import type { NameNodeFacts } from '../status/facts.ts'
 import type { ControllerStatus, NameNodeStatus } from '../status/status.ts'
 import type { NameNodeView } from './cluster.ts'
@@ -38,7 +39,7 @@ function findFault({ node, state }: NameNodeReading): string | undefined {
   if (state === undefined) return `does not report its state (${node.silence})`
   if (node.isInSafeMode) return 'is in safe mode, until the DataNodes have reported their blocks'
   const isUnready = state === 'initializing' || (state === 'standby' && node.isReady === false)
-  return isUnready ? 'is not ready to take over; baton status says why' : undefined
+  return isUnready ? `is not ready to take over; ${cmd`baton status`} says why` : undefined
 }
 
 function findWhyNotServing({ node, health }: NameNodeReading): string | undefined {

@@ -2,6 +2,7 @@
  * Decides whether a cluster can spare a host, or some of its daemons. `baton ok-to-stop`, `adopt` and
  * `fence test --really` all ask `findObstacles`. What is not seen to remain counts as lost.
  */
+import { cmd } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
 import { NOUNS, QUORUMS, SEE_STATUS } from './cluster.ts'
 import type { ClusterView, Loss, NameNodeView, Nameservice } from './cluster.ts'
@@ -24,8 +25,8 @@ const QUORUM_KEYS = { journalnode: 'dfs.namenode.shared.edits.dir', server: 'ha.
 const ADMIT_DAEMON =
   "Allow the daemon's account in security.ha.service.protocol.acl, or let it read /jmx of the NameNodes. With Kerberos, check its keytab and the KDC."
 export const ADVICE_ON_RIGHTS: Readonly<Record<Loss['purpose'], string>> = {
-  stop: "Use the account of this host's NameNode or JournalNode: sudo -u hdfs baton ok-to-stop",
-  fence: "Use the NameNode's account: put sudo -u hdfs before this command.",
+  stop: `Use the account of this host's NameNode or JournalNode: ${cmd`sudo -u hdfs baton ok-to-stop`}`,
+  fence: `Use the NameNode's account: put ${cmd`sudo -u hdfs`} before this command.`,
   restart: ADMIT_DAEMON,
   rescue: ADMIT_DAEMON,
 }
@@ -50,7 +51,13 @@ function keepMajorities(nameservice: Nameservice, loss: Loss): readonly Obstacle
     if (members === undefined) return []
     if (members.length > 0) return requireMajority({ part, members }, loss)
     const text = `${QUORUM_KEYS[part]} is missing or cannot be used, so no ${NOUNS[part]} was asked.`
-    return [{ kind: 'unseen', text, remedy: "Use the NameNodes' site files, and run baton check." }]
+    return [
+      {
+        kind: 'unseen',
+        text,
+        remedy: `Use the NameNodes' site files, and run ${cmd`baton check`}.`,
+      },
+    ]
   })
   // Without an active NameNode, `requireOneActive` names the cause of an unchecked majority.
   return listActive(nameservice).length === 0 ? all.filter(({ risk }) => risk === undefined) : all
@@ -128,15 +135,15 @@ function keepActive(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
 
 function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
   if (purpose === 'restart' || purpose === 'rescue')
-    return "Do the other hosts first. Then run baton switchover as the NameNode's account."
+    return `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`
   const others = nameNodes.filter(node => !node.isHere)
   if (others.length === 0) return 'Add a NameNode on another host, or plan for an outage of HDFS.'
   if (!others.some(canTakeOver)) {
-    return 'No NameNode on another host is seen to be ready. When baton status shows one, run baton switchover.'
+    return `No NameNode on another host is seen to be ready. When ${cmd`baton status`} shows one, run ${cmd`baton switchover`}.`
   }
   return others.some(({ controller }) => controller)
-    ? 'First run sudo -u hdfs baton switchover.'
-    : 'First make another NameNode active with baton haadmin -failover.'
+    ? `First run ${cmd`sudo -u hdfs baton switchover`}.`
+    : `First make another NameNode active with ${cmd`baton haadmin -failover`}.`
 }
 
 /** A NameNode always restarts as a standby, so it must be known to be one. */
@@ -147,7 +154,7 @@ function keepState({ nameNodes }: Nameservice, { parts }: Loss): readonly Obstac
     if (state === undefined) return [{ text: `${id} ${fault}.`, remedy: SEE_STATUS }]
     if (state !== 'observer') return []
     const text = `${id} is an observer, and would restart as a standby.`
-    const remedy = `Run hdfs haadmin -transitionToStandby ${id}, and make it an observer again afterwards.`
+    const remedy = `Run ${cmd`hdfs haadmin -transitionToStandby ${id}`}, and make it an observer again afterwards.`
     return [{ kind: 'unsupported', text, remedy }]
   })
 }
@@ -163,7 +170,7 @@ function keepLastDataNode({ dataNodes = [] }: Nameservice, loss: Loss): readonly
   const text = 'The host has the last live DataNode, so no file could be read or written.'
   const byParts =
     purpose === 'stop' ? ' To accept that outage, name the other parts of this host instead.' : ''
-  const remedy = `Start a DataNode on another host, and wait until hdfs fsck / shows enough replicas.${byParts}`
+  const remedy = `Start a DataNode on another host, and wait until ${cmd`hdfs fsck /`} shows enough replicas.${byParts}`
   return [{ kind: 'datanode', text, remedy }]
 }
 

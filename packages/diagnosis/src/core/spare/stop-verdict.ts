@@ -1,4 +1,5 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
+import { cmd } from '@baton/runtime'
 import { NOUNS, PARTS, QUORUMS } from './cluster.ts'
 import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal, Part } from './cluster.ts'
 import { tally, type Quorum } from './majority.ts'
@@ -19,8 +20,7 @@ export interface StopVerdict {
   readonly notJudged: readonly string[]
 }
 
-const REPLICAS =
-  'This host has a DataNode. The replicas of its blocks were not judged: see hdfs fsck /'
+const REPLICAS = `This host has a DataNode. The replicas of its blocks were not judged: see ${cmd`hdfs fsck /`}`
 
 export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
   const { named, running } = request

@@ -55,7 +55,7 @@ function unitOf(view: Setup, daemon: Daemon, host: string | undefined): string |
 
 /** Returns the command of Hadoop's or ZooKeeper's own script. Hadoop 2 has no `hdfs --daemon`. */
 export function scriptTo(view: Setup, verb: Verb | 'stop', daemon: Daemon): string {
-  if (daemon === 'server') return `zkServer.sh ${verb}`
+  if (daemon === 'server') return cmd`zkServer.sh ${verb}`
   if (verb === 'restart')
     return `${scriptTo(view, 'stop', daemon)}, then ${scriptTo(view, 'start', daemon)}`
   const isHadoop2 = view.nameNodes?.some(
@@ -73,13 +73,13 @@ export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string
   if (name === undefined) {
     if (daemon === 'namenode' || runsJava(view, daemon, host)) return script
     if (daemon !== 'server' && !isUnknown)
-      return `${script} (without Baton's shell profile: baton ${daemon})`
+      return `${script} (without Baton's shell profile: ${cmd`baton ${daemon}`})`
     const byHand = `${verb === 'start' ? '' : 'stop its process, then '}${cmd`baton ${daemon}${daemon === 'server' ? ' ZOO_CFG' : ''}`}`
     return isUnknown ? either(byHand) : byHand
   }
   const unit = view.setup?.units[daemon]
   // `systemctl start` does nothing for a unit that stays active after its process has exited.
-  const command = `systemctl ${unit?.staysActive ? 'restart' : verb} ${name}`
+  const command = cmd`systemctl ${unit?.staysActive ? 'restart' : verb} ${name}`
   if (unit === undefined && isUnknown) return either(command)
   if (!unit?.isUnused) return command
   // An unused unit suggests the Java daemon only on a host that should run this daemon.
@@ -116,7 +116,7 @@ export function startCommandFor(view: Setup, { startCommand }: NameNode): string
 export function adviseKill(view: Setup, node: NameNode, pid?: number): string {
   const pod = podOf(view, node.host)
   if (pod !== undefined) return `kill it with ${killInPod(pod, pid)}, and Kubernetes restarts it`
-  const kill = pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`
+  const kill = pid === undefined ? `kill its process (${cmd`kill -9`})` : cmd`kill -9 ${pid}`
   return `${kill}, then ${startCommandFor(view, node)}`
 }
 
@@ -129,12 +129,12 @@ export function stopCommands(view: Setup, nodes: readonly NameNode[]): string {
 /** Says how to see the cluster from the place of a NameNode. */
 export function adviseStatusOn(view: Setup, host: string): string {
   const pod = podOf(view, host)
-  return `run ${pod === undefined ? `baton status on ${host}` : runInPod(pod, 'baton status')}`
+  return `run ${pod === undefined ? `${cmd`baton status`} on ${host}` : runInPod(pod, 'baton status')}`
 }
 
 /** Without `-fs`, such a command goes to all NameNodes in turn, and stops at the first that is down. */
 export function dfsadminOn({ address }: Pick<NameNodeFacts, 'address'>, options: string): string {
-  return `hdfs dfsadmin -fs hdfs://${address} ${options}`
+  return cmd`hdfs dfsadmin -fs hdfs://${address} ${options}`
 }
 
 /** Names what may block a connection to `host`. */
@@ -164,5 +164,5 @@ function nameJavaLog(daemon: Daemon): string {
 }
 
 export function logCommand(unit: string): string {
-  return `journalctl -u ${unit} -n 50`
+  return cmd`journalctl -u ${unit} -n 50`
 }

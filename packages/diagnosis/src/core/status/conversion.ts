@@ -5,6 +5,7 @@
  * A silent NameNode may have data, so no advice formats one. A damaged cluster can look like an
  * unfinished one, so each command has `-nonInteractive`, with which it refuses to replace any data.
  */
+import { cmd } from '@baton/runtime'
 import { causeOf, hostOf, isRefused, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
 import { runsJava } from './commands.ts'
@@ -15,10 +16,10 @@ import type { View } from './view.ts'
 
 /** The advice for site files that define no pair of NameNodes. */
 export const ADVICE_WITHOUT_HA =
-  'to set up a standby, run baton init HOST1 HOST2 HOST3 on the host of the NameNode, which is HOST1.' +
+  `to set up a standby, run ${cmd`baton init HOST1 HOST2 HOST3`} on the host of the NameNode, which is HOST1.` +
   ' It writes new files and prints the steps, but changes nothing: deploy/convert.md. If you have run it, continue with its steps.txt'
 
-const SHARE_EDITS = 'hdfs namenode -initializeSharedEdits -nonInteractive'
+const SHARE_EDITS = cmd`hdfs namenode -initializeSharedEdits -nonInteractive`
 
 function runsWithoutHa({ status }: NameNodeFacts): boolean {
   return causeOf(status) === 'withoutHa'
@@ -45,7 +46,7 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
   const { journalNodes = [] } = view
   if (journalNodes.some(({ answer }) => valueOf(answer))) {
     return (
-      `if you are going back to a single NameNode, finish that ("step undo" of baton init). Otherwise keep clients away from ${id},` +
+      `if you are going back to a single NameNode, finish that ("step undo" of ${cmd`baton init`}). Otherwise keep clients away from ${id},` +
       ' and back up its directories and those of the JournalNodes before you restart it: each may have edits that the other lacks'
     )
   }
@@ -55,10 +56,10 @@ function adviseOnSingleNameNode(view: View, { id, host }: NameNodeFacts): string
   if (missing.length > 0) {
     const hosts = missing.map(({ address }) => hostOf(address)).join(' and ')
     const byHand = adviseStarts(view, 'journalnode', missing, 'start the JournalNodes')
-    return `with baton init: "step prepare" on ${hosts}. By hand, ${byHand}`
+    return `with ${cmd`baton init`}: "step prepare" on ${hosts}. By hand, ${byHand}`
   }
   return (
-    `with baton init: "step convert" on ${host}. HDFS is down meanwhile. By hand, there: save the namespace in safe mode,` +
+    `with ${cmd`baton init`}: "step convert" on ${host}. HDFS is down meanwhile. By hand, there: save the namespace in safe mode,` +
     ' stop the NameNode, back up its directories, install the new files, and start all JournalNodes and coordination servers.' +
     ` Then run ${SHARE_EDITS}, and check again: deploy/convert.md`
   )
@@ -84,7 +85,7 @@ export function adviseOnBlankJournal(view: View): string {
     ' follow "Lost journals" in deploy/runbook.md, and stop no NameNode before that'
   if (!awaitsFirstEdits(view)) return onLoss
   return (
-    `${onLoss}. Only for a NameNode that has never had a standby: "step convert" of baton init on its host, or by hand, stop it, back up its directories, and run` +
+    `${onLoss}. Only for a NameNode that has never had a standby: "step convert" of ${cmd`baton init`} on its host, or by hand, stop it, back up its directories, and run` +
     ` ${SHARE_EDITS}. For a new cluster, continue with "First start" in deploy/install.md`
   )
 }
@@ -99,7 +100,7 @@ export function adviseFirstStart(view: View): string | undefined {
   if (runsJava(view, 'journalnode')) return
   return (
     'correct the problems below, first for the NameNode that has the namespace.' +
-    ' With baton init, "step convert" on its host does that, or "step start" in a new cluster'
+    ` With ${cmd`baton init`}, "step convert" on its host does that, or "step start" in a new cluster`
   )
 }
 
@@ -113,7 +114,7 @@ export function adviseBootstrap(view: View, node: NameNodeFacts): string {
   const wasActive = view.nameNodes.some(one => reportOf(one.controller)?.lastFailover?.from === id)
   if (view.active.length !== 1 || isSetUp || wasActive) return ''
   return (
-    `if ${id} has never run: "step standby" of baton init on ${host}, or by hand,` +
-    ' hdfs namenode -bootstrapStandby -nonInteractive before you start it. Otherwise, '
+    `if ${id} has never run: "step standby" of ${cmd`baton init`} on ${host}, or by hand,` +
+    ` ${cmd`hdfs namenode -bootstrapStandby -nonInteractive`} before you start it. Otherwise, `
   )
 }

@@ -4,6 +4,7 @@
  * with that library against OpenSSH 9.2.
  */
 import { createPrivateKey } from 'node:crypto'
+import { cmd } from '@baton/runtime'
 
 export interface KeyFile {
   readonly path: string
@@ -23,7 +24,7 @@ export interface HadoopKeyFault {
 }
 
 /** The command that creates a key which Hadoop's and Baton's `sshfence` can both use. */
-export const CREATE_KEY_FOR_HADOOP = "ssh-keygen -t ecdsa -m PEM -N '' -f FILE"
+export const CREATE_KEY_FOR_HADOOP = cmd`ssh-keygen -t ecdsa -m PEM -N '' -f FILE`
 
 /** Takes the files of `dfs.ha.fencing.ssh.private-key-files`. Returns undefined if they are usable. */
 export function findHadoopKeyFault(files: readonly KeyFile[]): HadoopKeyFault | undefined {

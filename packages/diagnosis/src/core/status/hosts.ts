@@ -71,7 +71,7 @@ function explainCutOff(
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
     remedy: runsInPods(view)
       ? ADVICE_ON_SILENT_PODS
-      : `run baton status on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there${onNames}`,
+      : `run ${cmd`baton status`} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there${onNames}`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
   }
@@ -134,7 +134,7 @@ function describeSilence(
   }
   const check = pod
     ? adviseOnUnreachedPod(pod)
-    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run baton status there`
+    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run ${cmd`baton status`} there`
   return { state: `that ${pod ? 'pod' : 'host'} is down, or cut off from this one`, check }
 }
 

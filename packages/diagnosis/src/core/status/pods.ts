@@ -5,6 +5,7 @@
  * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
+import { cmd } from '@baton/runtime'
 import { isRefused } from './answers.ts'
 import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
 
@@ -49,11 +50,11 @@ export function runsInPods(view: Pick<NameserviceFacts, 'kubernetes' | 'nameNode
 }
 
 export const ADVICE_ON_SILENT_PODS =
-  'kubectl get pods -o wide shows whether the other pods run, and on which nodes. If they run, check' +
-  ' the NetworkPolicies and the DNS, and run baton status in the controller of another pod'
+  `${cmd`kubectl get pods -o wide`} shows whether the other pods run, and on which nodes. If they run, check` +
+  ` the NetworkPolicies and the DNS, and run ${cmd`baton status`} in the controller of another pod`
 
 function kubectl({ namespace }: Pod, args: string): string {
-  return `kubectl ${namespace === undefined ? '' : `-n ${namespace} `}${args}`
+  return cmd`kubectl ${namespace === undefined ? '' : `-n ${namespace} `}${args}`
 }
 
 export function runInPod(pod: Pod, command: string): string {
@@ -72,7 +73,7 @@ export function describePod(pod: Pod): string {
 export function restartPod(pod: Pod, daemon: Daemon): string {
   const command = kubectl(pod, `delete pod ${pod.name}`)
   return daemon === 'zkfc' || daemon === 'namenode'
-    ? `${command} (this restarts the NameNode and its controller: if that NameNode is active, baton switchover must succeed first)`
+    ? `${command} (this restarts the NameNode and its controller: if that NameNode is active, ${cmd`baton switchover`} must succeed first)`
     : command
 }
 

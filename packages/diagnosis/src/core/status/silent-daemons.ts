@@ -1,4 +1,5 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
+import { cmd } from '@baton/runtime'
 import { evidenceOf, hostOf, isDown, isLate, isRefused, portOf } from './answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
 import { CLOSED, type Answer, type Daemon } from './facts.ts'
@@ -35,11 +36,11 @@ export function adviseBeforeStart(answers: readonly Answer<unknown>[]): string {
   const hosts = list(doubts.map(({ address }) => hostOf(address)))
   if (doubts.every(one => one.isRefused)) {
     const ports = list(doubts.map(({ address }) => portOf(address)))
-    return `if ss -ltn on ${hosts} lists port ${ports}, check the address that it shows, and the firewall. Otherwise, `
+    return `if ${cmd`ss -ltn`} on ${hosts} lists port ${ports}, check the address that it shows, and the firewall. Otherwise, `
   }
   const run = doubts.every(({ isHostUp }) => isHostUp)
-    ? `run baton status on ${hosts}`
-    : `check that ${hosts} is up, and run baton status there`
+    ? `run ${cmd`baton status`} on ${hosts}`
+    : `check that ${hosts} is up, and run ${cmd`baton status`} there`
   return `${run}. If the daemon answers there, check the firewall and the network. Otherwise, `
 }
 
@@ -73,13 +74,13 @@ function adviseOnConnection(
     return `a program listens on port ${port}, but only at ${listensOn.join(' and ')}: make the daemon listen at the address of ${host}, or correct that address`
   }
   if (conclusion === 'runs') {
-    return `do not start it, because it runs. If this lasts, run sudo ss -ltnp on ${host}, which shows where it listens. If that is not ${address}, correct the configuration. Otherwise check the firewall`
+    return `do not start it, because it runs. If this lasts, run ${cmd`sudo ss -ltnp`} on ${host}, which shows where it listens. If that is not ${address}, correct the configuration. Otherwise check the firewall`
   }
   if (daemon === 'server' && answer.why === CLOSED.why) {
-    return `a server closes new connections while it starts or exits, if this host already has maxClientCnxns of them, or if the port needs TLS. Run sudo ss -tnp dport = :${port} on this host, which shows the programs that have connections. If there are only a few, read the log of the server`
+    return `a server closes new connections while it starts or exits, if this host already has maxClientCnxns of them, or if the port needs TLS. Run ${cmd`sudo ss -tnp dport = :${port}`} on this host, which shows the programs that have connections. If there are only a few, read the log of the server`
   }
   if (answer.cause !== 'other') return undefined
-  return `if this lasts, run sudo ss -ltnp on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(view, daemon, [host])}`
+  return `if this lasts, run ${cmd`sudo ss -ltnp`} on ${host}, which shows the program at port ${port}. If it is another program, correct the address. Otherwise ${commandForLog(view, daemon, [host])}`
 }
 
 /** Advises on a daemon of this host if systemd is starting it, or has seen it fail. */
@@ -92,11 +93,11 @@ function adviseOnUnit(
   const unit = view.setup?.units[daemon]
   if (unit?.host !== host || !isRefused(answer)) return undefined
   const { name, state } = unit
-  const log = `sudo ${logCommand(name)}`
+  const log = cmd`sudo ${logCommand(name)}`
   if (state === 'starting') {
     return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
   }
-  const correct = `correct the error in its log, which sudo baton status quotes on ${host}`
+  const correct = `correct the error in its log, which ${cmd`sudo baton status`} quotes on ${host}`
   if (state === 'restarting') {
     return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }

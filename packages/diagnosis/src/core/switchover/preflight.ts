@@ -1,4 +1,5 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
+import { cmd } from '@baton/runtime'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
@@ -146,7 +147,7 @@ function checkProtection(
 
 function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {
   if (!safeModeRisk) return []
-  const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: baton switchover ${id} --force`
+  const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${cmd`baton switchover ${id} --force`}`
   return [{ rule: 'ends-safe-mode', severity: 'error', about: id, why: safeModeRisk.text, remedy }]
 }
 
@@ -241,7 +242,7 @@ function runChecks(
       value:
         pause === undefined
           ? 'none'
-          : `by ${pause.owner}: ${pause.reason}. ${causeOfPause(pause) === 'safeMode' ? `Start the controller of ${pause.namenodeId} to end it` : 'End it with baton resume'}`,
+          : `by ${pause.owner}: ${pause.reason}. ${causeOfPause(pause) === 'safeMode' ? `Start the controller of ${pause.namenodeId} to end it` : `End it with ${cmd`baton resume`}`}`,
       isOk: pause === undefined,
     },
     {

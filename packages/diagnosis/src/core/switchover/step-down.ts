@@ -1,5 +1,6 @@
 /** Decides whether the active NameNode could step down, or would be fenced. */
 import { describeStall, type StallCause } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
 import type { Finding, NameNodeStatus } from '../../status/index.ts'
 import type { Check, Preflight } from './preflight.ts'
 
@@ -38,7 +39,7 @@ export function withStepDownCheck(plan: Preflight, facts: StepDownFacts): Prefli
     severity: 'error',
     about: from.id,
     why: `it cannot step down now, and ${harm}: ${obstacle.text}`,
-    remedy: `run baton switchover again in a minute. If nothing has changed, baton status says whether it works or hangs. To move the role anyway, and let fencing kill ${from.id}: baton switchover ${to.id} --allow-fencing`,
+    remedy: `run ${cmd`baton switchover`} again in a minute. If nothing has changed, ${cmd`baton status`} says whether it works or hangs. To move the role anyway, and let fencing kill ${from.id}: ${cmd`baton switchover ${to.id} --allow-fencing`}`,
   }
   const refused = add({ value: obstacle.value, isOk: false })
   return { ...refused, findings: [finding, ...plan.findings], isReady: false }

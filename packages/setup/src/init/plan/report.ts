@@ -1,6 +1,6 @@
 /** What `baton init` tells the operator. */
 import { isKerberosOn } from '@baton/hadoop'
-import { formatAddress } from '@baton/runtime'
+import { cmd, formatAddress } from '@baton/runtime'
 import { isLocalOnly, type Roles } from './layout.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { Plan } from './plan.ts'
@@ -44,11 +44,11 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
   ({ kind, oldAddress, site }) =>
     kind === 'new' &&
     oldAddress === undefined &&
-    `${site.installation.confDirectory} names no NameNode, so these steps are for a NEW cluster. If you have one, run baton init on its host, with --conf DIR.`,
+    `${site.installation.confDirectory} names no NameNode, so these steps are for a NEW cluster. If you have one, run ${cmd`baton init`} on its host, with --conf DIR.`,
   ({ kind, hasNamespace }) =>
     kind === 'conversion' &&
     !hasNamespace &&
-    "The NameNode's data was not found. Run baton init as root on its host while it runs, or with --new if it was never formatted.",
+    `The NameNode's data was not found. Run ${cmd`baton init`} as root on its host while it runs, or with --new if it was never formatted.`,
   ({ storage }) =>
     Object.values(storage).flat().some(isTemporary) &&
     'HDFS keeps data below /tmp, which a reboot may empty. The steps do not move it, so do that soon.',
@@ -76,7 +76,7 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
   ({ kind, knowsDataNodes }) =>
     kind === 'conversion' &&
     !knowsDataNodes &&
-    "The NameNode's web port did not list its DataNodes. If one of their hosts has no step below, run baton init again with --workers.",
+    `The NameNode's web port did not list its DataNodes. If one of their hosts has no step below, run ${cmd`baton init`} again with --workers.`,
   ({ kind }) =>
     kind === 'conversion' &&
     '"step prepare" stops a SecondaryNameNode, and nothing then writes checkpoints. So finish the conversion on the same day.',

@@ -1,5 +1,5 @@
 /** Finds the obstacles before a step changes anything. A check refuses and goes on, for one list. */
-import { commaList, parseAddress } from '@baton/runtime'
+import { cmd, commaList, parseAddress } from '@baton/runtime'
 import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
 import { CLIENT_PORT } from '../plan/layout.ts'
@@ -22,10 +22,10 @@ export async function checkHost(step: Step): Promise<void> {
   const [hasNameNode, hasDataNode] = [await step.runs('namenode'), await step.runs('datanode')]
   if (plan.isNew && (hasNameNode || hasDataNode)) {
     step.refuse(
-      "HDFS runs on this host, but these steps are for a new cluster. Run baton init on the NameNode's host, without --new.",
+      `HDFS runs on this host, but these steps are for a new cluster. Run ${cmd`baton init`} on the NameNode's host, without --new.`,
     )
   } else if (!isConverting && hasNameNode) {
-    step.refuse('A NameNode runs on this host. Name its host first in baton init.')
+    step.refuse(`A NameNode runs on this host. Name its host first in ${cmd`baton init`}.`)
   }
   if (hasDataNode && !(await step.exists(plan.conf))) {
     step.refuse(`${plan.conf} does not exist. Correct CONF in ${plan.directory}/plan.sh.`)
@@ -68,12 +68,12 @@ async function checkFreePorts(step: Step): Promise<void> {
     step.plan
   if (hasJournal && (await step.listens(folder, journalPort))) {
     step.refuse(
-      'This host already has a JournalNode. Choose another host with baton init --journalnodes.',
+      `This host already has a JournalNode. Choose another host with ${cmd`baton init --journalnodes`}.`,
     )
   }
   if (hasServer && (await step.listens(folder, CLIENT_PORT))) {
     step.refuse(
-      'This host already has a ZooKeeper server. To use it, run baton init with --zookeeper.',
+      `This host already has a ZooKeeper server. To use it, run ${cmd`baton init`} with --zookeeper.`,
     )
   }
   for (const port of [
@@ -93,7 +93,7 @@ async function checkNoDaemonData(step: Step): Promise<void> {
   }
   if (hasServer && (await step.exists(`${SERVER_DATA}/version-2`))) {
     step.refuse(
-      `This host has the data of a ZooKeeper server in ${SERVER_DATA}. To use that server, run baton init with --zookeeper.`,
+      `This host has the data of a ZooKeeper server in ${SERVER_DATA}. To use that server, run ${cmd`baton init`} with --zookeeper.`,
     )
   }
 }
@@ -105,7 +105,7 @@ async function checkZooKeeper(step: Step): Promise<void> {
     if (!(await step.listens(host, port))) continue
     if (!(await hasZnode(step, znode))) return
     return step.refuse(
-      `Your ZooKeeper already has ${znode}. If no other cluster uses it, run: baton zkcli -server ${quorum} deleteall ${znode}`,
+      `Your ZooKeeper already has ${znode}. If no other cluster uses it, run: ${cmd`baton zkcli -server ${quorum} deleteall ${znode}`}`,
     )
   }
   step.refuse(`No ZooKeeper answers at ${quorum}. Start it.`)
@@ -114,7 +114,7 @@ async function checkZooKeeper(step: Step): Promise<void> {
 /** The controllers regularly run harmless commands through this login. A forced command would run instead. */
 async function checkFencingLogin(step: Step): Promise<void> {
   const { account, role, host1, host2 } = step.plan
-  const remedy = 'or give baton init another method with -D dfs.ha.fencing.methods=METHOD'
+  const remedy = `or give ${cmd`baton init`} another method with -D dfs.ha.fencing.methods=METHOD`
   if (/\/(?:nologin|false)$/.test(step.given.login.shell)) {
     step.refuse(`sshfence needs a login shell for ${account}. Set one, ${remedy}.`)
   }
@@ -153,11 +153,11 @@ async function checkSingleNameNode(step: Step): Promise<void> {
     )
   if (daemon.user !== account)
     step.refuse(
-      `The NameNode runs as ${daemon.user}, not as ${account}. Run baton init again, with --user.`,
+      `The NameNode runs as ${daemon.user}, not as ${account}. Run ${cmd`baton init`} again, with --user.`,
     )
   if (webPort > 0 && !(await step.listens(host1, webPort))) {
     step.refuse(
-      `The NameNode's web port is not ${webPort}, so the conversion would move it. Set dfs.namenode.http-address or https-address, and run baton init again.`,
+      `The NameNode's web port is not ${webPort}, so the conversion would move it. Set dfs.namenode.http-address or https-address, and run ${cmd`baton init`} again.`,
     )
   }
   await checkRestart(step, 'namenode')
@@ -201,7 +201,7 @@ export async function checkEmptyNameDirectories(step: Step): Promise<void> {
     const { type = 'directory' } = (await step.host.stat(directory)) ?? {}
     if (type === 'directory' && (await step.host.list(directory)).length === 0) continue
     step.refuse(
-      `${directory} is not empty, and may belong to another NameNode. Give baton init an empty directory for this host: -D dfs.namenode.name.dir.${nameservice}.${role}=DIRECTORY`,
+      `${directory} is not empty, and may belong to another NameNode. Give ${cmd`baton init`} an empty directory for this host: -D dfs.namenode.name.dir.${nameservice}.${role}=DIRECTORY`,
     )
   }
 }

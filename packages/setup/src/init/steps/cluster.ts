@@ -1,6 +1,6 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { parseAddress } from '@baton/runtime'
+import { cmd, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
 import type { Variables } from '../plan/machine.ts'
 import { failure, LOG, MERGED, type Result, type Step } from './step.ts'
@@ -91,7 +91,7 @@ export function createZnode(step: Step): Promise<void> {
     if (ran.code !== 0) await step.unmark('creating-znode')
     await step.require(
       ran,
-      'If the znode exists and no other cluster uses it, remove it with baton zkcli deleteall.',
+      `If the znode exists and no other cluster uses it, remove it with ${cmd`baton zkcli deleteall`}.`,
     )
   })
 }
@@ -107,7 +107,7 @@ export async function removeZnode(step: Step): Promise<void> {
   // These servers have lost their majority, and the steps set their data aside.
   if (serverHosts.includes(host1) && serverHosts.includes(host2)) return
   await step.say(
-    `The znode could not be removed. Run: baton zkcli -server ${quorum} deleteall ${znode}`,
+    `The znode could not be removed. Run: ${cmd`baton zkcli -server ${quorum} deleteall ${znode}`}`,
   )
 }
 
@@ -214,7 +214,7 @@ export async function awaitEqualStandby(step: Step): Promise<void> {
     await host.sleep(Math.max(0, running.process.startedAtMs + COMPARABLE_AFTER_MS - host.now()))
   const { findings = [], differences } = await step.until(
     60,
-    `nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See baton status, and ${LOG}. To do without the comparison, run: systemctl start baton-zkfc`,
+    `nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See ${cmd`baton status`}, and ${LOG}. To do without the comparison, run: ${cmd`systemctl start baton-zkfc`}`,
     async () => {
       const status = await readStatus(step)
       const found = status?.nameNodes.find(({ id }) => id === 'nn2')?.differences
@@ -227,7 +227,7 @@ export async function awaitEqualStandby(step: Step): Promise<void> {
   if (serious.length === 0) return
   for (const { why, remedy } of serious) step.given.print(`${why}\n  ${remedy}\n`, 'stderr')
   throw failure(
-    'nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs "step prepare". To accept the difference, run: systemctl start baton-zkfc',
+    `nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs "step prepare". To accept the difference, run: ${cmd`systemctl start baton-zkfc`}`,
   )
 }
 
@@ -249,7 +249,7 @@ export async function awaitBlocks(
 }
 
 export async function awaitService(step: Step): Promise<void> {
-  await step.until(300, 'nn1 does not become active. baton status says why.', () =>
+  await step.until(300, `nn1 does not become active. ${cmd`baton status`} says why.`, () =>
     isNn1Active(step),
   )
   await awaitBlocks(step, `${step.plan.host1}:${step.plan.rpcPort}`)

@@ -1,4 +1,5 @@
 /** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
+import { cmd } from '@baton/runtime'
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'
 import { hasBeenActive, leaveSafeMode, mayFormatAgain, nameNodeTool } from './cluster.ts'
@@ -74,7 +75,7 @@ async function hasGoneOnByHand(step: Step): Promise<boolean> {
   const wasActive = await hasBeenActive(step)
   if (wasActive !== undefined) return wasActive
   throw failure(
-    'No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "baton journal ls" reports.',
+    `No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "${cmd`baton journal ls`}" reports.`,
   )
 }
 

@@ -4,6 +4,7 @@ import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
 import type { NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
+import { cmd } from '@baton/runtime'
 import { createDirectoryFor, creatorOf, directoryObstacle } from '../../operations/account-files.ts'
 import { writeProblem } from '../../operations/account-files.ts'
 import { unitWord } from '../../operations/unit-writing.ts'
@@ -87,7 +88,7 @@ export async function installAll(step: Step): Promise<void> {
   await step.systemctl('daemon-reload')
   await step.say('Checking the configuration')
   const { code, text } = await step.asAccount(['baton', 'check', '--offline'])
-  if (code !== 0 && code !== 1) throw failure(`baton check says:\n${text}`)
+  if (code !== 0 && code !== 1) throw failure(`${cmd`baton check`} says:\n${text}`)
   if (plan.hasServer) await startUnit(step, 'baton-server', CLIENT_PORT)
   if (plan.hasJournal) await startUnit(step, 'baton-journalnode', plan.journalPort)
 }
@@ -102,7 +103,7 @@ async function startUnit(step: Step, unit: string, port: number): Promise<void> 
   await step.systemctl('enable', '--now', unit)
   await step.until(
     30,
-    `${unit} does not open port ${port}. See journalctl -u ${unit} -p warning.`,
+    `${unit} does not open port ${port}. See ${cmd`journalctl -u ${unit} -p warning`}.`,
     () => step.listens(step.plan.folder, port),
   )
 }

@@ -1,5 +1,5 @@
 /** Gives the NameNode a unit, verifies that the unit would start it as it runs now, and starts it. */
-import { restartsAfterFailure } from '@baton/runtime'
+import { cmd, restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '@baton/host/daemons/flags'
 import { tryScript } from '@baton/host/daemons/try-script'
@@ -40,7 +40,7 @@ export function dropInOf(unit: string): string {
 }
 
 export function putDropIn(step: Step, unit: string, lines: readonly string[]): Promise<void> {
-  const text = ['# Written by the steps of baton init.', ...lines, ''].join('\n')
+  const text = [`# Written by the steps of ${cmd`baton init`}.`, ...lines, ''].join('\n')
   return step.files.put({ path: dropInOf(unit), text, mode: 0o644 })
 }
 
@@ -165,7 +165,7 @@ async function checkSameFlags(
   )
   if (differences.length === 0) return
   step.refuse(
-    `With the new files, the NameNode would not get the flags that it has now: ${differences.join(', ')}. Set its flags in ${step.plan.conf}/hadoop-env.sh alone, restart it, and run baton init again.`,
+    `With the new files, the NameNode would not get the flags that it has now: ${differences.join(', ')}. Set its flags in ${step.plan.conf}/hadoop-env.sh alone, restart it, and run ${cmd`baton init`} again.`,
   )
 }
 
@@ -192,7 +192,7 @@ async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
   const command = throughEnv([hdfsOf(step), 'version'])
   if ((await step.run(['systemd-run', ...options, ...command])).code === 0) return
   step.refuse(
-    `systemd cannot run ${hdfsOf(step)} as ${plan.account}: see journalctl -u ${unit}. With SELinux, give that file the type bin_t.`,
+    `systemd cannot run ${hdfsOf(step)} as ${plan.account}: see ${cmd`journalctl -u ${unit}`}. With SELinux, give that file the type bin_t.`,
   )
 }
 
@@ -258,17 +258,23 @@ export async function startNameNode(step: Step): Promise<void> {
   const unit = await nameNodeUnitOf(step)
   await step.say(`Starting ${role} with ${unit}`)
   await startWithUnit(step, 'namenode', unit)
-  await step.until(60, `${role} does not start. See journalctl -u ${unit}, and its log.`, () =>
-    step.runs('namenode'),
+  await step.until(
+    60,
+    `${role} does not start. See ${cmd`journalctl -u ${unit}`}, and its log.`,
+    () => step.runs('namenode'),
   )
   const { restarts } = await unitOf(host, unit)
-  await step.until(3600, `${role} does not open its port. See journalctl -u ${unit}.`, async () => {
-    const now = await unitOf(host, unit)
-    if (!(await step.runs('namenode')) || !now.isActive || now.restarts !== restarts) {
-      throw failure(`${role} has exited. See journalctl -u ${unit}, and its log.`)
-    }
-    return step.listens(plan.folder, plan.rpcPort)
-  })
+  await step.until(
+    3600,
+    `${role} does not open its port. See ${cmd`journalctl -u ${unit}`}.`,
+    async () => {
+      const now = await unitOf(host, unit)
+      if (!(await step.runs('namenode')) || !now.isActive || now.restarts !== restarts) {
+        throw failure(`${role} has exited. See ${cmd`journalctl -u ${unit}`}, and its log.`)
+      }
+      return step.listens(plan.folder, plan.rpcPort)
+    },
+  )
   await compareWithRecord(step, 'namenode')
 }
 

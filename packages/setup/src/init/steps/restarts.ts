@@ -9,6 +9,7 @@ import {
 import type { Attributes } from '@baton/host/access/host-reader'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
+import { cmd } from '@baton/runtime'
 import { systemctl } from '../../operations/systemctl.ts'
 import { compareProcesses, lostAtRestart } from '../../operations/attributes.ts'
 import { scriptFor, scriptProblems, type Script } from '../../operations/hadoop-script.ts'
@@ -137,7 +138,7 @@ export async function checkRestart(step: Step, kind: DaemonKind): Promise<void> 
   // Until they are restored, the new files may rightly give a daemon other flags.
   if (!script?.jvm || (await step.hasReplacedFiles())) return checkUneditedScripts(step, daemon)
   step.refuse(
-    `Hadoop's scripts would not start the ${kind} as it runs now: ${script.differences.join(', ')}. If ${plan.conf}/hadoop-env.sh or a file that it reads has changed, restart the ${kind} yourself. After a restart of the NameNode, run baton init again.`,
+    `Hadoop's scripts would not start the ${kind} as it runs now: ${script.differences.join(', ')}. If ${plan.conf}/hadoop-env.sh or a file that it reads has changed, restart the ${kind} yourself. After a restart of the NameNode, run ${cmd`baton init`} again.`,
   )
 }
 
@@ -153,7 +154,7 @@ async function checkUneditedScripts(step: Step, daemon: Daemon): Promise<void> {
     if (modifiedAtMs <= process.startedAtMs + START_TIME_ERROR_MS) continue
     if (replaced.includes(await realPath(host, path))) continue
     step.refuse(
-      `${path} has changed since the ${kind} started, so nothing shows that it would start again. Restart the ${kind} yourself. After a restart of the NameNode, run baton init again.`,
+      `${path} has changed since the ${kind} started, so nothing shows that it would start again. Restart the ${kind} yourself. After a restart of the NameNode, run ${cmd`baton init`} again.`,
     )
   }
 }

@@ -95,7 +95,7 @@ async function perform(step: Step, { name, allowsDifferences }: Request): Promis
     (await step.host.read(`${STATE}/plan`))?.trim() !== step.plan.id
   ) {
     throw failure(
-      `This host was set up by another run of baton init. Use its steps, also to undo them: ${STATE}/folder/step`,
+      `This host was set up by another run of ${cmd`baton init`}. Use its steps, also to undo them: ${STATE}/folder/step`,
     )
   }
   const work = LASTING_STEPS[name]

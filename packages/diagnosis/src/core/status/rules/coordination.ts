@@ -230,11 +230,11 @@ export const LOST_COORDINATION_RULES = defineRules([
       const gist = 'the znode of the controllers is missing'
       if (isParentAwaited(view)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
-        const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'
+        const remedy = `${cmd`baton zkfc -formatZK`} on one host: the controllers continue by themselves`
         return [{ about, why, remedy, gist }]
       }
       const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
-      const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : " (Hadoop's own: hdfs zkfc -formatZK)"}`
+      const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : ` (Hadoop's own: ${cmd`hdfs zkfc -formatZK`})`}`
       const why = `it has no znode for the controllers of ${nameservice}`
       const remedy =
         `if the nameservice is new: ${format}. Otherwise compare its name, ha.zookeeper.quorum and` +
@@ -304,7 +304,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
       const why = `${change}, and the configuration of this host ${faults.join(' and ')}`
       const members = coordinationServers.map(({ address }) => address).join(',')
       const how = runsInPods(view)
-        ? 'core-site.xml, then run kubectl apply -k'
+        ? `core-site.xml, then run ${cmd`kubectl apply -k`}`
         : 'core-site.xml of all hosts, then restart the controllers one after the other'
       const meanwhile =
         isFollowed && !runsJava(view, 'zkfc')

@@ -1,5 +1,5 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
-import { durationText, markQuoted } from '@baton/runtime'
+import { cmd, durationText, markQuoted } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
@@ -55,9 +55,9 @@ function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
   if (old === undefined) return FAILURE_ADVICE.unfenced
   const { id, address, status } = old
   if (status.kind !== 'silent') {
-    return `${id} answers this host, so try again: baton retry. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
+    return `${id} answers this host, so try again: ${cmd`baton retry`}. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
   }
-  const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with baton retry`
+  const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with ${cmd`baton retry`}`
   if (answersItsController(old)) return recover
   return `${recover}. If that host is gone for good, ${adviseDeletion(view, node, [])}`
 }

@@ -1,5 +1,5 @@
 /** Rules that check whether the old active NameNode could be fenced in a failover. */
-import { ageText, shellWord } from '@baton/runtime'
+import { ageText, cmd, shellWord } from '@baton/runtime'
 import { fencesNothing, requiresOperator } from '@baton/zkfc'
 import {
   aboutFencing,
@@ -304,7 +304,7 @@ function adviseForHadoop(
 function doubtKey(view: View, node: NameNodeFacts): readonly Found[] {
   const { kind, why = '', path = '' } = node.fencing.hadoop?.keyFault ?? {}
   if (kind !== 'needsSha1') return []
-  const test = `ssh -o PubkeyAcceptedKeyTypes=ssh-rsa -i ${shellWord(path)} ${node.host} true`
+  const test = cmd`ssh -o PubkeyAcceptedKeyTypes=ssh-rsa -i ${shellWord(path)} ${node.host} true`
   const remedy = `${test} shows whether that sshd accepts the key. If not, ${adviseForHadoop(view, node)}`
   return [{ ...aboutFencing(node.id), why, remedy }]
 }

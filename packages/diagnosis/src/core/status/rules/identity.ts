@@ -1,4 +1,5 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
+import { cmd } from '@baton/runtime'
 import { hostOf, reportOf, valueOf } from '../answers.ts'
 import { adviseStatusOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -46,7 +47,7 @@ export const IDENTITY_RULES = defineRules([
         if (copied?.about === node.id) return [{ ...copied, ...(gist && { gist }) }]
         if (gist === undefined) return []
         const why = `the controller at ${node.controller?.address} should be that of ${node.id}, but says that it acts for ${role}`
-        const remedy = `stop that controller, and run baton check on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
+        const remedy = `stop that controller, and run ${cmd`baton check`} on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
         return [{ about: node.id, why, remedy, gist }]
       })
     },
@@ -103,7 +104,7 @@ function foreignJournal(view: View): Found {
   return {
     about: 'JournalNodes',
     why: `${foreign.length} of ${journalNodes.length} have another namespace, with ${[...new Set(held.map(describeNamespace))].join(' or ')}, but ${own.join(', and ')}. They refuse a NameNode that starts or takes over`,
-    remedy: `${first}check that dfs.namenode.shared.edits.dir and dfs.journalnode.edits.dir are those of this cluster. If they are, hdfs namenode -format on some host has replaced the journal: follow ${LOST_JOURNALS}`,
+    remedy: `${first}check that dfs.namenode.shared.edits.dir and dfs.journalnode.edits.dir are those of this cluster. If they are, ${cmd`hdfs namenode -format`} on some host has replaced the journal: follow ${LOST_JOURNALS}`,
     never: NEVER_FORMAT,
     gist: 'the JournalNodes have another namespace',
   }

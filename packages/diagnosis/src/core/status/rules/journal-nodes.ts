@@ -1,4 +1,5 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
+import { cmd } from '@baton/runtime'
 import {
   causeOf,
   hostOf,
@@ -24,7 +25,7 @@ import {
 } from './rule.ts'
 
 const ABOUT = 'JournalNodes'
-const ROLL = 'hdfs dfsadmin -rollEdits'
+const ROLL = cmd`hdfs dfsadmin -rollEdits`
 
 /** `baton check` has a rule of its own for JournalNodes that do not answer. */
 const showJournalFault: ChooseInCheck = (finding, status) =>
@@ -138,7 +139,7 @@ export const JOURNAL_NODE_RULES = defineRules([
         about: node.address,
         why: `this JournalNode ${JOURNAL_FAULTS.otherCluster.text}, so it would refuse a NameNode that takes over`,
         remedy: adviseOnOtherCluster(view, node),
-        never: 'use hdfs namenode -format or -initializeSharedEdits: they erase all JournalNodes',
+        never: `use ${cmd`hdfs namenode -format`} or -initializeSharedEdits: they erase all JournalNodes`,
       })),
   },
   {
@@ -193,8 +194,8 @@ export const JOURNAL_NODE_RULES = defineRules([
 
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)
-    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again. Or run sudo baton adopt journalnode there, because Baton's JournalNode fetches the edits itself`
-    : 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
+    ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again. Or run ${cmd`sudo baton adopt journalnode`} there, because Baton's JournalNode fetches the edits itself`
+    : `do not format it: it copies everything from the others. ${cmd`baton journal ls`} says what it waits for`
 }
 
 /** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
@@ -284,7 +285,7 @@ function adviseNewWriter(view: View, active: NameNodeFacts): string {
   }
   const how =
     election === undefined
-      ? `baton haadmin -failover ${active.id} ${next.id}`
+      ? cmd`baton haadmin -failover ${active.id} ${next.id}`
       : `end ${active.id} on ${active.host}: ${adviseKill(view, active)}`
   return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
 }

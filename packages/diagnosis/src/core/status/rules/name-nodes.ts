@@ -1,3 +1,4 @@
+import { cmd } from '@baton/runtime'
 import { findOwnAction } from '../actions.ts'
 import {
   causeOf,
@@ -95,7 +96,7 @@ function explainBusy(view: View, node: NameNodeFacts): Found {
   if (lacksDump(view, node)) return { ...busy, remedy: `${wait} ${ADVICE_TO_DUMP}` }
   return {
     ...busy,
-    remedy: `${wait} run jstack PID on ${node.host}, which shows where the calls wait`,
+    remedy: `${wait} run ${cmd`jstack PID`} on ${node.host}, which shows where the calls wait`,
   }
 }
 
@@ -125,7 +126,7 @@ function adviseRecovery(view: View, node: NameNodeFacts): string {
       : ''
   if (elsewhere === address) return first + adviseOnSilence(view, node)
   const otherwise = podOf(view, host)
-    ? 'Otherwise the other pods still have older site files: kubectl apply -k replaces them'
+    ? `Otherwise the other pods still have older site files: ${cmd`kubectl apply -k`} replaces them`
     : `Otherwise, on ${host}: ${startCommandFor(view, node)}, and restart all controllers`
   return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. ${otherwise}`
 }

@@ -1,5 +1,5 @@
 /** Rules that explain why no NameNode is serving clients. */
-import { ageText, maxOf } from '@baton/runtime'
+import { ageText, cmd, maxOf } from '@baton/runtime'
 import { describeStep, isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
 import { findOwnAction } from '../actions.ts'
 import {
@@ -113,8 +113,7 @@ export const OUTAGE_RULES = defineRules([
         about: node.id,
         why: `its own controller froze it ${findOwnAction(node, 'freeze')?.when ?? 'and keeps it frozen'}. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now`,
         remedy: `restore the network of ${node.host}. Start JournalNodes or coordination servers only if another host finds them down too: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
-        never:
-          'resume it by hand (kill -CONT): clients could read old data from it, or lose a change that it confirms',
+        never: `resume it by hand (${cmd`kill -CONT`}): clients could read old data from it, or lose a change that it confirms`,
         gist: `${node.id} is frozen`,
       })),
   },
@@ -184,7 +183,7 @@ export function isEverythingDown(view: View): boolean {
  */
 function adviseStartOrder(view: View): string {
   if (runsInPods(view)) {
-    return 'wait: Kubernetes starts the containers by itself. If this lasts, kubectl get pods shows which of them fail'
+    return `wait: Kubernetes starts the containers by itself. If this lasts, ${cmd`kubectl get pods`} shows which of them fail`
   }
   const { nameNodes, coordinationServers, journalNodes = [] } = view
   const steps = [
@@ -318,7 +317,7 @@ function inTransition(view: View, { node, transition }: Transition): Found {
   }
   const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`
   const next = view.candidates[0]?.id ?? 'OTHER'
-  const remedy = `wait. ${limit}. To fence it now, which may kill it: baton haadmin -failover ${id} ${next}`
+  const remedy = `wait. ${limit}. To fence it now, which may kill it: ${cmd`baton haadmin -failover ${id} ${next}`}`
   return { about: id, why, remedy, never: FORCED, gist: `${id} is stepping down` }
 }
 
@@ -405,7 +404,7 @@ function describeEndOfWait(view: View, node: NameNodeFacts): string {
     return `${id} has been silent for ${ageText(view.healthTimeoutMs)} and has been fenced`
   const heldLeftMs = report.silence?.heldLeftMs
   if (heldLeftMs !== undefined && !report.silence?.isKillOff) {
-    return `${id} has hung for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: baton pause --reason dump`
+    return `${id} has hung for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: ${cmd`baton pause --reason dump`}`
   }
   const leftMs = report.health.leftMs ?? null
   if (leftMs === null) return `the controller of ${id} has given it up`
@@ -452,7 +451,7 @@ function adviseOnOutage(view: View): string | undefined {
     const silent = nameNodes.find(({ id, status }) => id === asked?.breadcrumb && isLate(status))
     const wait = silent ? waitForDump(silent) : ''
     const first = isThere ? wait : 'start a NameNode as described below. Then '
-    const end = 'end the pause, so that a NameNode becomes active: baton resume'
+    const end = `end the pause, so that a NameNode becomes active: ${cmd`baton resume`}`
     return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
   const firstStart = adviseFirstStart(view)
@@ -512,6 +511,6 @@ function describeExpiry({ sessionTimeoutMs }: View, { id }: NameNodeFacts): stri
 function adviseManualFailover({ nameNodes }: View, { id }: NameNodeFacts): string {
   const silent = nameNodes.find(({ status }) => status.kind !== 'answered')
   return silent === undefined
-    ? `baton haadmin -transitionToActive ${id}`
-    : `baton haadmin -failover ${silent.id} ${id}, which fences ${silent.id} first`
+    ? cmd`baton haadmin -transitionToActive ${id}`
+    : `${cmd`baton haadmin -failover ${silent.id} ${id}`}, which fences ${silent.id} first`
 }

@@ -1,4 +1,5 @@
 import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
+import { cmd } from '@baton/runtime'
 import { controllerName, reportOf } from '../answers.ts'
 import { adviseStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
@@ -16,7 +17,7 @@ export const PAUSE_RULES = defineRules([
         about: pause.namenodeId ?? view.nameservice,
         why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
         ...(adviseOnSafeModePause(view, [pause]) ?? {
-          remedy: 'once the work is done: baton resume',
+          remedy: `once the work is done: ${cmd`baton resume`}`,
         }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,
@@ -38,7 +39,7 @@ export const PAUSE_RULES = defineRules([
               'it is running but has not confirmed the pause, so it may still start a failover'
             // During an outage, the advice is to end the pause.
             const condition = active.length === 0 ? 'only if you keep the pause: ' : ''
-            const remedy = `${condition}repeat baton pause. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
+            const remedy = `${condition}repeat ${cmd`baton pause`}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ about: controllerName(id), why, remedy }]
           }),
   },
@@ -55,7 +56,7 @@ export function adviseOnSafeModePause(
   if (node === undefined) {
     const remedy =
       `the pause ends by itself only while ${pause.namenodeId} is active. If the NameNodes were started from an old image,` +
-      ' follow "Start from an old image" in deploy/backup.md. Otherwise, if safe mode is no longer needed: baton resume --force'
+      ` follow "Start from an old image" in deploy/backup.md. Otherwise, if safe mode is no longer needed: ${cmd`baton resume --force`}`
     return { remedy }
   }
   const { id, host, controller } = node
@@ -65,6 +66,6 @@ export function adviseOnSafeModePause(
       : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 11 s later`
   return {
     remedy: start,
-    never: `end this pause with baton resume --force: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
+    never: `end this pause with ${cmd`baton resume --force`}: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
   }
 }

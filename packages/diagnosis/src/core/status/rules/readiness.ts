@@ -2,6 +2,7 @@
 import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
+import { cmd } from '@baton/runtime'
 import { isBusy, reportOf, valueOf } from '../answers.ts'
 import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -30,10 +31,8 @@ import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found }
 
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
-const NEEDS_SERVICE =
-  ': without a Service of its own, a JournalNode has a name only while its pod runs (kubectl get services,pods)'
-const CATCH_UP_NOW =
-  'before a switchover: hdfs dfsadmin -rollEdits, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, '
+const NEEDS_SERVICE = `: without a Service of its own, a JournalNode has a name only while its pod runs (${cmd`kubectl get services,pods`})`
+const CATCH_UP_NOW = `before a switchover: ${cmd`hdfs dfsadmin -rollEdits`}, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, `
 
 export const READINESS_RULES = defineRules([
   {
@@ -170,12 +169,12 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   // The rule `other-namespace` replaces this finding if this command can read the namespaces too.
   namespace: (_, { id, host }, { text }) => ({
     why: `${text}, so it would exit in a failover`,
-    remedy: `on ${host}: stop ${id}, and run baton status as its user, which then compares its files`,
+    remedy: `on ${host}: stop ${id}, and run ${cmd`baton status`} as its user, which then compares its files`,
     never: NEVER_FORMAT,
   }),
   rights: (_, { address, host }, { text }) => ({
     why: `${text}. So it could not be made active`,
-    remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run hdfs dfsadmin -fs hdfs://${address} -refreshServiceAcl`,
+    remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run ${cmd`hdfs dfsadmin -fs hdfs://${address} -refreshServiceAcl`}`,
   }),
   disk: (_, { host }, { text }) => ({
     why: `${text}. If the NameNode uses that disk too, it cannot become active`,
@@ -289,10 +288,10 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
 }
 
 function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
-  if (view.election === undefined) return `baton haadmin -failover ${from.id} ${to.id}`
-  const command = `baton switchover --to ${to.id}`
+  if (view.election === undefined) return cmd`baton haadmin -failover ${from.id} ${to.id}`
+  const command = cmd`baton switchover --to ${to.id}`
   if (view.pauses.length > 0) {
-    const end = adviseOnSafeModePause(view)?.remedy ?? 'end the pause with baton resume'
+    const end = adviseOnSafeModePause(view)?.remedy ?? `end the pause with ${cmd`baton resume`}`
     return `${end}, then run ${command}`
   }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
@@ -300,10 +299,10 @@ function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string 
 }
 
 function adviseRestartForTailing(view: View, node: NameNodeFacts): string {
-  if (runsInPods(view)) return 'run kubectl apply -k, which restarts the pods'
+  if (runsInPods(view)) return `run ${cmd`kubectl apply -k`}, which restarts the pods`
   return (
     'restart the JournalNodes one at a time.' +
-    ' After each one, wait until baton journal ls exits with 0, or the active NameNode shuts down.' +
+    ` After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down.` +
     ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
   )
 }

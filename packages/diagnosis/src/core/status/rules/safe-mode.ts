@@ -3,6 +3,7 @@
  * extension is still to come. Hadoop 3.4 `getSafeModeTip` has the messages.
  */
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
 import { hostOf, valueOf } from '../answers.ts'
 import { dfsadminOn, firewallOf } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -117,13 +118,13 @@ function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
       ? 'wait only while the number of reported blocks grows. Otherwise blocks are missing'
       : `blocks are missing on the ${dataNodesText(names.length)} that it hears`
   // Only an active NameNode answers fsck.
-  const files = active.length > 0 ? ' hdfs fsck / lists the affected files.' : ''
+  const files = active.length > 0 ? ` ${cmd`hdfs fsck /`} lists the affected files.` : ''
   return {
     remedy:
       `${seen}, and ${LASTS} unless further DataNodes or disks report them. Start the DataNodes that are absent, and check that their disks are mounted.` +
-      ` A changed key can hide their directories, which baton check on their hosts finds.${files}` +
+      ` A changed key can hide their directories, which ${cmd`baton check`} on their hosts finds.${files}` +
       ` Only if the blocks are lost, or HDFS must run without them: ${leave(node)}. The affected files stay unreadable until their blocks return`,
-    never: `run hdfs fsck -delete while a DataNode or a disk may return. Never ${NEVER_WITH_OLD_IMAGE}`,
+    never: `run ${cmd`hdfs fsck -delete`} while a DataNode or a disk may return. Never ${NEVER_WITH_OLD_IMAGE}`,
   }
 }
 
@@ -133,10 +134,10 @@ export function adviseOnSilentDataNodes(view: View, node: NameNodeFacts): string
   if (heardBy(node) === 0 && view.nameNodes.some(one => heardBy(one) > 0))
     return `if it has just started, wait. Otherwise ${connect}`
   if (runsInPods(view))
-    return `kubectl get pods shows whether the DataNodes run. If they do, ${connect}`
+    return `${cmd`kubectl get pods`} shows whether the DataNodes run. If they do, ${connect}`
   return (
     'on a worker, pgrep -f datanode.DataNode shows whether its DataNode runs. Without a unit, it does not return after a reboot.' +
-    ` If not, start the DataNodes: hdfs --daemon start datanode (Hadoop 2: hadoop-daemon.sh start datanode). If they run, ${connect}`
+    ` If not, start the DataNodes: ${cmd`hdfs --daemon start datanode`} (Hadoop 2: ${cmd`hadoop-daemon.sh start datanode`}). If they run, ${connect}`
   )
 }
 
@@ -153,7 +154,7 @@ function findUnheardWorker({ nameNodes }: View, { dataNodes }: NameNodeFacts): s
 export function adviseConnection(view: View, node: NameNodeFacts): string {
   const { address, host } = node
   const worker = findUnheardWorker(view, node) ?? 'a worker'
-  const quoted = runsInPods(view) ? '' : `. On ${worker}, baton status quotes that log`
+  const quoted = runsInPods(view) ? '' : `. On ${worker}, ${cmd`baton status`} quotes that log`
   return (
     `let the DataNodes connect to ${address}. The log of a DataNode tells the causes apart: for failed connections, check ${firewallOf(view, host)};` +
     ' for a refused registration, dfs.hosts and the cluster id; and if it never tries, the NameNode addresses in its hdfs-site.xml' +

@@ -1,11 +1,11 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
 import { reportOf } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
 
-export const ADVICE_TO_DUMP =
-  'run baton status --thread-dump, which names the place where the calls wait, and halts the NameNode for a moment'
+export const ADVICE_TO_DUMP = `run ${cmd`baton status --thread-dump`}, which names the place where the calls wait, and halts the NameNode for a moment`
 /** Without a dump, these causes say only that calls wait, and not for what. */
 const SHALLOW_CAUSES: ReadonlySet<StallCause> = new Set(['unknown', 'namespaceLock', 'editLogSync'])
 

@@ -1,5 +1,5 @@
 /** The rules for the images and edits that the NameNodes store. */
-import { durationText } from '@baton/runtime'
+import { cmd, durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { valueOf } from '../answers.ts'
 import { dfsadminOn } from '../commands.ts'
@@ -13,7 +13,7 @@ import { defineRules } from './rule.ts'
 function adviseSave({ address, safeMode }: NameNodeFacts): string {
   if (valueOf(safeMode) !== '') return ''
   const steps = '-safemode enter, then with -saveNamespace, then with -safemode leave'
-  return `. To make one now, while clients cannot write, run hdfs dfsadmin -fs hdfs://${address} with ${steps}`
+  return `. To make one now, while clients cannot write, run ${cmd`hdfs dfsadmin -fs hdfs://${address}`} with ${steps}`
 }
 
 export const STORAGE_RULES = defineRules([
@@ -43,8 +43,7 @@ export const STORAGE_RULES = defineRules([
           : {
               about: id,
               why: `a rolling upgrade began ${durationText(Math.max(0, atMs - upgradeSinceMs))} ago. Until it is finalized, the DataNodes keep deleted blocks on their disks`,
-              remedy:
-                'only when all daemons are upgraded, and you will not go back: hdfs dfsadmin -rollingUpgrade finalize',
+              remedy: `only when all daemons are upgraded, and you will not go back: ${cmd`hdfs dfsadmin -rollingUpgrade finalize`}`,
             },
       ),
   },

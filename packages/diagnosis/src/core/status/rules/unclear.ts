@@ -205,8 +205,7 @@ export const NOTICE_RULES = defineRules([
             {
               about: nameservice,
               why: 'there is no automatic failover: dfs.ha.automatic-failover.enabled is not true',
-              remedy:
-                'for a manual failover, baton switchover makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md',
+              remedy: `for a manual failover, ${cmd`baton switchover`} makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md`,
             },
           ],
   },
