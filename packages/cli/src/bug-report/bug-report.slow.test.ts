@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { nodeClock } from '@baton/runtime/node'
@@ -256,3 +256,16 @@ test('the archive is private, and replaces no file, not even one that appears me
   expect((await other.report(['/bin/sh', '-c', `echo mine > ${other.archive}`])).rc).toBe(1)
   expect(readFileSync(other.archive, 'utf8')).toBe('mine\n')
 })
+
+test.runIf(process.platform === 'linux')(
+  'the archive is written although the working and temporary directories are read-only, as in a pod',
+  async () => {
+    const { at } = openHost({})
+    // Not even root can write to /proc/sys.
+    const inPod = ['env', '-C', '/proc/sys', 'TMPDIR=/proc/sys', ...BATON, '--conf', at('conf')]
+    const { archive } = JSON.parse(await mustRun([...inPod, 'bug-report', '--json']))
+    onTestFinished(() => rmSync(archive))
+    expect(await mustRun(['tar', '-tzf', archive])).toContain('versions.txt')
+  },
+  90_000,
+)

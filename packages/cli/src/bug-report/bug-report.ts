@@ -11,7 +11,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { availableParallelism, loadavg, machine, release, totalmem, type } from 'node:os'
+import { availableParallelism, loadavg, machine, release, tmpdir, totalmem, type } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { Configuration } from '@baton/hadoop'
@@ -56,7 +56,7 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
   const folder = safeName(
     `baton-report-${io.process.host}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`,
   )
-  const archive = resolve(options.output ?? `${folder}.tar.gz`)
+  const archive = resolve(options.output ?? join(chooseDirectory(), `${folder}.tar.gz`))
   writing(archive, () => {
     if (lstatSync(archive, { throwIfNoEntry: false })) throw new Error('it exists already')
     accessSync(dirname(archive), constants.W_OK)
@@ -97,6 +97,20 @@ Read the archive before you publish it: tar -xzOf ARCHIVE | less
 `)
   }
   return 0
+}
+
+/** In a container with a read-only root, only the data volume and `/dev/shm` may be writable. */
+function chooseDirectory(): string {
+  return ['.', tmpdir(), '/dev/shm'].find(isWritable) ?? '.'
+}
+
+function isWritable(directory: string): boolean {
+  try {
+    accessSync(directory, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 async function collectVersions(collector: Collector, { io }: Invocation): Promise<void> {

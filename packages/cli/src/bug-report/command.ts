@@ -21,7 +21,8 @@ It has the last MiB of each daemon's journal, and of the 20 newest log files in 
 HADOOP_HOME/logs and /var/log/{baton,zookeeper,hadoop,hadoop-hdfs,hadoop/hdfs}, except audit logs.
 
 The command works while the cluster is down or its configuration is broken. It waits at most 60 s, and
-lists what it could not get. It sends the archive nowhere, and only you can read the file.
+lists what it could not get. It sends the archive nowhere, and only you can read the file. If the
+working directory is read-only, as in a pod, the archive goes to TMPDIR, /tmp or /dev/shm.
 
 It collects no keytab, key store, password file or script. It removes comments, passwords, tokens, digests,
 the private parts of URLs and the arguments of fencing commands, also where their values recur in logs.
