@@ -220,6 +220,7 @@ export class FakeHost implements Host {
 
   systemctl(verb: string, unit = ''): void {
     if (verb === 'enable') this.put(`${WANTS}/${unit}`, '')
+    if (verb === 'disable') this.files.delete(`${WANTS}/${unit}`)
     if (verb === 'daemon-reload')
       for (const name of this.loaded.keys()) this.loaded.set(name, this.textOnDisk(name))
     const stopped = verb === 'stop' || verb === 'restart' ? this.stop(unit) : []

@@ -21,6 +21,7 @@ import { NOUNS } from './parts.ts'
 import { adviseStartByHand, planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
 import { mayBeNeeded, reasonsToKeep } from './quorum.ts'
 import { keepsUnit, readRecords, serverPidFileOf, writeRecord, type Adoption } from './records.ts'
+import { isRetired, readDisabled } from './retirement.ts'
 import { askerOf, isAdopted, surveyHost, type Request } from './survey.ts'
 import { enable, forget, holdBack, JAVA_PATTERNS, release, removeFiles } from './switch.ts'
 import { switchOff, switchOn, writeFiles } from './switch.ts'
@@ -216,10 +217,11 @@ async function leaveUnit(
 }
 
 /** systemd restarts a failing daemon again and again, so the process in the plan proves nothing. */
-async function undo(run: Run, plan: Plan, { adoption }: Step): Promise<void> {
+async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise<void> {
   const { host, say } = run
   const noun = NOUNS[adoption.part]
-  if (keepsUnit(adoption)) {
+  if (staysOff) await releaseRetired(host, adoption)
+  if (staysOff || keepsUnit(adoption)) {
     await forget(host, adoption)
     return say(`The files for the ${noun} are removed.`)
   }
@@ -249,6 +251,15 @@ async function undo(run: Run, plan: Plan, { adoption }: Step): Promise<void> {
   const [now] = await processesOf(host, adoption.part)
   if (now !== undefined && start.by !== 'unit' && start.attributes !== undefined)
     await reportLosses(run, { attributes: start.attributes }, now)
+}
+
+/** Stops the old names, which may count as active without a daemon. The cluster was not asked. */
+async function releaseRetired(host: Host, adoption: Adoption): Promise<void> {
+  if (!isRetired(await readDisabled(host, adoption))) {
+    const text = `The ${NOUNS[adoption.part]} was started or enabled since the plan was made.`
+    throw new SetupError('failure', `${text} ${CONTINUE}`)
+  }
+  for (const unit of oldUnitsOf(adoption)) await stopAlone(host, unit)
 }
 
 async function describeLog(host: Host, { start }: Adoption): Promise<string> {

@@ -11,6 +11,7 @@ import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
 import { reasonsToKeep } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
+import { describeStopped, isRetired } from './retirement.ts'
 import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
 
 export interface Step {
@@ -21,6 +22,8 @@ export interface Step {
   readonly stops?: Daemon
   /** How the NameNode starts again if its return to its unit fails. */
   readonly outside?: StartRecord
+  /** True for the undo of a retired daemon, which starts nothing. */
+  readonly staysOff?: boolean
   readonly text: string
 }
 
@@ -126,7 +129,7 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
     const text = `Continue the adoption of the ${noun}: start ${unit}, and wait until it is ready.`
     entries.push({ action: 'adopt', adoption: record, text })
   } else if (daemon === undefined) {
-    entries.push(`The ${noun} is adopted, but stopped: ${cmd`systemctl enable --now ${unit}`}`)
+    entries.push(describeStopped(record, facts.disabled))
   }
   if (update === undefined) return entries
   const adoption = { ...update.adoption, isFinished: true }
@@ -335,6 +338,10 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
       },
       ...protectCluster(facts, true),
     ]
+  }
+  if (isRetired(facts.disabled)) {
+    const text = `Remove the files that were added for the ${noun}. The Java ${noun} is not started, because ${adoption.unit} is disabled.`
+    return [{ action: 'undo', adoption, staysOff: true, text }, ...protectCluster(facts, true)]
   }
   const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`
   const fencing = trial !== undefined && 'hadoopFencing' in trial ? trial.hadoopFencing : []

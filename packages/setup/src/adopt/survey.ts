@@ -22,6 +22,7 @@ import {
 import type { Part, Risk } from './parts.ts'
 import { newDirectories, propose, type Proposal } from './proposal.ts'
 import { keepsUnit, readRecords, type Adoption } from './records.ts'
+import { isRetired, readDisabled, type Disabled } from './retirement.ts'
 import { readSettledView } from './settled-view.ts'
 
 export interface Request {
@@ -46,6 +47,7 @@ export interface PartFacts {
   readonly part: Part
   readonly daemons: readonly Daemon[]
   readonly record: Adoption | undefined
+  readonly disabled?: Disabled | undefined
   /** Why `all` leaves this coordination server alone. */
   readonly whyForeign?: string
   readonly proposal?: Proposal
@@ -88,7 +90,9 @@ export async function surveyHost(around: Surroundings, request: Request): Promis
   const ask = async (part: Part, nameNode?: PartFacts): Promise<PartFacts> => {
     const facts = { part, daemons: all.filter(({ kind }) => kind === part), record: records[part] }
     if (!request.parts.includes(part)) return facts
-    return surveyPart(around, request, facts, { all, nameNode })
+    const { record, daemons } = facts
+    const disabled = record && daemons.length === 0 ? await readDisabled(host, record) : undefined
+    return surveyPart(around, request, { ...facts, disabled }, { all, nameNode })
   }
   const [journalnode, server, namenode] = await Promise.all([
     ask('journalnode'),
@@ -117,7 +121,7 @@ async function surveyPart(
   const { part, daemons, record } = facts
   const [daemon, another] = daemons
   if (another !== undefined) return facts
-  if (isUndo) return record ? { ...facts, ...(await surveyUndo(around, record, daemon)) } : facts
+  if (isUndo) return record ? { ...facts, ...(await surveyUndo(around, record, facts)) } : facts
   if (daemon === undefined || isAdopted(daemon, record))
     return record ? { ...facts, ...(await surveyUpdate(around, record, daemon)) } : facts
   if (daemon.conf === '') return facts
@@ -150,7 +154,7 @@ async function surveyPart(
 async function surveyUndo(
   { host, cluster }: Surroundings,
   record: Adoption,
-  daemon: Daemon | undefined,
+  { daemons: [daemon], disabled }: PartFacts,
 ): Promise<Partial<PartFacts>> {
   const folders = await Promise.all(
     record.files.map(({ path }) => followLinks(host, dirname(path))),
@@ -158,9 +162,11 @@ async function surveyUndo(
   const links = folders.flatMap(({ problem }) => problem ?? [])
   if (keepsUnit(record) || (daemon !== undefined && !isAdopted(daemon, record)))
     return { obstacles: links }
+  const obstacles = [...links, ...(await sideEffectsAround(host, record, daemon))]
+  if (isRetired(disabled)) return { obstacles }
   return {
     startProblems: await wayBackProblems(host, record),
-    obstacles: [...links, ...(await sideEffectsAround(host, record, daemon))],
+    obstacles,
     ...(record.part === 'zkfc' && { trial: await cluster.trial(record.identity) }),
     ...(daemon && {
       view: await readSettledView(
