@@ -31,6 +31,11 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
   readonly guessesJaas?: boolean
   /** True if the server has further variables, which this user may not read. */
   readonly lacksVariables?: boolean
+  /**
+   * True if the caller only reads or restores stored data. The JAAS file is then not read, and key
+   * stores may be missing, because often only the server's unit names them.
+   */
+  readonly isForData?: boolean
 }
 
 const FILE_BYTES_MAX = 1_048_576
@@ -53,6 +58,7 @@ export async function readZooCfg(
     isCopy = false,
     guessesJaas = false,
     lacksVariables = false,
+    isForData = false,
   }: ReadZooCfgOptions = {},
 ): Promise<ServerConfig> {
   const text = await readText(disk, file)
@@ -63,7 +69,7 @@ export async function readZooCfg(
   const configName = file.replace(/^.*\//, '')
   const flags = await readJvmFlags({ directory, configName, scripts, environment, exec })
   const serverList = await readServerList(disk, file, text, isCopy)
-  const mayLackFlags = lacksVariables || !flags.isExact
+  const mayLackFlags = isForData || lacksVariables || !flags.isExact
   const others = { jvmFlags: flags.properties, mayLackFlags, overrides, serverList }
   const parsed = parseZooCfg(text, file, others)
   const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
@@ -79,7 +85,7 @@ export async function readZooCfg(
     ({ key, value }) => [`zookeeper.${key}`, value.trim()] as const,
   )
   const properties = new Map([...flags.properties, ...lines, ...overrides])
-  const readsJaas = flags.isExact || guessesJaas
+  const readsJaas = !isForData && (flags.isExact || guessesJaas)
   return resolveQuorum(disk, readsJaas ? await resolveJaas(disk, config, properties) : config)
 }
 

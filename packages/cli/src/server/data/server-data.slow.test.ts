@@ -2,7 +2,7 @@
  * Tests backup and restore on a real ensemble. Two of the three servers lose their disks, and the
  * test recovers them with the commands from the manual.
  */
-import { chown, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -180,4 +180,23 @@ test.each([
   const { rc, stderr } = await run(argv)
   expect(rc).toBeGreaterThan(0)
   expect(stderr).toMatch(message)
+})
+
+test.each([
+  ['a JAAS file that only the unit names', 'quorum.auth.enableSasl=true', ''],
+  ['a JAAS file that is lost', '', '-Djava.security.auth.login.config=/lost.jaas'],
+  ['key stores that only the unit names', 'sslQuorum=true', ''],
+])('the commands for stored data work without %s', async (_, line, SERVER_JVMFLAGS) => {
+  const folder = await mkdtemp(join(directory, 'secured-'))
+  const [file, backups] = [join(folder, 'zoo.cfg'), join(folder, 'backups')]
+  await writeFile(file, `${await readFile(zooCfg(1), 'utf8')}${line}\n`)
+  await mkdir(backups)
+  for (const words of [
+    ['backup', file, backups],
+    ['check', file],
+    ['restore', file, backups, '--replace'],
+  ]) {
+    const { rc, stderr } = await run(['server', ...words], { env: { SERVER_JVMFLAGS } })
+    expect(rc, stderr).toBe(0)
+  }
 })

@@ -45,7 +45,7 @@ export async function identifySource(
   if (SNAPSHOT_BEGINNINGS.some(beginning => magic.startsWith(beginning))) {
     return { kind: 'snapshot', path }
   }
-  const config = await readZooCfg(disk, path, { environment: io.env, overrides })
+  const config = await readZooCfg(disk, path, { environment: io.env, overrides, isForData: true })
   return { kind: 'server', config, directories: dataDirectories(config) }
 }
 
