@@ -23,12 +23,15 @@ const INSTRUCTIONS: Readonly<Record<string, Run>> = {
   // The imitated DataNodes always report to all NameNodes that the files list.
   '`hdfs dfsadmin -refreshNamenodes HOST:9867`': () => {},
   'Then start the NameNode': (_, third) => third.startAndWait('namenode'),
-  'Then stop the NameNode': (_, third) => third.running('namenode').stop(),
+  'and then the NameNode': (_, third) => third.running('namenode').stop(),
   '`systemctl enable --now baton-zkfc`': (_, third) => third.startAndWait('baton-zkfc'),
-  '`systemctl disable --now baton-zkfc`': (_, third) => third.running('baton-zkfc').stop(),
-  'Restart the old standby NameNode': restartOldStandby,
-  'restart the other old NameNode': restartOldStandby,
-  'run `baton switchover` when it is ready': (_, third) => switchOver(third),
+  '[Retire](#retire-a-daemon) its controller': (_, third) => third.running('baton-zkfc').stop(),
+  '[Restart every NameNode]': hosts => followManual(hosts, 'Restart every NameNode'),
+  'Restart each standby': restartOldStandby,
+  // These hosts have no Observer.
+  'An Observer returns as a standby': () => {},
+  'restart the last NameNode': restartOldStandby,
+  'When a standby is ready, run `sudo -u hdfs baton switchover`': (_, third) => switchOver(third),
   'If it is active, run `baton switchover`': async (_, third) => {
     if (await isActive(third)) await switchOver(third)
   },
