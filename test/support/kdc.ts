@@ -33,6 +33,7 @@ export class Kdc {
   readonly #directory: string
   readonly #port: number
   readonly #teardown: Teardown
+  #realms: readonly string[] = []
   #child: Child | undefined
 
   private constructor(directory: string, port: number, teardown: Teardown) {
@@ -42,24 +43,31 @@ export class Kdc {
     this.configuration = join(directory, 'krb5.conf')
   }
 
-  static async start(directory: string, teardown: Teardown): Promise<Kdc> {
+  /** The KDC serves `otherRealms` too, each from a database of its own. */
+  static async start(
+    directory: string,
+    teardown: Teardown,
+    otherRealms: readonly string[] = [],
+  ): Promise<Kdc> {
     const port = await freePort()
     const kdc = new Kdc(directory, port, teardown)
-    writeFileSync(kdc.configuration, clientFile(port))
-    writeFileSync(join(directory, 'kdc.conf'), serverFile(port, directory))
+    kdc.#realms = [REALM, ...otherRealms]
+    writeFileSync(kdc.configuration, clientFile(port, kdc.#realms))
+    writeFileSync(join(directory, 'kdc.conf'), serverFile(port, directory, kdc.#realms))
     process.env['KRB5_CONFIG'] = kdc.configuration
     process.env['KRB5_KDC_PROFILE'] = join(directory, 'kdc.conf')
     process.env['KRB5CCNAME'] = join(directory, 'tickets')
     // Java ignores KRB5_CONFIG, so it gets the path of krb5.conf as a system property.
     process.env['JAVA_TOOL_OPTIONS'] = `-Djava.security.krb5.conf=${kdc.configuration}`
-    kdc.#administer('kdb5_util', 'create', '-s', '-r', REALM, '-P', 'of-a-test')
+    for (const realm of kdc.#realms)
+      kdc.#administer('kdb5_util', 'create', '-s', '-r', realm, '-P', 'of-a-test')
     await kdc.begin()
     return kdc
   }
 
   /** Starts the KDC's process. It can be called again after `stop`. */
   async begin(): Promise<void> {
-    const command = [join(SBIN, 'krb5kdc'), '-n']
+    const command = [join(SBIN, 'krb5kdc'), '-n', ...this.#realms.flatMap(realm => ['-r', realm])]
     const logFile = join(this.#directory, 'krb5kdc.log')
     const child = this.#teardown.start({ name: 'krb5kdc', command, logFile, ...OWN_LIBRARIES })
     this.#child = child
@@ -80,10 +88,26 @@ export class Kdc {
   keytab(...principals: readonly [string, ...string[]]): string {
     const file = join(this.#directory, `${principals[0].replace('/', '-')}.keytab`)
     for (const principal of principals) {
-      this.#administer('kadmin.local', '-r', REALM, '-q', `addprinc -randkey ${principal}`)
-      this.#administer('kadmin.local', '-r', REALM, '-q', `ktadd -k ${file} ${principal}`)
+      const [, realm = REALM] = principal.split('@')
+      this.#administer('kadmin.local', '-r', realm, '-q', `addprinc -randkey ${principal}`)
+      this.#administer('kadmin.local', '-r', realm, '-q', `ktadd -k ${file} ${principal}`)
     }
     return file
+  }
+
+  /** Lets the main realm and `other` trust each other. */
+  trust(other: string): void {
+    for (const name of [`krbtgt/${REALM}@${other}`, `krbtgt/${other}@${REALM}`]) {
+      for (const realm of [REALM, other])
+        this.#administer('kadmin.local', '-r', realm, '-q', `addprinc -pw of-a-test ${name}`)
+    }
+  }
+
+  /** Lists the services for which a client, named with its realm, has requested a ticket. */
+  servicesAskedBy(client: string): string[] {
+    const log = readFileSync(join(this.#directory, 'requests.log'), 'utf8')
+    const requests = [...log.matchAll(/ (\S+) for (?!krbtgt)([^\s,]+)/g)]
+    return [...new Set(requests.filter(match => match[1] === client).map(match => match[2]))]
   }
 
   /** Gives `principal` a new key, which no keytab has. */
@@ -162,7 +186,8 @@ export async function startHungKdc() {
 }
 
 /** Returns a krb5.conf for a realm whose KDC listens on `port`. */
-export function clientFile(port: number): string {
+export function clientFile(port: number, realms: readonly string[] = [REALM]): string {
+  const entries = realms.map(realm => ` ${realm} = {\n  kdc = 127.0.0.1:${port}\n }\n`)
   return `[libdefaults]
  default_realm = ${REALM}
  dns_lookup_kdc = false
@@ -171,22 +196,22 @@ export function clientFile(port: number): string {
  rdns = false
  udp_preference_limit = 1
 [realms]
- ${REALM} = {
-  kdc = 127.0.0.1:${port}
- }
-`
+${entries.join('')}`
 }
 
-function serverFile(port: number, directory: string): string {
+function serverFile(port: number, directory: string, realms: readonly string[]): string {
+  const entries = realms.map(
+    realm => ` ${realm} = {
+  database_name = ${directory}/principal-${realm}
+  key_stash_file = ${directory}/stash-${realm}
+  acl_file = ${directory}/kadm5.acl
+ }`,
+  )
   return `[kdcdefaults]
  kdc_listen = ""
  kdc_tcp_listen = 127.0.0.1:${port}
 [realms]
- ${REALM} = {
-  database_name = ${directory}/principal
-  key_stash_file = ${directory}/stash
-  acl_file = ${directory}/kadm5.acl
- }
+${entries.join('\n')}
 [logging]
  kdc = FILE:${directory}/requests.log
 `

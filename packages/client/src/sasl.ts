@@ -1,13 +1,20 @@
 /** The two SASL mechanisms that ZooKeeper supports: DIGEST-MD5 and Kerberos. */
 import { preferredIp } from '@baton/runtime'
 import type { Address, Network, Runtime } from '@baton/runtime'
-import { DigestMd5Login, GssapiLogin, addClientRealm, LibGssapi } from '@baton/security'
+import {
+  DigestMd5Login,
+  GssapiLogin,
+  addClientRealm,
+  LibGssapi,
+  serviceNames,
+} from '@baton/security'
 import type {
   DigestIdentity,
   Gssapi,
   InitiatorCredential,
   SaslLogin,
   SentTicket,
+  ServiceNames,
 } from '@baton/security'
 
 /** Starts a login at a server. It is called for every new connection. */
@@ -95,14 +102,16 @@ export async function saslServerPrincipal(
   { host }: Address,
   network: Network,
   options: KerberosLoginOptions,
-): Promise<string> {
-  const { serverPrincipal, serviceName, canonicalizeHostName, credential } = options
-  const name =
-    serverPrincipal ??
-    `${serviceName ?? 'zookeeper'}/${
-      canonicalizeHostName === false ? host : await canonicalName(host, network)
-    }`
-  return addClientRealm(name, credential ?? 'ticketCache')
+): Promise<ServiceNames> {
+  const { serverPrincipal, serviceName = 'zookeeper', canonicalizeHostName = true } = options
+  const { gssapi = await LibGssapi.load(), credential = 'ticketCache' } = options
+  const complete = (name: string, canonicalHost?: string): ServiceNames =>
+    serviceNames(gssapi, addClientRealm(name, credential), canonicalHost)
+  if (serverPrincipal !== undefined) return complete(serverPrincipal)
+  if (canonicalizeHostName) return complete(`${serviceName}/${await canonicalName(host, network)}`)
+  // Java adds the domain to a short name in spite of that option.
+  const fullName = /[.:]/.test(host) ? host : await canonicalName(host, network)
+  return complete(`${serviceName}/${host}`, fullName)
 }
 
 /**

@@ -6,7 +6,7 @@
  * queue, so they run in the order in which the server's frames arrived, even if a callback makes a
  * new request. They never run inside a call that the application makes.
  */
-import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
+import { CoreRunner, Fifo, formatAddress, TICKETS_PER_LOGIN_MAX, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
 import type { SaslLogin } from '@baton/security'
 import type { ClientCnxn } from './core/client-cnxn.ts'
@@ -56,8 +56,8 @@ export class SessionDriver {
   readonly #onState: (state: SessionState) => void
   readonly #onLoginRefused: SessionDriverOptions['onLoginRefused']
   readonly #calls = new Fifo<CallEffect>()
-  /** The servers for which an attempt to replace the ticket has ended since the last login. */
-  #replacedAt = new Set<string>()
+  /** How often the ticket for each server may still be replaced until a login succeeds. */
+  #replacementsLeft = new Map<string, number>()
   #calling = false
   #drainDue = false
   #link: OpenLink | undefined
@@ -147,7 +147,7 @@ export class SessionDriver {
       case 'event':
         return call.watch(call.event)
       case 'state':
-        if (call.state === 'connected') this.#replacedAt = new Set()
+        if (call.state === 'connected') this.#replacementsLeft = new Map()
         this.#log(call.state, call.reason)
         return this.#onState(call.state)
       case 'loginRefused':
@@ -231,7 +231,7 @@ export class SessionDriver {
     const link = this.#link
     const { generation, challenge } = effect
     if (link?.generation !== generation || this.#beginSaslLogin === undefined) return
-    const ticket = this.#replacedAt.has(link.server) ? 'final' : 'replaceable'
+    const ticket = this.#replacementsLeft.get(link.server) === 0 ? 'final' : 'replaceable'
     const input = await this.#nextToken(link, this.#beginSaslLogin, challenge).then(
       (token): Input => ({
         kind: 'saslToken',
@@ -246,8 +246,12 @@ export class SessionDriver {
 
   #replaceTicket(): void {
     const link = this.#link
-    const replacedAt = this.#replacedAt
-    void link?.sasl?.sentTicket?.replace('refused').then(() => replacedAt.add(link.server))
+    if (link === undefined) return
+    const counts = this.#replacementsLeft
+    const left = counts.get(link.server) ?? TICKETS_PER_LOGIN_MAX - 1
+    void link.sasl?.sentTicket
+      ?.replace('refused')
+      .then(isReplaced => counts.set(link.server, isReplaced ? Math.max(0, left - 1) : 0))
   }
 
   async #nextToken(

@@ -6,7 +6,7 @@ import { formatAddress, type Address } from './address.ts'
 import { joinBytes } from './bytes.ts'
 import type { Clock } from './clock.ts'
 import { NetworkError, type CloseCause, type Connection, type Network } from './network.ts'
-import { isReplacedInTime } from './ticket-wait.ts'
+import { isReplacedInTime, TICKETS_PER_LOGIN_MAX } from './ticket-wait.ts'
 
 /** The parts of the runtime and the credentials that HTTP requests need. */
 export interface HttpAccess {
@@ -112,7 +112,7 @@ const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /**
  * Sends a request, passes the response to `read`, and closes the connection when `read` finishes.
- * If the server refuses the Kerberos ticket, the request is repeated once with a new ticket.
+ * If the server refuses the Kerberos ticket, the request is repeated with another ticket.
  * Rejects with an `HttpError` or with the error of `read`.
  */
 export async function requestHttp<T>(
@@ -126,7 +126,7 @@ export async function requestHttp<T>(
   const { withinMs, signal } = question
   const endMs = clock.now() + (withinMs ?? Infinity)
   const leftMs = (): number => Math.max(0, Math.round(endMs - clock.now()))
-  let isRepeated = false
+  let refusalCount = 0
   for (let isDemanded = false; ; isDemanded = true) {
     const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
     const wait = { isDemanded, limitMs, signal }
@@ -148,10 +148,9 @@ export async function requestHttp<T>(
       const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
       if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
       const replacement = refusesTicket(head) ? ticket.sentTicket?.replace('refused') : undefined
-      if (replacement !== undefined && !isRepeated) {
+      if (replacement !== undefined && ++refusalCount < TICKETS_PER_LOGIN_MAX) {
         const limits = { leftMs: Math.min(leftMs(), limitMs), signal }
-        isRepeated = await isReplacedInTime(clock, replacement, limits)
-        if (isRepeated) continue
+        if (await isReplacedInTime(clock, replacement, limits)) continue
       }
       return await read({ ...head, body: readBody(incoming, head, question) })
     } finally {

@@ -1,7 +1,13 @@
 import type { Clock } from './clock.ts'
 
 /**
- * The share of a request's remaining time that it spends on the wait. The rest is for the second
+ * How many tickets one login may present: the first, a new one, and then an older one or that of the
+ * service's other possible principal.
+ */
+export const TICKETS_PER_LOGIN_MAX = 3
+
+/**
+ * The share of a request's remaining time that it spends on the wait. The rest is for the next
  * attempt, or for reporting the rejection before the caller takes the server for silent.
  */
 const WAIT_SHARE = 0.75

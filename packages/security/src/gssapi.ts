@@ -24,9 +24,12 @@ export type TicketForm = 'kerberos' | 'spnego'
  */
 export type InitiatorCredential = 'ticketCache' | KeytabCredential
 
+/** The principal of a service, or two principals of which it has one, the more likely one first. */
+export type ServiceNames = string | readonly string[]
+
 export interface Gssapi {
   /** Starts a client context for `service`, a principal such as `nn/host@REALM`. */
-  initiate(service: string, credential: InitiatorCredential): SecurityContext
+  initiate(service: ServiceNames, credential: InitiatorCredential): SecurityContext
   /**
    * Starts a server context that accepts tickets for `principal`, or for any principal in the
    * keytab if it is undefined. The keytab defaults to the file named by KRB5_KTNAME or krb5.conf.
@@ -43,11 +46,13 @@ export interface Gssapi {
    * tickets replace the old ones only when all have arrived, so the old ones stay in use if no KDC
    * responds. Without this call, tickets are fetched on demand when no valid ticket is left.
    */
-  renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets>
+  renew(credential: KeytabCredential, services?: readonly ServiceNames[]): Promise<RenewedTickets>
   /** Sets the function that is told of each attempt to replace a rejected ticket. */
   watchReplacements?(credential: KeytabCredential, listener: ReplacementListener): void
   /** Returns the full principal, adding the default realm if `name` has none. */
   principal(name: string): string
+  /** Returns a value of krb5.conf. Without this method, a ZooKeeper login passes only single names. */
+  readSetting?(section: string, key: string): string | undefined
   /** Returns the principal of the user's ticket cache, if there is one. No KDC is asked. */
   userPrincipal(): Promise<string | undefined>
 }

@@ -15,13 +15,14 @@ import {
 import type { Acquired, Calls } from './libgssapi-calls.ts'
 import { keytabProblem } from './node/keytab-problem.ts'
 import { WrongKeyMemory } from './node/wrong-key.ts'
+import type { PrincipalChoice } from './principal-choice.ts'
 
 export class KeytabTickets {
   readonly #calls: Calls
   readonly #from: KeytabCredential
   readonly #wrongKey: WrongKeyMemory
   /** The services whose tickets each renewal fetches. */
-  readonly #wanted = new Set<string>()
+  readonly #wanted = new Set<PrincipalChoice>()
   #cache: string | undefined
   /**
    * The ticket cache from before the latest renewal. It is not destroyed yet, because a login that
@@ -38,7 +39,7 @@ export class KeytabTickets {
     this.#wrongKey = new WrongKeyMemory(from)
   }
 
-  renew(services: readonly string[] = []): Promise<RenewedTickets> {
+  renew(services: readonly PrincipalChoice[] = []): Promise<RenewedTickets> {
     for (const service of services) this.#wanted.add(service)
     this.#renewing ??= this.#renew().finally(() => (this.#renewing = undefined))
     return this.#renewing
@@ -50,7 +51,7 @@ export class KeytabTickets {
   }
 
   /** Makes later renewals fetch the ticket for `service` too. */
-  keep(service: string): void {
+  keep(service: PrincipalChoice): void {
     this.#wanted.add(service)
   }
 
@@ -100,13 +101,14 @@ export class KeytabTickets {
       // loop over a Set visits those services too.
       for (const service of this.#wanted) {
         try {
-          lives.push(await fetchTicket(this.#calls, service, credential))
+          lives.push(await service.attempt(name => fetchTicket(this.#calls, name, credential)))
         } catch (error) {
           // Another realm that krb5.conf does not know must not cost the tickets of our own.
-          const isForeign = error instanceof UnresolvedKdcError && this.#isOfOtherRealm(service)
+          const isForeign =
+            error instanceof UnresolvedKdcError && this.#isOfOtherRealm(service.name)
           if (!(error instanceof GssError) || (error.isKdcSilent && !isForeign)) throw error
           this.#wanted.delete(service)
-          refused.set(service, error.message)
+          refused.set(service.name, error.message)
         }
       }
     } finally {

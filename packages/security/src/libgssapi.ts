@@ -11,6 +11,7 @@ import type {
   ReplacementListener,
   SecurityContext,
   SentTicket,
+  ServiceNames,
   TicketForm,
 } from './gssapi.ts'
 import { KeytabTickets } from './keytab-tickets.ts'
@@ -33,6 +34,7 @@ import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
 import { clientKeytab, keytabPrincipals, keytabProblem } from './node/keytab-problem.ts'
 import { hurryLookups } from './node/libkrb5.ts'
 import { TicketReplacements } from './node/ticket-replacements.ts'
+import type { PrincipalChoice } from './principal-choice.ts'
 
 /**
  * The number of threads for library calls that might contact a KDC. A silent KDC or name server
@@ -84,12 +86,12 @@ export class LibGssapi implements Gssapi {
     this.#kdcLane.threadCount = KDC_THREADS + 1
   }
 
-  initiate(service: string, from: InitiatorCredential): SecurityContext {
+  initiate(service: ServiceNames, from: InitiatorCredential): SecurityContext {
     const client = from === 'ticketCache' ? this.#user : this.#clientOf(from)
     const lanes = { local: this.#localCalls, kdc: this.#kdcCalls }
     return new LibContext(
       this.#localCalls,
-      new Initiating(lanes, () => this.principal(service), client),
+      new Initiating(lanes, () => [service].flat().map(name => this.principal(name)), client),
     )
   }
 
@@ -116,8 +118,12 @@ export class LibGssapi implements Gssapi {
     }
   }
 
-  renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets> {
-    return this.#clientOf(credential).tickets.renew(services)
+  renew(
+    credential: KeytabCredential,
+    services: readonly ServiceNames[] = [],
+  ): Promise<RenewedTickets> {
+    const { tickets, replacements } = this.#clientOf(credential)
+    return tickets.renew(services.map(names => replacements.choiceOf([names].flat())))
   }
 
   watchReplacements(credential: KeytabCredential, listener: ReplacementListener): void {
@@ -139,6 +145,10 @@ export class LibGssapi implements Gssapi {
     // The library may ask DNS for the realm, and would do so on the main thread at every login.
     this.#defaultRealm ??= this.#findDefaultRealm()
     return `${name}@${this.#defaultRealm}`
+  }
+
+  readSetting(section: string, key: string): string | undefined {
+    return this.#localCalls.native.readSetting(section, key)
   }
 
   async userPrincipal(): Promise<string | undefined> {
@@ -287,8 +297,8 @@ class Initiating implements Side {
   readonly #calls: Calls
   readonly #kdcCalls: Calls
   readonly #ended = new AbortController()
-  /** Returns the server's full principal. It throws if that needs a default realm and there is none. */
-  readonly #service: () => string
+  /** Returns the server's possible principals. It throws if they need a default realm and there is none. */
+  readonly #service: () => readonly string[]
   readonly #client: Client
   sentTicket: SentTicket | undefined
   waitsForKdc = false
@@ -297,7 +307,7 @@ class Initiating implements Side {
 
   constructor(
     lanes: Readonly<Record<'local' | 'kdc', Calls>>,
-    service: () => string,
+    service: () => readonly string[],
     client: Client,
   ) {
     this.#calls = lanes.local
@@ -322,41 +332,49 @@ class Initiating implements Side {
    * once more.
    */
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
-    this.#target = this.#calls.importName(this.#service())
-    const { tickets } = this.#client
-    if (tickets === undefined) return this.#presentTicket(context)
+    const { tickets, replacements } = this.#client
+    const choice = replacements.choiceOf(this.#service())
+    const present = () => choice.attempt(name => this.#presentTicket(context, name, choice))
+    if (tickets === undefined) return present()
     if (tickets.cache !== undefined) {
       try {
-        return await this.#presentTicket(context)
+        return await present()
       } catch (error) {
         if (!(error instanceof GssError) || !error.lacksCredential) throw error
       }
     }
     this.waitsForKdc = true
     await tickets.renew()
-    return this.#presentTicket(context)
+    return present()
   }
 
-  async #presentTicket(context: [Pointer]): ReturnType<typeof initiatorStep> {
+  async #presentTicket(
+    context: [Pointer],
+    service: string,
+    choice: PrincipalChoice,
+  ): ReturnType<typeof initiatorStep> {
     const { tickets, replacements } = this.#client
-    const ticket = replacements.choose(this.#service())
+    const target = this.#calls.importName(service)
+    this.#calls.releaseName(this.#target)
+    this.#target = target
+    const ticket = replacements.choose(service, choice)
     const cacheName = ticket.cache ?? tickets?.cache
     if (cacheName !== undefined) {
       const credential = await cachedCredential(this.#calls, cacheName)
       releaseCredential(this.#calls, this.#credential)
       this.#credential = credential
     }
-    const found = await this.#runStep(this.#callsFor(cacheName), context)
-    tickets?.keep(this.#service())
+    const found = await this.#runStep(this.#callsFor(cacheName, service), context)
+    tickets?.keep(choice)
     this.sentTicket = ticket
     return found
   }
 
   /** Chooses the lane for the first step, which asks a KDC unless the cache has a valid ticket. */
-  #callsFor(cacheName: string | undefined): Calls {
+  #callsFor(cacheName: string | undefined, service: string): Calls {
     // With a client keytab, the library renews the user's tickets by itself, at a time of its choice.
     const mayRenew = cacheName === undefined && clientKeytab() !== undefined
-    const isCached = !mayRenew && this.#calls.native.hasTicket(cacheName, this.#service())
+    const isCached = !mayRenew && this.#calls.native.hasTicket(cacheName, service)
     this.waitsForKdc = !isCached
     return isCached ? this.#calls : this.#kdcCalls
   }

@@ -43,7 +43,7 @@ export class GssapiLogin implements SaslLogin {
   }
 }
 
-/** Adds the client's realm to a service principal that has no realm, as ZooKeeper does. */
+/** Adds the client's realm to a service principal that has no realm. */
 export function addClientRealm(service: string, credential: InitiatorCredential): string {
   if (service.includes('@') || credential === 'ticketCache') return service
   const [, realm] = credential.principal.split('@')

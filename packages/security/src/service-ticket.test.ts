@@ -78,6 +78,13 @@ test.each([
   expect(world.askedAt).toEqual([0, 60])
 })
 
+test('a login that pauses between its attempts reaches the original ticket with the third', async () => {
+  const { world, ticket } = setUp()
+  await ticket.choose().replace('closed')
+  for (world.seconds of [60, 63]) expect(await ticket.choose().replace('refused')).toBe(true)
+  expect(ticket.choose().cache).toBeUndefined()
+})
+
 test.each([
   ['it expires', world => world.caches.clear()],
   ['all tickets are renewed', world => (world.origin = 'second')],

@@ -24,6 +24,8 @@ export interface ServiceTicketOptions {
 export interface ChosenTicket extends SentTicket {
   /** The cache of the replacement, or undefined if the client's own cache is to be used. */
   readonly cache: string | undefined
+  /** True for a replacement that has just arrived. If it is rejected, another one hardly helps. */
+  readonly isFresh: boolean
 }
 
 interface Ticket {
@@ -36,6 +38,8 @@ const PAUSE_MS_MIN = 1_000
 const PAUSE_MS_MAX = 30_000
 /** After this long without a request, the next pause is the shortest again. */
 const QUIET_MS = 120_000
+/** A replacement counts as fresh for longer than a client pauses between two attempts. */
+const FRESH_MS = 10_000
 /** A login that has just begun may still read the cache of the previous replacement. */
 const CACHES_KEPT = 2
 
@@ -58,7 +62,13 @@ export class ServiceTicket {
   /** Returns the ticket for the next login. No KDC is asked. */
   choose(): ChosenTicket {
     const ticket = this.#best()
-    return { cache: ticket.cache, replace: rejection => this.#replace(ticket, rejection) }
+    const isFresh =
+      ticket === this.#replacement && this.#options.now() - this.#fetchedAtMs < FRESH_MS
+    return {
+      cache: ticket.cache,
+      isFresh,
+      replace: rejection => this.#replace(ticket, rejection, isFresh),
+    }
   }
 
   #best(): Ticket {
@@ -78,7 +88,7 @@ export class ServiceTicket {
     return this.#replacement ?? this.#original
   }
 
-  async #replace(ticket: Ticket, rejection: Rejection): Promise<boolean> {
+  async #replace(ticket: Ticket, rejection: Rejection, isFresh: boolean): Promise<boolean> {
     if (rejection === 'refused') ticket.isRefused = true
     const best = this.#best()
     if (ticket === this.#original) this.#waiting = undefined
@@ -91,7 +101,7 @@ export class ServiceTicket {
     const isReplaced = ticket !== this.#best()
     // A newer replacement waits too. Otherwise rare logins would never return to the original.
     const mayOriginalWork =
-      ticket !== this.#original && rejection === 'closed' && !this.#original.isRefused
+      ticket !== this.#original && (rejection === 'closed' || isFresh) && !this.#original.isRefused
     if (ticket === this.#replacement || mayOriginalWork) this.#waiting = this.#replacement
     return isReplaced
   }

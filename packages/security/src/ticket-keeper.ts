@@ -1,5 +1,5 @@
 import { GssError } from './gssapi.ts'
-import type { Gssapi, KeytabCredential } from './gssapi.ts'
+import type { Gssapi, KeytabCredential, ServiceNames } from './gssapi.ts'
 
 /** The parts of the runtime's `Clock` and `Logger` that this file needs. */
 interface Surroundings {
@@ -34,7 +34,7 @@ export class TicketKeeper {
   #cancel = (): void => {}
   #first: Promise<void> | undefined
   /** The services that the next renewal adds. `Gssapi` remembers those of earlier renewals. */
-  #newServices: readonly string[] = []
+  #newServices: readonly ServiceNames[] = []
   #lifeMs = 0
   #endsMs = 0
   /** The last message about an overdue renewal. An identical message is not logged again. */
@@ -53,7 +53,7 @@ export class TicketKeeper {
    * process in the meantime, because accepting a login needs only the keytab. On any other failure,
    * the method rejects with a `GssError` that names the principal and the keytab.
    */
-  async start(services: readonly string[], isPatient = true): Promise<void> {
+  async start(services: readonly ServiceNames[], isPatient = true): Promise<void> {
     if (!isPatient) return this.#renew(services)
     const first = this.#logInFirst(services).catch((error: unknown) => {
       if (!(error instanceof GssError) || !error.isKdcSilent) throw error
@@ -78,7 +78,7 @@ export class TicketKeeper {
   }
 
   /** Adds services that this process may log in to, and fetches their tickets now. */
-  expect(services: readonly string[]): void {
+  expect(services: readonly ServiceNames[]): void {
     void this.#renew(services).catch((error: unknown) => this.#onFailed(error))
   }
 
@@ -101,14 +101,14 @@ export class TicketKeeper {
    * own ticket. While the first KDC is down, each ticket takes a second, and all of them together
    * would outlast the session of a restarting controller.
    */
-  async #logInFirst(services: readonly string[]): Promise<void> {
+  async #logInFirst(services: readonly ServiceNames[]): Promise<void> {
     const login = this.#renew()
     this.#newServices = services
     await login
     if (this.#newServices.length > 0 && this.#lifeMs >= 0) await this.#renew()
   }
 
-  async #renew(more: readonly string[] = []): Promise<void> {
+  async #renew(more: readonly ServiceNames[] = []): Promise<void> {
     const services = [...this.#newServices, ...more]
     this.#newServices = []
     const { gssapi, credential, clock, logger } = this.#options

@@ -1,5 +1,5 @@
 import { GssError } from '../src/gssapi.ts'
-import type { Gssapi, SecurityContext } from '../src/gssapi.ts'
+import type { Gssapi, SecurityContext, ServiceNames } from '../src/gssapi.ts'
 
 /**
  * Fake Kerberos tokens. Each has the first bytes of a real token, padded with zeros to the real
@@ -30,8 +30,8 @@ export class PlayedGssapi implements Gssapi {
   /** Produces the result of a client's first step. By default, it returns a token immediately. */
   firstStep: () => Promise<Uint8Array> = async () => TOKENS.first
 
-  initiate(service: string): SecurityContext {
-    this.asked.push(service)
+  initiate(service: ServiceNames): SecurityContext {
+    for (const name of [service].flat()) this.asked.push(name)
     const context = new PlayedContext(this.firstStep)
     this.contexts.push(context)
     return context
@@ -47,6 +47,9 @@ export class PlayedGssapi implements Gssapi {
   }
   async userPrincipal(): Promise<string | undefined> {
     return 'nn/localhost@EXAMPLE.TEST'
+  }
+  readSetting(_section: string, key: string): string | undefined {
+    return key === 'default_realm' ? 'EXAMPLE.TEST' : undefined
   }
   principal(name: string): string {
     return name.includes('@') ? name : `${name}@EXAMPLE.TEST`

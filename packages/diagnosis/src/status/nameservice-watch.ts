@@ -1,4 +1,4 @@
-import { parseConnectString, saslServerPrincipal, withTls } from '@baton/client'
+import { parseConnectString, saslServerPrincipal, withTls, type ServiceNames } from '@baton/client'
 import {
   commandCompleter,
   completeFields,
@@ -672,7 +672,7 @@ interface Coordination {
   readonly misconfigured?: string
   readonly deleteBreadcrumbCommand?: string
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
-  readonly findPrincipals?: () => Promise<readonly string[]>
+  readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
   readonly ensemble?: EnsembleComparison
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
@@ -705,7 +705,7 @@ async function openCoordination(
     const config = await readElectionConfig(own, nameservice, runtime)
     const withLogin = logIn === undefined ? config : withTicketLogin(config, credential)
     const election = new ElectionWatch(runtime, withLogin, targets)
-    const findPrincipals = async (): Promise<readonly string[]> => {
+    const findPrincipals = async (): Promise<readonly ServiceNames[]> => {
       const login = withLogin.sasl?.kerberos
       if (login === undefined || (login.credential ?? 'ticketCache') !== credential) return []
       const { servers } = parseConnectString(config.quorum)

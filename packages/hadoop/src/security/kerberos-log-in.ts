@@ -5,6 +5,7 @@
  */
 import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
 import { findAddresses, isLoopback, isReplacedInTime, preferredIp } from '@baton/runtime'
+import { TICKETS_PER_LOGIN_MAX } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
 import { COMMON_KEYS, type Configuration } from '../conf/index.ts'
 import { canonicalHostName, httpPolicy, isKerberosOn, openWebClientTls } from '../conf/index.ts'
@@ -16,13 +17,13 @@ import { decodeSaslAnswer, encodeConnectionHeader, encodeSaslMessage } from '../
 import type { SaslMessage } from '../ipc/rpc-messages.ts'
 import { GssapiMechanism, GssError, type Protection } from '@baton/security'
 import type { Gssapi, InitiatorCredential, Rejection, SecurityContext } from '@baton/security'
-import { LibGssapi } from '@baton/security'
+import { LibGssapi, serviceNames } from '@baton/security'
 import { rpcProtections } from './rpc-protections.ts'
 import { SaslClient } from './sasl-client.ts'
 import type { SaslEffect, SaslInput } from './sasl-client.ts'
 import { CLIENT_SIDE, SaslConnection } from './sasl-connection.ts'
 import { SaslError } from '@baton/security'
-import { serverPrincipal } from './server-principal.ts'
+import { serverPrincipals } from './server-principal.ts'
 import { webTickets } from './web-ticket.ts'
 
 /**
@@ -114,25 +115,28 @@ async function sourceAddress({
 
 type Options = KerberosOptions & LogInOptions & { readonly accepted: readonly Protection[] }
 
-/** Logs in. If the server rejects the ticket, the login is repeated once with a new ticket. */
+/** Logs in. If the server rejects the ticket, the login is repeated with another ticket. */
 async function logInOrRepeat(link: Connection, options: Options): Promise<LoggedIn> {
   const { runtime, requestLimitMs, reconnect, signal } = options
   const { clock } = runtime
   const endMs = clock.now() + Math.min(requestLimitMs || TIMEOUT_MS, TIMEOUT_MS)
   const leftMs = (): number => Math.max(1, Math.round(endMs - clock.now()))
-  const first = new KerberosLogIn(link, options)
-  try {
-    return await first.run()
-  } catch (error) {
-    if (first.replacement === undefined || reconnect === undefined) throw error
-    const limitMs = error instanceof RemoteException ? Infinity : AFTER_CLOSE_MS
-    const wait = { leftMs: Math.min(leftMs(), limitMs), signal }
-    const isReplaced = await isReplacedInTime(clock, first.replacement, wait)
-    if (signal.aborted) throw ipcError('aborted', link.remote, 'the login was aborted')
-    if (!isReplaced) throw error
+  let attempt = new KerberosLogIn(link, options)
+  for (let count = 1; ; count++) {
+    try {
+      return await attempt.run()
+    } catch (error) {
+      if (attempt.replacement === undefined || reconnect === undefined) throw error
+      if (count === TICKETS_PER_LOGIN_MAX) throw error
+      const limitMs = error instanceof RemoteException ? Infinity : AFTER_CLOSE_MS
+      const wait = { leftMs: Math.min(leftMs(), limitMs), signal }
+      const isReplaced = await isReplacedInTime(clock, attempt.replacement, wait)
+      if (signal.aborted) throw ipcError('aborted', link.remote, 'the login was aborted')
+      if (!isReplaced) throw error
+      const next = await reconnect(leftMs())
+      attempt = new KerberosLogIn(next, { ...options, requestLimitMs: leftMs() })
+    }
   }
-  const next = await reconnect(leftMs())
-  return new KerberosLogIn(next, { ...options, requestLimitMs: leftMs() }).run()
 }
 
 interface Settle {
@@ -219,14 +223,14 @@ class KerberosLogIn {
   async #initiate(advertised: string): Promise<Uint8Array> {
     const { runtime, conf, protocol, gssapi, credential, accepted } = this.#options
     const hostName = await canonicalHostName(this.#link.remote.host, runtime.network)
-    const withRealm = gssapi.principal(advertised)
-    const principal = serverPrincipal(conf, protocol, { advertised, withRealm, hostName })
+    const withRealm = [serviceNames(gssapi, advertised)].flat().map(name => gssapi.principal(name))
+    const principals = serverPrincipals(conf, protocol, { advertised, withRealm, hostName })
     if (this.#settle === undefined) return new Uint8Array(0) // the login has already ended
-    this.#context = gssapi.initiate(principal, credential)
+    this.#context = gssapi.initiate(principals, credential)
     this.#mechanism = new GssapiMechanism(this.#context, accepted)
     return this.#limited(this.#mechanism.evaluate()).catch((error: unknown) => {
       if (!(error instanceof GssError) || error.lacksCredential) throw error
-      const what = `${error.message} (while requesting a ticket for ${principal})`
+      const what = `${error.message} (while requesting a ticket for ${principals.join(' or ')})`
       throw new GssError(what, false, error.isKdcSilent)
     })
   }

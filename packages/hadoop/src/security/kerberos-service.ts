@@ -3,7 +3,7 @@
  * both outgoing and incoming calls.
  */
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
-import type { KeytabCredential } from '@baton/security'
+import type { KeytabCredential, ServiceNames } from '@baton/security'
 import type { GetWebTicket, Runtime } from '@baton/runtime'
 import { ConfigurationError, isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
@@ -39,7 +39,7 @@ export interface KerberosService {
   /**
    * Names more services that the daemon will call, so that their tickets are fetched in advance.
    */
-  expect(services: readonly string[]): void
+  expect(services: readonly ServiceNames[]): void
   /**
    * Returns the reason why the daemon can no longer authenticate, or undefined if it has tickets.
    */
@@ -76,7 +76,7 @@ export async function openKerberosService(
       logIn: kerberosLogIn({ conf, runtime, gssapi, credential }),
       webTicket: webTickets({ conf, gssapi, credential, network: runtime.network }),
       serverLogIn: kerberosServerLogIn({ ...login, identity: credential }),
-      expect: (services: readonly string[]) => keeper.expect(services),
+      expect: (services: readonly ServiceNames[]) => keeper.expect(services),
       whyLockedOut: () => keeper.whyLockedOut(),
       whyOverdue: () => keeper.whyOverdue(),
       confirmLogin: () => keeper.confirmLogin().catch(error => blameKeytab(options, error)),

@@ -2,7 +2,7 @@
 import { oneByOne, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi } from '@baton/security'
-import type { Gssapi, InitiatorCredential } from '@baton/security'
+import type { Gssapi, InitiatorCredential, ServiceNames } from '@baton/security'
 import { canonicalHostName, type Configuration } from '../conf/index.ts'
 import { configuredPrincipal } from './server-principal.ts'
 import { asksForWebTicket } from './web-log-in.ts'
@@ -20,15 +20,18 @@ export interface PeerOptions {
 export async function peerPrincipals(
   { conf, runtime: { network }, peers, webUrls = [] }: PeerOptions,
   gssapi: Gssapi,
-): Promise<readonly string[]> {
+): Promise<readonly ServiceNames[]> {
   const ofRpc = peers.map(async ({ protocol, address }) =>
     configuredPrincipal(conf, protocol, await canonicalHostName(address.host, network)),
   )
   const ofWeb = (asksForWebTicket(conf) ? webUrls : [])
     .filter(url => URL.canParse(url))
-    .map(url => webPrincipal(new URL(url).hostname.replace(/^\[|\]$/g, ''), { gssapi, network }))
+    .map(url =>
+      webPrincipal(new URL(url).hostname.replace(/^\[|\]$/g, ''), { conf, gssapi, network }),
+    )
   const found = await Promise.all([...ofRpc, ...ofWeb])
-  return [...new Set(found.filter(name => name !== undefined))]
+  const known = found.filter(names => names !== undefined)
+  return [...new Map(known.map(names => [String(names), names])).values()]
 }
 
 /** The ticket cache belongs to the process, so the callers for all nameservices take turns. */
@@ -41,13 +44,13 @@ const inTurn = oneByOne()
  */
 export async function fetchUserTickets(
   options: PeerOptions & {
-    readonly otherPrincipals: readonly string[]
+    readonly otherPrincipals: readonly ServiceNames[]
     readonly credential: InitiatorCredential
   },
   limitMs: number,
 ): Promise<void> {
   const gssapi = await LibGssapi.load()
-  const fetch = async (service: string): Promise<void> => {
+  const fetch = async (service: ServiceNames): Promise<void> => {
     const context = gssapi.initiate(service, options.credential)
     await context.step().catch(leaveToLogIn)
     context.release()

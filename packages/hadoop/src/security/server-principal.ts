@@ -5,7 +5,7 @@
  */
 import type { Network } from '@baton/runtime'
 import { addressOf, configuredHostName, type Configuration } from '../conf/index.ts'
-import { InterQJournalProtocol, QJournalProtocol } from '../protocol/index.ts'
+import { ClientProtocol, InterQJournalProtocol, QJournalProtocol } from '../protocol/index.ts'
 import { CLASS_ARGUMENT, SaslError, type JavaPattern } from '@baton/security'
 import { globPattern } from './glob-pattern.ts'
 
@@ -23,6 +23,8 @@ export const JOURNALNODE = {
   principal: 'dfs.journalnode.kerberos.principal',
   pattern: 'dfs.journalnode.kerberos.principal.pattern',
 }
+/** The pattern of applications. With its default, they reach the clusters of other realms too. */
+const CLIENT_PATTERN = 'dfs.namenode.kerberos.principal.pattern'
 const JOURNAL_PROTOCOLS: ReadonlySet<string> = new Set([
   QJournalProtocol.name,
   InterQJournalProtocol.name,
@@ -39,37 +41,54 @@ function principalKeys(protocol: string): typeof NAMENODE {
 export interface ServerNames {
   /** The name that the server advertises, without a realm, such as `nn/host`. */
   readonly advertised: string
-  /** The advertised name with the default realm of krb5.conf. */
-  readonly withRealm: string
+  /** The advertised name with the realm of its host, and then with the default realm if that differs. */
+  readonly withRealm: readonly string[]
   /** The canonical host name of the server's address. */
   readonly hostName: string
 }
 
 /**
- * Returns the server's full principal, for which the client requests a ticket. Throws `SaslError`
- * if the name that the server advertised does not match the configuration.
+ * Returns the principals that the server may have, for which the client requests a ticket. Throws
+ * `SaslError` if the name that the server advertised does not match the configuration.
  */
-export function serverPrincipal(conf: Configuration, protocol: string, names: ServerNames): string {
+export function serverPrincipals(
+  conf: Configuration,
+  protocol: string,
+  names: ServerNames,
+): readonly string[] {
   const keys = principalKeys(protocol)
+  const configured = conf.get(keys.principal) ?? ''
+  const expected = principalAt(configured, names.hostName)
+  const [ofHost = ''] = names.withRealm
   const pattern = conf.get(keys.pattern)
   if (pattern !== undefined && pattern !== '') {
-    if (compileGlob(keys.pattern, pattern).matches(names.withRealm)) return names.withRealm
-    throw invalid(`${names.withRealm}, doesn't match the pattern: ${pattern}`)
+    const glob = compileGlob(keys.pattern, pattern)
+    const matching = names.withRealm.filter(name => glob.matches(name))
+    if (matching.length > 0) return configuredFirst(matching, expected)
+    throw invalid(`${ofHost}, doesn't match the pattern: ${pattern}`)
   }
-  const configured = conf.get(keys.principal) ?? ''
+  // The server advertises its principal without a realm. If that name matches the configured
+  // principal, use the configured principal, which includes the realm.
+  const found = expected.startsWith(`${names.advertised}@`) ? [expected] : []
+  if (protocol === ClientProtocol.name && ofHost !== expected) {
+    const glob = compileGlob(CLIENT_PATTERN, conf.get(CLIENT_PATTERN) ?? '*')
+    if (glob.matches(ofHost)) return [...found, ofHost]
+  }
   if (configured === '') {
     const what = "Failed to specify server's Kerberos principal name"
     throw new SaslError(CLASS_ARGUMENT, `${what}: ${keys.principal} is not set`)
   }
-  const expected = principalAt(configured, names.hostName)
   if (!/^[^/@]+\/[^/@]+/.test(expected)) {
     const what = 'Kerberos principal name does NOT have the expected hostname part'
     throw new SaslError(CLASS_ARGUMENT, `${what}: ${expected}`)
   }
-  // The server advertises its principal without a realm. If that name matches the configured
-  // principal, use the configured principal, which includes the realm.
-  if (expected.startsWith(`${names.advertised}@`)) return expected
-  throw invalid(`${names.withRealm}, expecting: ${expected}`)
+  if (found.length > 0) return found
+  throw invalid(`${ofHost}, expecting: ${expected}`)
+}
+
+/** Moves the principal that the site files name to the front, if it is one of `names`. */
+export function configuredFirst(names: readonly string[], configured: string): readonly string[] {
+  return names.includes(configured) ? [...new Set([configured, ...names])] : names
 }
 
 /**

@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto'
 import { readFile, textAnswer } from '@baton/runtime'
 import type { HttpAnswer, HttpCaller, HttpRequest, Runtime, StartHttp } from '@baton/runtime'
-import { GssError, keytabPrincipals, LibGssapi } from '@baton/security'
+import { GssError, keytabPrincipals, LibGssapi, serviceNames } from '@baton/security'
 import type { Gssapi } from '@baton/security'
 import { isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
@@ -92,7 +92,7 @@ export async function guardHttp(start: StartHttp, options: WebLogInOptions): Pro
 export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> {
   const { conf, runtime } = options
   const gssapi = await LibGssapi.load()
-  const identity = readWebIdentity(options)
+  const identity = await withRealmOfKey(gssapi, readWebIdentity(options))
   const trustsUserName = await decideTrust(identity, options)
   if (!trustsUserName) await checkIdentity(gssapi, identity, options)
   const secret = await loadCookieSecret(conf, runtime)
@@ -109,14 +109,32 @@ interface WebIdentity {
   readonly principal: string | undefined
 }
 
+function firstValue(conf: Configuration, keys: readonly string[]): string | undefined {
+  return keys.map(key => conf.getTrimmed(key) ?? '').find(value => value !== '')
+}
+
+/** Returns the principal of a web port as the site files have it, perhaps with `_HOST`. */
+export function configuredWebPrincipal(
+  conf: Configuration,
+  part: WebLogInOptions['part'],
+): string | undefined {
+  return firstValue(conf, [...PRINCIPALS, `dfs.${part}.kerberos.internal.spnego.principal`])
+}
+
 function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity {
-  const first = (keys: readonly string[]): string | undefined =>
-    keys.map(key => conf.getTrimmed(key) ?? '').find(value => value !== '')
-  const ownPrincipal = `dfs.${part}.kerberos.internal.spnego.principal`
-  const principal = first([...PRINCIPALS, ownPrincipal]) ?? 'HTTP/_HOST'
+  const principal = configuredWebPrincipal(conf, part) ?? 'HTTP/_HOST'
   const named = principal.replace('/_HOST', `/${hostName.toLowerCase()}`)
-  const keytab = first([...KEYTABS, `dfs.${part}.keytab.file`])
+  const keytab = firstValue(conf, [...KEYTABS, `dfs.${part}.keytab.file`])
   return { keytab, principal: principal === ANY ? undefined : named }
+}
+
+/** Completes a principal without a realm, if the keytab has its key only outside the default realm. */
+async function withRealmOfKey(gssapi: Gssapi, identity: WebIdentity): Promise<WebIdentity> {
+  const { keytab, principal } = identity
+  if (keytab === undefined || principal === undefined || principal.includes('@')) return identity
+  const keys = await keytabPrincipals(keytab)
+  const found = [serviceNames(gssapi, principal)].flat().filter(name => keys.includes(name))
+  return found.length === 1 ? { keytab, principal: found[0] } : identity
 }
 
 const TOKEN_KEYS =

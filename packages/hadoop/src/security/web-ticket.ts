@@ -1,8 +1,9 @@
 import type { GetWebTicket, Network } from '@baton/runtime'
-import { GssError } from '@baton/security'
-import type { Gssapi, InitiatorCredential } from '@baton/security'
+import { GssError, serviceNames } from '@baton/security'
+import type { Gssapi, InitiatorCredential, ServiceNames } from '@baton/security'
 import { canonicalHostName, isIpLiteral, type Configuration } from '../conf/index.ts'
-import { asksForWebTicket } from './web-log-in.ts'
+import { configuredFirst, principalAt } from './server-principal.ts'
+import { asksForWebTicket, configuredWebPrincipal } from './web-log-in.ts'
 
 interface Options {
   readonly conf: Configuration
@@ -20,7 +21,7 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
   const named = credential === 'ticketCache' ? {} : { userName: credential.principal }
   return async (host, { isDemanded = true, signal } = {}) => {
     if (!isDemanded && !asksForWebTicket(conf)) return named
-    const context = gssapi.initiate(await webPrincipal(host, { gssapi, network }), credential)
+    const context = gssapi.initiate(await webPrincipal(host, { conf, gssapi, network }), credential)
     const release = (): void => context.release()
     signal?.addEventListener('abort', release, { once: true })
     try {
@@ -40,8 +41,15 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
 /** Returns the principal for which a client of the web port of `host` needs a ticket. */
 export async function webPrincipal(
   host: string,
-  { gssapi, network }: Pick<Options, 'gssapi' | 'network'>,
-): Promise<string> {
-  const name = isIpLiteral(host) ? await canonicalHostName(host, network) : host
-  return gssapi.principal(`HTTP/${name.toLowerCase()}`)
+  { conf, gssapi, network }: Pick<Options, 'conf' | 'gssapi' | 'network'>,
+): Promise<ServiceNames> {
+  const isComplete = host.includes('.') && !isIpLiteral(host)
+  const canonical = isComplete ? host : await canonicalHostName(host, network)
+  const name = (isIpLiteral(host) ? canonical : host).toLowerCase()
+  const names = serviceNames(gssapi, `HTTP/${name}`, canonical)
+  if (typeof names === 'string') return names
+  return configuredFirst(
+    names,
+    principalAt(configuredWebPrincipal(conf, 'namenode') ?? '', canonical),
+  )
 }

@@ -31,6 +31,8 @@ export interface Krb5Functions {
   copyGrantingTicket(caches: { readonly from: string | undefined; readonly to: string }): boolean
   /** Returns the principal of the user's ticket cache, or undefined if that is empty. */
   userPrincipal(): string | undefined
+  /** Returns the first value of a key in krb5.conf, or in a file that it includes. */
+  readSetting(section: string, key: string): string | undefined
   /** Returns the entries of a GSSAPI credential store that keep the replay cache in memory. */
   replayCache(): Readonly<Record<string, string>>
   /**
@@ -55,6 +57,7 @@ export function loadKrb5(ffi: typeof koffi): Krb5Functions {
   let replayCache: Readonly<Record<string, string>> | undefined
   return {
     ...cacheFunctions(ffi, krb5),
+    readSetting: settingReader(ffi, krb5),
     replayCache: () => (replayCache ??= openReplayCache(krb5, libc)),
     hungKdcs: new HungKdcs(kdcConnectionFinder(libc)),
     exitDespite(lanes) {
@@ -89,6 +92,29 @@ function hasSymbol(library: LibraryHandle, name: string): boolean {
     return true
   } catch {
     return false
+  }
+}
+
+function settingReader(ffi: typeof koffi, library: LibraryHandle): Krb5Functions['readSetting'] {
+  const [handle, text] = ['void *', 'const char *']
+  const out = ffi.out(ffi.pointer(handle))
+  const initContext = library.func('krb5_init_context', 'int32_t', [out])
+  const freeContext = library.func('krb5_free_context', 'void', [handle])
+  const getProfile = library.func('krb5_get_profile', 'int32_t', [handle, out])
+  const freeProfile = library.func('profile_release', 'void', [handle])
+  const getValue = library.func('profile_get_string', 'long', [handle, text, text, text, text, out])
+  const freeValue = library.func('profile_release_string', 'void', [handle])
+  return (section, key) => {
+    const [context, profile, value]: [[Pointer], [Pointer], [Pointer]] = [[null], [null], [null]]
+    // The login that follows reports a file that cannot be parsed.
+    if (initContext(context) !== 0) return undefined
+    if (getProfile(context[0], profile) === 0) getValue(profile[0], section, key, null, null, value)
+    const found: string | undefined =
+      value[0] === null ? undefined : ffi.decode(value[0], 'char', -1)
+    freeValue(value[0])
+    freeProfile(profile[0])
+    freeContext(context[0])
+    return found
   }
 }
 

@@ -1,9 +1,10 @@
 /** Fetches the replacements for the rejected tickets of one client. `ServiceTicket` decides when. */
 import { GssError } from '../gssapi.ts'
-import type { ReplacementListener } from '../gssapi.ts'
+import type { Rejection, ReplacementListener } from '../gssapi.ts'
 import type { KeytabTickets } from '../keytab-tickets.ts'
 import { cachedCredential, fetchTicket, releaseCredential } from '../libgssapi-calls.ts'
 import type { Calls } from '../libgssapi-calls.ts'
+import { PrincipalChoice } from '../principal-choice.ts'
 import { ServiceTicket, type ChosenTicket } from '../service-ticket.ts'
 
 export class TicketReplacements {
@@ -13,6 +14,7 @@ export class TicketReplacements {
   readonly #calls: Calls
   readonly #tickets: KeytabTickets | undefined
   readonly #services = new Map<string, ServiceTicket>()
+  readonly #choices = new Map<string, PrincipalChoice>()
 
   /** `calls` may contact a KDC. Without `tickets`, the client uses the user's ticket cache. */
   constructor(calls: Calls, tickets?: KeytabTickets) {
@@ -20,7 +22,38 @@ export class TicketReplacements {
     this.#tickets = tickets
   }
 
-  choose(service: string): ChosenTicket {
+  /** Returns the choice among `names` that all logins and renewals of this client share. */
+  choiceOf(names: readonly string[]): PrincipalChoice {
+    const key = names.join('\n')
+    const choice = this.#choices.get(key) ?? new PrincipalChoice(names, () => performance.now())
+    this.#choices.set(key, choice)
+    choice.preferCached(name => this.#isCached(name))
+    return choice
+  }
+
+  /** Returns the ticket for a login. If new tickets do not help, another principal gets its turn. */
+  choose(service: string, choice: PrincipalChoice): ChosenTicket {
+    const ticket = this.#ticketOf(service).choose()
+    const leave = (): Promise<boolean> =>
+      choice.leave(service, {
+        isCached: name => this.#isCached(name),
+        fetch: name => this.#fetchInto(this.#tickets?.cache, name),
+      })
+    const replace = async (rejection: Rejection): Promise<boolean> => {
+      const isReplaced = await ticket.replace(rejection)
+      if (isReplaced && !ticket.isFresh) return true
+      return (await leave()) || isReplaced
+    }
+    return { ...ticket, replace }
+  }
+
+  #isCached(service: string): boolean {
+    const cache = this.#tickets?.cache
+    if (this.#tickets !== undefined && cache === undefined) return false
+    return this.#calls.native.hasTicket(cache, service)
+  }
+
+  #ticketOf(service: string): ServiceTicket {
     const { native } = this.#calls
     const found =
       this.#services.get(service) ??
@@ -33,7 +66,7 @@ export class TicketReplacements {
         report: error => this.listener?.(service, error),
       })
     this.#services.set(service, found)
-    return found.choose()
+    return found
   }
 
   /**
@@ -54,15 +87,21 @@ export class TicketReplacements {
     }
   }
 
+  /** Adds a ticket to the named cache, or else to the user's. */
+  async #fetchInto(cache: string | undefined, service: string): Promise<void> {
+    const calls = this.#calls
+    const credential = cache === undefined ? null : await cachedCredential(calls, cache)
+    await fetchTicket(calls, service, credential).finally(() =>
+      releaseCredential(calls, credential),
+    )
+  }
+
   async #fillNewCache(service: string, logInto: (cache: string) => Promise<void>): Promise<string> {
     const calls = this.#calls
     const cache = `MEMORY:baton-replacement-${++TicketReplacements.#cacheCount}`
     try {
       await logInto(cache)
-      const credential = await cachedCredential(calls, cache)
-      await fetchTicket(calls, service, credential).finally(() =>
-        releaseCredential(calls, credential),
-      )
+      await this.#fetchInto(cache, service)
       return cache
     } catch (error) {
       calls.native.destroyCache(cache)

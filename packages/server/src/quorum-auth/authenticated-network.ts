@@ -8,6 +8,7 @@
  */
 import { JuteError } from '@baton/jute'
 import { isReplacedInTime, messageOf, NetworkError, sleep, within } from '@baton/runtime'
+import { TICKETS_PER_LOGIN_MAX } from '@baton/runtime'
 import type { Address, Clock, Connection, ConnectOptions, Listener } from '@baton/runtime'
 import type { Network, SecuredOptions, TlsSource } from '@baton/runtime'
 import type { PeerWarnings } from '../network/peer-warnings.ts'
@@ -34,8 +35,6 @@ interface Options {
   readonly greeting?: Greeting
 }
 
-type Attempt = 'first' | 'withNewTicket'
-
 /** If the login is optional, a peer that is silent for this long is accepted without one. */
 const SILENCE_MS = 1_000
 /**
@@ -55,10 +54,10 @@ export class AuthenticatedNetwork implements Network {
   }
 
   connect(address: Address, options: ConnectOptions): Promise<Connection> {
-    return this.#connect(address, options, 'first')
+    return this.#connect(address, options, 1)
   }
 
-  async #connect(address: Address, options: ConnectOptions, attempt: Attempt): Promise<Connection> {
+  async #connect(address: Address, options: ConnectOptions, attempt: number): Promise<Connection> {
     const { network, auth, greeting } = this.#options
     const connection = await network.connect(address, options)
     if (greeting !== undefined) connection.send(greeting.own.slice())
@@ -69,7 +68,7 @@ export class AuthenticatedNetwork implements Network {
     connection: Connection,
     address: Address,
     options: ConnectOptions,
-    attempt: Attempt,
+    attempt: number,
   ): Promise<Connection> {
     const { signal } = options
     const { auth, warnings, clock } = this.#options
@@ -87,9 +86,9 @@ export class AuthenticatedNetwork implements Network {
       const retryAtMs = clock.now() + RETRY_MS
       const rejection = error instanceof LoginCutOff ? 'closed' : 'refused'
       const replacement = login.sentTicket?.replace(rejection)
-      if (replacement !== undefined && attempt === 'first') {
+      if (replacement !== undefined && attempt < TICKETS_PER_LOGIN_MAX) {
         const isReplaced = await isReplacedInTime(clock, replacement, { leftMs: RETRY_MS, signal })
-        if (isReplaced) return this.#connect(address, options, 'withNewTicket')
+        if (isReplaced) return this.#connect(address, options, attempt + 1)
       }
       const text = `could not log in to this peer: ${messageOf(error)}`
       warnings.warn(address, 'login', text)

@@ -6,8 +6,8 @@ import {
   GssapiLogin,
   KerberosAcceptance,
 } from '@baton/security'
-import { addClientRealm, LibGssapi, TicketKeeper } from '@baton/security'
-import type { Gssapi, SaslAcceptance, SaslLogin } from '@baton/security'
+import { addClientRealm, LibGssapi, serviceNames, TicketKeeper } from '@baton/security'
+import type { Gssapi, SaslAcceptance, SaslLogin, ServiceNames } from '@baton/security'
 import type { ServerConfig } from '../config/config.ts'
 
 export interface QuorumAuth {
@@ -59,9 +59,9 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
   const hosts = new Set(servers.map(({ quorumAddress }) => quorumAddress.host.toLowerCase()))
   const credential = logsInAs.kind === 'kerberos' ? logsInAs.credential : 'ticketCache'
   /** Returns a peer's principal. `_HOST` is replaced by the host in its `server.N` line. */
-  const principalAt = (host: string): string => {
+  const principalAt = (host: string): ServiceNames => {
     const name = config.auth.quorumServicePrincipal.replace(/\/_HOST(?=@|$)/, `/${host}`)
-    return addClientRealm(name, credential)
+    return serviceNames(required(gssapi), addClientRealm(name, credential))
   }
   const keeper = gssapi && (await keepTickets(options, gssapi, [...hosts].map(principalAt)))
   return {
@@ -89,7 +89,7 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
 async function keepTickets(
   { config, clock, logger }: Options,
   gssapi: Gssapi,
-  services: readonly string[],
+  services: readonly ServiceNames[],
 ): Promise<TicketKeeper | undefined> {
   const { peers, learnerRequireSasl } = config.auth
   if (peers?.logsInAs.kind !== 'kerberos' || !learnerRequireSasl) return undefined

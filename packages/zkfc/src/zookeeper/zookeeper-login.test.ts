@@ -1,5 +1,6 @@
 import { NetworkError, silentLogger } from '@baton/runtime'
-import { expect, test } from 'vitest'
+import { LibGssapi } from '@baton/security'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { keepTickets } from './zookeeper-login.ts'
 
 const credential = { keytab: '/nn.keytab', principal: 'nn/h1@R' }
@@ -10,6 +11,8 @@ const CONFIG = {
 }
 
 test('tickets are fetched in advance for every ZooKeeper server whose name resolves', async () => {
+  const loaded = vi.spyOn(LibGssapi, 'load').mockResolvedValue({})
+  onTestFinished(() => loaded.mockRestore())
   const expected = []
   const kerberos = { credential, expect: services => expected.push(...services) }
   const network = {

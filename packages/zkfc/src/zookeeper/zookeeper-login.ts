@@ -4,7 +4,7 @@ import type { KerberosService } from '@baton/hadoop'
 import { NetworkError, sleep, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
-import type { InitiatorCredential, SaslLogin } from '@baton/security'
+import type { InitiatorCredential, SaslLogin, ServiceNames } from '@baton/security'
 import type { ZkfcConfig } from '../config/config.ts'
 import { StartError } from '../config/start-error.ts'
 
@@ -130,7 +130,7 @@ export async function keepTickets(
   const login = chooseLogin(config, kerberos)?.kerberos
   const credential = login?.credential ?? 'ticketCache'
   if (login === undefined || credential === 'ticketCache') return undefined
-  const services: string[] = []
+  const services: ServiceNames[] = []
   for (const server of parseConnectString(config.quorum).servers) {
     try {
       services.push(await saslServerPrincipal(server, runtime.network, login))

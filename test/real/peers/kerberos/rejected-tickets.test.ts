@@ -315,6 +315,23 @@ describe.skipIf(!hasKdc())('a rejected ticket', () => {
     await untilSucceeds(client.logIn)
   })
 
+  test.each([
+    ['RPC', rpc],
+    ['SPNEGO', spnego],
+    ['a session', session],
+  ])("fails no login in %s if two replacements have the KDC's newer key", async (_, protocol) => {
+    const client = await start(protocol)
+    kdc.changeKey(client.service)
+    const { replacement } = await loseConnection(client)
+    await replacement
+    // A minute later, the rate limit permits a second replacement.
+    const now = performance.now.bind(performance)
+    const later = vi.spyOn(performance, 'now').mockImplementation(() => now() + 60_000)
+    onTestFinished(() => later.mockRestore())
+    await client.logIn()
+    expect(client.requests().length).toBeGreaterThanOrEqual(2)
+  })
+
   test('is not confused with a page that the caller may not read', async () => {
     const { logIn, requests } = await start(spnego, { status: 403 })
     await expect(logIn()).rejects.toThrow('403')
