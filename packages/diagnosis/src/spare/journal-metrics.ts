@@ -1,6 +1,6 @@
 /** Reads from a JournalNode's `/jmx` which journals it keeps, and what it has written to them. */
 import { httpPolicy, JOURNALNODE_KEYS, journalNodeBean, journalNodeSoftware } from '@baton/hadoop'
-import { readBean, type Bean } from '@baton/hadoop'
+import { readBean, type Bean, type WebEndpoint } from '@baton/hadoop'
 import type { JournalMetrics, JournalNodeMetrics } from '../core/spare/journal-members.ts'
 import { hostOf, portOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS, type Answer } from '../core/status/facts.ts'
@@ -30,14 +30,26 @@ export async function askMetrics(
   const journals = beans
     .filter(({ name }) => String(name).startsWith(JOURNAL_PREFIX))
     .map(bean => [String(bean['name']).slice(JOURNAL_PREFIX.length), readJournal(bean)] as const)
+  const software = journalNodeSoftware(info)
+  if (journals.length === 0 && software.implementation === 'java' && (await hidesMetrics(web)))
+    return {
+      kind: 'withheld',
+      why: 'its metrics are off: see source.start_mbeans in hadoop-metrics2.properties',
+    }
   const value = {
-    software: journalNodeSoftware(info),
+    software,
     startedAtMs: Number(info['JNStartedTimeInMillis']) || undefined,
     // Hadoop lists every directory, also `lost+found`.
     journalIds: (String(info['JournalsStatus']).match(/[^"]+(?=":\{)/g) ?? []).filter(isJournalId),
     journals: new Map(journals),
   }
   return { kind: 'answered', value }
+}
+
+/** A missing bean shows that a journal is unused only if the JournalNode publishes other metrics. */
+async function hidesMetrics(web: WebEndpoint): Promise<boolean> {
+  const { failure } = await readBean(web, journalNodeBean('JvmMetrics'), ANSWER_WITHIN_MS)
+  return failure?.kind === 'noBean'
 }
 
 export function isJournalId(name: string): boolean {
