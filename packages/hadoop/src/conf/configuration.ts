@@ -45,6 +45,7 @@ export interface ConfigurationSurroundings {
   readonly warn: (text: string, problem: ConfigurationProblem) => void
   readonly origin?: ConfigurationOrigin | undefined
   readonly forbidden?: ForbiddenFiles
+  readonly files?: readonly string[]
 }
 
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
@@ -85,9 +86,9 @@ export class Configuration {
       if (!given.has(text)) options.warn?.(text, problem)
       given.add(text)
     }
-    const { entries, forbidden } = await loadEntries({ ...options, warn })
+    const { entries, forbidden, files } = await loadEntries({ ...options, warn })
     const { env, systemProperties = {}, origin } = options
-    return new Configuration(entries, { env, systemProperties, warn, origin, forbidden })
+    return new Configuration(entries, { env, systemProperties, warn, origin, forbidden, files })
   }
 
   /**
@@ -182,6 +183,11 @@ export class Configuration {
   /** Like `sourceOf`, but without the name of the key from which the value was copied. */
   fileOf(key: string): string {
     return this.#entries.get(currentName(key))?.file ?? this.sourceOf(key)
+  }
+
+  /** All files that were read, also those that only include others. */
+  get files(): readonly string[] {
+    return this.#surroundings.files ?? []
   }
 
   /** Formats a configuration problem as `key = "value" (file): problem`. Secrets are hidden. */

@@ -48,6 +48,7 @@ export type ForbiddenFiles = Partial<Record<SpecialFile, ConfigurationProblem>>
 export interface Loaded {
   readonly entries: ReadonlyMap<string, ConfigurationEntry>
   readonly forbidden: ForbiddenFiles
+  readonly files: readonly string[]
 }
 
 export interface LoadRequest {
@@ -106,13 +107,14 @@ export async function loadEntries(request: LoadRequest): Promise<Loaded> {
   loader.addOverrides(request.overrides ?? [])
   loader.warnOfReplaced()
   loader.problems.throwIfAny()
-  return { entries: loader.entries, forbidden: loader.forbidden }
+  return { entries: loader.entries, forbidden: loader.forbidden, files: [...loader.files] }
 }
 
 class ConfigurationLoader {
   readonly entries = new Map<string, ConfigurationEntry>()
   readonly problems = new ProblemCollector()
   readonly forbidden: ForbiddenFiles = {}
+  readonly files = new Set<string>()
   readonly #finals = new Map<string, string>()
   readonly #request: LoadRequest
   /** The values of core-site.xml that a default of HDFS has replaced. */
@@ -208,6 +210,7 @@ class ConfigurationLoader {
       const stored = await readFile(disk, path, XML_BYTES_MAX)
       const bytes = intercept === undefined ? stored : intercept(path, stored)
       if (bytes === undefined) return undefined
+      this.files.add(path)
       const text = decodeXml(bytes)
       const known = this.#request.parsed?.get(path)
       const root = known?.text === text ? known.root : parseXml(text)

@@ -48,7 +48,7 @@ export async function listDaemonKeytabs(
     const keytab = view.getTrimmed(keys.keytab)
     if (!keytab || !view.getTrimmed(keys.principal)) return []
     const principal = await ownPrincipal(view, { keys, host }, runtime.network)
-    return [{ daemon, keytab, principal, namedIn: listSources(conf) }]
+    return [{ daemon, keytab, principal, namedIn: conf.files }]
   }
   const ofNameNodes = (await findOwnNameNodes(io, runtime, conf)).map(async one => {
     const view = promoteKeys(conf, one.nameserviceId, one.namenodeId)
@@ -64,9 +64,4 @@ async function findJournalHost(io: HostIo, runtime: Runtime, conf: Configuration
   const host = conf.getTrimmed('dfs.journalnode.rpc-address')?.replace(/:\d+$/, '') ?? ''
   const isWildcard = ['', '0.0.0.0', '[::]'].includes(host)
   return isWildcard ? canonicalHostName(io.process.host, runtime.network) : host
-}
-
-function listSources(conf: Configuration): readonly string[] {
-  const sources = new Set([...conf.keys()].map(key => conf.fileOf(key)))
-  return [...sources].filter(source => source !== 'default' && source !== '-D')
 }

@@ -182,13 +182,25 @@ describe.skipIf(!hasKdc())('the login of a command', () => {
     await kdc.logIn('rotated/localhost', kdc.currentKeytab('rotated/localhost'))
   })
 
+  test.runIf(process.getuid() === 0).each([
+    ['no ticket', () => {}],
+    ['a ticket', () => kdc.logIn(NN, keytabs.nn)],
+  ])(
+    'of root with %s permits no fencing checks, although root owns the keytab',
+    async (_, kinit) => {
+      await kinit()
+      const { io, conf } = await newCommand()
+      expect((await openLogin(io, conf)).caller).toMatchObject({ name: NN, isOtherAccount: true })
+    },
+  )
+
   test.runIf(process.getuid() === 0)(
     "of root uses no keytab for another account's file that includes the site's",
     async () => {
       const { io, said } = await newCommand()
       const file = join(directory, 'other.xml')
       const include = `<xi:include xmlns:xi="http://www.w3.org/2001/XInclude" href="${directory}/hdfs-site.xml"/>`
-      writeFileSync(file, configurationXml(include + property('dfs.ha.zkfc.port', '8018')))
+      writeFileSync(file, configurationXml(include))
       chownSync(file, NOBODY, -1)
       const { disk } = await io.runtime()
       const conf = await Configuration.load({ disk, files: [file], env: {} })
