@@ -6,7 +6,7 @@
  * queue, so they run in the order in which the server's frames arrived, even if a callback makes a
  * new request. They never run inside a call that the application makes.
  */
-import { CoreRunner, Fifo, formatAddress, TICKETS_PER_LOGIN_MAX, unreachable } from '@baton/runtime'
+import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
 import type { SaslLogin } from '@baton/security'
 import type { ClientCnxn } from './core/client-cnxn.ts'
@@ -19,6 +19,7 @@ import type {
   LinkEffect,
   SessionState,
 } from './core/inputs-and-effects.ts'
+import { TicketAttempts, type Round } from './ticket-attempts.ts'
 
 export type ClientRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
 
@@ -29,6 +30,7 @@ interface OpenLink {
   readonly abort: AbortController
   connection: Connection | undefined
   sasl: SaslLogin | undefined
+  round?: Round
 }
 
 const WARN_EVERY_MS = 60_000
@@ -56,8 +58,8 @@ export class SessionDriver {
   readonly #onState: (state: SessionState) => void
   readonly #onLoginRefused: SessionDriverOptions['onLoginRefused']
   readonly #calls = new Fifo<CallEffect>()
-  /** How often the ticket for each server may still be replaced until a login succeeds. */
-  #replacementsLeft = new Map<string, number>()
+  /** The refused tickets since the last login. */
+  #attempts = new TicketAttempts()
   #calling = false
   #drainDue = false
   #link: OpenLink | undefined
@@ -147,7 +149,7 @@ export class SessionDriver {
       case 'event':
         return call.watch(call.event)
       case 'state':
-        if (call.state === 'connected') this.#replacementsLeft = new Map()
+        if (call.state === 'connected') this.#attempts = new TicketAttempts()
         this.#log(call.state, call.reason)
         return this.#onState(call.state)
       case 'loginRefused':
@@ -231,7 +233,8 @@ export class SessionDriver {
     const link = this.#link
     const { generation, challenge } = effect
     if (link?.generation !== generation || this.#beginSaslLogin === undefined) return
-    const ticket = this.#replacementsLeft.get(link.server) === 0 ? 'final' : 'replaceable'
+    link.round ??= this.#attempts.roundAt(link.server)
+    const ticket = link.round.isFinal ? 'final' : 'replaceable'
     const input = await this.#nextToken(link, this.#beginSaslLogin, challenge).then(
       (token): Input => ({
         kind: 'saslToken',
@@ -246,12 +249,8 @@ export class SessionDriver {
 
   #replaceTicket(): void {
     const link = this.#link
-    if (link === undefined) return
-    const counts = this.#replacementsLeft
-    const left = counts.get(link.server) ?? TICKETS_PER_LOGIN_MAX - 1
-    void link.sasl?.sentTicket
-      ?.replace('refused')
-      .then(isReplaced => counts.set(link.server, isReplaced ? Math.max(0, left - 1) : 0))
+    const replacement = link?.sasl?.sentTicket?.replace('refused')
+    if (replacement !== undefined) link?.round?.endAfter(replacement)
   }
 
   async #nextToken(
