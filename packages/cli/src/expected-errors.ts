@@ -7,7 +7,7 @@ import { SocketTableError } from '@baton/client-agent'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'
-import { missingConfigurationHint } from './shared/cluster/load-configuration.ts'
+import { GIVE_CONF, missingConfigurationHint } from './shared/cluster/load-configuration.ts'
 import { ArgumentError, CommandError } from './shared/zookeeper/errors.ts'
 import { NoServerError } from './shared/zookeeper/session.ts'
 import { EXIT } from './shared/command-line/exit-codes.ts'
@@ -32,15 +32,18 @@ export async function describeExpectedError(
   { io, generic }: Pick<Context, 'io' | 'generic'>,
 ): Promise<Failure> {
   if (error instanceof ConfigurationError || error instanceof GssError) {
-    const text = `${error.message}\n${await missingConfigurationHint(io, generic)}`
-    return { code: 'input', message: text, text, exitCode: usageExitCode }
+    const hint = await missingConfigurationHint(io, generic)
+    const text = `${error.message}\n${hint}`
+    const remedy = hint === '' ? undefined : GIVE_CONF
+    return { code: 'input', message: text, remedy, text, exitCode: usageExitCode }
   }
   const isWrongZooCfg = error instanceof ConfigError
   if (!isWrongZooCfg && !FAILURES.some(kind => error instanceof kind)) throw error
-  const isForbidden = error instanceof DiskError && error.code === 'EACCES'
-  const hint = isForbidden ? '. Run this as the user of the server' : ''
-  const message = error.message + hint
+  const ofDisk = error instanceof DiskError ? error.code : ''
+  const remedy = ofDisk === 'EACCES' ? 'Run this as the user of the server' : undefined
+  const message = remedy === undefined ? error.message : `${error.message}. ${remedy}`
   const text = `${name}: ${message}\n`
   if (isWrongZooCfg) return { code: 'input', message, text, exitCode: usageExitCode }
-  return { code: 'failed', message, text, exitCode: EXIT.problem }
+  const code = ['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes(ofDisk) ? 'input' : 'failed'
+  return { code, message, remedy, text, exitCode: EXIT.problem }
 }

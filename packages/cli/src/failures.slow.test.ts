@@ -90,6 +90,11 @@ test.each([
   ['status --jsonn', 3, 'usage', '--help'],
   ['status -D key', 1, 'usage', '--help'],
   ['status', 3, 'input', 'give --conf DIR'],
+  ['check', 2, 'input', 'give --conf DIR'],
+  ['server check /no/such/file', 1, 'input', 'file'],
+  ['txnlog show /no/such/file', 1, 'input', 'file'],
+  ['bug-report --output /no/such/file', 1, 'input', 'Name another file'],
+  ['-D dfs.nameservices=a journal verify --dir /no/such/file', 1, 'input', 'use --dir'],
   ['adopt all --yes', 1, 'failed', 'sudo baton adopt all'],
 ])(
   'baton %s keeps its exit code %i with --json, and reports "%s"',

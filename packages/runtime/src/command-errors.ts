@@ -1,11 +1,20 @@
 /** The errors with which any package can end a command with a message, without a stack trace. */
 
-/** The command line is well formed, but names something unusable. The exit code is that for usage. */
-export class InputError extends Error {
-  override readonly name = 'InputError'
+/** The command could not do its work. `--json` prints `code` and `remedy`. */
+export class CommandFailure extends Error {
+  readonly code: 'usage' | 'input' | 'failed' = 'failed'
+  readonly remedy: string | undefined
+  /** The message has both texts, so `problem` ends with the punctuation between them. */
+  constructor(problem: string, remedy?: string) {
+    super(remedy === undefined ? problem : `${problem} ${remedy}`)
+    this.remedy = remedy
+  }
 }
 
-/** The command could not do its work. The exit code is 1. */
-export class CommandFailure extends Error {
-  override readonly name = 'CommandFailure'
+/** The command line is well formed, but names something unusable. The exit code is that for usage. */
+export class InputError extends CommandFailure {
+  override readonly code = 'input'
 }
+
+/** An `InputError` for which the command exits with 1. */
+export class UnusableArgument extends InputError {}

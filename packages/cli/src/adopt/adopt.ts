@@ -46,8 +46,6 @@ export async function runAdopt(given: Invocation<Options>): Promise<number> {
     if (options.json) printJson(io, overview)
     else io.stdout(overviewText(overview))
     return EXIT.ok
-  } catch (error) {
-    throw error instanceof SetupError ? new CommandFailure(error.message) : error
   } finally {
     await cluster.close()
   }
@@ -58,13 +56,14 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
   const words = args.map(word => (word === 'zookeeper' ? 'server' : word))
   const unknown = words.find(word => word !== 'all' && !isPart(word))
   if (unknown !== undefined)
-    throw new UsageError(`"${unknown}" is no part: name ${PARTS.join(', ')} or all`)
+    throw new UsageError(`"${unknown}" is no part:`, `name ${PARTS.join(', ')} or all`)
   const accepted = parseRisks(options.accept)
   if (options.json && !options.yes && !options.dryRun)
     throw new UsageError('--json needs --yes or --dry-run')
   if (io.processUser !== 'root') {
     throw new CommandFailure(
-      `only root can read and replace daemons: ${cmd`sudo baton adopt ${args.join(' ')}`}`,
+      'only root can read and replace daemons:',
+      cmd`sudo baton adopt ${args.join(' ')}`,
     )
   }
   const [isAll, isUndo, isDryRun] = [

@@ -27,7 +27,7 @@ import { tar } from '@baton/host/collection/tar'
 import { Secrets } from '@baton/host/secrets/secrets'
 import { versionText } from '../shared/about.ts'
 import { findConfiguration } from '../shared/cluster/load-configuration.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/text-page.ts'
@@ -192,8 +192,9 @@ function writing(archive: string, work: () => void): void {
   try {
     work()
   } catch (error) {
-    throw new CommandFailure(
-      `cannot write ${archive}: ${messageOf(error)}. Name another file with --output`,
+    throw new UnusableArgument(
+      `cannot write ${archive}: ${messageOf(error)}.`,
+      'Name another file with --output',
     )
   }
 }

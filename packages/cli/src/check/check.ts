@@ -38,7 +38,7 @@ import { readStorage } from '@baton/host/resources/read-storage'
 import { findSensitiveFiles } from '@baton/host/configuration/rights'
 import { nameNodeUnits } from '@baton/host/daemons/name-node-units'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
+import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { InputError } from '../shared/command-line/errors.ts'
@@ -94,7 +94,8 @@ export async function runCheck({
     ownUnits ?? (isAboutThisHost && !client ? await readBoot(io, DEPLOY_DIRECTORY) : [])
   // The host of an adopted coordination server may have no other files than those of its unit.
   if (isEmpty(files) && !(atBoot.length > 0 && atBoot.every(({ unit }) => unit === SERVER_UNIT))) {
-    throw new InputError((await missingConfigurationHint(io, own)).trim())
+    const hint = await missingConfigurationHint(io, own)
+    throw Object.assign(new InputError(hint.trim()), { remedy: GIVE_CONF })
   }
   const identity = client ? [] : await checkIdentity(io, files)
   // A daemon with the id of another host would only advise a way to start under that id.

@@ -113,7 +113,8 @@ async function requireSite(disk: Disk, directory: string): Promise<void> {
   const found = await Promise.all(SITE_FILES.map(name => disk.stat(join(directory, name))))
   if (found.some(file => file !== undefined)) return
   throw new InputError(
-    `${directory} contains neither ${SITE_FILES.join(' nor ')}; choose another directory with --conf DIR or HADOOP_CONF_DIR`,
+    `${directory} contains neither ${SITE_FILES.join(' nor ')};`,
+    'choose another directory with --conf DIR or HADOOP_CONF_DIR',
   )
 }
 
@@ -240,7 +241,8 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
   if (!found.isDirectory) {
     if (!path.endsWith('.xml')) return [{ name, path, ...place }]
     throw new InputError(
-      `${path} is a single XML file: give the directory that contains it instead`,
+      `${path} is a single XML file:`,
+      'give the directory that contains it instead',
     )
   }
   const locations = await search(disk, path, 0)

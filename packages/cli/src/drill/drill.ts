@@ -1,9 +1,8 @@
 /** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
-import type { Socket } from 'node:net'
 import type { DrillKind } from '@baton/drill'
 import { requestDrill, DEMO_DRILLS } from '@baton/demo'
-import { connectToDemo } from '@baton/demo/running'
-import { cmd } from '@baton/runtime'
+import { connectToDemo, type DemoConnection } from '@baton/demo/running'
+import { cmd, shellWord } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { runDemo } from '../demo/demo.ts'
@@ -31,7 +30,7 @@ export async function runDrill({
   const { json = false, ns = options.cluster } = options
   if (ns !== undefined) return drillRunning(io, generic, { ...options, kind, ns })
   const demo = await connectToDemo()
-  if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
+  if (demo !== undefined) return drillKeptDemo(io, demo, kind, json)
   return runDemo(io, { verbose: true, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
 }
 
@@ -42,8 +41,8 @@ async function drillRunning(
 ): Promise<number> {
   if (kind === 'power-off') {
     throw new InputError(
-      'power-off works only on the demo cluster, without -ns. On a real cluster, use isolate, or switch ' +
-        `the host off yourself and look at ${cmd`baton status --watch`}`,
+      'power-off works only on the demo cluster, without -ns.',
+      `On a real cluster, use isolate, or switch the host off yourself and look at ${cmd`baton status --watch`}`,
     )
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
@@ -57,13 +56,14 @@ async function drillRunning(
 /** Runs the drill on the cluster that `baton demo --playground` has left running. */
 async function drillKeptDemo(
   io: CliIo,
-  demo: Socket,
+  { socket, configuration }: DemoConnection,
   kind: DrillKind,
   json: boolean,
 ): Promise<number> {
-  const end = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
-  if ('refused' in end) {
-    throw new CommandFailure(`the running demo cluster could not be used: ${end.refused}`)
-  }
-  return printResult(io, end.result, json, formatDrillResult)
+  const end = await requestDrill(socket, kind, json ? io.stderr : io.stdout)
+  if ('result' in end) return printResult(io, end.result, json, formatDrillResult)
+  throw new CommandFailure(
+    `the running demo cluster could not be used: ${end.pause ?? end.refused}`,
+    end.pause && `End the pause with ${cmd`baton --conf ${shellWord(configuration)} resume`}`,
+  )
 }

@@ -29,9 +29,8 @@ export async function runOnCluster(
     if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
     const isBefore = error instanceof Refusal
     throw new CommandFailure(
-      tools.completeCommands(
-        `${isBefore ? 'Nothing was done: ' : ''}${error.message}. See ${cmd`baton status`}`,
-      ),
+      tools.completeCommands(`${isBefore ? 'Nothing was done: ' : ''}${error.message}.`),
+      tools.completeCommands(`See ${cmd`baton status`}`),
     )
   }
 }

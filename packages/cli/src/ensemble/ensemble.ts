@@ -18,7 +18,7 @@ import {
 import type { Ensemble, Member, QuorumState, ServerAccess } from '@baton/diagnosis/ensemble/members'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { CommandFailure, UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
@@ -51,7 +51,8 @@ async function showStandalone(run: Invocation<Options>, reach: ServerAccess): Pr
   const [address, ...others] = reach.named
   if (address === undefined || others.length > 0) {
     throw new CommandFailure(
-      'several servers are named, but the one that answered is standalone: add the server.N lines to its zoo.cfg',
+      'several servers are named, but the one that answered is standalone:',
+      'add the server.N lines to its zoo.cfg',
     )
   }
   const member = await askStandalone(reach, address)
@@ -134,7 +135,7 @@ async function change(run: Invocation<Options>, { joining, leaving }: Asked): Pr
   return withClient(run, async (zk, reach) => {
     const before = await askEnsemble(reach, zk)
     if (leaving !== undefined && !before.list.servers.has(Number(leaving))) {
-      throw new CommandFailure(
+      throw new UnusableArgument(
         `server ${leaving} is not a member; the members are ${formatIds(before.list)}`,
       )
     }
@@ -195,7 +196,7 @@ function checkQuorumAfterChange(
     unasked.length === 0
       ? 'Start or remove the missing servers first'
       : `Server ${unasked.join(', ')} could not be queried: list the client address of each server in --server`
-  throw new CommandFailure(`nothing was changed: ${quorumText} ${remedy}`)
+  throw new CommandFailure(`nothing was changed: ${quorumText}`, remedy)
 }
 
 async function reconfigure(
@@ -239,13 +240,16 @@ async function untilInSync(
     const member = await askMember(reach, server, undefined)
     if (member.mode !== undefined && member.mode !== 'standalone') return
     if (member.clients === undefined) {
-      throw new CommandFailure(`server.${server.sid} has no client port: append ;2181 to the line`)
+      throw new UnusableArgument(
+        `server.${server.sid} has no client port:`,
+        'append ;2181 to the line',
+      )
     }
     const state = member.problem ?? 'it runs in standalone mode'
     if (member.isSilent || member.mode === 'standalone' || clock.now() >= endMs) {
       throw new CommandFailure(
-        `server ${server.sid} at ${clientAddressText(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
-          `line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
+        `server ${server.sid} at ${clientAddressText(member)}: ${state}.`,
+        `Start it with a zoo.cfg that has its own line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
       )
     }
     if (state !== lastState) io.progress(`Waiting for server ${server.sid}: ${state}\n`)

@@ -112,7 +112,8 @@ function selectMethod(subject: Subject, method: string | undefined): Subject {
   const { trials: all, target } = subject
   if (all.length === 0) {
     throw new InputError(
-      `${FENCING_METHODS_KEY} names no method for ${target.namenodeId}: see deploy/fencing.md`,
+      `${FENCING_METHODS_KEY} names no method for ${target.namenodeId}:`,
+      'see deploy/fencing.md',
     )
   }
   const trials = all.filter(({ number }) => method === undefined || String(number) === method)

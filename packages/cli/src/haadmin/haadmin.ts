@@ -19,8 +19,9 @@ import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
-  missingConfigurationHint,
+  GIVE_CONF,
   loadConfiguration,
+  missingConfigurationHint,
 } from '../shared/cluster/load-configuration.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
 import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'
@@ -46,7 +47,8 @@ export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<nu
     io.stderr(`${failureText(error)}\n`)
     const isConfigurationError =
       error instanceof ConfigurationError || error instanceof HaAdminError
-    if (isConfigurationError) io.stderr(await missingConfigurationHint(io, generic))
+    if (isConfigurationError)
+      io.stderr(await missingConfigurationHint(io, generic), { remedy: GIVE_CONF })
     return EXIT_FAILED
   }
 }

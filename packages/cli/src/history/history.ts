@@ -5,7 +5,7 @@ import { actionIn, listStalls, roleChanges, type AutomaticAction } from '@baton/
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
 import { markQuoted } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
+import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -79,11 +79,11 @@ async function runWithEvents(
   const hasHadoops = asked.some(({ gap }) => gap?.isHadoops === true)
   if (collected.problems.length === 0 && !hasHadoops) {
     const whose = given.ns === undefined ? '' : ` for ${given.ns}`
-    io.stderr(
-      `no controller of this host has stored any events${whose} in ${collected.directories.join(' or ')}. Run ` +
-        'this on the host of a NameNode. If its controller runs with -D baton.zkfc.state-dir=…, add the same option\n',
-    )
-    io.stderr(await missingConfigurationHint(io, generic))
+    const problem = `no controller of this host has stored any events${whose} in ${collected.directories.join(' or ')}`
+    const remedy =
+      'Run this on the host of a NameNode. If its controller runs with -D baton.zkfc.state-dir=…, add the same option'
+    io.stderr(`${problem}. ${remedy}\n`, { remedy })
+    io.stderr(await missingConfigurationHint(io, generic), { remedy: GIVE_CONF })
   }
   return EXIT.problem
 }

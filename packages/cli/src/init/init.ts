@@ -2,7 +2,6 @@
 import { resolve } from 'node:path'
 import { ConfigurationError } from '@baton/hadoop'
 import { makeFolders, makePlan, makeReport, mergeInto, readSite, runStep } from '@baton/setup'
-import { SetupError } from '@baton/host/access/setup-error'
 import type { PlanOptions } from '@baton/setup'
 import { createNodeMachine, findInstallation, writeDirectory, type Owner } from '@baton/setup/node'
 import { unmarked } from '@baton/runtime'
@@ -14,8 +13,6 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { WAYS_OUT, type CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { noteLines, reportLines } from './report-text.ts'
-
-const ERRORS = { usage: UsageError, input: InputError, failure: CommandFailure }
 
 interface Options extends PlanOptions {
   readonly conf?: string
@@ -32,7 +29,6 @@ export async function runInit(given: Invocation<Options>): Promise<number> {
   try {
     return await (given.options.step === undefined ? init(given) : step(given))
   } catch (error) {
-    if (error instanceof SetupError) throw new ERRORS[error.kind](error.message)
     // The usual report would add that no files were found, because init looks in more places.
     throw error instanceof ConfigurationError ? new InputError(error.message) : error
   }
@@ -70,7 +66,8 @@ async function init(typed: Invocation<Options>): Promise<number> {
   })
   const site = await readSite({ machine, installation })
   if (options.like !== undefined) {
-    if (args.length > 0) throw new UsageError('--like takes the hosts from its folder: name none')
+    if (args.length > 0)
+      throw new UsageError('--like takes the hosts from its folder:', 'name none')
     const { files, notes } = await mergeInto(site, options.like)
     await writeDirectory(directory, files)
     if (options.json) printJson(io, { directory, notes })

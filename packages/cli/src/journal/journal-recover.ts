@@ -16,15 +16,15 @@ export async function recover(run: JournalRun): Promise<number> {
   const { io, options } = run
   if (!options.dryRun) {
     const why = 'only a NameNode that becomes active can recover a segment'
-    throw new InputError(`${why}: add --dry-run to see what it would do`)
+    throw new InputError(`${why}:`, 'add --dry-run to see what it would do')
   }
   const { peers, answers, answered } = await askJournal(run, 1)
   for (const answer of answers) if ('why' in answer) io.stderr(`WARN: ${answer.why}\n`)
   const majority = majorityOf(peers.all.length)
   if (answered.length < majority) {
-    io.stderr(
-      `${answered.length} of ${peers.all.length} JournalNodes answered, but ${majority} are needed. Start the others, or correct their addresses\n`,
-    )
+    const problem = `${answered.length} of ${peers.all.length} JournalNodes answered, but ${majority} are needed`
+    const remedy = 'Start the others, or correct their addresses'
+    io.stderr(`${problem}. ${remedy}\n`, { remedy })
     return EXIT.problem
   }
   const plan = planRecovery(answered)

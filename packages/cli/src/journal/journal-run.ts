@@ -70,7 +70,7 @@ export async function selectJournal(run: LocalRun): Promise<JournalPeers> {
   const internal = internalNameServiceId(conf)
   const [own, ...more] = found.filter(({ nameServiceId }) => nameServiceId === internal)
   if (internal !== undefined && own !== undefined && more.length === 0) return resolved(run, own)
-  throw new InputError(`several journals (${ids}): name one with -ns, or with --journal ID`)
+  throw new InputError(`several journals (${ids}):`, 'name one with -ns, or with --journal ID')
 }
 
 async function resolved(
@@ -104,8 +104,8 @@ export async function logInToJournal(run: LocalRun, command: string): Promise<Jo
   const login = await openReadingLogin(io, conf, async one => (await listDenials(one)).length)
   const [denial] = login.caller.isNameNode ? [] : await listDenials(login)
   if (denial !== undefined) {
-    const advice = commandCompleter(conf, options.ns)(adviceOnRights(conf, login.caller, command))
-    io.stderr(`${login.caller.name} may not ask the JournalNodes; ${advice}\n`)
+    const remedy = commandCompleter(conf, options.ns)(adviceOnRights(conf, login.caller, command))
+    io.stderr(`${login.caller.name} may not ask the JournalNodes; ${remedy}\n`, { remedy })
   }
   return { ...run, login }
 }

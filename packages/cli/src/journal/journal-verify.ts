@@ -7,7 +7,7 @@ import type { Disk } from '@baton/runtime'
 import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError } from '../shared/command-line/errors.ts'
+import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { LocalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */
@@ -43,13 +43,13 @@ async function journalDirectories({
   for (const root of roots) {
     if ((await disk.stat(root))?.isDirectory !== true) {
       const from = options.dir === undefined ? ' (dfs.journalnode.edits.dir)' : ''
-      throw new InputError(`${root}${from} is not a directory: use --dir DIR`)
+      throw new UnusableArgument(`${root}${from} is not a directory:`, 'use --dir DIR')
     }
     for (const journal of await journalsIn(disk, root, options.journal)) found.push(journal)
   }
   if (found.length > 0) return found
   const all = roots.join(', ')
-  throw new InputError(`${all} holds no journal (no directory with "current" in it)`)
+  throw new UnusableArgument(`${all} holds no journal (no directory with "current" in it)`)
 }
 
 /**

@@ -3,11 +3,12 @@ import { ConfigurationError } from '@baton/hadoop'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
 import { DiskError } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError } from '../shared/command-line/errors.ts'
+import { InputError, UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Handler } from '../shared/command-line/invocation.ts'
 import {
-  missingConfigurationHint,
+  GIVE_CONF,
   loadConfiguration,
+  missingConfigurationHint,
 } from '../shared/cluster/load-configuration.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
@@ -31,7 +32,7 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       const conf = await loadConfiguration(io, generic)
       const unknown = problemOfNameservice(conf, options.ns)
       if (unknown !== undefined) {
-        io.stderr(`${unknown.message}\n`)
+        io.stderr(`${unknown.message}\n`, { code: 'input' })
         return EXIT.usage
       }
       const run = { io, conf, options, runtime }
@@ -42,8 +43,13 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       const isConfigurationError = CONFIGURATION_ERRORS.some(kind => error instanceof kind)
       const isExpected = isConfigurationError || EXPECTED.some(kind => error instanceof kind)
       if (!isExpected || !(error instanceof Error)) throw error
-      io.stderr(`${error.message}\n`)
-      if (isConfigurationError) io.stderr(await missingConfigurationHint(io, generic))
+      const code = error instanceof UnusableArgument ? error.code : 'failed'
+      io.stderr(
+        `${error.message}\n`,
+        error instanceof InputError ? { code, remedy: error.remedy } : {},
+      )
+      if (isConfigurationError)
+        io.stderr(await missingConfigurationHint(io, generic), { remedy: GIVE_CONF })
       return EXIT.problem
     }
   }

@@ -116,5 +116,5 @@ export async function refuseZkServerCommand(disk: Disk, word = ''): Promise<void
   // The daemon's user often may not look into the directory from which sudo was called.
   const [found] = await Promise.allSettled([disk.stat(word)])
   if (found.status === 'fulfilled' && found.value?.isDirectory === false) return
-  throw new UsageError(`baton server has no command "${word}": use ${instead}`)
+  throw new UsageError(`baton server has no command "${word}":`, `use ${instead}`)
 }

@@ -9,7 +9,7 @@ import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
 import { walkSubtree, isSystemPath, type Znode } from '@baton/server/inspection/znodes'
 import { sumSubtrees } from '@baton/server/inspection/subtree-sums'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
@@ -57,7 +57,7 @@ export async function runShow(run: Invocation<Common & { readonly data?: true }>
     if (!(await io.waitForReader())) break
   }
   if (count > 0) return EXIT.ok
-  io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`)
+  io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`, { code: 'input' })
   return EXIT.problem
 }
 
@@ -69,7 +69,7 @@ export async function runSummary(
   const { at, path: top = '/', depth = 1, json } = options
   const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
   printWarnings(io, problems)
-  if (tree.get(top) === undefined) throw new CommandFailure(`${top} does not exist`)
+  if (tree.get(top) === undefined) throw new UnusableArgument(`${top} does not exist`)
   const sums = sumSubtrees(tree, top, depth)
   if (json) printJson(io, sums)
   else {
@@ -102,7 +102,7 @@ export function runCompare(run: Invocation<Common>): Promise<number> {
     }
     const { path: top = '/' } = options
     if (states.every(({ tree }) => tree.get(top) === undefined)) {
-      throw new CommandFailure(`${top} exists in neither source`)
+      throw new UnusableArgument(`${top} exists in neither source`)
     }
     const differences = [...findDifferences([one.tree, other.tree], names, top)]
     if (options.json) printJson(io, differences)

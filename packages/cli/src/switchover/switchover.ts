@@ -6,6 +6,7 @@ import { cmd, durationText, minuteText } from '@baton/runtime'
 import { describeFencing, roleChanges } from '@baton/zkfc'
 import { isSerious, preflight, type Preflight } from '@baton/diagnosis/switchover'
 import { expectedOutage, outageText, type ExpectedOutage } from '@baton/diagnosis/expected-outage'
+import { listCauses } from '@baton/diagnosis/findings'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { UsageError } from '../shared/command-line/errors.ts'
@@ -127,14 +128,12 @@ class Switchover {
       status.verdict.outcome === 'ready' &&
       !plan.to.safeModeRisk &&
       (this.#options.allowDifferences || !plan.to.differences?.some(isSerious))
-    const lines = isReady
-      ? [
-          this.#tools.completeCommands(
-            `To fail over manually, run: ${cmd`baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`}`,
-          ),
-        ]
-      : render([status], detectPage(io))
-    io.stderr(linesText(lines))
+    const remedy = isReady
+      ? this.#tools.completeCommands(
+          `To fail over manually, run: ${cmd`baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`}`,
+        )
+      : listCauses(status.findings)[0]?.remedy
+    io.stderr(isReady ? `${remedy}\n` : linesText(render([status], detectPage(io))), { remedy })
     return EXIT.problem
   }
 
@@ -161,7 +160,7 @@ class Switchover {
     }
     if ('obstacle' in found) {
       const lines = [found.obstacle, '', ...renderJudgement(status, detectPage(io))]
-      io.stderr(linesText(lines))
+      io.stderr(linesText(lines), { remedy: listCauses(status.findings)[0]?.remedy })
       return EXIT.problem
     }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
@@ -213,11 +212,10 @@ class Switchover {
     const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
     if (interrupt.signal.aborted) {
-      io.stderr(
-        this.#tools.completeCommands(
-          `Interrupted: the controller of ${to.id} continues by itself. See ${cmd`baton status`}\n`,
-        ),
-      )
+      const remedy = this.#tools.completeCommands(`See ${cmd`baton status`}`)
+      io.stderr(`Interrupted: the controller of ${to.id} continues by itself. ${remedy}\n`, {
+        remedy,
+      })
       return undefined
     }
     const observe = (): Promise<Observation> => observeOldNameNode(watch, old, { error, status })

@@ -5,7 +5,7 @@ import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
 import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
 import { cmd } from '@baton/runtime'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
+import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { counted, printFirst, printWarnings } from '../shared/stored-state/output.ts'
@@ -34,11 +34,14 @@ async function findLogs(run: Invocation, given: string): Promise<readonly string
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
   const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
-    throw new CommandFailure(`${given} is a snapshot: use ${cmd`baton snapshot show ${given}`}`)
+    throw new UnusableArgument(
+      `${given} is a snapshot:`,
+      `use ${cmd`baton snapshot show ${given}`}`,
+    )
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
   if (logs.length > 0) return logs.map(({ path }) => path)
-  throw new CommandFailure(`${source.directories.logs}: there is no txn log here`)
+  throw new UnusableArgument(`${source.directories.logs}: there is no txn log here`)
 }
 
 /** `baton txnlog show`. */
@@ -89,7 +92,7 @@ export function runCompare(run: Invocation<{ readonly json?: true }>): Promise<n
       }),
     )
     if (one === undefined || other === undefined)
-      throw new CommandFailure('two logs are needed for a comparison')
+      throw new UnusableArgument('two logs are needed for a comparison')
     const { common, differences } = await compareLogs([one, other], args).finally(() =>
       Promise.all([one.close(), other.close()]),
     )

@@ -10,8 +10,10 @@ import { createInterface } from 'node:readline'
 import type { DrillKind, TourResult } from '@baton/drill'
 import { SOCKET } from './running-demo.ts'
 
-/** The result of a drill, or the reason why the demo did not run it. */
-type DrillEnd = { readonly result: TourResult } | { readonly refused: string }
+/** The result of a drill, or why the demo did not run it. Only a pause has the field `pause`. */
+type DrillEnd =
+  | { readonly result: TourResult }
+  | { readonly refused: string; readonly pause?: string }
 
 /** A message from the demo to `baton drill`. `text` reports progress. */
 type DrillReply = { readonly text: string } | DrillEnd

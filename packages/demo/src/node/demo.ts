@@ -224,7 +224,8 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
     if (pause !== undefined) {
       const remedy = `End the pause with baton --conf ${cluster.configuration} resume`
-      return reply({ refused: `it is paused by ${pause.owner}: ${pause.reason}. ${remedy}` })
+      const problem = `it is paused by ${pause.owner}: ${pause.reason}.`
+      return reply({ refused: `${problem} ${remedy}`, pause: problem })
     }
     for (const text of await cluster.repair()) reply({ text: `${text}\n` })
     await actions.untilSettled()

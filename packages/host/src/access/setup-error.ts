@@ -1,3 +1,5 @@
+import { CommandFailure } from '@baton/runtime/command-errors'
+
 /** The arguments are wrong, they name something unusable, or the work itself has failed. */
 type Kind = 'usage' | 'input' | 'failure'
 
@@ -8,12 +10,11 @@ export interface Obstacle {
 }
 
 /** Ends the set-up with a message for the operator. */
-export class SetupError extends Error {
-  override readonly name = 'SetupError'
-  readonly kind: Kind
-  constructor(kind: Kind, message: string) {
-    super(message)
-    this.kind = kind
+export class SetupError extends CommandFailure {
+  override readonly code: CommandFailure['code']
+  constructor(kind: Kind, problem: string, remedy?: string) {
+    super(problem, remedy)
+    this.code = kind === 'failure' ? 'failed' : kind
   }
 }
 

@@ -1,7 +1,7 @@
 /** Copies a txn log up to a given txn. */
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { CommandFailure } from '@baton/runtime/command-errors'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { decodeTxn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { logRecords } from '../storage/txn-log/log-records.ts'
@@ -41,7 +41,7 @@ export async function copyTo(
   const aside = `${to}.tmp`
   for (const taken of [to, aside]) {
     if ((await disk.stat(taken)) === undefined) continue
-    throw new CommandFailure(`${taken} already exists: move it away, or choose another name`)
+    throw new UnusableArgument(`${taken} already exists:`, 'move it away, or choose another name')
   }
   const source = await disk.open(path, 'read')
   try {

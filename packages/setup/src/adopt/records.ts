@@ -54,7 +54,7 @@ function parseRecord(path: string, text: string): Adoption {
     if (!(error instanceof SyntaxError)) throw error
   }
   const remedy = 'Install the release that wrote it, or restore the file from a backup.'
-  throw new SetupError('failure', `${path} is damaged, or of a newer release of Baton. ${remedy}`)
+  throw new SetupError('failure', `${path} is damaged, or of a newer release of Baton.`, remedy)
 }
 
 export function writeRecord(host: Host, record: Adoption): Promise<void> {

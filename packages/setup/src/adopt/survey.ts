@@ -83,7 +83,8 @@ export async function surveyHost(around: Surroundings, request: Request): Promis
   if (!(await hasSystemd(host))) {
     throw new SetupError(
       'failure',
-      'baton adopt needs systemd. See deploy/migrate.md for the steps by hand.',
+      'baton adopt needs systemd.',
+      'See deploy/migrate.md for the steps by hand.',
     )
   }
   const [all, records] = await Promise.all([findDaemons(host), readRecords(host)])

@@ -27,7 +27,8 @@ export async function findInstallation(
   if (named !== undefined && (await runtime.disk.stat(named))?.isDirectory !== true) {
     throw new SetupError(
       'input',
-      `${named} is not a directory: name that of the site files with --conf DIR`,
+      `${named} is not a directory:`,
+      'name that of the site files with --conf DIR',
     )
   }
   const confOf = ({ HADOOP_CONF_DIR, HADOOP_HOME }: Variables): string =>
@@ -48,7 +49,8 @@ export async function findInstallation(
   if (odd !== undefined) {
     throw new SetupError(
       'input',
-      `"${odd}" cannot be written into a systemd unit: use a path or name without spaces, and with only letters, digits and . _ - /`,
+      `"${odd}" cannot be written into a systemd unit:`,
+      'use a path or name without spaces, and with only letters, digits and . _ - /',
     )
   }
   const login = await findLogin(host, user)

@@ -46,7 +46,8 @@ export async function writeDirectory(
     }
     throw new SetupError(
       'failure',
-      `${directory} cannot be written (${code}): name another one with --out`,
+      `${directory} cannot be written (${code}):`,
+      'name another one with --out',
     )
   }
 }

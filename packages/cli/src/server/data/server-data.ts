@@ -15,7 +15,7 @@ import type { CounterGap } from '@baton/setup/restore/restore-running'
 import { cmd } from '@baton/runtime'
 import type { CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
-import { CommandFailure } from '../../shared/command-line/errors.ts'
+import { CommandFailure, UnusableArgument } from '../../shared/command-line/errors.ts'
 import type { Invocation } from '../../shared/command-line/invocation.ts'
 import { printJson } from '../../shared/io/print.ts'
 import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
@@ -65,12 +65,16 @@ export async function runRestore(run: Invocation<RestoreOptions>): Promise<numbe
   const stray = ['path', 'auth', 'clientConfiguration', 'counters'].find(name => name in options)
   if (stray !== undefined) {
     throw new CommandFailure(
-      `--${stray} works only with a running service: give its servers, such as zk1:2181`,
+      `--${stray} works only with a running service:`,
+      'give its servers, such as zk1:2181',
     )
   }
   const target = await identifySource(run, file)
   if (target.kind !== 'server') {
-    throw new CommandFailure(`${file} is not a zoo.cfg: give the zoo.cfg of the server to restore`)
+    throw new UnusableArgument(
+      `${file} is not a zoo.cfg:`,
+      'give the zoo.cfg of the server to restore',
+    )
   }
   await refuseRootForOtherOwner(target.config.dataDir)
   // Make sure that no server is running on this data. Apache ZooKeeper does not lock its data
@@ -86,7 +90,7 @@ export async function runRestore(run: Invocation<RestoreOptions>): Promise<numbe
     const done = await restore(runtime.disk, state, how).catch((error: unknown) => {
       if (!(error instanceof DataThereError)) throw error
       const hint = 'Add --replace to replace it; the old data is kept in another directory'
-      throw new CommandFailure(`${error.message}. ${hint}`)
+      throw new CommandFailure(`${error.message}.`, hint)
     })
     printWarnings(io, state.problems)
     const { kept, endedSessionsCount } = done
@@ -112,7 +116,7 @@ async function restoreIntoRunning(run: Invocation<RestoreOptions>): Promise<numb
   const { path = '/', replace: replaces = false, auth, clientConfiguration, at } = options
   const state = await withProgress(run, () => readState(run, from, at))
   printWarnings(io, state.problems)
-  if (state.tree.get(path) === undefined) throw new CommandFailure(`${from} has no ${path}`)
+  if (state.tree.get(path) === undefined) throw new UnusableArgument(`${from} has no ${path}`)
   const request = { io, overrides, server, authFile: auth, clientConfiguration }
   const nodes = selectZnodes(state.tree, path)
   const counts = await withSession(request, async zk => {
@@ -169,8 +173,8 @@ async function confirmCounterWork(
   )
   if (await confirm(io, 'Restore the znodes and advance the counters?')) return
   throw new CommandFailure(
-    'nothing was restored. Add --counters advance to accept these writes, or --counters skip to ' +
-      'restore only the znodes',
+    'nothing was restored.',
+    'Add --counters advance to accept these writes, or --counters skip to restore only the znodes',
   )
 }
 
@@ -190,8 +194,8 @@ async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   const owner = await stat(dataDir).catch(() => undefined)
   if (owner === undefined || owner.uid === 0) return
   throw new CommandFailure(
-    `${dataDir} belongs to another user. If root restores the files, the server cannot read them. ` +
-      `Run this as that user: ${cmd`sudo -u '#${owner.uid}' baton server restore …`}`,
+    `${dataDir} belongs to another user. If root restores the files, the server cannot read them.`,
+    `Run this as that user: ${cmd`sudo -u '#${owner.uid}' baton server restore …`}`,
   )
 }
 

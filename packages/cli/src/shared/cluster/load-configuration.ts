@@ -22,9 +22,9 @@ export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
 
 type Warn = (text: string, problem: ConfigurationProblem) => void
 
-const NOTHING_READ =
-  'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
-  ' (a directory with core-site.xml and hdfs-site.xml)\n'
+export const GIVE_CONF =
+  'give --conf DIR or set HADOOP_CONF_DIR (a directory with core-site.xml and hdfs-site.xml)'
+const NOTHING_READ = `no configuration was read: ${GIVE_CONF}\n`
 /**
  * If the user sets one of these keys with -D, Baton assumes that the whole configuration is given
  * on the command line. Error messages then omit the hint that no configuration files were found.

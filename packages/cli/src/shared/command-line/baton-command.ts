@@ -12,7 +12,7 @@ import { Command, CommanderError, Option } from 'commander'
 import type { ErrorOptions, ParseOptionsResult } from 'commander'
 import type { CliIo } from '../io/cli-io.ts'
 import { wrappingIo } from '../io/wrapping-io.ts'
-import { CommandFailure, InputError, UsageError } from './errors.ts'
+import { CommandFailure, UnusableArgument, UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { formatDocumentation, generateUsage, HELP_FORMAT, joinLines } from './help-format.ts'
@@ -321,21 +321,19 @@ export class BatonCommand extends Command {
   /** Describes an error of this command. Throws an unexpected error again. */
   async #describe(error: unknown, { describeOtherError }: Run): Promise<Failure> {
     if (!(error instanceof Error) || this.javaWords !== undefined) throw error
-    const { message } = error
     const name = this.fullName
     const usageExitCode = this.#usageExitCode
-    if (error instanceof UsageError) {
-      const text = this.#formatUsageError?.(message) ?? this.#usageErrorText(message)
-      return { code: 'usage', message, text, exitCode: usageExitCode }
-    }
-    const said = { message, text: `${name}: ${message}\n` }
-    if (error instanceof InputError) return { ...said, code: 'input', exitCode: usageExitCode }
-    if (error instanceof CommandFailure) return { ...said, code: 'failed', exitCode: EXIT.problem }
-    return describeOtherError(error, { name, usageExitCode })
+    if (!(error instanceof CommandFailure))
+      return describeOtherError(error, { name, usageExitCode })
+    const { code, message, remedy } = error
+    const text = code === 'usage' ? this.#usageErrorText(message) : `${name}: ${message}\n`
+    const isProblem = code === 'failed' || error instanceof UnusableArgument
+    return { code, message, remedy, text, exitCode: isProblem ? EXIT.problem : usageExitCode }
   }
 
   /** A subcommand adds its usage line, because the help of its parent does not show that line. */
   #usageErrorText(message: string): string {
+    if (this.#formatUsageError) return this.#formatUsageError(message)
     const usage = this.parent?.parent ? `Usage: ${this.fullName} ${this.usage()}\n` : ''
     return `${this.fullName}: ${message} (see --help)\n${usage}`
   }

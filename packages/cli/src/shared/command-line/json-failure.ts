@@ -1,10 +1,10 @@
 /** Makes sure that a command with `--json` prints JSON also if it fails or refuses. */
-import { cmd, unmarked } from '@baton/runtime'
-import type { CliIo } from '../io/cli-io.ts'
+import { cmd } from '@baton/runtime'
+import type { CliIo, ErrorFields } from '../io/cli-io.ts'
 import { UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
 
-/** The codes, on which scripts rely, and the remedy for a message that names none. */
+/** The codes, on which scripts rely, and the remedy for an error that has none. */
 const REMEDIES = {
   usage: 'Correct the command line: --help describes it.',
   input: 'Correct the setting, file or name in the message.',
@@ -18,15 +18,13 @@ type FailureCode = keyof typeof REMEDIES
 export interface Failure {
   readonly code: FailureCode
   readonly message: string
+  readonly remedy?: string | undefined
   /** The text for standard error. */
   readonly text: string
   readonly exitCode: number
 }
 
-interface JsonFailure extends Pick<Failure, 'code' | 'message'> {
-  /** By default, the remedy is looked for in the message. */
-  readonly remedy?: string | undefined
-}
+type JsonFailure = Omit<Failure, 'text' | 'exitCode'>
 
 /** Returns the fields that a command prints beside `error`. */
 export type FailureFields = (error: { readonly message: string; readonly remedy: string }) => object
@@ -34,10 +32,6 @@ export type FailureFields = (error: { readonly message: string; readonly remedy:
 const MESSAGES_MAX = 10
 /** These messages accompany the work, and do not say why it has failed. */
 const ASIDE = /^(?:WARN:|INFO:|Waiting:)/
-/** A message names its remedy after an arrow, or in a clause that begins with an imperative. */
-const ARROW = /(?<=^ *-> ).*/m
-const IMPERATIVE =
-  /(?<=^|[.;:] )(?:To [^,.]+, )?(?:add|check|correct|give|name|pass|run|see|start|sudo|try|use|wait):? .*/im
 
 /** Returns true if a command line has `--json`. This also works for a line that cannot be parsed. */
 export function asksForJson(argv: readonly string[]): boolean {
@@ -54,7 +48,8 @@ export function codeOfExit(exitCode: number): FailureCode {
 export function describeUnhandled(error: unknown): Failure {
   const exitCode = EXIT.problem
   if (error instanceof UsageError) {
-    return { code: 'usage', message: error.message, text: `error: ${error.message}\n`, exitCode }
+    const { code, message, remedy } = error
+    return { code, message, remedy, text: `error: ${message}\n`, exitCode }
   }
   const message = String(error)
   const text = `baton: ${error instanceof Error ? error.stack : message}\n`
@@ -64,22 +59,18 @@ export function describeUnhandled(error: unknown): Failure {
 /** Prints the error object on one line, which also suits commands that print one object per line. */
 export function printJsonFailure(
   io: Pick<CliIo, 'stdout'>,
-  { code, message, remedy = findRemedy(message) }: JsonFailure,
+  { code, message, remedy = REMEDIES[code] }: JsonFailure,
   fieldsOf?: FailureFields,
 ): void {
-  const named = code === 'internal' ? undefined : remedy
-  const error = { code, message: message.trim(), remedy: named ?? REMEDIES[code] }
+  const error = { code, message: message.trim(), remedy }
   io.stdout(`${JSON.stringify({ error, ...fieldsOf?.(error) })}\n`)
-}
-
-function findRemedy(message: string): string | undefined {
-  return (ARROW.exec(message) ?? IMPERATIVE.exec(unmarked(message)))?.[0]
 }
 
 /** Notes what a command prints, for a command that prints its failure instead of throwing it. */
 export class Transcript {
   hasOutput = false
   #messages: readonly string[] = []
+  #fields: ErrorFields = {}
   #wasInterrupted = false
 
   record(io: CliIo): CliIo {
@@ -91,14 +82,15 @@ export class Transcript {
         this.hasOutput ||= text !== ''
         io.stdout(text, how)
       },
-      stderr: text => {
+      stderr: (text, fields) => {
+        if (text !== '') this.#fields = { ...this.#fields, ...fields }
         if (!ASIDE.test(text)) this.#messages = [...this.#messages, text].slice(-MESSAGES_MAX)
         io.stderr(text)
       },
       onSignal: (names, run) =>
         io.onSignal(names, name => {
           // Only the messages after the signal say in which state the command leaves things.
-          if (!this.#wasInterrupted) this.#messages = []
+          if (!this.#wasInterrupted) [this.#messages, this.#fields] = [[], {}]
           this.#wasInterrupted = true
           run(name)
         }),
@@ -107,11 +99,9 @@ export class Transcript {
 
   describeFailure(exitCode: number): JsonFailure {
     const printed = this.#messages.join('')
-    if (this.#wasInterrupted) {
-      return { code: 'interrupted', message: `The command was interrupted.\n${printed}` }
-    }
-    const message = printed || `The command ended with exit code ${exitCode}.`
-    const remedy = this.#messages.map(findRemedy).findLast(found => found !== undefined)
-    return { code: codeOfExit(exitCode), message, remedy }
+    const { code = codeOfExit(exitCode), remedy } = this.#fields
+    if (this.#wasInterrupted)
+      return { code: 'interrupted', message: `The command was interrupted.\n${printed}`, remedy }
+    return { code, message: printed || `The command ended with exit code ${exitCode}.`, remedy }
   }
 }

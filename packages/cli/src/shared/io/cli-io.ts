@@ -1,4 +1,5 @@
 import type { Cancel } from '@baton/runtime'
+import type { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '@baton/setup'
 import type { HostIo } from '@baton/host/access/host-io'
 
@@ -20,7 +21,7 @@ export const WAYS_OUT: readonly Signal[] = [...INTERRUPTS, 'SIGUSR2', 'fault']
 export interface CliIo extends HostIo {
   /** Writes to standard output. Control characters are escaped unless `how` is `raw`. */
   readonly stdout: (text: string, how?: 'raw') => void
-  readonly stderr: (text: string) => void
+  readonly stderr: (text: string, fields?: ErrorFields) => void
   /**
    * Writes a progress message to standard error, but only if standard error is a terminal. This
    * keeps progress messages out of the output of cron jobs, which cron sends as mail.
@@ -72,6 +73,9 @@ export interface CliIo extends HostIo {
   /** Gives up speed for memory. A daemon with little work calls this before it loads its code. */
   readonly saveMemory: () => Promise<void>
 }
+
+/** What `--json` reports beside a message, if the command then fails without a result. */
+export type ErrorFields = Partial<Pick<CommandFailure, 'code' | 'remedy'>>
 
 export interface ShellOptions {
   /**

@@ -6,7 +6,7 @@ import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
-import { CommandFailure } from '../command-line/errors.ts'
+import { UnusableArgument } from '../command-line/errors.ts'
 import type { Invocation } from '../command-line/invocation.ts'
 
 type Source =
@@ -36,11 +36,14 @@ export async function identifySource(
 ): Promise<Source> {
   const path = given.replace(/(?<=.)\/+$/, '')
   const found = await disk.stat(path)
-  if (found === undefined) throw new CommandFailure(`${path}: there is no such file or directory`)
+  if (found === undefined) throw new UnusableArgument(`${path}: there is no such file or directory`)
   if (found.isDirectory) return { kind: 'directory', directories: await directoriesIn(disk, path) }
   const magic = await firstBytes(disk, path)
   if (magic === LOG_BEGINNING) {
-    throw new CommandFailure(`${path} is a single txn log; give the directory that contains it`)
+    throw new UnusableArgument(
+      `${path} is a single txn log;`,
+      'give the directory that contains it',
+    )
   }
   if (SNAPSHOT_BEGINNINGS.some(beginning => magic.startsWith(beginning))) {
     return { kind: 'snapshot', path }
@@ -58,9 +61,9 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
     !hasLogs &&
     (names.includes(LOGS_APART) || (await isWrittenByZooKeeper(disk, directory, names)))
   ) {
-    throw new CommandFailure(
-      `${path} has only snapshots, so later writes would be missing. If dataLogDir is set for this ` +
-        'server, give its zoo.cfg. To read only the newest snapshot, give that file',
+    throw new UnusableArgument(
+      `${path} has only snapshots, so later writes would be missing.`,
+      'If dataLogDir is set for this server, give its zoo.cfg. To read only the newest snapshot, give that file',
     )
   }
   return { snapshots: directory, logs: directory }
@@ -100,7 +103,7 @@ export async function readState(
   const source = await identifySource(run, given)
   if (source.kind !== 'snapshot') return readHistory(disk, source.directories, until)
   if (until === undefined) return readSnapshotAlone(disk, source.path)
-  throw new CommandFailure(
+  throw new UnusableArgument(
     `${source.path} is a single snapshot; --at needs a directory that also has the txn logs`,
   )
 }

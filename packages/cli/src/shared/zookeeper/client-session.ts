@@ -3,7 +3,7 @@ import { withTls, type BeginSaslLogin, type ZooKeeper } from '@baton/client'
 import { readFile, type Disk, type Runtime } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
-import { CommandFailure } from '../command-line/errors.ts'
+import { UnusableArgument } from '../command-line/errors.ts'
 import { openClientTls, readClientProperties } from './client-properties.ts'
 import { readSaslLogin } from './sasl-login.ts'
 import { ZkSession } from './session.ts'
@@ -62,12 +62,12 @@ async function identitiesIn(
 ): Promise<readonly (readonly [scheme: string, id: string])[]> {
   if (file === undefined) return []
   const bytes = await readFile(disk, file, AUTH_BYTES_MAX)
-  if (bytes === undefined) throw new CommandFailure(`${file}: there is no such file`)
+  if (bytes === undefined) throw new UnusableArgument(`${file}: there is no such file`)
   const lines = Buffer.from(bytes).toString().trim().split(/\r?\n/)
   return lines.map((line, index) => {
     const [, scheme, id] = /^(\w+):(.+)$/.exec(line) ?? []
     if (scheme !== undefined && id !== undefined) return [scheme, id] as const
     // The line may contain a password, so the message does not quote it.
-    throw new CommandFailure(`${file}, line ${index + 1}: expected digest:user:password`)
+    throw new UnusableArgument(`${file}, line ${index + 1}: expected digest:user:password`)
   })
 }

@@ -126,7 +126,8 @@ async function requireNoZooKeeper({ machine }: Site, { servers }: Layout): Promi
   if (found.length === 0) return
   throw new SetupError(
     'input',
-    `a ZooKeeper server already runs at ${connectString(found)}. Name all servers of its ensemble with --zookeeper, or choose other hosts with --servers. If the steps of an earlier baton init have started it, finish or undo those`,
+    `a ZooKeeper server already runs at ${connectString(found)}.`,
+    'Name all servers of its ensemble with --zookeeper, or choose other hosts with --servers. If the steps of an earlier baton init have started it, finish or undo those',
   )
 }
 
@@ -145,7 +146,8 @@ function chooseName(oldName: string, { ns }: PlanOptions, hosts: readonly string
   if (/^[a-z](?:[a-z\d-]*[a-z\d])?$/i.test(name) && !hosts.includes(name.toLowerCase())) return name
   throw new SetupError(
     'usage',
-    `"${name}" cannot be the nameservice: use letters, digits and "-", and not the name of a host`,
+    `"${name}" cannot be the nameservice:`,
+    'use letters, digits and "-", and not the name of a host',
   )
 }
 
