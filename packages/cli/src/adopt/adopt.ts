@@ -22,6 +22,7 @@ import { WAYS_OUT } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { openCluster } from './cluster.ts'
 import { overviewText, planLines, planJson, type Result } from './render.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 
 interface Options {
   readonly dryRun?: true
@@ -44,7 +45,7 @@ export async function runAdopt(given: Invocation<Options>): Promise<number> {
       throw new UsageError(`name the parts: ${PARTS.join(', ')} or all`)
     const overview = await makeOverview(host, cluster, io.processUser === 'root')
     if (options.json) printJson(io, overview)
-    else io.stdout(overviewText(overview))
+    else io.stdout(overviewText(overview, detectPage(io)))
     return EXIT.ok
   } finally {
     await cluster.close()

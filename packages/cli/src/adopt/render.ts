@@ -1,12 +1,13 @@
 import { dirname } from 'node:path'
 import type { AdoptionPlan, Overview } from '@baton/setup'
 import { table } from '../shared/io/print.ts'
+import type { Page } from '../shared/io/text-page.ts'
 
 export type Result = 'planned' | 'refused' | 'unchanged' | 'done' | 'failed'
 
 const VERBS = { adopt: 'adds', undo: 'removes', update: 'writes', renew: 'replaces' }
 
-export function overviewText({ host, daemons, next }: Overview): string {
+export function overviewText({ host, daemons, next }: Overview, page: Page): string {
   const rows = daemons.map(({ part, software, pid, user, startedBy, isAdopted }) => [
     part,
     software === 'java' ? 'Java' : 'Baton',
@@ -17,7 +18,7 @@ export function overviewText({ host, daemons, next }: Overview): string {
   ])
   const head = ['PART', 'SOFTWARE', 'PID', 'ACCOUNT', 'STARTED BY', 'ADOPTED']
   const listing =
-    rows.length === 0 ? `No part of an HA cluster runs on ${host}.\n` : table([head, ...rows])
+    rows.length === 0 ? `No part of an HA cluster runs on ${host}.\n` : table([head, ...rows], page)
   const notes = daemons
     .filter(({ outdated }) => outdated.length > 0)
     .map(

@@ -30,7 +30,7 @@ import { findConfiguration } from '../shared/cluster/load-configuration.ts'
 import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
-import { tableLines } from '../shared/io/text-page.ts'
+import { tableLines } from '../shared/io/table.ts'
 
 interface Options {
   readonly output?: string

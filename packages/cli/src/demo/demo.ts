@@ -26,7 +26,7 @@ export interface DemoOptions {
   readonly verbose?: boolean
   readonly tour: readonly TourStep[]
   /** Formats the result as text. The default is a table of all steps. */
-  readonly summary?: (result: TourResult) => string
+  readonly summary?: typeof formatSummary
 }
 
 interface Flags extends Pick<DemoOptions, 'keep' | 'json' | 'verbose'> {
@@ -38,7 +38,8 @@ export function runDemoCommand({ io, options }: Invocation<Flags>): Promise<numb
   const format = options.verbose ? formatSummary : formatVerdict
   const command = io.env['npm_lifecycle_event'] === 'start' ? 'npm start --' : 'baton demo'
   const next = options.keep ? '' : `Try it yourself: ${cmd`${command} --playground`}`
-  return runDemo(io, { ...options, tour: TOUR, summary: result => `${format(result)}\n${next}` })
+  const summary: typeof formatSummary = (result, page) => `${format(result, page)}\n${next}`
+  return runDemo(io, { ...options, tour: TOUR, summary })
 }
 
 /**

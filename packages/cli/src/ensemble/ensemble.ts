@@ -23,6 +23,7 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'
 import { findDefaultServers } from './default-servers.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 
 interface Options {
   readonly server?: string
@@ -114,7 +115,8 @@ function printMembers(
     member.problem ?? behindText(behindBy(member, members)),
     softwareText(member.software),
   ])
-  io.stdout(table([['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE'], ...rows]))
+  const head = ['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE']
+  io.stdout(table([head, ...rows], detectPage(io)))
   io.stdout(`\n${summary}\n`)
 }
 

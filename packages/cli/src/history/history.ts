@@ -17,6 +17,7 @@ import { askControllers, describeGaps, type Asked } from './ask-controllers.ts'
 import { renderChange } from './render-change.ts'
 import { renderHistory, renderStalls, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 
 interface Options {
   readonly ns?: string
@@ -130,16 +131,16 @@ async function list(
   if (shown.length === 0) {
     const from = Math.max(since, collected.events[0]?.at ?? 0)
     io.stdout(`the active NameNode has not changed since ${timeText(from)} UTC\n${earlier}`)
-    io.stdout(renderStalls(stalls, hasSeveral))
+    io.stdout(renderStalls(stalls, hasSeveral, detectPage(io)))
     return EXIT.ok
   }
   const { clock } = await io.runtime()
   const rows = await Promise.all(shown.map(one => withOutage(io, conf, one, all)))
-  io.stdout(renderHistory(rows, hasSeveral, clock.wallTime()))
+  io.stdout(renderHistory(rows, hasSeveral, clock.wallTime(), detectPage(io)))
   const more = found.length - shown.length
   if (more > 0) io.stdout(`${more} older not shown: use --limit ${found.length} to see all\n`)
   else io.stdout(earlier)
-  io.stdout(renderStalls(stalls, hasSeveral))
+  io.stdout(renderStalls(stalls, hasSeveral, detectPage(io)))
   return EXIT.ok
 }
 
@@ -189,6 +190,6 @@ async function explain(
   const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run ${markQuoted('`baton explain`')} on their hosts`
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
   if (given.json) printJson(io, { number, ...change, advice })
-  else io.stdout(complete(renderChange(change, { advice, gaps })))
+  else io.stdout(complete(renderChange(change, { advice, gaps }, detectPage(io))))
   return EXIT.ok
 }

@@ -10,7 +10,7 @@ import {
 } from '@baton/zkfc'
 import type { ControllerEvent, RoleChange } from '@baton/zkfc'
 import { linesText, table } from '../shared/io/print.ts'
-import { plain } from '../shared/io/text-page.ts'
+import { plain, type Page } from '../shared/io/text-page.ts'
 import { timeText } from './render-history.ts'
 
 type Row = readonly [time: string, who: string, what: string]
@@ -19,6 +19,7 @@ type Row = readonly [time: string, who: string, what: string]
 export function renderChange(
   change: RoleChange,
   { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
+  page: Page,
 ): string {
   const { at, endedAt } = change
   const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
@@ -26,7 +27,7 @@ export function renderChange(
   return [
     linesText([`${timeText(at)} UTC${took}`, ...summary.map(text => plain(`${text}.`))]),
     linesText(advice.map(text => plain(`-> ${text}`))),
-    table([['TIME (UTC)', 'WHO', 'WHAT'], ...listSteps(change)]),
+    table([['TIME (UTC)', 'WHO', 'WHAT'], ...listSteps(change)], page),
     linesText(listLaterActions(change).map(plain)),
     linesText(gaps.map(text => plain(`Note: ${text}.`))),
   ]

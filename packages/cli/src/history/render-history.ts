@@ -2,7 +2,7 @@ import { durationText } from '@baton/runtime'
 import { withoutActiveText } from '@baton/zkfc'
 import type { AutomaticAction, PastStall, RoleExplanation, RoleChange } from '@baton/zkfc'
 import { table } from '../shared/io/print.ts'
-import { plain } from '../shared/io/text-page.ts'
+import { plain, type Page } from '../shared/io/text-page.ts'
 
 export interface Numbered {
   /**
@@ -27,6 +27,7 @@ export function renderHistory(
   changes: readonly Numbered[],
   hasSeveral: boolean,
   now: number,
+  page: Page,
 ): string {
   const rows = changes.flatMap(({ number, change, outage }) => {
     const nameservice = hasSeveral ? [change.nameserviceId] : []
@@ -51,10 +52,14 @@ export function renderHistory(
     'NONE FOR',
     'WHY',
   ]
-  return table([head, ...rows])
+  return table([head, ...rows], page)
 }
 
-export function renderStalls(stalls: readonly PastStall[], hasSeveral: boolean): string {
+export function renderStalls(
+  stalls: readonly PastStall[],
+  hasSeveral: boolean,
+  page: Page,
+): string {
   const rows = stalls.map(({ atMs, nameserviceId, text }) => [
     timeText(atMs),
     hasSeveral ? `${nameserviceId}: ${text}` : text,
@@ -62,7 +67,7 @@ export function renderStalls(stalls: readonly PastStall[], hasSeveral: boolean):
   const [newest] = stalls
   if (newest === undefined) return ''
   const advice = plain(`If the newest stall lasts or returns, ${newest.advice}`)
-  return `\n${table([['TIME (UTC)', 'STALL'], ...rows])}${advice}\n`
+  return `\n${table([['TIME (UTC)', 'STALL'], ...rows], page)}${advice}\n`
 }
 
 function noneForText(change: RoleChange, now: number, outage: string | undefined): string {

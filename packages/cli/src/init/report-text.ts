@@ -1,7 +1,8 @@
 /** Formats the report of `baton init` for the operator. */
 import type { Difference, Report, Step } from '@baton/setup'
 import { cmd } from '@baton/runtime'
-import { plain, tableLines, wrap } from '../shared/io/text-page.ts'
+import { plain, wrap } from '../shared/io/text-page.ts'
+import { tableLines } from '../shared/io/table.ts'
 
 const PAGE = { columns: 80, hasColours: false }
 

@@ -12,6 +12,7 @@ import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { selectJournal, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 /**
  * How long to wait before a segment that seems to be missing is checked again. JournalNodes start
  * and finalize a segment at slightly different times, so the difference may be temporary.
@@ -37,7 +38,9 @@ export async function compare(run: JournalRun): Promise<number> {
   })
   if (options.json) printJson(io, { segments, problems })
   else {
-    io.stdout(table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...segments.map(formatRow)]))
+    io.stdout(
+      table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...segments.map(formatRow)], detectPage(io)),
+    )
     io.stdout(problems.map(describe).join(''))
   }
   return problems.length === 0 ? EXIT.ok : EXIT.problem

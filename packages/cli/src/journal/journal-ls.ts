@@ -9,6 +9,7 @@ import { askSoftware } from './ask-software.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 import { findUnready } from './unready-nodes.ts'
+import { detectPage } from '../shared/io/text-page.ts'
 
 /**
  * `baton journal ls`: lists the epochs and segments of each JournalNode. The command fails if any
@@ -41,11 +42,11 @@ export async function ls(run: JournalRun): Promise<number> {
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(one => formatRow(one, softwareOf(one), !isNew && isToBeRestored(one)))
-    io.stdout(table([HEAD, ...rows]) + waiting.map(describeWait).join(''))
+    io.stdout(table([HEAD, ...rows], detectPage(io)) + waiting.map(describeWait).join(''))
     const failed = answers.filter(answer => 'why' in answer).filter(hasLongReason)
     io.stdout(failed.map(({ why }) => `${why}\n`).join(''))
     for (const { about, why, remedy } of problems) io.stdout(`${about}: ${why}\n  -> ${remedy}\n`)
-    if (options.segments) io.stdout(`\n${table(segmentRows(answers, answered))}`)
+    if (options.segments) io.stdout(`\n${table(segmentRows(answers, answered), detectPage(io))}`)
   }
   return answered.length === peers.all.length && problems.length === 0 ? EXIT.ok : EXIT.problem
 }

@@ -95,22 +95,6 @@ export function plain(text: string): string {
   return parts.map((part, at) => (at % 2 === 0 ? part : cmd`${part}`)).join('')
 }
 
-/** Formats a table. Each column is as wide as its widest cell, and columns are two spaces apart. */
-export function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
-  const shown = rows.map(row => row.map(plain))
-  // Find the widest cell with `reduce`. `Math.max(...widths)` would pass one argument per row, and
-  // a very large table would exceed JavaScript's limit on the number of arguments.
-  const widths = (rows[0] ?? []).map((_, at) =>
-    shown.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0),
-  )
-  return shown.map(row =>
-    row
-      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  )
-}
-
 export function paint(text: string, colour: Colour, { hasColours }: Page): string {
   if (!hasColours || text === '') return text
   colourMark ??= crypto.randomUUID()

@@ -9,33 +9,11 @@ const PATH = '/long'.repeat(12)
 
 test.each([
   ['a remedy', `  -> run ${COMMAND} on nn2`, ['  -> run', `     ${COMMAND}`, '     on nn2']],
-  [
-    'a path in a row',
-    `03:00  nn1  ran ${PATH.slice(15)}`,
-    ['03:00  nn1  ran', `     ${PATH.slice(15)}`],
-  ],
   ['a path', `- ${PATH} is full`, [`- ${PATH}`, '  is full']],
   [
     'a question',
     `${PROSE}. Go on? `,
     ['the standby does not answer, because its host has', 'been down for 10 s. Go on? '],
-  ],
-  [
-    'a row',
-    `03:00  nn1  ${PROSE}`,
-    [
-      '03:00  nn1  the standby does not answer, because',
-      '            its host has been down for 10 s',
-    ],
-  ],
-  [
-    'a wide row',
-    `03:00:00  nn1 -> nn2  ${PROSE}`,
-    [
-      '03:00:00  nn1 -> nn2',
-      '    the standby does not answer, because its host',
-      '    has been down for 10 s',
-    ],
   ],
 ])('%s is wrapped without splitting a word or a command, and only once', (_, line, lines) => {
   const wrapped = wrapLines(line, 50)

@@ -5,11 +5,6 @@ import { shownWidth, wrap } from './text-page.ts'
 
 /** The indentation of a line, with the mark of a list item, a remedy or a quote. */
 const MARGIN = /^ *(?:(?:-|->|\||\d+\.) )?/
-/** The cells of a table's row, except the last one. A shell comment is no cell. */
-const FIRST_CELLS = /^.*\S {2,}(?=[^\s#])/
-/** A last cell that has less room than this moves below its row. */
-const CELL_COLUMNS_MIN = 36
-const BELOW_ROW = '    '
 
 /** If `printsData` is true, only the messages on standard error are wrapped. */
 export function wrappingIo(io: CliIo, { printsData = false } = {}): CliIo {
@@ -22,7 +17,7 @@ export function wrappingIo(io: CliIo, { printsData = false } = {}): CliIo {
   }
 }
 
-/** Wraps each line that is too long. It continues below its own text, or below its last cell. */
+/** Wraps each line that is too long. It continues below its own text. */
 export function wrapLines(text: string, columns: number | undefined): string {
   if (columns === undefined || columns === Infinity) return text
   return unquoted(text)
@@ -33,12 +28,6 @@ export function wrapLines(text: string, columns: number | undefined): string {
 
 function wrapLine(line: string, columns: number): readonly string[] {
   if (shownWidth(line) <= columns) return [line]
-  const page = { columns, hasColours: false }
   const margin = MARGIN.exec(line)?.[0] ?? ''
-  const cells = margin.trim() === '' ? FIRST_CELLS.exec(line)?.[0] : undefined
-  if (cells === undefined) return wrap(line, page, margin.replaceAll(/[^|]/g, ' '))
-  const cellsWidth = shownWidth(cells)
-  if (columns - cellsWidth >= CELL_COLUMNS_MIN) return wrap(line, page, ' '.repeat(cellsWidth))
-  const parts = [cells.trimEnd(), BELOW_ROW + line.slice(cells.length)]
-  return parts.flatMap(part => wrap(part, page, BELOW_ROW))
+  return wrap(line, { columns, hasColours: false }, margin.replaceAll(/[^|]/g, ' '))
 }

@@ -2,7 +2,8 @@ import { maxOf } from '@baton/runtime'
 import { time, type TourResult, type TourRow } from '@baton/drill'
 import type { CliIo } from '../io/cli-io.ts'
 import { printJson } from '../io/print.ts'
-import { tableLines } from '../io/text-page.ts'
+import { tableLines } from '../io/table.ts'
+import { detectPage, type Page } from '../io/text-page.ts'
 
 export function exitCodeOf({ broken }: Pick<TourResult, 'broken'>): number {
   return broken.length === 0 ? 0 : 1
@@ -19,14 +20,14 @@ export function printResult(
   summary = formatSummary,
 ): number {
   if (json) printJson(io, result)
-  else io.stdout(`\n${summary(result)}\n`)
+  else io.stdout(`\n${summary(result, detectPage(io))}\n`)
   return exitCodeOf(result)
 }
 
 /** Formats the result as a table with a summary. */
-export function formatSummary(result: TourResult): string {
+export function formatSummary(result: TourResult, page?: Page): string {
   const total = `total time, with startup and repairs: ${time(result.totalMs)}`
-  return [formatTable(result.rows), '', total, formatVerdict(result)].join('\n')
+  return [formatTable(result.rows, page), '', total, formatVerdict(result)].join('\n')
 }
 
 /** Says whether the guarantees held, with one line for each violation. */
@@ -41,12 +42,13 @@ export function formatVerdict(result: TourResult): string {
 
 const HEADINGS = ['event', 'role', 'detection', 'fencing', 'activation', 'no writes'] as const
 
-export function formatTable(rows: readonly TourRow[]): string {
+export function formatTable(rows: readonly TourRow[], page?: Page): string {
   const cells = rows.map(row => [
     row.event,
     moveText(row),
     ...[row.detectionMs, row.fencingMs, row.activationMs, row.writeOutageMs].map(time),
   ])
+  if (page?.columns !== undefined) return tableLines([HEADINGS, ...cells], page).join('\n')
   const widths = HEADINGS.map((heading, column) =>
     Math.max(heading.length, maxOf(cells.map(row => row[column]?.length ?? 0))),
   )

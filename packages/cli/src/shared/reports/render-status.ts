@@ -14,9 +14,10 @@ import {
 import { ageText, maxOf, softwareText, type Software } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import { locateManual } from '../about.ts'
-import { findingLines, paint, tableLines, wrap, type Colour, type Page } from '../io/text-page.ts'
+import { findingLines, paint, wrap, type Colour, type Page } from '../io/text-page.ts'
 import { renderLogs } from './render-logs.ts'
 import { renderFencingRuns } from './render-fencing-runs.ts'
+import { tableLines } from '../io/table.ts'
 
 /** The colour of each severity. Red is reserved for outages and for risks to the data. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
@@ -107,43 +108,12 @@ export function renderAdvice(finding: Finding, page: Page): readonly string[] {
   return findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
 }
 
-interface Column {
-  readonly title: string
-  readonly cell: (node: NameNodeStatus, status: NameserviceStatus) => string
-}
-
-/**
- * The columns of the NameNode table in `baton status`. If the terminal is too narrow, columns are
- * left out, in the order that `DROPPED_FIRST` lists.
- */
-const COLUMNS: readonly Column[] = [
-  { title: 'NAMENODE', cell: ({ id }) => id },
-  { title: 'STATE', cell: stateText },
-  { title: 'HEALTH', cell: healthText },
-  { title: 'CONTROLLER', cell: controllerText },
-  { title: 'FENCING', cell: fencingText },
-  { title: 'LAST TXID', cell: txidText },
-]
-const DROPPED_FIRST = ['LAST TXID', 'FENCING', 'HEALTH', 'CONTROLLER']
-
 function renderNameNodes(status: NameserviceStatus, page: Page): readonly string[] {
-  const { columns: width = Infinity } = page
-  let columns = COLUMNS
-  let lines = formatTable(columns, status)
-  for (const title of DROPPED_FIRST) {
-    if (lines.every(line => line.length <= width)) break
-    columns = columns.filter(column => column.title !== title)
-    lines = formatTable(columns, status)
-  }
-  const [head = '', ...rows] = lines.map(line => line.slice(0, width))
-  return [paint(head, 'dim', page), ...rows]
-}
-
-function formatTable(columns: readonly Column[], status: NameserviceStatus): readonly string[] {
-  return tableLines([
-    columns.map(({ title }) => title),
-    ...status.nameNodes.map(node => columns.map(({ cell }) => cell(node, status))),
-  ])
+  const headings = ['NAMENODE', 'STATE', 'HEALTH', 'CONTROLLER', 'FENCING', 'LAST TXID']
+  const cells = [stateText, healthText, controllerText, fencingText, txidText]
+  const rows = status.nameNodes.map(node => [node.id, ...cells.map(cell => cell(node, status))])
+  const [head = '', ...lines] = tableLines([headings, ...rows], page)
+  return [paint(head, 'dim', page), ...lines]
 }
 
 function stateText(node: NameNodeStatus): string {
@@ -255,12 +225,6 @@ export function renderSoftware(status: NameserviceStatus, page: Page): readonly 
       return [kind, text, isAll ? `all ${names.length}` : names.join(', ')]
     })
   })
-  const [head = '', ...lines] = tableLines([['DAEMON', 'SOFTWARE', 'MEMBERS'], ...rows])
-  const { columns = Infinity } = page
-  const membersAt = head.indexOf('MEMBERS')
-  const indent = ' '.repeat(membersAt < columns * 0.7 ? membersAt : 2)
-  return [
-    paint(head.slice(0, columns), 'dim', page),
-    ...lines.flatMap(line => wrap(line, page, indent)),
-  ]
+  const [head = '', ...lines] = tableLines([['DAEMON', 'SOFTWARE', 'MEMBERS'], ...rows], page)
+  return [paint(head, 'dim', page), ...lines]
 }

@@ -2,7 +2,7 @@ import { listCauses } from '@baton/diagnosis/findings'
 import { maxOf } from '@baton/runtime'
 import { isAboutScope, type Check, type Preflight } from '@baton/diagnosis/switchover'
 import { renderFinding } from '../reports/render-status.ts'
-import { paint, plain, type Page } from '../io/text-page.ts'
+import { paint, shownWidth, wrap, type Page } from '../io/text-page.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
@@ -38,13 +38,14 @@ export function renderPreflight(
   const open = checks.filter(check => check.isOk !== true && !isAboutScope(check))
   const shown = isBrief ? [summary, ...open] : checks
   const width = maxOf(shown.map(({ name }) => name.length))
-  const line = ({ name, value, isOk }: Check): string => {
+  const line = ({ name, value, isOk }: Check): readonly string[] => {
     const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
-    return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${SHOWN_VALUES.get(value) ?? plain(value)}`
+    const start = `  ${paint(word, colour, page)} ${name.padEnd(width)}  `
+    return wrap(start + (SHOWN_VALUES.get(value) ?? value), page, ' '.repeat(shownWidth(start)))
   }
   return [
     `${nameservice}: from ${from.id} to ${to.id}`,
-    ...shown.map(line),
+    ...shown.flatMap(line),
     ...listCauses(findings).flatMap(finding => renderFinding(finding, page)),
   ]
 }
