@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Configuration, IpcClient, IpcError } from '@baton/hadoop'
-import { httpFetch, JournalEpochs, JournalNode, readJournalNodeConfig } from '@baton/journal'
+import { JournalEpochs, readJournalNodeConfig } from '@baton/journal'
 import { NamespaceProtocol, ReferenceNameNode } from '@baton/reference-namenode'
 import { BUILD } from '@baton/runtime'
 import { parseZooCfg, startServer, withMyId } from '@baton/server'
@@ -16,6 +16,7 @@ import { ROOT } from '../support/paths.ts'
 import { NAMESERVICE, RPC_PORT } from '../simulated/worlds/controllers/cluster-conf.ts'
 import { formatZkMain, localProcesses } from '../simulated/worlds/controllers/programs.ts'
 import { simHttp } from '../simulated/worlds/journal/sim-http.ts'
+import { startTestJournalNode } from '../../packages/journal/test/test-journal-node.ts'
 
 const CONF = '/etc/hadoop/conf'
 const NAMENODES = ['nn1', 'nn2']
@@ -197,16 +198,13 @@ function asHadoop(startHttp) {
 }
 
 function startJournalNode(runtime, conf, { host }) {
-  return new JournalNode({
+  return startTestJournalNode({
     runtime,
     config: readJournalNodeConfig(conf),
     startHttp: simHttp(runtime.network),
-    fetch: httpFetch(runtime),
-    lockText: `1@${host.name}`,
     hostName: host.name,
     localAddresses: [host.ip],
     version: BUILD.version,
-    user: 'hdfs',
     growthBytes: 4096,
-  }).start()
+  })
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { startServer, type RunningServer } from '../test/running-server.ts'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { run, type Ran } from '../test/test-io.ts'
@@ -139,9 +140,7 @@ describe('server', () => {
   })
 
   test('a second baton server with the same data directory or zoo.cfg fails to start, and its error identifies the running server', async () => {
-    const free = await createNodeRuntime().network.listen({ host: '127.0.0.1', port: 0 }, () => {})
-    const { port } = free.address
-    await free.close()
+    const [port] = await freePorts(1)
     const data = join(directory, 'shared')
     const config = (clientPort: number): string =>
       `dataDir=${data}\nclientPort=${clientPort}\nclientPortAddress=127.0.0.1\n`

@@ -9,6 +9,7 @@ import type { JournalNodeConfig, SegmentFetch } from '../src/index.ts'
 import type { EditsChunk, QuorumJournalOptions } from '../src/index.ts'
 import { NAMESPACE, ops, startOp } from './journal-world.ts'
 import { upgraderOf, type Upgrader } from './upgrader.ts'
+import { createTestJournalNode } from './test-journal-node.ts'
 
 const RPC_PORT = 8485
 const HTTP_PORT = 8480
@@ -42,16 +43,13 @@ export class QuorumCluster {
   startNode(name: string): void {
     this.#startingCount += 1
     this.sim.host(name).spawn('journalnode', async (runtime, process) => {
-      const node = new JournalNode({
+      const node = createTestJournalNode({
         runtime,
         config: this.#config(name),
         startHttp: simHttp(runtime.network),
-        fetch: httpFetch(runtime),
         lockText: `${process.pid}@${name}`,
         hostName: name,
         version: 'test',
-        user: 'hdfs',
-        localAddresses: [],
       })
       this.nodes.set(name, { process, node })
       await node.start()

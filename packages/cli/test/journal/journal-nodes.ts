@@ -1,9 +1,8 @@
 import { join } from 'node:path'
-import { Configuration } from '@baton/hadoop'
-import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '@baton/journal'
-import { silentLogger } from '@baton/runtime'
+import { httpFetch, JournalNode, QuorumJournal } from '@baton/journal'
 import type { Address } from '@baton/runtime'
-import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { loopbackConfig, startTestJournalNode } from '../../../journal/test/test-journal-node.ts'
 
 const runtime = createNodeRuntime()
 const NAMESPACE = {
@@ -20,24 +19,8 @@ export function startNodes(directory: string): Promise<JournalNode[]> {
 }
 
 async function startNode(directory: string, index: number): Promise<JournalNode> {
-  const conf = Configuration.fromEntries([
-    ['dfs.journalnode.edits.dir', join(directory, `jn${index}`)],
-    ['dfs.journalnode.rpc-address', '127.0.0.1:0'],
-    ['dfs.journalnode.http-address', '127.0.0.1:0'],
-  ])
-  const node = new JournalNode({
-    runtime,
-    config: readJournalNodeConfig(conf),
-    startHttp: nodeHttp(silentLogger),
-    fetch: httpFetch(runtime),
-    lockText: '1@host',
-    hostName: 'host',
-    version: '0.0.0',
-    user: 'hdfs',
-    localAddresses: [],
-  })
-  await node.start()
-  return node
+  const config = loopbackConfig(join(directory, `jn${index}`))
+  return startTestJournalNode({ runtime, config })
 }
 
 export function writerTo(journalNodes: readonly Address[], journalId: string): QuorumJournal {

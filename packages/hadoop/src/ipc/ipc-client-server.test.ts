@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { createNodeRuntime } from '@baton/runtime/node'
 import type { Address, CloseCause, Connection } from '@baton/runtime'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { implement, IpcClient, IpcServer, ServiceException } from './index.ts'
 import { HAServiceProtocol } from '../protocol/index.ts'
 
@@ -93,10 +94,10 @@ describe('client and server of Hadoop RPC over real sockets', () => {
   })
 
   test('a call to a closed port fails immediately with the code "refused"', async () => {
-    const probe = await runtime.network.listen({ host: '127.0.0.1', port: 0 }, () => {})
-    await probe.close()
+    const [port] = await freePorts(1)
+    const address = { host: '127.0.0.1', port }
     await expect(
-      client().call(probe.address, HAServiceProtocol.monitorHealth, {}, { rpcTimeoutMs: 0 }),
-    ).rejects.toMatchObject({ code: 'refused', address: probe.address })
+      client().call(address, HAServiceProtocol.monitorHealth, {}, { rpcTimeoutMs: 0 }),
+    ).rejects.toMatchObject({ code: 'refused', address })
   })
 })

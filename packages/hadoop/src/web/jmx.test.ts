@@ -1,6 +1,7 @@
 import { createServer } from 'node:https'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { heldClock } from '../../../runtime/test/held-clock.ts'
 import { authority, foreign, own } from '../../../runtime/test/node/certificates.ts'
 import { journalNodeBean, nameNodeAttribute, readBean } from './jmx.ts'
@@ -51,10 +52,7 @@ test.each([
 })
 
 test('a TLS failure is told apart from a port that is closed or silent', async () => {
-  const closed = createServer()
-  await new Promise(resolve => closed.listen(0, '127.0.0.1', resolve))
-  const { port } = closed.address()
-  await new Promise(resolve => closed.close(resolve))
+  const [port] = await freePorts(1)
   const kinds = []
   const onRead = (_, failure) => kinds.push(failure?.kind)
   await read({ name: 'any' }, { onRead, trusted: foreign.certificates })

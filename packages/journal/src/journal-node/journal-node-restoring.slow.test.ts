@@ -1,17 +1,17 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Configuration } from '@baton/hadoop'
 import { silentLogger } from '@baton/runtime'
 import type { Address, Logger } from '@baton/runtime'
-import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { FetchError, httpFetch, JournalNode, QuorumJournal } from '../index.ts'
 import { readJournalNodeConfig } from '../index.ts'
 import type { SegmentFetch } from '../index.ts'
 import { NAMESPACE, op, segmentOps, startOp } from '../../test/journal-world.ts'
+import { startTestJournalNode } from '../../test/test-journal-node.ts'
 
 /* Checks what a JournalNode reports at each step of its restoration after a disk loss. */
 const JOURNAL = 'ns1'
@@ -92,18 +92,7 @@ async function start(
     ['dfs.namenode.shared.edits.dir', `qjournal://${quorum}/${JOURNAL}`],
   ])
   const config = { ...readJournalNodeConfig(conf), majorityWaitMsMax, isRestored }
-  const node = new JournalNode({
-    runtime: { ...runtime, logger },
-    config,
-    fetch,
-    startHttp: nodeHttp(silentLogger),
-    lockText: '1@host',
-    hostName: 'host',
-    version: '1',
-    user: 'hdfs',
-    localAddresses: [],
-  })
-  await node.start()
+  const node = await startTestJournalNode({ runtime: { ...runtime, logger }, config, fetch })
   running.add(node)
   return node
 }
@@ -111,16 +100,6 @@ async function start(
 async function stop(node: JournalNode): Promise<void> {
   running.delete(node)
   await node.stop()
-}
-
-function freePort(): Promise<number> {
-  return new Promise(resolve => {
-    const server = createServer()
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo
-      server.close(() => resolve(port))
-    })
-  })
 }
 
 function writerTo(journalNodes: readonly Address[]): QuorumJournal {
@@ -165,7 +144,7 @@ let blank: JournalNode
 
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'baton-journal-restoring-'))
-  ports = await Promise.all([0, 1, 2].map(freePort))
+  ports = await freePorts(3)
   first = await start(0, silentLogger, httpFetch(runtime))
   second = await start(1, silentLogger, httpFetch(runtime))
   await write([first.rpcAddress, second.rpcAddress])

@@ -1,6 +1,4 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Configuration, IpcClient, QJournalProtocol } from '@baton/hadoop'
@@ -8,12 +6,14 @@ import { formatAddress, silentLogger } from '@baton/runtime'
 import type { Logger, Runtime, StartHttp } from '@baton/runtime'
 import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { freePorts } from '@baton/runtime/node/free-ports'
 import { upgraderOf } from '../../test/upgrader.ts'
 import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../index.ts'
 import { inProgressName } from './storage/jn-files.ts'
 import { encodeVersion } from './storage/version-file.ts'
 
 import { NAMESPACE, startOp } from '../../test/journal-world.ts'
+import { startTestJournalNode } from '../../test/test-journal-node.ts'
 
 const closers: (() => unknown)[] = []
 afterEach(async () => {
@@ -27,7 +27,7 @@ test('a damaged journal does not prevent other journals from being served', asyn
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
   mkdirSync(join(directory, 'bad', 'current'), { recursive: true })
   writeFileSync(join(directory, 'bad', 'current', 'VERSION'), 'storageType=NAME_NODE\n')
-  const port = await freePort()
+  const [port] = await freePorts(1)
   const others = '127.0.0.1:1;127.0.0.1:2'
   const conf = Configuration.fromEntries([
     ['dfs.journalnode.edits.dir', directory],
@@ -57,7 +57,7 @@ test.each([
     writeFileSync(join(copy, 'current', name), 'damaged')
   }
   const before = readdirSync(copy, { recursive: true })
-  const address = `127.0.0.1:${await freePort()}`
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const conf = Configuration.fromEntries([
     ['dfs.journalnode.edits.dir', directory],
     ['dfs.journalnode.rpc-address', address],
@@ -137,7 +137,7 @@ test('a JournalNode that cannot bind one port releases its other port, so that t
       ['dfs.journalnode.rpc-address', `127.0.0.1:${rpc}`],
       ['dfs.journalnode.http-address', `127.0.0.1:${http}`],
     ])
-  const port = await freePort()
+  const [port] = await freePorts(1)
   const other = await start(createNodeRuntime(), conf(0, 0))
   const taken = conf(other.rpcAddress.port, port)
   await expect(start(createNodeRuntime(), taken)).rejects.toThrow('EADDRINUSE')
@@ -295,7 +295,7 @@ test('a lost journal is restored into only one directory if its quorum is config
   const runtime = createNodeRuntime()
   const root = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(root, { recursive: true, force: true }))
-  const ports = await Promise.all([0, 1, 2].map(freePort))
+  const ports = await freePorts(3)
   const quorum = ports.map(port => `127.0.0.1:${port}`).join(';')
   const startNode = (index: number): Promise<JournalNode> => {
     const conf = Configuration.fromEntries([
@@ -357,18 +357,7 @@ async function start(
   majorityWaitMsMax = 120_000,
 ): Promise<JournalNode> {
   const config = { ...readJournalNodeConfig(conf), majorityWaitMsMax }
-  const node = new JournalNode({
-    runtime,
-    config,
-    startHttp,
-    fetch: httpFetch(runtime),
-    lockText: '1@host',
-    hostName: 'host',
-    version: '1',
-    user: 'hdfs',
-    localAddresses: [],
-  })
-  await node.start()
+  const node = await startTestJournalNode({ runtime, config, startHttp })
   closers.push(() => node.stop())
   return node
 }
@@ -378,14 +367,4 @@ function loggerInto(errors: string[]): Logger {
     errors.push(`${JSON.stringify(fields)} ${text}`)
   }
   return { ...silentLogger, error, child: () => loggerInto(errors) }
-}
-
-function freePort(): Promise<number> {
-  return new Promise(resolve => {
-    const server = createServer()
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo
-      server.close(() => resolve(port))
-    })
-  })
 }

@@ -1,6 +1,7 @@
 import { Configuration } from '@baton/hadoop'
-import { httpFetch, JournalNode, readJournalNodeConfig } from '@baton/journal'
+import { readJournalNodeConfig } from '@baton/journal'
 import { simHttp } from '../journal/sim-http.ts'
+import { startTestJournalNode } from '../../../../packages/journal/test/test-journal-node.ts'
 
 /* Three JournalNodes on separate hosts, for the simulated worlds that need a journal. */
 export const JOURNAL_HOSTS = ['j1', 'j2', 'j3']
@@ -30,21 +31,15 @@ export async function startJournalNode(name, runtime, entries = [], options = {}
     ['dfs.journalnode.edit-cache-size.bytes', String(1024 * 1024)],
     ...entries,
   ])
-  const node = new JournalNode({
+  return startTestJournalNode({
     runtime,
     config: readJournalNodeConfig(conf),
     startHttp: simHttp(runtime.network),
-    fetch: httpFetch(runtime),
-    lockText: `1@${name}`,
     hostName: name,
     version: 'sim',
-    user: 'hdfs',
-    localAddresses: [],
     growthBytes: GROWTH_BYTES,
     ...options,
   })
-  await node.start()
-  return node
 }
 
 /**

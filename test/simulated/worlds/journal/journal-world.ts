@@ -2,7 +2,7 @@
  * Simulates JournalNodes, each on its own host under a supervisor, and writers that take over from
  * each other at any time, like NameNodes that all believe they are active.
  */
-import { httpFetch, JournalNode, readJournalNodeConfig } from '@baton/journal'
+import { JournalNode, readJournalNodeConfig } from '@baton/journal'
 import { Configuration } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
@@ -13,6 +13,7 @@ import { JournalReader } from './journal-reader.ts'
 import { JournalWriter, TIMEOUT_MS } from './journal-writer.ts'
 import { PromiseChecker } from './promise-checker.ts'
 import { simHttp } from './sim-http.ts'
+import { startTestJournalNode } from '../../../../packages/journal/test/test-journal-node.ts'
 
 export const RPC_PORT = 8485
 const HTTP_PORT = 8480
@@ -270,19 +271,14 @@ export class JournalWorldSim {
     ])
     const config = { ...readJournalNodeConfig(conf), majorityWaitMsMax: MAJORITY_WAIT_MS_MAX }
     try {
-      const node = new JournalNode({
+      await startTestJournalNode({
         runtime,
         config,
         startHttp: simHttp(runtime.network),
-        fetch: httpFetch(runtime),
-        lockText: `1@${name}`,
         hostName: name,
         version: 'sim',
-        user: 'hdfs',
-        localAddresses: [],
         growthBytes: GROWTH_BYTES,
       })
-      await node.start()
       await new Promise(() => {})
     } catch (error) {
       this.#expect(name, error)

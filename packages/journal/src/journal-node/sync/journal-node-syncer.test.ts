@@ -1,14 +1,15 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Configuration, IpcClient, QJournalProtocol } from '@baton/hadoop'
+import { IpcClient, QJournalProtocol } from '@baton/hadoop'
 import { silentLogger } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
-import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../../index.ts'
+import { httpFetch, JournalNode, QuorumJournal } from '../../index.ts'
 import { JournalNodeSyncer } from './journal-node-syncer.ts'
 import { NAMESPACE, startOp } from '../../../test/journal-world.ts'
+import { loopbackConfig, startTestJournalNode } from '../../../test/test-journal-node.ts'
 
 /*
  * These tests write to two JournalNodes separately, so that one lacks segments that the other has.
@@ -21,24 +22,8 @@ let whole: JournalNode
 let behind: JournalNode
 
 async function start(name: string): Promise<JournalNode> {
-  const conf = Configuration.fromEntries([
-    ['dfs.journalnode.edits.dir', join(root, name)],
-    ['dfs.journalnode.rpc-address', '127.0.0.1:0'],
-    ['dfs.journalnode.http-address', '127.0.0.1:0'],
-  ])
-  const node = new JournalNode({
-    runtime,
-    config: readJournalNodeConfig(conf),
-    startHttp: nodeHttp(silentLogger),
-    fetch: httpFetch(runtime),
-    lockText: '1@host',
-    hostName: 'host',
-    version: '1',
-    user: 'hdfs',
-    localAddresses: [],
-  })
-  await node.start()
-  return node
+  const config = loopbackConfig(join(root, name))
+  return startTestJournalNode({ runtime, config })
 }
 
 async function writerTo(address: Address): Promise<QuorumJournal> {

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Configuration } from '@baton/hadoop'
-import { formatAddress, silentLogger } from '@baton/runtime'
-import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
+import { formatAddress } from '@baton/runtime'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../../index.ts'
+import { httpFetch, JournalNode, QuorumJournal } from '../../index.ts'
 import { nodeFigures } from '../../node/index.ts'
 import { NAMESPACE, ops, segmentOps, startOp } from '../../../test/journal-world.ts'
+import { loopbackConfig, startTestJournalNode } from '../../../test/test-journal-node.ts'
 
 /* Tests the requests of NameNodes and monitoring tools against a real HTTP server. */
 const runtime = createNodeRuntime()
@@ -16,26 +16,8 @@ let node: JournalNode
 let base: string
 
 async function start(): Promise<JournalNode> {
-  const conf = Configuration.fromEntries([
-    ['dfs.journalnode.edits.dir', directory],
-    ['dfs.journalnode.rpc-address', '127.0.0.1:0'],
-    ['dfs.journalnode.http-address', '127.0.0.1:0'],
-    ['dfs.image.transfer.bandwidthPerSec', '8m'],
-  ])
-  const started = new JournalNode({
-    runtime,
-    config: readJournalNodeConfig(conf),
-    startHttp: nodeHttp(silentLogger),
-    fetch: httpFetch(runtime),
-    lockText: '1@host',
-    hostName: 'host',
-    version: '1.2',
-    user: 'hdfs',
-    localAddresses: [],
-    processFigures: nodeFigures(),
-  })
-  await started.start()
-  return started
+  const config = loopbackConfig(directory, [['dfs.image.transfer.bandwidthPerSec', '8m']])
+  return startTestJournalNode({ runtime, config, version: '1.2', processFigures: nodeFigures() })
 }
 
 beforeAll(async () => {
