@@ -29,8 +29,8 @@ export function drillCommand(): BatonCommand {
         ],
       )
       .notes(`
-The drill uses the cluster that ${cmd`baton demo --playground`} has left running on this machine, or starts one and
-removes it afterwards. The report shows how long a client could not write and why, unnecessary failovers,
+The drill uses the cluster that ${cmd`baton demo --playground`} has left running, or starts one and
+removes it afterwards. HADOOP_CONF_DIR chooses among several. The report shows how long a client could not write and why, unnecessary failovers,
 and lost writes.
 
 With -ns, run the drill on the host of the active NameNode, as the NameNode's user. Every drill except

@@ -1,7 +1,7 @@
 /** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
 import type { DrillKind } from '@baton/drill'
 import { requestDrill, DEMO_DRILLS } from '@baton/demo'
-import { connectToDemo, type DemoConnection } from '@baton/demo/running'
+import { connectToDemo, demoOf, type DemoConnection } from '@baton/demo/running'
 import { cmd, shellWord } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../shared/reports/demo-report.ts'
@@ -29,7 +29,8 @@ export async function runDrill({
   const kind = parseDrillKind(word)
   const { json = false, ns = options.cluster } = options
   if (ns !== undefined) return drillRunning(io, generic, { ...options, kind, ns })
-  const demo = await connectToDemo()
+  const named = demoOf(generic.conf) ?? demoOf(io.env['HADOOP_CONF_DIR'])
+  const demo = await connectToDemo(named)
   if (demo !== undefined) return drillKeptDemo(io, demo, kind, json)
   return runDemo(io, { verbose: true, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
 }

@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import { createConnection, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join, resolve as resolvePath } from 'node:path'
 import type { Configuration } from '@baton/hadoop'
 import { cmd, parentDirectory } from '@baton/runtime'
 
@@ -30,15 +30,21 @@ export interface DemoConnection {
   readonly configuration: string
 }
 
-/** Connects to a demo that is running on this machine. Returns undefined if there is none. */
-export async function connectToDemo(): Promise<DemoConnection | undefined> {
-  const names = await readdir(tmpdir())
-  for (const name of names.filter(one => one.startsWith(DIRECTORY_PREFIX))) {
-    const directory = join(tmpdir(), name)
+/** Connects to the demo in the directory `named`, or else to any. Returns undefined if none runs. */
+export async function connectToDemo(named?: string): Promise<DemoConnection | undefined> {
+  const paths = named ? [named] : (await readdir(tmpdir())).map(name => join(tmpdir(), name))
+  for (const directory of paths.filter(path => basename(path).startsWith(DIRECTORY_PREFIX))) {
     const socket = await connect(join(directory, SOCKET))
     if (socket !== undefined) return { socket, configuration: join(directory, CONFIGURATION) }
   }
   return undefined
+}
+
+/** Returns the directory of the demo whose site files are in `configuration`, if it is a demo's. */
+export function demoOf(configuration: string | undefined): string | undefined {
+  if (configuration === undefined) return undefined
+  const directory = resolvePath(configuration, '..')
+  return basename(directory).startsWith(DIRECTORY_PREFIX) ? directory : undefined
 }
 
 function connect(path: string): Promise<Socket | undefined> {
