@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { httpFetch, JournalNode, QuorumJournal } from '@baton/journal'
+import { httpFetch, QuorumJournal, type JournalNode } from '@baton/journal'
 import type { Address } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { loopbackConfig, startTestJournalNode } from '../../../journal/test/test-journal-node.ts'

@@ -8,7 +8,7 @@ import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { upgraderOf } from '../../test/upgrader.ts'
-import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../index.ts'
+import { httpFetch, QuorumJournal, readJournalNodeConfig, type JournalNode } from '../index.ts'
 import { inProgressName } from './storage/jn-files.ts'
 import { encodeVersion } from './storage/version-file.ts'
 

@@ -1,7 +1,7 @@
 /** Copies a txn log up to a given txn. */
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import { decodeTxn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { logRecords } from '../storage/txn-log/log-records.ts'

@@ -13,7 +13,10 @@ export async function holdHost(): Promise<() => void> {
     holder,
   ])
   if (isHeld === true) return () => holder.stdin.end()
-  throw new CommandFailure(
-    isHeld.stderr || 'another baton adopt is running on this host: wait until it has finished',
-  )
+  throw isHeld.stderr
+    ? new CommandFailure(isHeld.stderr)
+    : new CommandFailure(
+        'another baton adopt is running on this host:',
+        'wait until it has finished',
+      )
 }

@@ -1,6 +1,7 @@
 import { chmod, lchown, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { SetupError } from '@baton/host/access/setup-error'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import type { Files } from '../init/plan/site.ts'
 
 export interface Owner {
@@ -44,8 +45,7 @@ export async function writeDirectory(
         `${directory} exists, and was left as it is. If its steps have changed a host, follow its steps.txt. Otherwise move it away, or name a new directory with --out`,
       )
     }
-    throw new SetupError(
-      'failure',
+    throw new UnusableArgument(
       `${directory} cannot be written (${code}):`,
       'name another one with --out',
     )

@@ -2,7 +2,7 @@
  * Simulates JournalNodes, each on its own host under a supervisor, and writers that take over from
  * each other at any time, like NameNodes that all believe they are active.
  */
-import { JournalNode, readJournalNodeConfig } from '@baton/journal'
+import { readJournalNodeConfig } from '@baton/journal'
 import { Configuration } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'

@@ -62,8 +62,7 @@ export function assignRoles(
 function wrongHosts(): SetupError {
   return new SetupError(
     'usage',
-    `name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers.`,
-    'Name further hosts with --workers',
+    "name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers. Name further hosts with --workers",
   )
 }
 
