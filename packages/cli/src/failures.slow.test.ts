@@ -90,7 +90,7 @@ test.each([
   ['status --jsonn', 3, 'usage', '--help'],
   ['status -D key', 1, 'usage', '--help'],
   ['status', 3, 'input', 'give --conf DIR'],
-  ['check', 2, 'input', 'give --conf DIR'],
+  ['check', 3, 'input', 'give --conf DIR'],
   ['server check /no/such/file', 1, 'input', 'file'],
   ['txnlog show /no/such/file', 1, 'input', 'file'],
   ['bug-report --output /no/such/file', 1, 'input', 'Name another file'],
