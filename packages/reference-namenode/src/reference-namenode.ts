@@ -449,7 +449,9 @@ export class ReferenceNameNode {
         Version: BUILD.version,
         Safemode: safeModeTip === undefined ? '' : `Safe mode is ON. ${safeModeTip}`,
         JournalTransactionInfo: JSON.stringify({ LastAppliedOrWrittenTxId: txid }),
-        NameJournalStatus: JSON.stringify([{ stream: this.#writer?.report ?? 'open for read' }]),
+        NameJournalStatus: JSON.stringify([
+          { manager: this.#shared.description, stream: this.#writer?.report ?? 'open for read' },
+        ]),
         LiveNodes: this.#dataNodes.listLive(this.#options.runtime.clock.now()),
         // The reference NameNode declares no DataNode dead, and gets no block reports.
         DeadNodes: '{}',

@@ -5,6 +5,7 @@
  * from the nameservice ID.
  */
 import { httpFetch, parseQuorumUri, qjournalOptions, QuorumJournal } from '@baton/journal'
+import { formatAddress } from '@baton/runtime'
 import type { QuorumJournalOptions } from '@baton/journal'
 import { COMMON_KEYS, promoteKeys } from '@baton/hadoop'
 import type { Configuration, Identity, NamespaceInfo } from '@baton/hadoop'
@@ -35,6 +36,8 @@ export class SharedJournal {
   /** The size limit for one batch of edits. */
   readonly batchBytesMax: number
   readonly namespace: NamespaceInfo
+  /** Names the JournalNodes as Hadoop's `QuorumJournalManager` does. */
+  readonly description: string
 
   /**
    * Reads the journal's settings. If one is invalid, throws a `ConfigurationError` that names its
@@ -46,6 +49,7 @@ export class SharedJournal {
     const { journalId, all } = readQuorumUri(promoted)
     const configured = qjournalOptions(promoted)
     this.batchBytesMax = Math.floor(configured.queuedEditsBytesMax / 2)
+    this.description = `QJM to [${all.map(formatAddress).join(', ')}]`
     this.namespace = deriveNamespaceInfo(nameserviceId)
     this.#options = {
       runtime,

@@ -25,14 +25,15 @@ export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Pr
     asksForUpgrade: true,
   })
   const own = await findOwnNameNodes(io, await io.runtime(), conf)
-  const groups = nameservices.map(({ name, nameNodes, journalnode = [] }) => ({
+  const groups = nameservices.map(({ name, nameNodes, journalnode = [], lists }) => ({
     nameNodes: nameNodes.map(node => ({
       ...node,
       isHere: own.some(one => one.nameserviceId === name && one.namenodeId === node.id),
     })),
     members: journalnode,
+    lists,
   }))
-  const servers = nameservices[0]?.server?.filter(({ isUnasked }) => !isUnasked) ?? []
+  const servers = nameservices[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
   return { groups, otherJournals, servers }
 }
 

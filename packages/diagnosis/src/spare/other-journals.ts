@@ -7,9 +7,10 @@ import type { ClusterView, OtherJournal } from '../core/spare/cluster.ts'
 import { isAbandoned, viewJournalNodes } from '../core/spare/journal-members.ts'
 import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
 import { causeOf, isRefused, valueOf } from '../core/status/answers.ts'
+import { locate } from '../status/shared-hosts.ts'
 import { isJournalId } from './journal-metrics.ts'
 import { askChannels, compareTxids, readJournal, type JournalSource } from './read-journal.ts'
-import { locate, type Survey } from './survey.ts'
+import type { Survey } from './survey.ts'
 
 /** The NameNode has no open segment, or its web port is closed. */
 const NOT_WRITING: ReadonlySet<unknown> = new Set(['starting', 'noWeb'])

@@ -3,13 +3,13 @@ import { JOURNAL_STATUS, parseChannels, type ReportedChannel } from '@baton/hado
 import { maxOf, sleep } from '@baton/runtime'
 import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
 import { pairWithChannels, type NamedJournalNode } from '../core/spare/journal-seats.ts'
-import { portOf, valueOf } from '../core/status/answers.ts'
+import { valueOf } from '../core/status/answers.ts'
 import type { Answer } from '../core/status/facts.ts'
 import { NotInAnswer, toAnswer } from '../status/answer-of.ts'
 import { askBean } from '../status/ask-bean.ts'
-import { groupByHost } from '../status/shared-hosts.ts'
+import { groupByHost, locate } from '../status/shared-hosts.ts'
 import { askMetrics } from './journal-metrics.ts'
-import { locate, type Survey } from './survey.ts'
+import type { Survey } from './survey.ts'
 
 export interface JournalSource {
   readonly id: string
@@ -31,12 +31,10 @@ export async function readJournal(survey: Survey, source: JournalSource): Promis
   const settled = writerUrl === undefined ? undefined : await awaitChannels(survey, writerUrl)
   const reported = (settled && valueOf(settled.report)) ?? []
   const channels = writerUrl === undefined ? [] : await replaceLoopback(survey, reported, writerUrl)
-  const { isHere, isSameHost } = await locate(
+  const { isHere, isSame } = await locate(
     survey,
     [...named, ...channels].map(one => one.address),
   )
-  const isSame = (address: string, other: string): boolean =>
-    isSameHost(address, other) && portOf(address) === portOf(other)
   // The metrics are read after the report, so that they show every restart since its last write.
   const seats = pairWithChannels(named, channels, isSame).map(async (node): Promise<Seat> => {
     const { address, channel } = node

@@ -123,7 +123,7 @@ export function membersIn(config: string, isSecured: boolean): EnsembleMembers {
     : listedServers(withPorts.replace(/^.*:observer;.*$/gm, ''))
   const servers = isSecured ? listed.map(({ host }) => ({ host, port: ANY_PORT })) : listed
   const voters = config.match(/^server\.\d+=(?!.*:observer\b)/gm)
-  return { servers, isReconfigured, ...(voters && { voterCount: voters.length }) }
+  return { config, servers, isReconfigured, ...(voters && { voterCount: voters.length }) }
 }
 
 interface Znode {

@@ -1,4 +1,3 @@
-import { parseConnectString, saslServerPrincipal, withTls, type ServiceNames } from '@baton/client'
 import {
   commandCompleter,
   completeFields,
@@ -20,21 +19,19 @@ import {
   type LogIn,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, cmd, formatAddress, isIpLiteral, NetworkError } from '@baton/runtime'
-import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/runtime'
+import { assert, formatAddress, isIpLiteral, NetworkError, parseAddress } from '@baton/runtime'
+import type { Address, GetWebTicket, Network, Runtime } from '@baton/runtime'
 import {
   ControlClient,
   createTarget,
   mayProtectBlocks,
   stateDirectories,
   TAKEOVER_ANSWER_MS,
-  withTicketLogin,
 } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
 import { CALL_LIMITS } from './answer-of.ts'
 import { askController } from './ask-controller.ts'
-import { askCoordinationServer } from './ask-coordination-server.ts'
-import { askJournalNodes } from './ask-journal-nodes.ts'
+import { askJournalNodes, type PendingWriter } from './ask-journal-nodes.ts'
 import {
   askIsSaving,
   askCheckpoint,
@@ -49,19 +46,8 @@ import {
   storageReader,
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
-import { changedEnsemble } from './changed-ensemble.ts'
-import { readElectionConfig } from './election-config.ts'
-import { ElectionWatch } from './election-watch.ts'
-import type {
-  Answer,
-  Caller,
-  CoordinationServerFacts,
-  ElectionFacts,
-  EnsembleMembers,
-  NameNodeFacts,
-  NameserviceFacts,
-} from '../core/status/facts.ts'
-import { EnsembleComparison } from './ensemble-comparison.ts'
+import { askCoordination, openCoordination, type Coordination } from './coordination.ts'
+import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
 import type { Finding } from '../core/status/rules/index.ts'
@@ -70,6 +56,8 @@ import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { readListeners } from './local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
+import { PartyLists } from './party-lists.ts'
+import { withPlacement } from './placement.ts'
 import { isSuperuserAt, needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { reuseInConsole } from './reused-beans.ts'
 import { groupByHost } from './shared-hosts.ts'
@@ -129,8 +117,6 @@ export interface StallQuery {
 export interface Inspection {
   readonly status: NameserviceStatus
   readonly facts: NameserviceFacts
-  /** The ensemble's configuration, which a caller can read even if the election is hidden. */
-  readonly members: EnsembleMembers | undefined
   readonly journal: JournalPeers | undefined
   readonly web: NameNodeTools['web']
 }
@@ -160,6 +146,7 @@ export class NameserviceWatch {
   readonly #journal: JournalPeers | undefined
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
+  readonly #lists: PartyLists
   readonly #namespaces: readonly NamespaceReader[]
   #latest: NameserviceFacts | undefined
   /** The facts of the latest poll that has found a problem. */
@@ -194,6 +181,10 @@ export class NameserviceWatch {
     this.#askIsManual = targets.map(target => manualFailoverReader(this.#tools, target))
     this.#askStorage = targets.map(target => storageReader(this.#tools, target))
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
+    this.#lists = new PartyLists(this.#pollTools, {
+      runtime,
+      localAddresses: options.localAddresses,
+    })
     this.#namespaces = parts.map(
       ({ target, isLocal }) =>
         new NamespaceReader(this.#tools, target, isLocal ? runtime.disk : undefined),
@@ -258,12 +249,7 @@ export class NameserviceWatch {
     const status = await this.poll(stalls)
     const facts = this.#latest
     assert(facts !== undefined, 'a poll leaves its facts')
-    const { election } = facts
-    const members =
-      election?.kind === 'answered'
-        ? election.value.members
-        : await this.#coordination?.askMembers?.().then(valueOf)
-    return { status, facts, members, journal: this.#journal, web: this.#tools.web }
+    return { status, facts, journal: this.#journal, web: this.#tools.web }
   }
 
   async #query(stalls: StallQuery | undefined): Promise<NameserviceStatus> {
@@ -276,18 +262,16 @@ export class NameserviceWatch {
       const claimants = listClaimants(isInDoubt ? await this.#withNamespaceIds(nodes) : nodes)
       return claimants.flatMap(({ namespace }) => namespace ?? [])
     }
+    const writer = { askNamespaces, isActive: askedNameNodes.then(nodes => nodes.some(isActive)) }
     const [nameNodes, coordination, journalNodes] = await Promise.all([
       askedNameNodes.then(nodes => this.#comparison.addTo(nodes)),
-      this.#askCoordination(),
+      askCoordination(this.#coordination, runtime, lastAnswers),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
       // the previous answer may be used in place of a slow one.
       this.#journal &&
         lastAnswers.orLast(
           'journal',
-          askJournalNodes({ ...this.#tools, conf }, this.#journal, {
-            askNamespaces,
-            isActive: askedNameNodes.then(nodes => nodes.some(isActive)),
-          }),
+          askJournalNodes({ ...this.#tools, conf }, this.#journal, writer),
           () => true,
         ),
     ])
@@ -303,12 +287,7 @@ export class NameserviceWatch {
       this.#options.localAddresses,
       [...nameNodes, ...members].map(({ address }) => hostOf(address)),
     )
-    const locate = <T extends { readonly address: string }>(member: T): T => {
-      const host = hosts.find(({ names }) => names.includes(hostOf(member.address)))
-      const beside = nameNodes.filter(({ address }) => host?.names.includes(hostOf(address)))
-      return { ...member, sharesHostWith: beside.map(({ id }) => id) }
-    }
-    const facts: NameserviceFacts = {
+    const answers: NameserviceFacts = {
       lastActive,
       nameservice,
       atMs: clock.wallTime(),
@@ -317,8 +296,7 @@ export class NameserviceWatch {
       nameNodes: observed,
       mayDump: stalls?.mayDump,
       ...coordination,
-      coordinationServers: coordination.coordinationServers.map(locate),
-      journalNodes: journalNodes?.map(locate),
+      journalNodes,
       hosts,
       ownId: readOwnId(conf, nameservice),
       listeners: await readListeners(runtime.disk),
@@ -335,6 +313,8 @@ export class NameserviceWatch {
       healthTimeoutMs: this.#healthTimeoutMs,
       deleteBreadcrumbCommand: this.#coordination?.deleteBreadcrumbCommand,
     }
+    const viewpoint = { runtime, localAddresses: this.#options.localAddresses }
+    const facts = await withPlacement(viewpoint, await this.#withLists(answers, writer))
     this.#latest = facts
     const status = buildStatus(facts)
     const needsSetup = (one: Finding): boolean =>
@@ -435,47 +415,29 @@ export class NameserviceWatch {
     return { ...node, service, handlers }
   }
 
-  async #askCoordination(): Promise<
-    Pick<NameserviceFacts, 'election' | 'coordinationServers' | 'staleQuorum' | 'ensemble'>
-  > {
-    if (this.#coordination === undefined) return { election: undefined, coordinationServers: [] }
-    const { servers, chroot, tls, askElection, ensemble } = this.#coordination
-    const { runtime } = this.#options
-    const { lastAnswers } = this.#tools
-    const ask = async (server: Address): Promise<CoordinationServerFacts> => {
-      const address = formatAddress(server)
-      const asked = askCoordinationServer(withTls(runtime, tls), server)
-      return lastAnswers.orLast(address, asked, ({ answer }) => answer.kind !== 'answered')
-    }
-    const [first, configured] = await Promise.all([
-      lastAnswers.orLastSilence('election', askElection()),
-      Promise.all(servers.map(ask)),
-    ])
-    // Opening a session takes longer than `srvr`, so on a busy host only the session may be late.
-    const isServed = configured.every(({ answer }) => (valueOf(answer) ?? null) !== null)
-    const election =
-      first.kind === 'silent' && isServed
-        ? await lastAnswers.orLastSilence('election again', askElection())
-        : first
-    const members = valueOf(election)?.members ?? { servers: [], isReconfigured: false }
-    const changed = await changedEnsemble(runtime.network, servers, members)
-    const removed = changed.removed.map(formatAddress)
-    const kept = configured.filter(({ address }) => !removed.includes(address))
-    return {
-      election,
-      coordinationServers: [...kept, ...(await Promise.all(changed.added.map(ask)))],
-      // Without a session for the election, the sessions of a comparison would fail too.
-      ensemble:
-        ensemble && election.kind === 'answered'
-          ? await lastAnswers.orLast('ensemble', ensemble.compare(configured), () => true)
-          : { listed: configured },
-      staleQuorum: {
-        removed,
-        added: changed.added.map(formatAddress),
-        chroot,
-        isFollowed: members.isReconfigured,
-      },
-    }
+  /** Adds the lists of the NameNodes and controllers, and asks the JournalNodes that only they name. */
+  async #withLists(facts: NameserviceFacts, writer: PendingWriter): Promise<NameserviceFacts> {
+    const { nameNodes, coordinationServers, furtherServers = [], journalNodes = [] } = facts
+    const journalnode = journalNodes.map(({ address }) => address)
+    const server = [...coordinationServers, ...furtherServers].map(({ address }) => address)
+    const told = await this.#lists.read(nameNodes, {
+      configured: { journalnode, server: this.#coordination?.servers.map(formatAddress) ?? [] },
+      asked: { journalnode, server },
+      sharedName:
+        coordinationServers.length === 1 && furtherServers.length > 0 ? server[0] : undefined,
+    })
+    const lists = [...(facts.lists ?? []), ...told]
+    const named = told.flatMap(({ part, addresses }) => (part === 'journalnode' ? addresses : []))
+    const further = [...new Set(named)].filter(address => !journalnode.includes(address))
+    if (this.#journal === undefined || further.length === 0) return { ...facts, lists }
+    const peers = { ...this.#journal, all: further.map(address => parseAddress(address)) }
+    const asked = askJournalNodes({ ...this.#tools, conf: this.#options.conf }, peers, writer)
+    const furtherJournalNodes = await this.#tools.lastAnswers.orLast(
+      further.join(),
+      asked,
+      () => true,
+    )
+    return { ...facts, lists, furtherJournalNodes }
   }
 
   async #askNameNodes(): Promise<readonly NameNodeFacts[]> {
@@ -664,21 +626,6 @@ function isActive({ status }: Asked): boolean {
   return status.kind === 'answered' && status.value.state === 'active'
 }
 
-/** Access to the coordination service that the controllers use. */
-interface Coordination {
-  readonly servers: readonly Address[]
-  readonly chroot: string
-  readonly tls?: TlsSource | undefined
-  readonly misconfigured?: string
-  readonly deleteBreadcrumbCommand?: string
-  /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
-  readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
-  readonly ensemble?: EnsembleComparison
-  readonly askElection: () => Promise<Answer<ElectionFacts>>
-  readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
-  close(): Promise<void>
-}
-
 /**
  * Sets up TLS for the NameNodes' web ports. Resolves with undefined if the ports also serve plain
  * HTTP, so that TLS is not needed, or if the key stores cannot be read.
@@ -693,52 +640,6 @@ async function openHttpsNetwork({
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
     return undefined
-  }
-}
-
-async function openCoordination(
-  { conf, nameservice, runtime, logIn, credential = 'ticketCache' }: NameserviceWatchOptions,
-  targets: readonly HaServiceTarget[],
-): Promise<Coordination> {
-  const own = targets[0]?.conf ?? conf
-  try {
-    const config = await readElectionConfig(own, nameservice, runtime)
-    const withLogin = logIn === undefined ? config : withTicketLogin(config, credential)
-    const election = new ElectionWatch(runtime, withLogin, targets)
-    const findPrincipals = async (): Promise<readonly ServiceNames[]> => {
-      const login = withLogin.sasl?.kerberos
-      if (login === undefined || (login.credential ?? 'ticketCache') !== credential) return []
-      const { servers } = parseConnectString(config.quorum)
-      const found = await Promise.allSettled(
-        servers.map(server => saslServerPrincipal(server, runtime.network, login)),
-      )
-      // The queries report a name that does not resolve.
-      return found.flatMap(one => (one.status === 'fulfilled' ? [one.value] : []))
-    }
-    // `zkcli` does not take its credentials from the site files, but `-formatZK` does.
-    const isSecured = Boolean(config.tls ?? config.sasl ?? own.getTrimmed('ha.zookeeper.auth'))
-    return {
-      ...parseConnectString(config.quorum),
-      deleteBreadcrumbCommand: isSecured
-        ? cmd`baton zkfc -formatZK -force`
-        : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
-      tls: config.tls,
-      findPrincipals,
-      ensemble: new EnsembleComparison(runtime, withLogin),
-      askElection: () => election.ask(),
-      askMembers: () => election.askMembers(),
-      close: () => election.close(),
-    }
-  } catch (error) {
-    if (!(error instanceof ConfigurationError)) throw error
-    const notAsked = { kind: 'withheld', why: 'it was not asked' } as const
-    return {
-      servers: [],
-      chroot: '',
-      misconfigured: error.message,
-      askElection: async () => notAsked,
-      close: async () => {},
-    }
   }
 }
 

@@ -14,6 +14,7 @@ const REUSE_MS: Readonly<Record<string, number>> = {
   NumLiveDataNodes: 30_000,
   BlocksTotal: 30_000,
   PendingDataNodeMessageCount: 30_000,
+  NameJournalStatus: 60_000,
   Version: 60_000,
   LastCheckpointTime: 60_000,
   TransactionsSinceLastCheckpoint: 60_000,

@@ -1,5 +1,7 @@
 import { hasLocalAddress } from '@baton/hadoop'
 import { findAddresses, type Runtime } from '@baton/runtime'
+import type { Places } from '../core/spare/cluster.ts'
+import { hostOf, portOf } from '../core/status/answers.ts'
 import type { HostFacts } from '../core/status/facts.ts'
 
 /**
@@ -28,4 +30,29 @@ export async function groupByHost(
     ips: [...new Set(host.ips)],
     isLocal: hasLocalAddress(host.ips, localAddresses),
   }))
+}
+
+export interface Viewpoint {
+  readonly runtime: Runtime
+  readonly localAddresses: readonly string[]
+  /** The address of a daemon on the host that is to be lost. The default is this host. */
+  readonly beside?: string | undefined
+}
+
+/** Resolves the hosts of addresses. The result can compare only these addresses. */
+export async function locate(viewpoint: Viewpoint, addresses: readonly string[]): Promise<Places> {
+  const { runtime, localAddresses, beside } = viewpoint
+  // Each name is resolved alone, so that a name for several hosts does not make them one.
+  const names = new Set(addresses.concat(beside ?? []).map(hostOf))
+  const hosts = (
+    await Promise.all([...names].map(name => groupByHost(runtime, localAddresses, [name])))
+  ).flat()
+  const find = (address: string) => hosts.find(host => host.names.includes(hostOf(address)))
+  const isSameHost = (address: string, other: string): boolean =>
+    find(address)?.ips?.some(ip => find(other)?.ips?.includes(ip)) === true
+  const isHere = (address: string): boolean =>
+    beside === undefined ? find(address)?.isLocal === true : isSameHost(address, beside)
+  const isSame = (address: string, other: string): boolean =>
+    portOf(address) === portOf(other) && isSameHost(address, other)
+  return { isSame, isSameHost, isHere }
 }

@@ -23,11 +23,20 @@ export function parseChannels(status: string): readonly ReportedChannel[] {
     const [, name = '', txid, lagMs = 0, neverWritten, skipped] = found
     const isSlow = neverWritten !== undefined || Number(lagMs) > LAG_MS_MAX
     return {
-      address: name.replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2'),
+      address: withBrackets(name),
       writtenTxid: Number(txid),
       state: skipped !== undefined ? 'skipped' : isSlow ? 'slow' : 'inSync',
     }
   })
+}
+
+/** Returns the JournalNodes in `NameJournalStatus`, which a standby names too (`QuorumJournalManager`). */
+export function parseJournalNodes(status: string): readonly string[] {
+  return /"QJM to \[([^"]+)\]"/.exec(status)?.[1]?.split(', ').map(withBrackets) ?? []
+}
+
+function withBrackets(address: string): string {
+  return address.replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
 }
 
 /**

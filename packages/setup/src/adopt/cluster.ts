@@ -1,5 +1,5 @@
 /** What an adoption needs to know about the rest of the cluster. The command line implements it. */
-import type { ClusterView, Member, NameNodeView } from '@baton/diagnosis/spare'
+import type { ClusterView, Member, MemberList, NameNodeView } from '@baton/diagnosis/spare'
 import type { Account, Variables } from '@baton/host/access/host-reader'
 import type { Host } from '../operations/host.ts'
 import type { Part } from './parts.ts'
@@ -23,6 +23,7 @@ export interface Identity {
 export interface Group {
   readonly nameNodes: readonly NameNodeView[]
   readonly members: readonly Member[]
+  readonly lists?: readonly MemberList[] | undefined
 }
 
 export interface View {

@@ -65,8 +65,9 @@ function ownGroups(part: Part, { groups }: View): readonly Group[] {
 }
 
 function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
-  const nameservices = ownGroups(part, view).map(({ nameNodes, members }) => ({
+  const nameservices = ownGroups(part, view).map(({ nameNodes, members, lists }) => ({
     name: '',
+    lists,
     nameNodes,
     ...(part === 'server' ? { server: members } : { journalnode: members }),
   }))

@@ -1,6 +1,12 @@
-import { EventType, trackEnsemble, ZooKeeper, ZooKeeperError } from '@baton/client'
+import {
+  parseConnectString,
+  EventType,
+  trackEnsemble,
+  ZooKeeper,
+  ZooKeeperError,
+} from '@baton/client'
 import type { SessionCredentials, SessionState, WatchedEvent } from '@baton/client'
-import { parentDirectory } from '@baton/runtime'
+import { type Address, parentDirectory } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -26,6 +32,8 @@ export class ZkSessionIo {
   readonly #onConnected: (client: ZooKeeper) => void
   #client: ZooKeeper | undefined
   #handle = 0
+  /** The connect string after a reconfiguration of the ensemble. */
+  #followed: string | undefined
   #stopFollowing: Cancel = () => {}
   /** All watches of a session share this function, so that the client reports each event once. */
   #onWatchFired: (event: WatchedEvent) => void = () => {}
@@ -64,6 +72,10 @@ export class ZkSessionIo {
     return this.#client
   }
 
+  get servers(): readonly Address[] {
+    return parseConnectString(this.#followed ?? this.#config.quorum).servers
+  }
+
   get timeoutMs(): number {
     return this.#client?.negotiatedTimeoutMs ?? 0
   }
@@ -99,9 +111,11 @@ export class ZkSessionIo {
     const { clock, logger } = this.#runtime
     const { quorum: connectString } = this.#config
     const onServers = (servers: string): void => {
+      this.#followed = servers
       const text = `the membership of the coordination service has changed: ${servers}`
       logger.info({ configured: connectString }, text)
     }
+    this.#followed = undefined
     this.#stopFollowing()
     this.#stopFollowing = clock.after(FOLLOW_AFTER_MS, () => {
       this.#stopFollowing = trackEnsemble(client, { connectString, onServers })

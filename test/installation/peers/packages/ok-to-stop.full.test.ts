@@ -18,7 +18,7 @@ test.runIf(canBoot)(
     const segments = () => first.mustRun('ls /srv/hadoop/journal/mycluster/current')
 
     expect(await ask(second, '--wait 120')).toMatch(
-      /nn1 stays active, with no standby, 2 of 3 JournalNodes, 2 of 3 coordination servers.\n(.*elect a leader.*\n)?exit 0$/,
+      /nn1 stays active, with no standby, 2 of 3 JournalNodes, 2 of 3 coordination servers.\n(.*elect a leader.*\n)?.*the controller of nn1, so the configured list was judged.\nexit 0$/,
     )
     expect(await ask(first)).toMatch(/is the active NameNode[^]*baton switchover[^]*exit 1$/)
 

@@ -197,7 +197,7 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     const count = `${answering.length + blankCount + deniedCount} of ${journalNodes.length}`
     lines.push(`JournalNodes: ${count} answer${denied}${blank}${usable}${held}`)
   }
-  return [...lines, ...renderForecast(status)]
+  return [...lines, ...renderForecast(status), ...(status.hostLoss?.assumptions ?? [])]
 }
 
 export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): readonly string[] {

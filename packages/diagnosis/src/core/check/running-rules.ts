@@ -82,7 +82,7 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
         // `hostLoss` predicts whether a failover would work if the active NameNode's host were
         // lost. This rule reports only the prediction "perhaps". A certain failure is reported by
         // other rules, and a certain success needs no report.
-        if (hostLoss?.outcome !== 'perhaps') return []
+        if (hostLoss?.outcome !== 'perhaps' || hostLoss.isUnjudged) return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
         const remedy = '"The lease" in deploy/failover.md explains what is needed'

@@ -33,11 +33,35 @@ export interface Member {
   readonly isJoining?: boolean
   /** The JournalNode answers here, but the active NameNode's host does not seem to reach it. */
   readonly isCutOff?: boolean
-  /** The site files and the ensemble's configuration may disagree about this server. */
+  /** Only the list of another server names this server. */
   readonly isUnlisted?: boolean
-  /** The server's address for clients is unknown, and `address` is only a description. */
-  readonly isUnasked?: boolean
+  /** The member may well work, but `fault` says why nothing can rely on it. */
+  readonly isUnsure?: boolean
   readonly lastTxid?: number
+}
+
+/** The JournalNodes or the coordination servers with which one party runs. It is plain JSON. */
+export interface MemberList {
+  readonly part: QuorumPart
+  readonly party: 'namenode' | 'zkfc' | 'server'
+  /** The id of the NameNode, also for its controller, or the address of the server. */
+  readonly name: string
+  /** Each entry is the `address` of a `Member`, unless that member was not found. */
+  readonly addresses: readonly string[]
+  /** A server's `/zookeeper/config`, and the id of each entry of `addresses` in it. */
+  readonly rule?: { readonly config: string; readonly sids: readonly number[] }
+  /**
+   * Present if the party has not told its list, so that this is the configured one. It is lasting
+   * if the party's software, the site's settings or the caller's rights are the reason.
+   */
+  readonly unknown?: { readonly why: string; readonly isLasting: boolean }
+}
+
+/** All functions take addresses of the form `host:port`. */
+export interface Places {
+  readonly isHere: (address: string) => boolean
+  readonly isSameHost: (address: string, other: string) => boolean
+  readonly isSame: (address: string, other: string) => boolean
 }
 
 export interface NameNodeView {
@@ -73,6 +97,7 @@ export interface Nameservice {
   readonly nameNodes: readonly NameNodeView[]
   readonly journalnode?: readonly Member[]
   readonly server?: readonly Member[]
+  readonly lists?: readonly MemberList[] | undefined
   /** The DataNodes that the active NameNode hears. Absent if they are many, or unknown. */
   readonly dataNodes?: readonly { readonly isHere: boolean }[]
 }
@@ -85,9 +110,18 @@ export interface OtherJournal {
   readonly writer: 'asked' | 'unknown' | 'abandoned'
 }
 
+/** The only NameNode of a nameservice without HA. It runs on the host, or has no known address. */
+export interface SingleNameNode {
+  readonly nameservice: string
+  readonly address?: string
+}
+
 export interface ClusterView {
   readonly nameservices: readonly Nameservice[]
   readonly otherJournals: readonly OtherJournal[]
+  readonly singleNameNodes?: readonly SingleNameNode[]
+  /** The NameNodes run in pods of Kubernetes, whose addresses do not show their nodes. */
+  readonly isInPods?: boolean
   /** The host's JournalNode runs, but has not listed its journals, so it may keep further ones. */
   readonly mayKeepMore?: boolean
 }
@@ -98,8 +132,13 @@ export interface Loss {
    * - `fence`: a fencing method is tested, and may switch the host off.
    * - `restart`: `baton adopt` replaces a daemon. It rolls the edit log first, and then asks again.
    * - `rescue`: like `restart`, but HDFS need not serve, because the restart may be the remedy.
+   * - `takeover`: the active NameNode fails, and `successor` is to replace it.
+   * - `hostLoss`: like `takeover`, but its whole host is lost.
    */
-  readonly purpose: 'stop' | 'fence' | 'restart' | 'rescue'
+  readonly purpose: 'stop' | 'fence' | 'restart' | 'rescue' | 'takeover' | 'hostLoss'
+  readonly successor?: string
+  /** The host is a node of Kubernetes, which may also run one member of each quorum. */
+  readonly isNodeUnknown?: boolean | undefined
   readonly parts: readonly Part[]
   /** Everything on the host stops, also its DataNodes. */
   readonly isWholeHost?: boolean
@@ -127,6 +166,12 @@ export interface Obstacle {
   readonly remedy: string
   /** Present if no fault was seen, but the caller could not make a check. */
   readonly risk?: 'unverified'
+  /** The quorum that the obstacle concerns. */
+  readonly part?: QuorumPart
+  /** What would be left of a majority that is certain to fail, as in "1 of 3 JournalNodes". */
+  readonly left?: string
+  /** A clause that says what is unknown, if the loss might be harmless. */
+  readonly doubt?: string
 }
 
 export const SEE_STATUS = `Repair what ${cmd`baton status`} reports, and run this command again.`

@@ -2,7 +2,8 @@
 import type { Identity } from '@baton/hadoop'
 import { fail, succeed, type Result } from '@baton/runtime'
 import { NOUNS, PARTS, SEE_STATUS, type ClusterView, type NameNodeView } from './cluster.ts'
-import { ADVICE_ON_RIGHTS, findObstacles } from './obstacles.ts'
+import { findObstacles } from './obstacles.ts'
+import { ADVICE_ON_RIGHTS } from './roles.ts'
 
 /** Returns the other daemons that are known to run on the target's host, or the sentences against it. */
 export function judgeTestFence(
@@ -21,7 +22,12 @@ export function judgeTestFence(
   // The state of a busy NameNode may be that of an unfinished transition.
   const busy = nodes.find(({ isBusy }) => isBusy)
   if (busy !== undefined) return fail(`${busy.id} is busy. Try again later.`)
-  const [obstacle] = findObstacles(cluster, { purpose: 'fence', parts: PARTS, isWholeHost: true })
+  const [obstacle] = findObstacles(cluster, {
+    purpose: 'fence',
+    parts: PARTS,
+    isWholeHost: true,
+    isNodeUnknown: cluster.isInPods,
+  })
   if (obstacle === undefined) return succeed(listBeside(cluster, target))
   const { nameservice = 'HDFS', text, remedy } = obstacle
   return fail(`${nameservice} may need the host of ${id}. ${text} ${remedy}`)

@@ -1,25 +1,12 @@
-/** Decides whether a quorum keeps its majority without the members of a host. */
-import { majorityOf } from '@baton/journal'
+/** Explains why one list of members would have no quorum, and what the operator can do. */
 import { cmd } from '@baton/runtime'
 import { NOUNS, SEE_STATUS } from './cluster.ts'
 import type { Loss, Member, Obstacle, QuorumPart } from './cluster.ts'
+import { nameParty, weightsIn } from './lists.ts'
+import { tally, type Quorum, type Tally } from './tally.ts'
 
-export interface Quorum {
-  readonly part: QuorumPart
-  readonly members: readonly Member[]
-}
-
-interface Tally {
-  readonly voterCount: number
-  /** The voters that stop. */
-  readonly lostCount: number
-  /** One member is assumed to run on the host, although none has an address of it. */
-  readonly isOneHidden: boolean
-  /** The voters that do not stop, but do not count either. */
-  readonly out: readonly Member[]
-  readonly leftCount: number
-}
-
+export const COMPLETE_CHANGE = `Complete the change of the list: ${cmd`baton status`} names the daemons to restart.`
+const SHARED_NODE = 'it is unknown which pods share that node'
 const NEXT_SEGMENT =
   'Wait until the next segment of the edit log begins, normally within two minutes'
 const INSTEAD_OF_WAITING: Readonly<Partial<Record<Loss['purpose'], string>>> = {
@@ -32,68 +19,108 @@ const HOW_TO_SHOW: Readonly<Record<QuorumPart, string>> = {
   server: 'allow srvr in 4lw.commands.whitelist',
 }
 
-export function tally({ part, members }: Quorum, { purpose, parts, running = [] }: Loss): Tally {
-  const isStopping = parts.includes(part)
-  const voters = members.filter(({ isVoter }) => isVoter)
-  const others = voters.filter(({ isHere }) => !(isStopping && isHere))
-  const needsProof = purpose === 'stop' || purpose === 'fence'
-  const out = others.filter(({ fault, doubt }) => fault !== undefined || (needsProof && doubt))
-  // A member may run on the host under a translated address. A fence cannot read that host's
-  // process table, so it assumes this of every quorum that already lacks a member.
-  const mayRunHere = purpose === 'fence' ? out.length > 0 : running.includes(part)
-  const isOneHidden = isStopping && mayRunHere && !members.some(({ isHere }) => isHere)
-  const lostCount = isOneHidden ? 1 : voters.length - others.length
-  const leftCount = voters.length - lostCount - out.length
-  return { voterCount: voters.length, lostCount, isOneHidden, out, leftCount }
+/** `isInChange` says that other parties have another list. */
+export function requireMajority(
+  quorum: Quorum,
+  loss: Loss,
+  isInChange = false,
+): readonly Obstacle[] {
+  const counted = tally(quorum, loss)
+  if (counted.holds()) return []
+  const { part, list } = quorum
+  const isOfClient = part === 'server' && list?.party === 'zkfc'
+  const scope = [
+    list && (isInChange || isOfClient) ? ` in the list of ${nameParty(list)}` : '',
+    weightsIn(list).length > 0 ? ' with their weights and groups' : '',
+  ].join('')
+  const explained = explain(quorum, loss, counted, scope)
+  const ofClient = isOfClient && {
+    text: `No coordination server${scope} would be left.`,
+    remedy: 'Name all servers in ha.zookeeper.quorum on every host, and restart that controller.',
+  }
+  return [
+    {
+      kind: 'majority',
+      part,
+      ...explained,
+      ...(isInChange && !explained.risk && { remedy: adviseInChange(part, counted) }),
+      ...ofClient,
+      ...summarize(quorum, loss, scope),
+    },
+  ]
 }
 
-export function requireMajority(quorum: Quorum, loss: Loss): readonly Obstacle[] {
-  const { voterCount, lostCount, isOneHidden, out, leftCount } = tally(quorum, loss)
-  const missingCount = majorityOf(voterCount) - leftCount
-  if (missingCount <= 0) return []
-  const kind = 'majority'
-  const noun = NOUNS[quorum.part]
-  const hidden = isOneHidden
-    ? ` One ${noun} counts as lost, because it may run on the host under another address.`
-    : ''
+/** A JournalNode that has left must stay off. A server that leaves must run until the change ends. */
+function adviseInChange(part: QuorumPart, { out, holds }: Tally): string {
+  if (part === 'journalnode' || !holds(() => true)) return COMPLETE_CHANGE
+  return `Start ${out.map(({ address }) => address).join(' and ')}, even if a server is to leave. ${COMPLETE_CHANGE}`
+}
+
+/** Tells a certain failure from one that rests on an unknown fact. */
+function summarize(quorum: Quorum, loss: Loss, scope: string): Pick<Obstacle, 'left' | 'doubt'> {
+  const { part, list } = quorum
+  const { holds, out, leftCount, voterCount } = tally(quorum, { ...loss, isNodeUnknown: false })
+  const left = `${leftCount} of ${voterCount} ${NOUNS[part]}s${scope}`
+  if (holds()) return { doubt: `${SHARED_NODE}, and none of the ${left} can be spared` }
+  if (holds(({ isUnsure }) => isUnsure))
+    return {
+      doubt: `only ${left} are certain, because ${listReasons(out.filter(one => one.isUnsure))}`,
+    }
+  // A controller may fence without the JournalNodes, and may know servers that it has not told.
+  return list?.party === 'zkfc' ? { doubt: `only ${left} would be left` } : { left }
+}
+
+function explain(
+  { part, list }: Quorum,
+  loss: Loss,
+  counted: Tally,
+  scope: string,
+): Pick<Obstacle, 'text' | 'remedy' | 'risk'> {
+  const { voterCount, lostCount, isOneHidden, out, holds } = counted
+  const noun = NOUNS[part]
+  const whyHidden = loss.isNodeUnknown
+    ? SHARED_NODE
+    : 'it may run on the host under another address'
+  const hidden = isOneHidden ? ` One ${noun} counts as lost, because ${whyHidden}.` : ''
   const subject = loss.purpose === 'fence' ? 'that' : 'this'
   const lost = lostCount > 1 ? `the ${lostCount} ${noun}s of ${subject} host` : `${subject} ${noun}`
   const head =
     lostCount === 0
-      ? `The ${noun}s have no majority of ${voterCount}`
-      : `Without ${lost}, the others would be no majority of ${voterCount}`
-  if (out.length < missingCount) {
-    const remedy = isOneHidden
-      ? `If this host's ${noun} belongs to another cluster, name only the other parts.`
-      : `Add or move ${noun}s until a majority of them runs on other hosts.`
-    return [{ kind, text: `${head}.${hidden}`, remedy }]
+      ? `The ${noun}s have no majority of ${voterCount}${scope}`
+      : `Without ${lost}, the others would be no majority of ${voterCount}${scope}`
+  if (!holds(() => true)) {
+    const weights = weightsIn(list).length > 0 ? ', or change weight.N and group.N in zoo.cfg,' : ''
+    const remedy =
+      isOneHidden && loss.purpose === 'stop'
+        ? `If no ${noun} of this cluster stops, name only the other parts.`
+        : `Add or move ${noun}s${weights} until a majority of them runs on other hosts.`
+    return { text: `${head}.${hidden}`, remedy }
   }
-  const wouldSuffice = (flag: 'isJoining' | 'isCutOff' | 'isRefusing'): boolean =>
-    out.filter(member => member[flag]).length >= missingCount
   const text = `${head}: ${listReasons(out)}.${hidden}`
-  if (wouldSuffice('isJoining')) {
+  if (holds(({ isJoining }) => isJoining)) {
     const wait = INSTEAD_OF_WAITING[loss.purpose] ?? ''
-    return [
-      {
-        kind,
-        text,
-        remedy: `${NEXT_SEGMENT}${wait}. If that does not help, see ${cmd`baton status`}.`,
-      },
-    ]
+    return {
+      text,
+      remedy: `${NEXT_SEGMENT}${wait}. If that does not help, see ${cmd`baton status`}.`,
+    }
   }
-  if (wouldSuffice('isCutOff')) {
+  if (holds(({ isCutOff }) => isCutOff)) {
     const remedy = `Run ${cmd`baton status`} on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there.`
-    return [{ kind, text, remedy }]
+    return { text, remedy }
   }
-  if (wouldSuffice('isRefusing')) {
+  if (holds(({ isRefusing }) => isRefusing)) {
     const unchecked = `The majority of the ${noun}s could not be checked: ${listReasons(out)}.`
-    const remedy = `${CHECK_ELSEWHERE}, or ${HOW_TO_SHOW[quorum.part]}.`
-    return [{ kind, text: unchecked, remedy, risk: 'unverified' }]
+    return {
+      text: unchecked,
+      remedy: `${CHECK_ELSEWHERE}, or ${HOW_TO_SHOW[part]}.`,
+      risk: 'unverified',
+    }
   }
-  const remedy = out.some(({ isUnlisted }) => isUnlisted)
-    ? 'Name all servers of the ensemble and no others, with -D ha.zookeeper.quorum=HOST:PORT,... If one of them is down, start it.'
-    : SEE_STATUS
-  return [{ kind, text, remedy }]
+  const remedy =
+    part === 'server' && out.some(({ isUnsure }) => isUnsure)
+      ? 'Name all servers of the ensemble and no others, with -D ha.zookeeper.quorum=HOST:PORT,... If one of them is down, start it.'
+      : SEE_STATUS
+  return { text, remedy }
 }
 
 /** Members with the same reason share one clause, so that a denial appears only once. */

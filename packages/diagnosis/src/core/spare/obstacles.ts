@@ -1,77 +1,135 @@
 /**
- * Decides whether a cluster can spare a host, or some of its daemons. `baton ok-to-stop`, `adopt` and
- * `fence test --really` all ask `findObstacles`. What is not seen to remain counts as lost.
+ * Decides whether a cluster can spare a host, or some of its daemons. `baton status`, `ok-to-stop`,
+ * `adopt` and `fence test --really` all ask `findObstacles`. What is not seen to remain counts as
+ * lost. No controller asks, so nothing here keeps one from attempting a failover.
  */
 import { cmd } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
-import { NOUNS, QUORUMS, SEE_STATUS } from './cluster.ts'
-import type { ClusterView, Loss, NameNodeView, Nameservice } from './cluster.ts'
-import type { Obstacle, OtherJournal } from './cluster.ts'
-import { requireMajority, tally } from './majority.ts'
+import { NOUNS, QUORUMS } from './cluster.ts'
+import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal } from './cluster.ts'
+import { describeAssumed } from './lists.ts'
+import { requireMajority } from './majority.ts'
+import { keepElection, keepQuorum, keepRivals, selectLists, type QuorumNeed } from './quorums.ts'
+import {
+  keepActive,
+  keepLastDataNode,
+  keepSingleNameNodes,
+  keepState,
+  keepSuccessor,
+} from './roles.ts'
+import {
+  listActive,
+  requireFinalized,
+  requireHealthCheck,
+  requireOneActive,
+  requireService,
+} from './roles.ts'
 
-type Rule = (nameservice: Nameservice, loss: Loss) => readonly Obstacle[]
+interface Need {
+  readonly of: readonly Loss['purpose'][]
+  /** A quorum in the list of each such party that remains. */
+  readonly quorum?: QuorumNeed
+  readonly inNameservice?: (nameservice: Nameservice, loss: Loss) => readonly Obstacle[]
+  readonly inCluster?: (cluster: ClusterView, loss: Loss) => readonly Obstacle[]
+}
 
-const OF_STOP = [keepMajorities, requireOneActive, requireService, keepActive, keepLastDataNode]
-const OF_RESCUE = [keepOwnMajority, keepActive, keepState]
-const RULES: Readonly<Record<Loss['purpose'], readonly Rule[]>> = {
-  stop: OF_STOP,
-  fence: [...OF_STOP, requireHealthCheck],
-  restart: [...OF_RESCUE, requireOneActive, requireFinalized],
-  rescue: OF_RESCUE,
+const STOPS = ['stop', 'fence'] as const
+const PLANNED = [...STOPS, 'restart', 'rescue'] as const
+const FAILURES = ['takeover', 'hostLoss'] as const
+
+/** What a "yes" needs. `Loss` explains the purposes. */
+const NEEDS: Readonly<Record<string, Need>> = {
+  'The site files lead to both quorums': { of: STOPS, inNameservice: requireMembers },
+  'The active NameNode keeps a majority of its JournalNodes': {
+    of: PLANNED,
+    quorum: { part: 'journalnode', party: 'writer', evenIfUntouched: STOPS },
+  },
+  'Each coordination server keeps a quorum, by its own list and rule': {
+    of: [...PLANNED, 'hostLoss'],
+    quorum: { part: 'server', party: 'server', evenIfUntouched: STOPS },
+  },
+  'Servers that lose their leader have the same list': {
+    of: [...PLANNED, 'hostLoss'],
+    inNameservice: keepElection,
+  },
+  'Each other NameNode keeps a majority of its JournalNodes': {
+    of: [...STOPS, 'restart', ...FAILURES],
+    quorum: { part: 'journalnode', party: 'namenode', evenIfUntouched: FAILURES },
+  },
+  'Each controller keeps a majority of its JournalNodes': {
+    of: [...STOPS, 'restart', 'hostLoss'],
+    quorum: { part: 'journalnode', party: 'zkfc' },
+  },
+  'Each controller keeps one of its servers': {
+    of: [...STOPS, 'hostLoss'],
+    quorum: { part: 'server', party: 'zkfc' },
+  },
+  'Exactly one NameNode is active': { of: [...STOPS, 'restart'], inNameservice: requireOneActive },
+  'The active NameNode serves': { of: STOPS, inNameservice: requireService },
+  'The active NameNode remains': { of: PLANNED, inNameservice: keepActive },
+  'The successor remains': { of: ['hostLoss'], inNameservice: keepSuccessor },
+  'No other standby can block the successor': { of: ['hostLoss'], inNameservice: keepRivals },
+  'A restarted NameNode keeps its state': { of: ['restart', 'rescue'], inNameservice: keepState },
+  'A DataNode remains': { of: STOPS, inNameservice: keepLastDataNode },
+  'The health check was made': { of: ['fence'], inNameservice: requireHealthCheck },
+  'No upgrade is under way': { of: ['restart'], inNameservice: requireFinalized },
+  'Each nameservice without HA keeps its NameNode': { of: STOPS, inCluster: keepSingleNameNodes },
+  'Each other journal keeps its majority': { of: PLANNED, inCluster: keepJournals },
 }
 
 const QUORUM_KEYS = { journalnode: 'dfs.namenode.shared.edits.dir', server: 'ha.zookeeper.quorum' }
-
-const ADMIT_DAEMON =
-  "Allow the daemon's account in security.ha.service.protocol.acl, or let it read /jmx of the NameNodes. With Kerberos, check its keytab and the KDC."
-export const ADVICE_ON_RIGHTS: Readonly<Record<Loss['purpose'], string>> = {
-  stop: `Use the account of this host's NameNode or JournalNode: ${cmd`sudo -u hdfs baton ok-to-stop`}`,
-  fence: `Use the NameNode's account: put ${cmd`sudo -u hdfs`} before this command.`,
-  restart: ADMIT_DAEMON,
-  rescue: ADMIT_DAEMON,
-}
-
-export const UPGRADING: Obstacle = {
-  text: 'An upgrade of HDFS is not finalized.',
-  remedy: 'Complete the upgrade and finalize it, or roll it back.',
-}
+const ONE_PER_NODE =
+  'The nodes of the pods are unknown, so each node was taken to run at most one daemon of each kind.'
 
 export function findObstacles(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
-  const ofNameservices = cluster.nameservices.flatMap(one =>
-    RULES[loss.purpose]
-      .flatMap(rule => rule(one, loss))
-      .map(obstacle => ({ ...obstacle, nameservice: one.name })),
+  return [
+    ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss)),
+    ...listNeeds(loss).flatMap(({ inCluster }) => inCluster?.(cluster, loss) ?? []),
+  ]
+}
+
+/** Returns the sentences that name the scope of a "yes". */
+export function listAssumptions({ nameservices }: ClusterView, loss: Loss): readonly string[] {
+  const needs = listNeeds(loss).flatMap(({ quorum }) => quorum ?? [])
+  const assumed = nameservices.flatMap(one =>
+    describeAssumed(
+      needs.flatMap(need => selectLists(need, one, loss)).flatMap(list => list ?? []),
+    ),
   )
-  return [...ofNameservices, ...cluster.otherJournals.flatMap(one => keepJournal(one, loss))]
+  return [...new Set(assumed), ...(loss.isNodeUnknown ? [ONE_PER_NODE] : [])]
 }
 
-function keepMajorities(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
-  const all = QUORUMS.flatMap((part): readonly Obstacle[] => {
-    const members = nameservice[part]
-    if (members === undefined) return []
-    if (members.length > 0) return requireMajority({ part, members }, loss)
-    const text = `${QUORUM_KEYS[part]} is missing or cannot be used, so no ${NOUNS[part]} was asked.`
-    return [
-      {
-        kind: 'unseen',
-        text,
-        remedy: `Use the NameNodes' site files, and run ${cmd`baton check`}.`,
-      },
-    ]
-  })
+function listNeeds({ purpose }: Loss): readonly Need[] {
+  return Object.values(NEEDS).filter(({ of }) => of.includes(purpose))
+}
+
+function judgeNameservice(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
+  const found = listNeeds(loss).flatMap(({ quorum, inNameservice }) =>
+    quorum ? keepQuorum(quorum, nameservice, loss) : (inNameservice?.(nameservice, loss) ?? []),
+  )
   // Without an active NameNode, `requireOneActive` names the cause of an unchecked majority.
-  return listActive(nameservice).length === 0 ? all.filter(({ risk }) => risk === undefined) : all
+  const isExplained =
+    STOPS.some(one => one === loss.purpose) && listActive(nameservice).length === 0
+  // Most parties have the same list, so each quorum gets one obstacle: a seen fault, if there is one.
+  const chosen = QUORUMS.map(part => {
+    const own = found.filter(one => one.part === part)
+    return own.find(({ risk }) => risk === undefined) ?? (isExplained ? undefined : own[0])
+  })
+  return found
+    .filter(one => one.part === undefined || chosen.includes(one))
+    .map(obstacle => ({ ...obstacle, nameservice: nameservice.name }))
 }
 
-/** A restart takes seconds, so only a quorum that loses a voter matters. */
-function keepOwnMajority(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
-  return QUORUMS.flatMap(part => {
-    const quorum = { part, members: nameservice[part] ?? [] }
-    const { lostCount, voterCount } = tally(quorum, loss)
-    // HDFS serves without a coordination service, but the active NameNode exits without its journal.
-    const isHarmless = lostCount === 0 || (part === 'server' && lostCount === voterCount)
-    return isHarmless ? [] : requireMajority(quorum, loss)
-  })
+function requireMembers(nameservice: Nameservice): readonly Obstacle[] {
+  return QUORUMS.filter(part => nameservice[part]?.length === 0).map(part => ({
+    kind: 'unseen',
+    text: `${QUORUM_KEYS[part]} is missing or cannot be used, so no ${NOUNS[part]} was asked.`,
+    remedy: `Use the NameNodes' site files, and run ${cmd`baton check`}.`,
+  }))
+}
+
+function keepJournals({ otherJournals }: ClusterView, loss: Loss): readonly Obstacle[] {
+  return otherJournals.flatMap(one => keepJournal(one, loss))
 }
 
 function keepJournal({ id, members, writer }: OtherJournal, loss: Loss): readonly Obstacle[] {
@@ -85,111 +143,4 @@ function keepJournal({ id, members, writer }: OtherJournal, loss: Loss): readonl
     text: `The JournalNode also keeps the journal ${id}. ${obstacle.text}`,
     remedy: `${obstacle.remedy} For that journal, commands need its NameNodes' site files.${wayOut}`,
   }))
-}
-
-function requireOneActive(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
-  const { nameNodes } = nameservice
-  const [active, second] = listActive(nameservice)
-  if (second !== undefined)
-    return [{ text: 'Several NameNodes say that they are active.', remedy: SEE_STATUS }]
-  if (active?.isInSafeMode) {
-    const remedy = 'Run this command again when safe mode has ended.'
-    return [{ text: 'The active NameNode is in safe mode.', remedy }]
-  }
-  if (active !== undefined || nameNodes.length === 0) return []
-  const denial = nameNodes.find(node => node.denial !== undefined)?.denial
-  const obstacle =
-    denial === undefined
-      ? { text: 'No NameNode says that it is active.', remedy: SEE_STATUS }
-      : deny(`ask which NameNode is active (${denial})`, loss)
-  const isBlind = nameNodes.every(({ state, isHere }) => !state && !isHere)
-  return [isBlind ? { ...obstacle, risk: 'unverified' } : obstacle]
-}
-
-function requireService(nameservice: Nameservice): readonly Obstacle[] {
-  return listActive(nameservice).flatMap(({ id, whyNotServing }) =>
-    whyNotServing ? { text: `${id} is active, but ${whyNotServing}.`, remedy: SEE_STATUS } : [],
-  )
-}
-
-function requireHealthCheck(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
-  return listActive(nameservice)
-    .filter(({ isHealthHidden }) => isHealthHidden)
-    .map(({ id }) => deny(`run the health check of ${id}`, loss))
-}
-
-function requireFinalized({ nameNodes }: Nameservice): readonly Obstacle[] {
-  return nameNodes.some(({ isUpgrading }) => isUpgrading) ? [UPGRADING] : []
-}
-
-function keepActive(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
-  if (!stopsRole(loss)) return []
-  return nameservice.nameNodes
-    .filter(node => node.isHere && hasRole(node))
-    .map(({ id }) => ({
-      kind: 'active',
-      text: `${id} on ${loss.purpose === 'fence' ? 'the same' : 'this'} host is the active NameNode.`,
-      remedy: adviseOnRole(nameservice, loss),
-    }))
-}
-
-function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
-  if (purpose === 'restart' || purpose === 'rescue')
-    return `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`
-  const others = nameNodes.filter(node => !node.isHere)
-  if (others.length === 0) return 'Add a NameNode on another host, or plan for an outage of HDFS.'
-  if (!others.some(canTakeOver)) {
-    return `No NameNode on another host is seen to be ready. When ${cmd`baton status`} shows one, run ${cmd`baton switchover`}.`
-  }
-  return others.some(({ controller }) => controller)
-    ? `First run ${cmd`sudo -u hdfs baton switchover`}.`
-    : `First make another NameNode active with ${cmd`baton haadmin -failover`}.`
-}
-
-/** A NameNode always restarts as a standby, so it must be known to be one. */
-function keepState({ nameNodes }: Nameservice, { parts }: Loss): readonly Obstacle[] {
-  if (!parts.includes('namenode')) return []
-  const own = nameNodes.filter(node => node.isHere && !hasRole(node))
-  return own.flatMap(({ id, state, fault }): readonly Obstacle[] => {
-    if (state === undefined) return [{ text: `${id} ${fault}.`, remedy: SEE_STATUS }]
-    if (state !== 'observer') return []
-    const text = `${id} is an observer, and would restart as a standby.`
-    const remedy = `Run ${cmd`hdfs haadmin -transitionToStandby ${id}`}, and make it an observer again afterwards.`
-    return [{ kind: 'unsupported', text, remedy }]
-  })
-}
-
-function keepLastDataNode({ dataNodes = [] }: Nameservice, loss: Loss): readonly Obstacle[] {
-  const { purpose, isWholeHost, running = [] } = loss
-  // A DataNode may register under a name that does not lead to its host.
-  const lostCount = Math.max(
-    dataNodes.filter(({ isHere }) => isHere).length,
-    running.filter(kind => kind === 'datanode').length,
-  )
-  if (!isWholeHost || dataNodes.length === 0 || lostCount < dataNodes.length) return []
-  const text = 'The host has the last live DataNode, so no file could be read or written.'
-  const byParts =
-    purpose === 'stop' ? ' To accept that outage, name the other parts of this host instead.' : ''
-  const remedy = `Start a DataNode on another host, and wait until ${cmd`hdfs fsck /`} shows enough replicas.${byParts}`
-  return [{ kind: 'datanode', text, remedy }]
-}
-
-function deny(action: string, { purpose }: Loss): Obstacle {
-  return { text: `This caller may not ${action}.`, remedy: ADVICE_ON_RIGHTS[purpose] }
-}
-
-export function listActive({ nameNodes }: Nameservice): readonly NameNodeView[] {
-  return nameNodes.filter(({ state }) => state === 'active')
-}
-
-export function stopsRole({ parts }: Loss): boolean {
-  return parts.includes('namenode') || parts.includes('zkfc')
-}
-
-export function canTakeOver({ state, fault, controller }: NameNodeView): boolean {
-  return state === 'standby' && fault === undefined && controller?.fault === undefined
-}
-
-function hasRole({ state, controller }: NameNodeView): boolean {
-  return state === 'active' || controller?.holdsLock === true
 }

@@ -2,8 +2,9 @@
 import { cmd } from '@baton/runtime'
 import { NOUNS, PARTS, QUORUMS } from './cluster.ts'
 import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal, Part } from './cluster.ts'
-import { tally, type Quorum } from './majority.ts'
-import { canTakeOver, findObstacles, listActive, stopsRole } from './obstacles.ts'
+import { findObstacles, listAssumptions } from './obstacles.ts'
+import { canTakeOver, listActive, stopsRole } from './roles.ts'
+import { tally, type Quorum } from './tally.ts'
 
 export interface StopRequest extends Required<Pick<Loss, 'running'>> {
   /** Empty for the whole host. */
@@ -28,7 +29,13 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   const parts = PARTS.filter(part =>
     isWholeHost ? countHere(cluster, part) > 0 || running.includes(part) : named.includes(part),
   )
-  const loss: Loss = { purpose: 'stop', parts, isWholeHost, running }
+  const loss: Loss = {
+    purpose: 'stop',
+    parts,
+    isWholeHost,
+    running,
+    isNodeUnknown: isWholeHost && cluster.isInPods,
+  }
   const obstacles = [...findUnnamed(cluster, loss), ...findObstacles(cluster, loss)]
   const ofReplicas = hasDataNode(cluster, loss) ? [REPLICAS] : []
   if (obstacles.length > 0) return { parts, obstacles, remaining: [], notJudged: ofReplicas }
@@ -40,16 +47,23 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   const notJudged = [
     ...ofReplicas,
     ...listLimits(cluster, loss),
+    ...listAssumptions(cluster, loss),
     ...journals.flatMap(describeUnjudged),
   ]
   return { parts, obstacles, remaining, notJudged }
 }
 
 /** Counts the daemons of this kind that the cluster names with an address of this host. */
-function countHere({ nameservices, otherJournals }: ClusterView, part: Part): number {
+function countHere(
+  { nameservices, otherJournals, singleNameNodes = [] }: ClusterView,
+  part: Part,
+): number {
   const nameNodes = nameservices.flatMap(one => one.nameNodes)
   const daemons = {
-    namenode: nameNodes,
+    namenode: [
+      ...nameNodes,
+      ...singleNameNodes.flatMap(({ address }) => (address ? { address, isHere: true } : [])),
+    ],
     zkfc: nameNodes.filter(({ controller }) => controller),
     server: nameservices.flatMap(one => one.server ?? []),
     journalnode: [
@@ -99,7 +113,8 @@ function describeRest(nameservice: Nameservice, loss: Loss): string {
   const standbys = nameNodes.filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
   const counts = QUORUMS.flatMap(part => {
     const members = nameservice[part]
-    return members ? describeCount({ part, members }, loss) : []
+    const list = nameservice.lists?.find(one => one.part === part && one.party === 'server')
+    return members ? describeCount({ part, members, list }, loss) : []
   })
   const rest = [standbys.map(({ id }) => `the standby ${id}`).join(', ') || 'no standby', ...counts]
   return `${name}: ${listActive(nameservice)[0]?.id} stays active, with ${rest.join(', ')}.`
@@ -118,6 +133,8 @@ function listLimits(cluster: ClusterView, loss: Loss): readonly string[] {
   const hidden = cluster.nameservices.flatMap(listActive).filter(node => node.isHealthHidden)
   const servers = cluster.nameservices.flatMap(({ server = [] }) => server)
   const limits = [
+    loss.isNodeUnknown === true &&
+      `Whether the active NameNode's pod shares this node was not judged: see ${cmd`kubectl get pods -o wide`}`,
     loss.parts.includes('server') &&
       servers.some(({ isHere, isLeader }) => isHere && isLeader) &&
       'The other coordination servers will have to elect a leader. Whether they reach each other was not judged.',

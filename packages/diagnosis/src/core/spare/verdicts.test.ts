@@ -45,16 +45,17 @@ function nameservice({ here = 'h2', report = answered([]), before, voterCount, a
     isBehind: node.isUnacknowledged,
   }))
   const earlier = before && three('', { lastTxid: before })
-  const coordinationServers = three('zk', { software, mode: 'follower' })
+  const servers = three('zk', { software, mode: 'follower' }).map(({ mode, ...server }) => ({
+    ...server,
+    answer: server.isRefusing ? DENIED : (server.answer ?? answered(mode && { mode })),
+  }))
+  const addresses = Array.from({ length: voterCount }, (_, at) => `h${at + 1}:1`)
   return {
     name: 'a',
     nameNodes,
     journalnode: viewJournalNodes({ id: 'a', seats, report, leaseMs: 3_500 }, earlier),
-    server: viewServers(
-      { coordinationServers, findings: changes.findings ?? [] },
-      { servers: [], voterCount },
-      { isHere },
-    ),
+    server: viewServers(servers, ({ address }) => isHere(address), changes.isSplit),
+    lists: voterCount && [{ part: 'server', party: 'server', name: 'h1:1', addresses }],
     ...all,
   }
 }
@@ -104,7 +105,7 @@ test.each([
   [/could not be checked.*allow srvr/, { zk1: { ...DOWN, isRefusing: true } }],
   [/h1:1 is not in a quorum/, { zk1: { mode: 'standalone' } }],
   [/no majority of 5.*Name all servers/, { voterCount: 5 }],
-  [/another ensemble/, { findings: [{ rule: 'not-one-ensemble' }] }],
+  [/another ensemble/, { isSplit: true }],
   [/no majority of 2/, { zk1: { mode: 'observer' } }],
   [/servers have no majority/, { named: ['namenode'], zk: DOWN }],
   [/under another address/, { zk2: TRANSLATED, zk3: DOWN, running: ['server'] }],
@@ -188,4 +189,25 @@ test('a test fence is refused if the host has the active NameNode of another nam
   expect(fence({}, { ...SWAPPED, all: { name: 'b' } }).reason).toMatch(
     /^b may need.*active NameNode/,
   )
+})
+
+test.each([
+  ['namenode', 'journalnode', ['h1:1', 'h2:1', 'old:1'], /in the list of nn3: old:1/],
+  ['zkfc', 'journalnode', ['h1:1', 'h2:1', 'old:1'], /in the list of the controller of nn3/],
+  ['zkfc', 'server', ['h2:1'], /No coordination server in the list of the controller of nn3/],
+])('a %s that remains must keep its own %s quorum', (party, part, addresses, text) => {
+  const current = { party, part, name: 'nn1', addresses: ['h1:1', 'h2:1', 'h3:1'] }
+  const staleAt = name => ({ all: { lists: [current, { party, part, name, addresses }] } })
+  expect(stop(staleAt('nn3')).obstacles).toMatchObject([{ text: expect.stringMatching(text) }])
+  expect(fence(staleAt('nn3')).reason).toMatch(text)
+  expect(stop(staleAt('nn2')).obstacles).toEqual([])
+  expect(stop({ ...staleAt('nn3'), named: ['namenode'] }).obstacles).toEqual([])
+})
+
+test('the only NameNode of a nameservice must stay, but the other parts of its host may stop', () => {
+  const view = { ...cluster({}), singleNameNodes: [{ nameservice: 'solo', address: 'h2:9' }] }
+  const ask = (...named) => judgeStop(view, { named, running: ['namenode', 'namenode'] }).obstacles
+  expect(ask()).toMatchObject([{ nameservice: 'solo' }])
+  expect(ask('journalnode', 'server', 'zkfc')).toEqual([])
+  expect(judgeTestFence(view, { nameserviceId: 'a', namenodeId: 'nn2' }).reason).toMatch(/^solo/)
 })

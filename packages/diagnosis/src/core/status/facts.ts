@@ -10,6 +10,7 @@ import type {
 import type { Address, SlowLookup, Software } from '@baton/runtime'
 import type { ControllerReport, MethodRehearsal, Pause, TakeoverVerdict } from '@baton/zkfc'
 import type { Difference } from '../comparison/differences.ts'
+import type { MemberList } from '../spare/cluster.ts'
 import type { HadoopKeyFault } from './hadoop-ssh-keys.ts'
 
 export type Answer<T> =
@@ -134,6 +135,13 @@ export interface NameserviceFacts {
   readonly ensemble?: EnsembleFacts | undefined
   /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
+  /** The members with which each running server, NameNode and controller works. */
+  readonly lists?: readonly MemberList[]
+  /** The members that only those lists name. */
+  readonly furtherServers?: readonly CoordinationServerFacts[]
+  readonly furtherJournalNodes?: readonly JournalNodeFacts[]
+  /** True if all running daemons are on one machine, as in the playground. */
+  readonly isOneMachine?: boolean
   /**
    * The session timeout that ZooKeeper grants, or else the configured one. If the active NameNode's
    * host is lost, its election lock remains in ZooKeeper for this long.
@@ -221,6 +229,8 @@ export interface NameNodeFacts {
   /** `host:port`, like all addresses in this file. */
   readonly address: string
   readonly host: string
+  /** The ids of the NameNodes that run on the same host, including this one. */
+  readonly sharesHostWith?: readonly string[]
   /** The NameNode's web page, as `scheme://host:port`. */
   readonly webUrl?: string | undefined
   readonly software?: Software | undefined
@@ -325,7 +335,15 @@ export interface NamedNode extends ActiveNodeInfo {
   readonly znode: string
 }
 
+/** A server's `/zookeeper/config`, and the lowest byte of its id. */
+export interface OwnConfig {
+  readonly sid: number
+  readonly config: string
+}
+
 export interface EnsembleMembers {
+  /** The data of `/zookeeper/config`. */
+  readonly config?: string
   /** The client addresses. Without a dynamic reconfiguration, only those of the voters. */
   readonly servers: readonly Address[]
   readonly isReconfigured: boolean
@@ -373,6 +391,10 @@ export interface CoordinationServerFacts {
    * but does not serve clients, because it has no leader.
    */
   readonly answer: Answer<ServingServerFacts | null>
+  /** Absent if the server takes no part in an ensemble. */
+  readonly own?: Answer<OwnConfig>
+  /** True if only the list of another server names it. */
+  readonly isUnlisted?: boolean
   /** The ids of the NameNodes that run on the same host. */
   readonly sharesHostWith?: readonly string[]
 }

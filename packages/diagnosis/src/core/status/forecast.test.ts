@@ -73,3 +73,73 @@ test('the verdict and the forecast for servers and JournalNodes, beside the Name
     ]
   `)
 })
+
+const IN_PODS = { isApart: true, kubernetes: { namespace: 'hdfs' } }
+
+test('in Kubernetes, a takeover is promised only while each quorum can spare any one member', () => {
+  expect(status(IN_PODS).hostLoss).toMatchObject({
+    outcome: 'covered',
+    assumptions: [expect.stringContaining('at most one daemon of each kind')],
+  })
+  expect(outcomes(status({ ...IN_PODS, zk: '++++-', jn: '++++-' }))).toBe('ready/covered')
+  for (const drained of [{ zk: '++-', jn: '++-' }, { zk: '-++' }, { jn: '+-+' }]) {
+    const found = status({ ...IN_PODS, ...drained })
+    expect(outcomes(found)).toBe('ready/perhaps')
+    expect(found.hostLoss.text).toMatch(/^no takeover is promised: it is unknown which pods share/)
+  }
+})
+
+/** The files name the JournalNodes 1 to 3. Those with the numbers 4 and 5 have been stopped. */
+const list = (name, numbers, more = {}) => ({
+  ...{ part: 'journalnode', party: 'namenode', name },
+  addresses: [...numbers].map(at => `jn-${at}:1`),
+  ...more,
+})
+const withLists = (lists, more = {}) =>
+  status({
+    lists: [list('nn1', '123'), ...lists],
+    furtherJournalNodes: members('jn', '+++--').slice(3),
+    ...more,
+  })
+const unread = isLasting => list('nn2', '123', { unknown: { why: 'no answer', isLasting } })
+const OLD_CONTROLLER = list('nn2', '124', { party: 'zkfc' })
+const NEAR_CONTROLLER = list('nn2', '', { party: 'zkfc', part: 'server', addresses: ['zk-1:1'] })
+
+test.each([
+  ['has the same list in another order', [list('nn2', '321')], 'ready/covered'],
+  ['needs the JournalNode of the lost host', [list('nn2', '124')], 'ready/nobody'],
+  ['does not need that JournalNode', [list('nn2', '423')], 'ready/covered'],
+  ['has no majority even now', [list('nn2', '145')], 'notReady/none'],
+  ['has JournalNodes of which nothing is known', [list('nn2', '178')], 'cannotTell/none'],
+  ['has a controller with the old list', [list('nn2', '123'), OLD_CONTROLLER], 'ready/perhaps'],
+  ['has a controller that knows only the lost server', [NEAR_CONTROLLER], 'ready/perhaps'],
+  ['has not answered the question', [unread(false)], 'ready/perhaps'],
+  ['hides its list from the caller', [unread(true)], 'ready/covered'],
+  ['hides its list during a change', [unread(true), OLD_CONTROLLER], 'cannotTell/none'],
+])('the verdict follows the list of a standby that %s', (_, lists, expected) => {
+  expect(outcomes(withLists(lists))).toBe(expected)
+})
+
+test('differing lists are one finding, which names the daemons to restart', () => {
+  const { findings, nameNodes } = withLists([list('nn2', '145'), OLD_CONTROLLER])
+  expect(findings).toMatchObject([
+    {
+      severity: 'error',
+      remedy: expect.stringContaining('restart nn2 and the controller of nn2,'),
+    },
+  ])
+  expect(nameNodes[1].takeover.isPossible).toBe(false)
+})
+
+test('nothing is promised while a standby with the old list could win the election', () => {
+  const { hostLoss } = withLists([list('nn2', '123'), list('nn3', '124')], {
+    nameNodes: [1, 2, 3].map(nameNode),
+  })
+  expect(hostLoss.text).toMatch(/^no takeover is promised: nn3 may win the election/)
+})
+
+test("a standby is lost with the active NameNode's host, except in a playground", () => {
+  const nameNodes = [1, 2].map(at => ({ ...nameNode(at), sharesHostWith: ['nn1', 'nn2'] }))
+  expect(outcomes(status({ nameNodes }))).toBe('ready/nobody')
+  expect(outcomes(status({ nameNodes, isOneMachine: true }))).toBe('ready/covered')
+})

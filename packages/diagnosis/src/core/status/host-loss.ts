@@ -4,26 +4,29 @@
  *
  * - `covered`: the lease is enough. Both controllers use it, with the same JournalNodes.
  * - `unfenced`: a standby takes over because of a method that succeeds without fencing.
- * - `perhaps`: a standby takes over only if the operator's script can fence the lost host.
+ * - `perhaps`: a standby takes over only if the operator's script can fence the lost host, or a
+ *   fact on which the takeover depends is unknown.
  * - `nobody`: no standby takes over, because only `sshfence` is left, a person must decide, or no
  *   majority of the coordination servers or JournalNodes is left.
  */
-import { majorityOf } from '@baton/journal'
 import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
 import type { FencingProof } from '@baton/zkfc'
-import { collectProofs, isServing, reportOf, valueOf } from './answers.ts'
-import type { CoordinationServerFacts, JournalNodeFacts } from './facts.ts'
+import { collectProofs, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { refusesNewWriter } from './journal-faults.ts'
 import { findLeaseFault } from './lease-faults.ts'
+import { judgeHostLoss } from './takeover-quorums.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 
 export interface HostLoss {
   readonly outcome: 'covered' | 'unfenced' | 'perhaps' | 'nobody'
   /** The end of the sentence "If the host of nn1 is gone, …". */
   readonly text: string
+  /** Present with `perhaps` if an unknown fact is the reason. Since 0.10. */
+  readonly isUnjudged?: true
+  /** What was assumed in the place of facts that the daemons do not tell. Since 0.10. */
+  readonly assumptions?: readonly string[]
 }
 
 /**
@@ -34,49 +37,40 @@ export interface HostLoss {
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
 
+/** Returns the best prediction for any candidate. By default, only fencing and the lease decide it. */
 export function predictHostLoss(
   facts: NameserviceFacts,
   [active, second]: readonly NameNodeFacts[],
   candidates: readonly NameNodeFacts[],
+  predict = predictTakeover,
 ): HostLoss | undefined {
   if (facts.election === undefined || active === undefined || second !== undefined) return undefined
   // Only the controllers know whether they have a lease.
   if ([active, ...candidates].some(({ controller }) => controller?.denial)) return undefined
-  const all = candidates.map(candidate => predictTakeover(facts, active, candidate))
-  return BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))[0]
+  const all = candidates.map(candidate => predict(facts, active, candidate))
+  const ranked = BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))
+  return ranked.find(one => !one.isUnjudged && one.outcome !== 'nobody') ?? ranked[0]
 }
 
-/**
- * Returns a prediction if the host of the NameNode `id` also runs a coordination server or a
- * JournalNode without which no majority is left. Fencing then makes no difference.
- */
-export function predictLostMajority(
-  { coordinationServers, journalNodes = [] }: NameserviceFacts,
-  id: string,
-): HostLoss | undefined {
-  const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
-  const mayServe = (server: CoordinationServerFacts): boolean =>
-    server.answer.kind === 'withheld' || isServing(server)
-  const left = [
-    describeMinority(voters, mayServe, id, 'coordination servers'),
-    describeMinority(journalNodes, node => !refusesNewWriter(node), id, 'JournalNodes'),
-  ].filter(text => text !== undefined)
-  if (left.length === 0) return undefined
-  const text = `no standby takes over: without that host, only ${left.join(' and ')} are available, which is no majority`
-  return { outcome: 'nobody', text }
-}
-
-function describeMinority<T extends CoordinationServerFacts | JournalNodeFacts>(
-  members: readonly T[],
-  isWorking: (member: T) => boolean,
-  id: string,
-  name: string,
-): string | undefined {
-  const elsewhere = members.filter(({ sharesHostWith = [] }) => !sharesHostWith.includes(id))
-  // If all members run on one host, the cluster is a trial, in which that host stands for several.
-  if (elsewhere.length === 0 || elsewhere.length === members.length) return undefined
-  const count = elsewhere.filter(isWorking).length
-  return count < majorityOf(members.length) ? `${count} of ${members.length} ${name}` : undefined
+/** Adds to the prediction by fencing whether the quorums that `standby` needs survive the loss. */
+export function predictWithQuorums(
+  facts: NameserviceFacts,
+  active: NameNodeFacts,
+  standby: NameNodeFacts,
+): HostLoss {
+  const { obstacles, assumptions } = judgeHostLoss(facts, active, standby)
+  const left = obstacles.flatMap(one => one.left ?? [])
+  const why =
+    left.length > 0
+      ? `without that host, only ${left.join(' and ')} are available, which is no majority`
+      : obstacles.find(({ doubt }) => doubt === undefined)?.text
+  if (why !== undefined) return { outcome: 'nobody', text: `no standby takes over: ${why}` }
+  const byFencing = predictTakeover(facts, active, standby)
+  if (byFencing.outcome === 'nobody') return byFencing
+  const doubt = obstacles[0]?.doubt
+  if (doubt !== undefined)
+    return { outcome: 'perhaps', text: `no takeover is promised: ${doubt}`, isUnjudged: true }
+  return { ...byFencing, ...(assumptions.length > 0 && { assumptions }) }
 }
 
 function predictTakeover(

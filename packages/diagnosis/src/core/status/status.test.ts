@@ -1323,11 +1323,21 @@ test.each([
     together(without(journalNodes, 2)),
     COVERED,
   ],
-  ['there is a single server', spread(serving.slice(0, 1)), journalNodes, COVERED],
+  [
+    'there is a single server',
+    spread(serving.slice(0, 1)),
+    journalNodes,
+    minority('0 of 1 coordination servers'),
+  ],
 ])(
   'the prediction for a host loss counts the majorities if %s',
   (_, coordinationServers, nodes, expected) => {
-    const status = buildStatus({ ...well, coordinationServers, journalNodes: nodes })
+    const status = buildStatus({
+      ...well,
+      coordinationServers,
+      journalNodes: nodes,
+      isOneMachine: nodes[0].sharesHostWith?.length === 2,
+    })
     expect(status.hostLoss).toEqual(expected)
     expect(status.verdict.outcome).toBe('ready')
     expect(status.findings.map(({ rule }) => rule)).not.toContain('host-loss')

@@ -32,7 +32,7 @@ import {
 import { markConsequences } from './consequences.ts'
 import { isDenied, listDenials } from './denials.ts'
 import { collectFindings } from './findings.ts'
-import { predictLostMajority, type HostLoss } from './host-loss.ts'
+import { predictHostLoss, predictWithQuorums, type HostLoss } from './host-loss.ts'
 import { explainHosts } from './hosts.ts'
 import { countMissingEdits, findRiskOfTakeover, takeoverBy, whyNotReady } from './readiness.ts'
 import { withoutForeignIds } from './rules/foreign-election.ts'
@@ -236,9 +236,8 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
 }
 
 function hostLossStatus(view: View): HostLoss | null {
-  const [active] = view.active
-  if (view.hostLoss === undefined || active === undefined) return null
-  return predictLostMajority(view, active.id) ?? view.hostLoss
+  if (view.hostLoss === undefined) return null
+  return predictHostLoss(view, view.active, view.candidates, predictWithQuorums) ?? null
 }
 
 const BOUNDS = { exact: '', least: 'at least ', most: 'at most ' } as const
@@ -254,7 +253,10 @@ const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
   const [active, second] = view.active
-  const obstacle = whyNotReady(node, view) ?? null
+  const takeover = takeoverBy(node, view) ?? null
+  const { isCertain, text = '' } = view.hindered.get(id) ?? {}
+  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
+  const obstacle = whyNotReady(node, view) ?? ofList
   const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
   const lock = view.electionState?.lock
   const isOwner = lock?.namenodeId === id && describeStrayLock(view) === undefined
@@ -269,7 +271,10 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
     obstacle,
-    takeover: takeoverBy(node, view) ?? null,
+    takeover:
+      takeover && ofList
+        ? { ...takeover, isPossible: false, obstacles: [...takeover.obstacles, ofList] }
+        : takeover,
     safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
     ...(node.differences && { differences: node.differences }),
     dataNodeCount: dataNodes?.heardCount ?? null,

@@ -7,6 +7,7 @@ import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { findForeignNameNodes, listHiddenDaemons } from './identity.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
 import { findDueHandover, findOverdue, takeoverBy, type DueHandover } from './readiness.ts'
+import { findHindered, type Hindrance } from './takeover-quorums.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */
 export interface View extends NameserviceFacts {
@@ -15,6 +16,8 @@ export interface View extends NameserviceFacts {
   readonly others: readonly NameNodeFacts[]
   /** The standbys that can take over now. Those that lag are last. */
   readonly candidates: readonly NameNodeFacts[]
+  /** The standbys that lack a majority of their own JournalNodes, or may, by their ids. */
+  readonly hindered: ReadonlyMap<string, Hindrance>
   /** Set if the active NameNode cannot serve blocks, and a standby can. */
   readonly dueHandover: DueHandover | undefined
   /** The current pauses of automatic failover, merged from the reports of all controllers. */
@@ -62,6 +65,12 @@ export function buildView(answers: NameserviceFacts): View {
   const isIn = (state: string) => (node: NameNodeFacts) => valueOf(node.status)?.state === state
   const active = nameNodes.filter(isIn('active'))
   const cluster = { ...facts, nameNodes }
+  const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
+  // The loss of the configured JournalNodes has a finding of its own.
+  const hindered = findHindered(
+    cluster,
+    isNewWriterRefused ? [] : nameNodes.filter(isIn('standby')),
+  )
   const obstacleCount = (node: NameNodeFacts) =>
     (takeoverBy(node, cluster)?.obstacles.length ?? 0) + (findOverdue(node) ? 1 : 0)
   const takesHandover = (node: NameNodeFacts): boolean => {
@@ -70,13 +79,17 @@ export function buildView(answers: NameserviceFacts): View {
   }
   const foreign = findForeignNameNodes(cluster).map(({ node }) => node)
   const hidden = listHiddenDaemons(cluster).flatMap(({ node }) => node ?? [])
-  const isUnfit = (node: NameNodeFacts): boolean => foreign.includes(node) || hidden.includes(node)
+  const isUnfit = (node: NameNodeFacts): boolean =>
+    foreign.includes(node) || hidden.includes(node) || hindered.get(node.id)?.isCertain === true
   const dueHandover = findDueHandover(cluster)
   // A pause counts even if only another controller knows it, because that one keeps the role.
   const candidates = nameNodes
     .filter(node => takesHandover(node) && ![node, ...active].some(isPaused) && !isUnfit(node))
-    .sort((a, b) => obstacleCount(a) - obstacleCount(b))
-  const isNewWriterRefused = lacksMajority(journalNodes, refusesNewWriter)
+    .sort(
+      (a, b) =>
+        Number(hindered.has(a.id)) - Number(hindered.has(b.id)) ||
+        obstacleCount(a) - obstacleCount(b),
+    )
   const isJournalLost =
     active.length === 0 ? isNewWriterRefused : lacksMajority(journalNodes, refusesEdits)
   return {
@@ -85,6 +98,7 @@ export function buildView(answers: NameserviceFacts): View {
     active,
     pauses,
     candidates,
+    hindered,
     wrongAddresses,
     lastActive: isOutdated(facts, election) ? undefined : facts.lastActive,
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),

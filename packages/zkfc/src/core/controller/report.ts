@@ -88,6 +88,8 @@ export interface ControllerReport {
   readonly transition?: TransitionReport | null
   /** The address of each NameNode and controller, according to this controller's configuration. */
   readonly places?: readonly AddressReport[]
+  /** The JournalNodes and coordination servers that this controller uses. Since 0.10. */
+  readonly members?: MembersReport
   /** Problems of the controller itself. */
   readonly problems: readonly string[]
   /** The kind of each entry of `problems`. */
@@ -142,6 +144,12 @@ export interface AddressReport {
   readonly namenodeId: string
   readonly address: string
   readonly controllerAddress: string
+}
+
+/** Each member is `host:port`. */
+interface MembersReport {
+  readonly journalNodes: readonly string[]
+  readonly servers: readonly string[]
 }
 
 export interface LeaseReport {
@@ -212,6 +220,7 @@ export interface ReportSources {
   readonly now: () => number
   readonly problems: () => readonly ControllerProblem[]
   readonly fencingProofs: () => readonly FencingProof[]
+  readonly members: () => MembersReport
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
   readonly isUnsupervised: () => boolean
@@ -310,6 +319,7 @@ export class Reporter {
         address: formatAddress(address),
         controllerAddress: formatAddress(zkfcAddress),
       })),
+      members: this.#sources.members(),
       problems: problems.map(({ text }) => text),
       problemKinds: problems.map(({ kind }) => kind),
       lastFailover: this.#lastFailover,

@@ -14,8 +14,8 @@ import {
 } from '../answers.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
-import { lacksMajority } from '../journal-faults.ts'
 import { runsInPods } from '../pods.ts'
+import { lacksServerQuorum } from '../takeover-quorums.ts'
 import type { View } from '../view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
 import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
@@ -57,11 +57,13 @@ function isOut(server: CoordinationServerFacts): boolean {
 }
 
 /** True if no write can be committed, and full or hung disks are among the reasons. */
-function isBlockedByDisks({ coordinationServers }: View): boolean {
-  const voters = coordinationServers.filter(({ answer }) => valueOf(answer)?.mode !== 'observer')
+function isBlockedByDisks(view: View): boolean {
+  const voters = view.coordinationServers.filter(
+    ({ answer }) => valueOf(answer)?.mode !== 'observer',
+  )
   const isUseless = (server: CoordinationServerFacts): boolean =>
     isOut(server) || server.answer.kind === 'silent'
-  return voters.some(hasDiskFault) && lacksMajority(voters, isUseless)
+  return voters.some(hasDiskFault) && lacksServerQuorum(view, isUseless)
 }
 
 /** True if the election could not be read in time, though servers or controllers say that it works. */
@@ -69,7 +71,7 @@ function isOnlySlow(view: View): boolean {
   const { election, coordinationServers: servers } = view
   if (election?.kind !== 'silent' || usesOtherEnsemble(view) || isBlockedByDisks(view)) return false
   const seemsToWork = servers.some(isServing) || listParticipants(view).length > 0
-  return seemsToWork && !lacksMajority(servers, isOut)
+  return seemsToWork && !lacksServerQuorum(view, isOut)
 }
 
 function lostService(view: View): Found {
@@ -77,7 +79,7 @@ function lostService(view: View): Found {
   const count = `${servers.filter(isServing).length} of ${servers.length} servers are serving this host`
   // A server without a leader is a witness that the others do not reach it either.
   const isStopped =
-    lacksMajority(servers, isOut) &&
+    lacksServerQuorum(view, isOut) &&
     servers.some(one => isOut(one) && (isDown(one.answer) || !isRefused(one.answer)))
   const so =
     active.length > 0

@@ -7,6 +7,7 @@ import { FENCING_RULES } from './fencing.ts'
 import { FOREIGN_ELECTION_RULE } from './foreign-election.ts'
 import { IDENTITY_RULES } from './identity.ts'
 import { JOURNAL_NODE_RULES, LOST_JOURNAL_RULES } from './journal-nodes.ts'
+import { LIST_RULES } from './lists.ts'
 import { NAMENODE_RULES } from './name-nodes.ts'
 import { NAME_SERVER_RULE } from './name-servers.ts'
 import { ONE_ELECTION_RULES } from './one-election.ts'
@@ -34,6 +35,7 @@ export const RULES = [
   ...NAMENODE_RULES,
   ...ACTIVE_SERVICE_RULES,
   ...READINESS_RULES,
+  ...LIST_RULES,
   ...CONTROLLER_RULES,
   STILL_MANUAL_RULE,
   ...ROLE_RULES,

@@ -1,0 +1,110 @@
+/** Finds the voters of each server's `/zookeeper/config` among the servers that were asked. */
+import { formatAddress, isLoopback, type Address } from '@baton/runtime'
+import { isWildcard, readQuorumText, type QuorumServer } from '@baton/server/membership'
+import { portOf, valueOf, whyNot } from '../status/answers.ts'
+import type { CoordinationServerFacts } from '../status/facts.ts'
+import type { MemberList, Places } from './cluster.ts'
+
+type Servers = readonly CoordinationServerFacts[]
+
+/** A session id has only the lowest byte of its server's id. */
+const SIDS_IN_SESSIONS = 256
+
+export function configOf({ own }: CoordinationServerFacts): string | undefined {
+  return own && valueOf(own)?.config
+}
+
+export function votersIn(config = ''): readonly QuorumServer[] {
+  return [...(readQuorumText(config)?.servers.values() ?? [])].filter(({ observer }) => !observer)
+}
+
+/** Servers whose lines have no client port normally share theirs. */
+export function guessClientAddress(
+  { clientAddress, quorumAddress }: QuorumServer,
+  port: number,
+): Address {
+  const { host } = clientAddress && !isWildcard(clientAddress.host) ? clientAddress : quorumAddress
+  return { host, port: clientAddress?.port ?? port }
+}
+
+/** Returns the server's address in its own line, if that says on which host it runs. */
+export function peerAddressOf(server: CoordinationServerFacts): string | undefined {
+  const address = votersIn(configOf(server)).find(voter => hasId(server, voter))?.quorumAddress
+  return address && namesHost(address) ? formatAddress(address) : undefined
+}
+
+function namesHost({ host }: Address): boolean {
+  return !isWildcard(host) && !isLoopback(host)
+}
+
+function hasId({ own }: CoordinationServerFacts, { sid }: QuorumServer): boolean {
+  return (own && valueOf(own)?.sid) === sid % SIDS_IN_SESSIONS
+}
+
+/** The id decides, because zoo.cfg may use the names of another network than clients do. */
+export function findVoter(
+  voter: QuorumServer,
+  servers: Servers,
+  { isSameHost }: Places,
+): CoordinationServerFacts | undefined {
+  const inLine = formatAddress(voter.quorumAddress)
+  const isAt = ({ address }: CoordinationServerFacts): boolean => {
+    const guess = guessClientAddress(voter, portOf(address))
+    return guess.port === portOf(address) && isSameHost(formatAddress(guess), address)
+  }
+  // A server may have moved to another host and kept its id.
+  const isUnmoved = (server: CoordinationServerFacts): boolean =>
+    !namesHost(voter.quorumAddress) || isSameHost(peerAddressOf(server) ?? inLine, inLine)
+  const withId = servers.filter(server => hasId(server, voter))
+  const withoutId = servers.filter(server => configOf(server) === undefined)
+  return withId.find(isAt) ?? withId.find(isUnmoved) ?? withoutId.find(isAt)
+}
+
+/** Returns the lists of the voting servers, the leader's first. `assumed` replaces an unread one. */
+export function listServerLists(
+  servers: Servers,
+  assumed: string,
+  places: Places,
+): readonly MemberList[] {
+  const modeOf = ({ answer }: CoordinationServerFacts) => valueOf(answer)?.mode
+  const voting = servers.filter(server => modeOf(server) !== 'observer')
+  const leads = (server: CoordinationServerFacts): number => Number(modeOf(server) === 'leader')
+  return voting
+    .toSorted((one, other) => leads(other) - leads(one))
+    .flatMap((server): readonly MemberList[] => {
+      const { address: name, own } = server
+      if (own === undefined) return []
+      const list = { part: 'server', party: 'server', name } as const
+      const told = seatVoters(configOf(server) ?? '', servers, places)
+      if (told !== undefined) return [{ ...list, ...told }]
+      // ZooKeeper 3.4 has no `/zookeeper/config`.
+      const unknown = { why: whyNot(own) || 'it has none', isLasting: own.kind !== 'silent' }
+      const addresses = voting.map(({ address }) => address)
+      return [{ ...list, addresses, ...seatVoters(assumed, servers, places), unknown }]
+    })
+}
+
+function seatVoters(
+  config: string,
+  servers: Servers,
+  places: Places,
+): Pick<MemberList, 'addresses' | 'rule'> | undefined {
+  const voters = votersIn(config)
+  if (voters.length === 0) return undefined
+  const free = new Set(servers)
+  const found = voters.map(voter => {
+    const server = findVoter(voter, [...free], places)
+    if (server !== undefined) free.delete(server)
+    return server
+  })
+  // A server that has not told its id may be any of the rest. With groups, it matters which.
+  const areAlike = !/^group\./m.test(config) || found.filter(one => !one).length === 1
+  const rest = [...free].filter(
+    one => areAlike && !configOf(one) && valueOf(one.answer)?.mode !== 'observer',
+  )
+  const addresses = voters.map(
+    ({ sid, quorumAddress }, at) =>
+      (found[at] ?? rest.shift())?.address ?? `server.${sid} on ${quorumAddress.host}`,
+  )
+  return { addresses, rule: { config, sids: voters.map(({ sid }) => sid) } }
+}

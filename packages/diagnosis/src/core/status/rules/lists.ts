@@ -1,0 +1,87 @@
+/** Rules for running daemons whose lists of members differ, as in the middle of a change. */
+import { cmd } from '@baton/runtime'
+import type { MemberList } from '../../spare/cluster.ts'
+import { groupLists, nameParties } from '../../spare/lists.ts'
+import type { View } from '../view.ts'
+import { defineRules } from './rule.ts'
+
+type Groups = ReadonlyMap<string, readonly MemberList[]>
+
+function describeGroups(groups: Groups): string {
+  return [...groups].map(([text, lists]) => `${text} for ${nameParties(lists)}`).join('; ')
+}
+
+/** Only the operator knows which list is wanted. `named` is the list in this host's site files. */
+function nameOutdated(groups: Groups, named: readonly { readonly address: string }[] = []): string {
+  const others = (text: string): string =>
+    nameParties([...groups].flatMap(([other, lists]) => (other === text ? [] : lists)))
+  const configured = named
+    .map(({ address }) => address)
+    .sort()
+    .join(', ')
+  if (groups.has(configured) || groups.size === 1)
+    return `${others(configured)}, if this host has that list already`
+  const ordinal = (at: number): string => ['first', 'second', 'third'][at] ?? `${at + 1}th`
+  return [...groups.keys()]
+    .map((text, at) => `${others(text)} for the ${ordinal(at)} list`)
+    .join(', or ')
+}
+
+function groupServers({ lists = [] }: View, party: MemberList['party']): Groups {
+  return groupLists(lists.filter(list => list.part === 'server' && list.party === party))
+}
+
+export const LIST_RULES = defineRules([
+  {
+    name: 'journalnode-lists-differ',
+    severity: ({ candidates, hindered }) => {
+      if (hindered.size === 0 || candidates.some(({ id }) => !hindered.has(id))) return 'warning'
+      return candidates.length === 0 ? 'error' : 'unclear'
+    },
+    check: { severity: 'warning', key: 'dfs.namenode.shared.edits.dir' },
+    // A switchover is a step of the change.
+    stopsSwitchover: 'byOwnCheck',
+    logs: 'none',
+    find: ({ lists = [], hindered, journalNodes }) => {
+      const groups = groupLists(lists.filter(({ part }) => part === 'journalnode'))
+      const [gist] = [...hindered.values()].map(({ text }) => text)
+      if (groups.size <= 1 && gist === undefined) return []
+      const lead =
+        groups.size > 1
+          ? 'the running daemons have different lists'
+          : 'the running daemons have another list than the files'
+      const why = `${gist ?? lead}: ${describeGroups(groups)}`
+      const remedy = `write the wanted list into dfs.namenode.shared.edits.dir on every host. Then restart ${nameOutdated(groups, journalNodes)}. Restart the active NameNode only after ${cmd`baton switchover`}`
+      return [{ about: 'lists of JournalNodes', why, remedy, ...(gist && { gist }) }]
+    },
+  },
+  {
+    name: 'server-lists-differ',
+    severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
+    logs: 'none',
+    find: view => {
+      const groups = groupServers(view, 'server')
+      if (groups.size <= 1 || view.ensemble?.gap !== undefined) return []
+      const why = `the running servers have different voters: ${describeGroups(groups)}`
+      const remedy = `write the wanted list into every zoo.cfg. Then restart ${nameOutdated(groups)}: one at a time, and the leader last. Stop the servers that leave only after that`
+      return [{ about: 'lists of coordination servers', why, remedy }]
+    },
+  },
+  {
+    name: 'controller-lists-differ',
+    // A site may give each controller only the servers near it.
+    severity: 'notice',
+    check: 'notice',
+    stopsSwitchover: false,
+    logs: 'none',
+    find: view => {
+      const groups = groupServers(view, 'zkfc')
+      if (groups.size <= 1) return []
+      const why = `the controllers know different coordination servers: ${describeGroups(groups)}`
+      const remedy = `write the wanted list into ha.zookeeper.quorum on every host. Then restart ${nameOutdated(groups, view.coordinationServers)}`
+      return [{ about: 'lists of the controllers', why, remedy }]
+    },
+  },
+])

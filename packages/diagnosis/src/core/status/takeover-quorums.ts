@@ -1,0 +1,105 @@
+/** Presents the facts of the status to `core/spare`, which judges them as it judges a stop. */
+import { PARTS } from '../spare/cluster.ts'
+import type { ClusterView, Loss, Member, Obstacle } from '../spare/cluster.ts'
+import { findObstacles, listAssumptions } from '../spare/obstacles.ts'
+import { viewServers } from '../spare/server-members.ts'
+import { tally } from '../spare/tally.ts'
+import { isServing, valueOf } from './answers.ts'
+import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
+import { refusesNewWriter } from './journal-faults.ts'
+import { podOf } from './pods.ts'
+
+type IsHere = (daemon: Pick<NameNodeFacts, 'sharesHostWith'>) => boolean
+
+export interface Hindrance {
+  readonly text: string
+  readonly isCertain: boolean
+}
+
+/** Finds the standbys that could not take over, or might not, if only the active NameNode failed. */
+export function findHindered(
+  facts: NameserviceFacts,
+  standbys: readonly NameNodeFacts[],
+): ReadonlyMap<string, Hindrance> {
+  const cluster = toCluster(facts, () => false)
+  const found = standbys.flatMap(({ id }) =>
+    findObstacles(cluster, { purpose: 'takeover', parts: [], successor: id }).map(
+      ({ left, doubt }) =>
+        [
+          id,
+          { text: doubt ?? `only ${left} are available`, isCertain: doubt === undefined },
+        ] as const,
+    ),
+  )
+  return new Map(found)
+}
+
+/** Judges a takeover by `standby` without the host of `active`. */
+export function judgeHostLoss(
+  facts: NameserviceFacts,
+  active: NameNodeFacts,
+  standby: NameNodeFacts,
+): { readonly obstacles: readonly Obstacle[]; readonly assumptions: readonly string[] } {
+  const { nameNodes, coordinationServers, journalNodes = [], isOneMachine } = facts
+  const isBeside: IsHere = ({ sharesHostWith = [] }) => sharesHostWith.includes(active.id)
+  // In a playground, one address stands for several hosts.
+  const standIns: readonly object[] = [nameNodes, coordinationServers, journalNodes]
+    .filter(daemons => isOneMachine && daemons.every(isBeside))
+    .flat()
+  const cluster = toCluster(facts, daemon => isBeside(daemon) && !standIns.includes(daemon))
+  const isNodeUnknown = podOf(facts, active.host) !== undefined
+  const loss: Loss = { purpose: 'hostLoss', parts: PARTS, successor: standby.id, isNodeUnknown }
+  return { obstacles: findObstacles(cluster, loss), assumptions: listAssumptions(cluster, loss) }
+}
+
+/** True if the servers for which `isOut` is true leave no quorum, by the rule of the leader. */
+export function lacksServerQuorum(
+  facts: NameserviceFacts,
+  isOut: (server: CoordinationServerFacts) => boolean,
+): boolean {
+  const members = toServers(facts, () => false, isOut)
+  const list = facts.lists?.find(({ party }) => party === 'server')
+  const { out, holds } = tally(
+    { part: 'server', members, list },
+    { purpose: 'takeover', parts: [] },
+  )
+  return out.length > 0 && !holds(({ isUnsure }) => isUnsure)
+}
+
+/** A denial is a fact about the caller, so a member that denies it counts. A new writer needs no proof of an edit. */
+function toCluster(facts: NameserviceFacts, isHere: IsHere): ClusterView {
+  const { nameservice: name, journalNodes = [], furtherJournalNodes = [], lists = [] } = facts
+  const nameNodes = facts.nameNodes.map(node => ({
+    ...{ id: node.id, address: node.address, isHere: isHere(node) },
+    ...{ isInSafeMode: false, isUpgrading: false, isUnsupervised: false },
+    ...(node.status.kind === 'answered' && { state: node.status.value.state }),
+    ...(node.controller?.answer.kind === 'answered' && {
+      controller: { isBaton: undefined, holdsLock: false },
+    }),
+  }))
+  const active = facts.nameNodes.find(({ status }) => valueOf(status)?.state === 'active')
+  const written = lists.find(
+    list => list.party === 'namenode' && list.name === active?.id && !list.unknown,
+  )
+  const journalnode = [...journalNodes, ...furtherJournalNodes].map(node => ({
+    address: node.address,
+    isHere: isHere(node),
+    isBaton: undefined,
+    isVoter: written?.addresses.includes(node.address) ?? true,
+    ...(refusesNewWriter(node) && { fault: 'would not accept a new writer' }),
+  }))
+  const server = toServers(facts, isHere, one => one.answer.kind !== 'withheld' && !isServing(one))
+  return { nameservices: [{ name, nameNodes, journalnode, server, lists }], otherJournals: [] }
+}
+
+function toServers(
+  { coordinationServers, furtherServers = [] }: NameserviceFacts,
+  isHere: IsHere,
+  isOut: (server: CoordinationServerFacts) => boolean,
+): readonly Member[] {
+  const servers = [...coordinationServers, ...furtherServers]
+  const out = servers.filter(isOut).map(({ address }) => address)
+  return viewServers(servers, isHere).map(({ fault = 'does not serve', ...member }) =>
+    out.includes(member.address) ? { ...member, fault } : member,
+  )
+}

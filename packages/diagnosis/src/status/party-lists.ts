@@ -1,0 +1,177 @@
+/** Reads with which JournalNodes and servers each NameNode and each controller runs. */
+import { fetchKeys, JOURNAL_STATUS, parseJournalNodes, type WebEndpoint } from '@baton/hadoop'
+import { parseQuorumUri } from '@baton/journal'
+import { formatAddress, isLoopback } from '@baton/runtime'
+import type { MemberList, Places, QuorumPart } from '../core/spare/cluster.ts'
+import { hostOf, portOf, reportOf, valueOf } from '../core/status/answers.ts'
+import type { Answer, NameNodeFacts } from '../core/status/facts.ts'
+import { toAnswer } from './answer-of.ts'
+import { askBean } from './ask-bean.ts'
+import type { NameNodeTools } from './ask-name-node.ts'
+import { locate, type Viewpoint } from './shared-hosts.ts'
+
+type Addresses = readonly string[]
+
+/** The members that this host's site files name, and those that have been asked. */
+export interface KnownMembers {
+  readonly configured: Readonly<Record<QuorumPart, Addresses>>
+  readonly asked: Readonly<Record<QuorumPart, Addresses>>
+  /** An address that stands for all coordination servers. */
+  readonly sharedName: string | undefined
+}
+
+interface Told extends Pick<MemberList, 'part' | 'party'> {
+  readonly node: NameNodeFacts
+  readonly answer: Answer<Addresses>
+}
+
+const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
+const NOT_REPORTED = {
+  kind: 'withheld',
+  cause: 'notAsked',
+  why: 'it does not report that',
+} as const
+
+export class PartyLists {
+  readonly #tools: NameNodeTools
+  readonly #viewpoint: Viewpoint
+  /** The configured names for each reported list. They change only with a restart. */
+  readonly #names = new Map<string, Addresses>()
+
+  constructor(tools: NameNodeTools, viewpoint: Viewpoint) {
+    this.#tools = tools
+    this.#viewpoint = viewpoint
+  }
+
+  /** Returns the lists, in which every asked member has the address under which it was asked. */
+  async read(
+    nodes: readonly NameNodeFacts[],
+    { configured, asked, sharedName }: KnownMembers,
+  ): Promise<readonly MemberList[]> {
+    const running = nodes.filter(
+      ({ status }) => status.kind !== 'silent' && asked.journalnode.length > 0,
+    )
+    const ofNameNodes = running.map(async (node): Promise<Told> => {
+      const query = this.#askNameNode(node, asked.journalnode)
+      const answer = await this.#tools.lastAnswers.orLast(`list of ${node.id}`, query, () => true)
+      return { part: 'journalnode', party: 'namenode', node, answer }
+    })
+    const all = [...(await Promise.all(ofNameNodes)), ...nodes.flatMap(readController)]
+    const places = await locate(this.#viewpoint, [
+      ...asked.journalnode,
+      ...asked.server,
+      ...all.flatMap(({ node, answer }) => [node.address, ...(valueOf(answer) ?? [])]),
+    ])
+    const spell = speller(all, asked, places)
+    return all.map(told => {
+      const { part, party, node } = told
+      const list = { part, party, name: node.id }
+      const expand = (list: Addresses): Addresses =>
+        list.some(one => one === sharedName && !isLoopback(hostOf(one))) ? asked.server : list
+      const addresses = expand(spell(told))
+      // Names of another network say nothing about the servers that this host sees.
+      const isForeign = part === 'server' && !addresses.some(one => asked.server.includes(one))
+      const answer = isForeign ? NOT_REPORTED : told.answer
+      if (answer.kind === 'answered') return { ...list, addresses }
+      const isLasting = answer.kind === 'withheld' && answer.cause !== undefined
+      return {
+        ...list,
+        addresses: expand(
+          spell({ ...told, answer: { kind: 'answered', value: configured[part] } }),
+        ),
+        unknown: { why: answer.why, isLasting },
+      }
+    })
+  }
+
+  async #askNameNode(
+    { webUrl: url = '', lastTxid, software }: NameNodeFacts,
+    known: Addresses,
+  ): Promise<Answer<Addresses>> {
+    // The txid comes from the same bean, so a second attempt would only wait again.
+    if (lastTxid.kind !== 'answered') return lastTxid
+    const web = { access: this.#tools.web, url }
+    const bean = await toAnswer(askBean(web, JOURNAL_STATUS))
+    if (bean.kind !== 'answered') return bean
+    const reported = parseJournalNodes(String(bean.value[JOURNAL_STATUS.attribute]))
+    if (reported.length === 0) return NOT_REPORTED
+    // The reference NameNode reports names.
+    if (software?.implementation === 'baton') return { kind: 'answered', value: reported }
+    const { isSame } = await locate(this.#viewpoint, [...known, ...reported])
+    const areKnown = reported.every(
+      address => !isLoopback(hostOf(address)) && known.some(one => isSame(one, address)),
+    )
+    return { kind: 'answered', value: areKnown ? reported : await this.#askNames(web, reported) }
+  }
+
+  /** The reported IP addresses may be outdated or translated. A transition resolves the names anew. */
+  async #askNames(web: WebEndpoint, reported: Addresses): Promise<Addresses> {
+    const key = `${web.url} ${reported.join()}`
+    const known = this.#names.get(key)
+    if (known !== undefined) return known
+    const keys = await fetchKeys(web, SHARED_EDITS)
+    if (!keys.ok) return reported
+    const names = journalNodesIn(keys.value.get(SHARED_EDITS)?.value ?? '')
+    // One name may stand for all JournalNodes.
+    const found = names.length === reported.length ? names : reported
+    this.#names.set(key, found)
+    return found
+  }
+}
+
+function journalNodesIn(uri: string): Addresses {
+  try {
+    return parseQuorumUri(uri.trim()).all.map(formatAddress)
+  } catch (error) {
+    if (error instanceof RangeError) return []
+    throw error
+  }
+}
+
+/** Before 0.10, only the lease named the JournalNodes. Hadoop's controller uses none. */
+function readController(node: NameNodeFacts): readonly Told[] {
+  if (node.controller?.answer.kind !== 'answered') return []
+  const { members, lease } = reportOf(node.controller) ?? {}
+  const journalNodes =
+    members?.journalNodes ?? (lease ? journalNodesIn(`qjournal://${lease.quorum}`) : [])
+  const tell = (part: QuorumPart, value: Addresses | undefined): Told => {
+    return { part, party: 'zkfc', node, answer: value ? { kind: 'answered', value } : NOT_REPORTED }
+  }
+  return [
+    tell('server', members?.servers),
+    ...(journalNodes.length > 0 ? [tell('journalnode', journalNodes)] : []),
+  ]
+}
+
+/** Returns a function that writes a list so that one member has the same address in all lists. */
+function speller(
+  all: readonly Told[],
+  asked: KnownMembers['asked'],
+  { isHere, isSame }: Places,
+): (told: Told) => Addresses {
+  // In the list of another host, a loopback address means that host.
+  const read = ({ node, answer }: Told): Addresses =>
+    (valueOf(answer) ?? []).map(address =>
+      isLoopback(hostOf(address)) && !isHere(node.address)
+        ? `${hostOf(node.address)}:${portOf(address)}`
+        : address,
+    )
+  const spellings = [...asked.journalnode, ...asked.server, ...all.flatMap(read)]
+  const unify = (told: Told): Addresses =>
+    read(told).map(address =>
+      asked[told.part].includes(address)
+        ? address
+        : (spellings.find(one => isSame(one, address)) ?? address),
+    )
+  const writer = all.find(
+    ({ party, node }) => party === 'namenode' && valueOf(node.status)?.state === 'active',
+  )
+  const written = writer ? unify(writer) : []
+  // If all parties have other names for all JournalNodes, they use another network.
+  const isTranslated =
+    written.length === asked.journalnode.length &&
+    !all.flatMap(unify).some(one => asked.journalnode.includes(one))
+  const translate = (address: string): string =>
+    (isTranslated && asked.journalnode[written.indexOf(address)]) || address
+  return told => unify(told).map(translate)
+}

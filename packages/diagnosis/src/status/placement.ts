@@ -1,0 +1,48 @@
+/** Finds out which daemons share a host with a NameNode. */
+import { peerAddressOf } from '../core/spare/server-lists.ts'
+import type { NameserviceFacts } from '../core/status/facts.ts'
+import { locate, type Viewpoint } from './shared-hosts.ts'
+
+export async function withPlacement(
+  viewpoint: Viewpoint,
+  facts: NameserviceFacts,
+): Promise<NameserviceFacts> {
+  const {
+    nameNodes,
+    coordinationServers,
+    journalNodes,
+    furtherServers = [],
+    furtherJournalNodes = [],
+  } = facts
+  const servers = [...coordinationServers, ...furtherServers]
+  const members = [...servers, ...(journalNodes ?? []), ...furtherJournalNodes]
+  const peerAddresses = new Map(
+    servers.map(one => [one.address, peerAddressOf(one) ?? one.address]),
+  )
+  const { isHere, isSameHost } = await locate(viewpoint, [
+    ...[...nameNodes, ...members].map(({ address }) => address),
+    ...peerAddresses.values(),
+  ])
+  const running = [...nameNodes, ...members.filter(({ answer }) => answer.kind !== 'silent')].map(
+    ({ address }) => address,
+  )
+  const isOneMachine =
+    running.every(isHere) || running.every(one => isSameHost(one, running[0] ?? one))
+  // Only this host knows all its addresses. In a playground, each of them stands for a host.
+  const isShared = (one: string, other: string): boolean =>
+    isSameHost(one, other) || (!isOneMachine && isHere(one) && isHere(other))
+  const place = <T extends { readonly address: string }>(daemon: T): T => {
+    const own = [daemon.address, peerAddresses.get(daemon.address) ?? daemon.address]
+    const beside = nameNodes.filter(({ address }) => own.some(one => isShared(one, address)))
+    return { ...daemon, sharesHostWith: beside.map(({ id }) => id) }
+  }
+  return {
+    ...facts,
+    isOneMachine,
+    nameNodes: nameNodes.map(place),
+    coordinationServers: coordinationServers.map(place),
+    journalNodes: journalNodes?.map(place),
+    furtherServers: furtherServers.map(place),
+    furtherJournalNodes: furtherJournalNodes.map(place),
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Reads each coordination server's own list. ZooKeeper forbids `conf` by default, but every server
+ * shows its own list in `/zookeeper/config`, which everybody may read. So each one gets a session.
+ */
+import { orAbsent, ZooKeeper } from '@baton/client'
+import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { isWildcard } from '@baton/server/membership'
+import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
+import type { MemberList } from '../core/spare/cluster.ts'
+import {
+  configOf,
+  findVoter,
+  guessClientAddress,
+  listServerLists,
+  votersIn,
+} from '../core/spare/server-lists.ts'
+import { isServing, portOf } from '../core/status/answers.ts'
+import { isStandalone } from '../core/status/ensemble.ts'
+import { ANSWER_WITHIN_MS, NO_ANSWER } from '../core/status/facts.ts'
+import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts.ts'
+import { toAnswer } from './answer-of.ts'
+import { locate } from './shared-hosts.ts'
+
+const CLOSE_WITHIN_MS = 500
+
+/** Repeated polls keep the sessions, because opening one is a write. */
+export class ServerSessions {
+  readonly #open: (address: string) => ZooKeeper
+  readonly #sessions = new Map<string, ZooKeeper>()
+  #isClosed = false
+
+  constructor(runtime: Runtime, access?: ZooKeeperAccess) {
+    this.#open = address =>
+      new ZooKeeper({
+        runtime,
+        ...(access && zooKeeperAccess(access)),
+        connectString: address,
+        renewSession: true,
+        closeTimeoutMs: CLOSE_WITHIN_MS,
+      })
+  }
+
+  async ask(address: string): Promise<Answer<OwnConfig>> {
+    if (this.#isClosed) return NO_ANSWER
+    const zookeeper = this.#sessions.get(address) ?? this.#open(address)
+    this.#sessions.set(address, zookeeper)
+    const answer = await toAnswer(readConfig(zookeeper))
+    if (answer.kind !== 'answered') await this.forget(address)
+    return answer.kind === 'silent' ? NO_ANSWER : answer
+  }
+
+  /** Ends the attempts to reach a server. */
+  async forget(address: string): Promise<void> {
+    const zookeeper = this.#sessions.get(address)
+    this.#sessions.delete(address)
+    await zookeeper?.close()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.#sessions.keys()].map(address => this.forget(address)))
+  }
+}
+
+async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
+  const found = await orAbsent(zookeeper.getConfig({ timeoutMs: ANSWER_WITHIN_MS }))
+  const sid = Number(BigInt.asUintN(64, zookeeper.session?.id ?? 0n) >> 56n)
+  return { sid, config: String(found?.data ?? '') }
+}
+
+export function mayHaveList(server: CoordinationServerFacts): boolean {
+  return server.answer.kind === 'withheld' || (isServing(server) && !isStandalone(server))
+}
+
+export interface ServerLists {
+  readonly lists: readonly MemberList[]
+  /** The running voters that were not among the asked servers. */
+  readonly further: readonly CoordinationServerFacts[]
+}
+
+/** Compares the lists of the servers, and asks the voters that only those lists name. */
+export async function collectServerLists(
+  runtime: Runtime,
+  asked: readonly CoordinationServerFacts[],
+  assumed: string,
+  ask: (address: Address) => Promise<CoordinationServerFacts>,
+): Promise<ServerLists> {
+  const port = portOf(asked[0]?.address ?? '')
+  const survey = async (servers: readonly CoordinationServerFacts[]) => {
+    const voters = [...new Set([assumed, ...servers.map(configOf)])].flatMap(config =>
+      votersIn(config),
+    )
+    const inLines = voters.flatMap(one => [one.quorumAddress, guessClientAddress(one, port)])
+    const addresses = [...servers.map(({ address }) => address), ...inLines.map(formatAddress)]
+    return { voters, places: await locate({ runtime, localAddresses: [] }, addresses) }
+  }
+  const { voters, places } = await survey(asked)
+  // One name may stand for all servers, in the DNS or at a load balancer.
+  const named = asked.length === 1 && voters.length > 1 ? [] : asked
+  const missing = voters
+    .filter(voter => findVoter(voter, named, places) === undefined)
+    .map(voter => guessClientAddress(voter, port))
+    .filter(
+      guess =>
+        !isWildcard(guess.host) && !asked.some(({ address }) => address === formatAddress(guess)),
+    )
+  const distinct = new Map(missing.map(one => [formatAddress(one), one]))
+  // Silence at a guessed address proves nothing.
+  const further = (await Promise.all([...distinct.values()].map(ask)))
+    .filter(server => configOf(server))
+    .map(server => ({ ...server, isUnlisted: true }))
+  const all = named.length === 0 ? [...further, ...asked] : [...asked, ...further]
+  const known = further.length === 0 ? places : (await survey(all)).places
+  return { further, lists: listServerLists(all, assumed, known) }
+}
