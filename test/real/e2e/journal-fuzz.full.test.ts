@@ -266,8 +266,8 @@ describe('the web port', () => {
     ['a header of a megabyte', `GET / HTTP/1.1\r\nX: ${'a'.repeat(1 << 20)}\r\n\r\n`, 431],
     ['a path of a megabyte', get(`/${'a'.repeat(1 << 20)}`), 431],
     [
-      'a request with ten thousand headers',
-      `GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(10_000)}\r\n`,
+      'a request with a hundred thousand headers',
+      `GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(100_000)}\r\n`,
       431,
     ],
     ['an unknown HTTP version', 'GET / HTTP/9.9\r\n\r\n', 400],

@@ -42,6 +42,19 @@ test('the HTTP server closes the file that it is sending if the client disconnec
   await server.close()
 })
 
+test.each([
+  [65, 200],
+  [80, 431],
+])('a request with a Kerberos token of %i KiB gets the status %i', async (sizeKib, status) => {
+  const server = await nodeHttp(silentLogger)({ host: '127.0.0.1', port: 0 }, () =>
+    Promise.resolve({ status: 200, headers: {}, body: new Uint8Array(0) }),
+  )
+  const headers = { Authorization: `Negotiate ${randomBytes(sizeKib * 1024).toString('base64')}` }
+  const response = await fetch(`http://127.0.0.1:${server.address.port}/`, { headers })
+  expect(response.status).toBe(status)
+  await server.close()
+})
+
 test('a file arrives intact although the buffers for its pieces are used again', async () => {
   const content = randomBytes(20_000_000)
   const file = {

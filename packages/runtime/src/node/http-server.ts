@@ -16,6 +16,8 @@ const REQUEST_TIMEOUT_MS = 10_000
 const TIMEOUT_CHECK_MS = 1_000
 /** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000
+/** A Kerberos ticket of 64 KiB takes 86 KiB in Base64. Larger headers get the status 431. */
+const HEADER_BYTES_MAX = 96 * 1024
 
 export interface HttpLimits {
   readonly connectionsMax?: number
@@ -44,7 +46,7 @@ export function nodeHttp(
     const { createServer } = await import('node:http')
     const connectionLimit = new ConnectionLimit(logger, connectionsMax)
     let sendingCount = 0
-    const server = createServer({ ...TIMEOUTS, requestTimeout }, (request, response) => {
+    const server = createServer({ ...SERVER_OPTIONS, requestTimeout }, (request, response) => {
       if (!connectionLimit.serve(request.socket, response)) return
       const { method = '', headers } = request
       const header = (name: string): string | undefined => headers[name.toLowerCase()]?.toString()
@@ -88,7 +90,8 @@ export function nodeHttp(
   }
 }
 
-const TIMEOUTS = {
+const SERVER_OPTIONS = {
+  maxHeaderSize: HEADER_BYTES_MAX,
   headersTimeout: REQUEST_TIMEOUT_MS,
   connectionsCheckingInterval: TIMEOUT_CHECK_MS,
 }

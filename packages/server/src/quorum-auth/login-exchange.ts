@@ -14,7 +14,8 @@ import type { ReadAhead } from './read-ahead.ts'
 
 const MAGIC = 0x5f24_3501_3501_edccn
 const HEAD_BYTES = 16
-const TOKEN_BYTES_MAX = 64 * 1024
+/** The first token has a Kerberos ticket of up to 64 KiB, and an authenticator. */
+const TOKEN_BYTES_MAX = 96 * 1024
 const MAGIC_BYTES = 8
 /** ZooKeeper's limit on the rounds of a login. No SASL mechanism needs this many. */
 const ROUNDS_MAX = 5

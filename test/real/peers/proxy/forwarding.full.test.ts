@@ -21,7 +21,7 @@ let received: string[]
 let answerChange: Answer
 
 async function startNameNode(name: string, port: number): Promise<void> {
-  const server = createServer(({ method, url }, response) => {
+  const server = createServer({ maxHeaderSize: 1 << 20 }, ({ method, url }, response) => {
     if (url === '/isActive') return response.writeHead(active.includes(name) ? 200 : 405).end()
     if (url === '/name') return response.end(name)
     received.push(`${name} ${method}`)
@@ -104,6 +104,16 @@ test.each([0, 2])('no request is forwarded while %i NameNodes are active', async
   await untilAnswers(`sees ${count} active NameNodes`)
   expect(await request('PUT', '/change')).toMatch(/ 503$/)
   expect(received).toEqual([])
+})
+
+test.each([
+  [65, '200'],
+  [80, '400'],
+])('a request with a Kerberos token of %i KiB gets the status %s', async (sizeKib, status) => {
+  const header = `Authorization: Negotiate ${Buffer.alloc(sizeKib * 1024).toString('base64')}`
+  const curl = ['curl', '-s', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}']
+  const { stdout } = await run([...curl, '-H', header, `http://127.0.0.1:${proxyPort}/name`])
+  expect(stdout).toBe(status)
 })
 
 test('Hadoop RPC is rejected, and reaches no NameNode', async () => {
