@@ -20,3 +20,9 @@ export function durationText(ms: number): string {
   if (minutes < 60) return `${minutes} min ${seconds % 60} s`
   return `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }
+
+/**
+ * The longest duration that fits a timer of Node or an `int` on the wire: almost 25 days. A sum or
+ * multiple of configured durations can exceed it. The timers of `Clock` have no such limit.
+ */
+export const INT32_MS_MAX = 2 ** 31 - 1

@@ -1,5 +1,5 @@
 /** `baton fence agent` and `baton fence agent-status`. */
-import { cmd, NetworkError, type Network } from '@baton/runtime'
+import { cmd, INT32_MS_MAX, NetworkError, type Network } from '@baton/runtime'
 import { readAgent, type Agent } from '@baton/zkfc/node/fence-agent/agent-file'
 import { runAgent, type AgentResult } from '@baton/zkfc/node/fence-agent/agent-process'
 import { findTarget, type AgentTarget } from '@baton/zkfc/node/fence-agent/agent-target'
@@ -16,7 +16,6 @@ interface Options {
 const MISSING_PROGRAM = 127
 /** Allows for one lost SYN. A host without power uses up this time, so it must stay short. */
 const CONNECT_TIMEOUT_MS = 1500
-const TIMER_MS_MAX = 2 ** 31 - 1
 
 export async function switchOff({ io, runtime, options }: Invocation<Options>): Promise<number> {
   if (io.env['BATON_FENCING_REHEARSAL']) {
@@ -89,7 +88,7 @@ function otherMachine({ program }: Agent, host: string, { file }: Options): Comm
 }
 
 function deadlineOf({ timeout }: Options): AbortSignal {
-  return AbortSignal.timeout(Math.min(timeout * 1000, TIMER_MS_MAX))
+  return AbortSignal.timeout(Math.min(timeout * 1000, INT32_MS_MAX))
 }
 
 /** The message is one line, because a controller reports only the last line of a command. */

@@ -3,6 +3,7 @@
  * The client resumes its session if it has one, and otherwise asks for a new session.
  */
 import { ConnectRequest, ConnectResponse, frame, Reader, Writer } from '@baton/jute'
+import { INT32_MS_MAX } from '@baton/runtime'
 import type { SessionCredentials } from './inputs-and-effects.ts'
 
 const NO_PASSWORD = new Uint8Array(16)
@@ -25,7 +26,7 @@ export function connectFrame(options: HandshakeOptions): Uint8Array {
   ConnectRequest.write(writer, {
     protocolVersion: 0,
     lastZxidSeen: options.lastZxidSeen,
-    timeOut: Math.round(options.sessionTimeoutMs),
+    timeOut: Math.min(Math.round(options.sessionTimeoutMs), INT32_MS_MAX),
     sessionId: options.session?.id ?? 0n,
     passwd: options.session?.password ?? NO_PASSWORD,
   })

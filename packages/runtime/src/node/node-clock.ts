@@ -1,20 +1,19 @@
 import { performance } from 'node:perf_hooks'
 import type { Cancel, Clock } from '../clock.ts'
-
-/** setTimeout takes a signed 32-bit number of milliseconds, so longer delays are split. */
-const TIMER_MS_MAX = 2 ** 31 - 1
+import { INT32_MS_MAX } from '../durations.ts'
 
 /**
  * Calls `run` after at least `delayMs`. Node's timers count whole milliseconds and may fire up to 1
  * ms early. The caller would then see from `now()` that its deadline has not been reached. So if
- * the timer fires early, it is set again for the remaining time.
+ * the timer fires early, it is set again for the remaining time. That also splits a delay that is
+ * too long for one timer.
  */
 function after(delayMs: number, run: () => void): Cancel {
   const dueMs = performance.now() + Math.max(0, delayMs)
   let timer: NodeJS.Timeout
   const arm = (): void => {
     const leftMs = Math.ceil(Math.max(0, dueMs - performance.now()))
-    timer = setTimeout(onTimer, Math.min(leftMs, TIMER_MS_MAX))
+    timer = setTimeout(onTimer, Math.min(leftMs, INT32_MS_MAX))
   }
   const onTimer = (): void => {
     if (performance.now() < dueMs) arm()
@@ -29,7 +28,7 @@ function every(
   run: () => void,
   { inBackground = false }: { readonly inBackground?: boolean } = {},
 ): Cancel {
-  const timer = setInterval(run, Math.min(Math.max(1, intervalMs), TIMER_MS_MAX))
+  const timer = setInterval(run, Math.min(Math.max(1, intervalMs), INT32_MS_MAX))
   if (inBackground) timer.unref()
   return () => clearInterval(timer)
 }

@@ -2,6 +2,7 @@ import { constants } from 'node:os'
 import type { Exec, ExecOptions, ExecResult } from '../exec.ts'
 import { childDirectory } from './child-directory.ts'
 import { hostCommand } from './host-root.ts'
+import { nodeClock } from './node-clock.ts'
 import { OutputCapture } from './output-capture.ts'
 
 /**
@@ -93,7 +94,7 @@ function superviseGroup(child: Child, pid: number, options: ExecOptions): Promis
     let grace: NodeJS.Timeout | undefined
     const settle = (ended: Ended): void => {
       clearTimeout(grace)
-      clearTimeout(limit)
+      cancelLimit()
       options.signal?.removeEventListener('abort', kill)
       process.off('exit', kill)
       child.stdout?.destroy()
@@ -105,10 +106,10 @@ function superviseGroup(child: Child, pid: number, options: ExecOptions): Promis
       const exitCode = EXIT_KILLED
       grace ??= setTimeout(() => settle({ exitCode, timedOut, survived: true }), KILL_GRACE_MS)
     }
-    const limit = setTimeout(() => {
+    const cancelLimit = nodeClock.after(options.timeoutMs, () => {
       timedOut = true
       kill()
-    }, options.timeoutMs)
+    })
     options.signal?.addEventListener('abort', kill, { once: true })
     if (options.signal?.aborted === true) kill()
     // Kill the child's process group if our own process exits first. The child may be a fencing
@@ -116,7 +117,7 @@ function superviseGroup(child: Child, pid: number, options: ExecOptions): Promis
     process.once('exit', kill)
     child.once('exit', (code, signal) => {
       clearTimeout(grace)
-      clearTimeout(limit)
+      cancelLimit()
       const exitCode = code ?? EXIT_SIGNAL_BASE + signalNumber(signal)
       const ended = { exitCode, timedOut, survived: false }
       grace = setTimeout(() => settle(ended), OUTPUT_GRACE_MS)

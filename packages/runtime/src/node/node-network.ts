@@ -151,7 +151,7 @@ export class NodeNetwork implements Network {
       const tcp = open(ips, address, options)
       let socket = tcp
       const settle = (error: NetworkError | undefined): void => {
-        clearTimeout(timer)
+        cancelTimer()
         options.signal?.removeEventListener('abort', onAbort)
         socket.off('error', onError)
         if (error === undefined) return resolve(new NodeConnection(socket, address))
@@ -163,9 +163,8 @@ export class NodeNetwork implements Network {
       }
       const onAbort = (): void => settle(aborted(address))
       let onError = (error: Error): void => settle(networkError(error, address))
-      const timer = setTimeout(
-        () => settle(timedOut(address, options.timeoutMs)),
-        options.timeoutMs,
+      const cancelTimer = nodeClock.after(options.timeoutMs, () =>
+        settle(timedOut(address, options.timeoutMs)),
       )
       options.signal?.addEventListener('abort', onAbort, { once: true })
       socket.once('error', onError)

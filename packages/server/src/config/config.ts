@@ -8,7 +8,14 @@
  * The same settings may be given as JVM flags. zoo.cfg overrides the flags, as in ZooKeeper, and
  * `baton -D` overrides both.
  */
-import { isLoopback, nearest, parseProperties, type Address, type Property } from '@baton/runtime'
+import {
+  INT32_MS_MAX,
+  isLoopback,
+  nearest,
+  parseProperties,
+  type Address,
+  type Property,
+} from '@baton/runtime'
 import {
   readSettings,
   row,
@@ -660,8 +667,9 @@ function sessionTimeouts(
   draft: Checked,
 ): Pick<ServerConfig, 'minSessionTimeoutMs' | 'maxSessionTimeoutMs'> {
   const { tickTimeMs, minSessionTimeoutMs: min, maxSessionTimeoutMs: max } = draft.values.server
-  const minSessionTimeoutMs = min === -1 ? tickTimeMs * 2 : min
-  const maxSessionTimeoutMs = max === -1 ? tickTimeMs * 20 : max
+  const ticks = (count: number): number => Math.min(count * tickTimeMs, INT32_MS_MAX)
+  const minSessionTimeoutMs = min === -1 ? ticks(2) : min
+  const maxSessionTimeoutMs = max === -1 ? ticks(20) : max
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
     const largest = `maxSessionTimeout ${maxSessionTimeoutMs}`
     const text = `minSessionTimeout ${minSessionTimeoutMs} is above ${largest}`

@@ -19,7 +19,7 @@ import {
 
 const MIB = 1024 * 1024
 const PORT = whole(0, 65_535)
-const TICKS = whole(1)
+const TICKS = { ...whole(1), unit: 'ticks' }
 
 /**
  * The type of the setting `forceSync`. Baton always syncs its writes to disk, so `forceSync=no` has

@@ -1,4 +1,4 @@
-import { enterPhase } from '@baton/runtime'
+import { enterPhase, INT32_MS_MAX } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { reasonIn } from './reason.ts'
 import { describePause } from '../events.ts'
@@ -337,7 +337,8 @@ export class GracefulFailover {
   }
 
   #periodMs(): number {
-    return this.#settings.gracefulFenceTimeoutMs * 2
+    // A longer period would arrive as a negative number, which tells the peer to rejoin at once.
+    return Math.min(this.#settings.gracefulFenceTimeoutMs * 2, INT32_MS_MAX)
   }
 }
 
