@@ -6,7 +6,7 @@ import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
 import { NEEDRESTART_EXEMPTION } from '../../systemd/upgrade.ts'
 import { activeOf, JavaPair } from './java-pair.ts'
 import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
-import { keytabOf } from './secured-site.ts'
+import { keytabOf, REALM } from './secured-site.ts'
 
 const RELEASE_080 = '7ac761ac'
 const ZKCLI = 'baton zkcli -server localhost:2181'
@@ -46,7 +46,7 @@ test.runIf(canBoot)(
     const made = temporaryDirectory('deb')
     onTestFinished(() => made.remove())
     const [old, deb] = await Promise.all([debOfCommit(RELEASE_080), buildDeb(made.path)])
-    const pair = await JavaPair.start(old, 'units', { isSecured: true })
+    const pair = await JavaPair.start(old, 'units', { isSecured: true, defaultRealm: REALM })
     const [first, second] = pair.hosts
     const firstHost = async () => ({
       daemons: (await pair.daemons()).filter(line => line.startsWith(first.name)),

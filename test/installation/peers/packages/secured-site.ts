@@ -1,12 +1,17 @@
 /**
  * Secures the hosts of a pair, so that nobody has more rights than on a usual site: Kerberos with
  * service authorization, HTTPS with SPNEGO, SASL to and within the ensemble, and ACLs on the znodes.
- * Each service has a private keytab on each of its hosts.
+ * Each service has a private keytab on each of its hosts. As on hosts that have joined Active
+ * Directory, the default realm is not Hadoop's.
  */
 import { siteXml } from '../../../support/site.ts'
 import type { SystemdHost } from '../../systemd/host.ts'
 
-const REALM = 'EXAMPLE.COM'
+export const REALM = 'EXAMPLE.COM'
+const DEFAULT_REALM = 'CORP.EXAMPLE.ORG'
+/** The rule `DEFAULT` covers only the default realm. */
+const SHORT_NAMES = 'RULE:[1:$1] RULE:[2:$1]'
+const KADMIN = `kadmin.local -r ${REALM}`
 const PASSWORD = 'of-a-test'
 const CONF = '/etc/hadoop/conf'
 const TLS = '/etc/security/tls'
@@ -26,6 +31,7 @@ export const SECURED_ZOOKEEPER = {
   lines: `authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 kerberos.removeHostFromPrincipal=true
 kerberos.removeRealmFromPrincipal=true
+security.auth_to_local=${SHORT_NAMES}
 quorum.auth.enableSasl=true
 quorum.auth.learnerRequireSasl=true
 quorum.auth.serverRequireSasl=true
@@ -46,11 +52,11 @@ const fullName = (host: SystemdHost): string => `${host.name.replace('host', 'nn
 
 /** Returns the command that fetches the ticket of the superuser or of the ordinary user. */
 export const kinitAsPerson = (name: string, options = ''): string =>
-  `echo ${PASSWORD} | kinit ${options} ${name} >/dev/null`
+  `echo ${PASSWORD} | kinit ${options} ${name}@${REALM} >/dev/null`
 
 /** Returns the command that fetches the ticket of a service, such as `nn`, on one of its hosts. */
 export const kinitAsService = (service: string): string =>
-  `kinit -k -t ${keytabOf(service)} ${service}/$(hostname -f)`
+  `kinit -k -t ${keytabOf(service)} ${service}/$(hostname -f)@${REALM}`
 
 /** Returns the keys of the site files. `user` is the account of Hadoop's daemons. */
 export function securedKeys(user: string) {
@@ -65,7 +71,7 @@ export function securedKeys(user: string) {
     core: {
       'hadoop.security.authentication': 'kerberos',
       'hadoop.security.authorization': 'true',
-      'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([ndj]n@${REALM})s/.*/${user}/ DEFAULT`,
+      'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([ndj]n@${REALM})s/.*/${user}/ ${SHORT_NAMES}`,
       'hadoop.http.filter.initializers':
         'org.apache.hadoop.security.AuthenticationFilterInitializer',
       'hadoop.http.authentication.type': 'kerberos',
@@ -93,17 +99,21 @@ export function securedKeys(user: string) {
 export class Authority {
   readonly #host: SystemdHost
   readonly #user: string
+  readonly #defaultRealm: string
 
   /** `user` is the account of Hadoop's daemons, and the superuser's principal. */
-  constructor(host: SystemdHost, user: string) {
+  constructor(host: SystemdHost, user: string, defaultRealm = DEFAULT_REALM) {
     this.#host = host
     this.#user = user
+    this.#defaultRealm = defaultRealm
   }
 
   async start(): Promise<void> {
     await this.#joinRealm(this.#host)
-    await this.#host.mustRun(`: >/etc/krb5kdc/kdc.conf; kdb5_util create -s -P ${PASSWORD}
-      for name in ${this.#user} ${ORDINARY_USER}; do kadmin.local addprinc +requires_preauth -pw ${PASSWORD} $name; done
+    await this.#host
+      .mustRun(`: >/etc/krb5kdc/kdc.conf; kdb5_util -r ${REALM} create -s -P ${PASSWORD}
+      for name in ${this.#user} ${ORDINARY_USER}; do ${KADMIN} addprinc +requires_preauth -pw ${PASSWORD} $name; done
+      echo 'DAEMON_ARGS="-r ${REALM}"' >/etc/default/krb5-kdc
       systemctl enable krb5-kdc; systemctl restart krb5-kdc
       mkdir /root/authority; cd /root/authority
       openssl req -x509 ${NEW_KEY} -keyout key.pem -out authority.pem -subj /CN=authority -days 3650
@@ -126,8 +136,12 @@ export class Authority {
 
   #joinRealm(host: SystemdHost): Promise<void> {
     const realm = `${REALM} = {\nkdc = ${fullName(this.#host)}\n}`
-    const defaults = `default_realm = ${REALM}\ndns_lookup_kdc = false`
-    return host.write('/etc/krb5.conf', `[libdefaults]\n${defaults}\n[realms]\n${realm}\n`)
+    const defaults = `default_realm = ${this.#defaultRealm}\ndns_lookup_kdc = false`
+    const domains = `[domain_realm]\n.example.com = ${REALM}`
+    return host.write(
+      '/etc/krb5.conf',
+      `[libdefaults]\n${defaults}\n[realms]\n${realm}\n${domains}\n`,
+    )
   }
 
   /** Returns an archive of the folders `keytabs` and `tls`, in Base64. */
@@ -137,8 +151,8 @@ export class Authority {
     return this.#host.mustRun(`exec 3</root/authority; flock 3
       cd "$(mktemp -dp /root/authority)"; mkdir keytabs tls
       for service in ${SERVICES[host.name].join(' ')}; do
-        kadmin.local getprinc $service/${name} || kadmin.local addprinc +requires_preauth -randkey $service/${name}
-        kadmin.local ktadd -k keytabs/$service.service.keytab $service/${name}
+        ${KADMIN} getprinc $service/${name} || ${KADMIN} addprinc +requires_preauth -randkey $service/${name}
+        ${KADMIN} ktadd -k keytabs/$service.service.keytab $service/${name}
       done >&2
       openssl req -x509 ${NEW_KEY} -CA ../authority.pem -CAkey ../key.pem -keyout key.pem -out host.pem -days 365 \\
         -subj /CN=${name} -addext subjectAltName=DNS:${name} -addext basicConstraints=CA:FALSE
