@@ -62,6 +62,8 @@ export interface HttpQuestion {
   readonly silenceMs?: number
   /** Limits the connection attempt with its TLS handshake. Default: 10,000 ms. */
   readonly connectMs?: number | undefined
+  /** See `ConnectOptions`. */
+  readonly onReached?: (() => void) | undefined
   readonly signal?: AbortSignal
 }
 
@@ -123,7 +125,7 @@ export async function requestHttp<T>(
 ): Promise<T> {
   const { clock } = access
   const { address, target, network, login } = parseTarget(access, url)
-  const { withinMs, signal } = question
+  const { withinMs, signal, onReached } = question
   const endMs = clock.now() + (withinMs ?? Infinity)
   const leftMs = (): number => Math.max(0, Math.round(endMs - clock.now()))
   let refusalCount = 0
@@ -134,7 +136,11 @@ export async function requestHttp<T>(
     const timeoutMs = Math.min(leftMs(), question.connectMs ?? CONNECT_TIMEOUT_MS)
     let connection: Connection
     try {
-      connection = await network.connect(address, { timeoutMs, ...(signal && { signal }) })
+      connection = await network.connect(address, {
+        timeoutMs,
+        onReached,
+        ...(signal && { signal }),
+      })
     } catch (error) {
       if (error instanceof NetworkError) throw new HttpError(error.message, error)
       throw error

@@ -88,6 +88,8 @@ export interface ConnectOptions extends SocketOptions {
    * It is not used for a peer that has only addresses of the other IP version.
    */
   readonly localAddress?: string | undefined
+  /** Is called when the peer's kernel has taken the connection. A TLS handshake may still follow. */
+  readonly onReached?: (() => void) | undefined
   readonly signal?: AbortSignal
 }
 

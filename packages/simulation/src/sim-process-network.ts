@@ -86,6 +86,7 @@ export class SimProcessNetwork implements Network {
           cancelLimit()
           options.signal?.removeEventListener('abort', onAbort)
           if (error !== undefined) return reject(error)
+          options.onReached?.()
           if (made !== undefined) resolve(made)
         })
       }

@@ -97,6 +97,8 @@ export interface ClientConnectionOptions {
   readonly requestBytesMax: number
   /** Returns the next call ID. All connections of a client share one counter. */
   readonly nextCallId: () => number
+  /** Is called whenever the server has sent something. */
+  readonly onAnswer?: () => void
 }
 
 type MethodName = Pick<Method<unknown, unknown>, 'protocol' | 'name'>
@@ -113,13 +115,14 @@ export class ClientConnection implements IpcConnection {
   readonly #pending = new Map<number, PendingCall>()
   /** The IDs of calls that timed out or were aborted. Their responses are dropped. */
   readonly #abandoned = new Set<number>()
+  /** The IDs of the unanswered calls that are not `QUERIES`. */
+  readonly #commands = new Set<number>()
   /**
    * A callback for the `IpcClient` that owns this connection. It is called when the connection has
    * closed, before the `onClose` callback.
    */
   onEnded: () => void = () => {}
   #greeted = false
-  #hasSentOnlyQueries = true
   #lastHeardMs: number
   #cancelPing: Cancel | undefined
   #ended: CloseCause | undefined
@@ -194,7 +197,7 @@ export class ClientConnection implements IpcConnection {
    * normal close, the controller of a frozen NameNode would take them for a client's abandoned calls.
    */
   close(): void {
-    const isReset = this.#hasSentOnlyQueries && this.#pending.size + this.#abandoned.size > 0
+    const isReset = this.#commands.size === 0 && this.#pending.size + this.#abandoned.size > 0
     if (isReset) this.destroy()
     else this.#link.close('closed by the client')
   }
@@ -262,7 +265,7 @@ export class ClientConnection implements IpcConnection {
     if (this.#greeted) this.#link.send(call)
     else this.#link.send(this.#withGreeting(call, callerContext))
     this.#greeted = true
-    this.#hasSentOnlyQueries &&= QUERIES.has(methodName)
+    if (!QUERIES.has(methodName)) this.#commands.add(callId)
     if (this.#pending.size === 1) this.#lastHeardMs = this.#options.clock.now()
     if (this.#cancelPing === undefined) this.#armPing(this.#options.pingIntervalMs)
   }
@@ -294,6 +297,7 @@ export class ClientConnection implements IpcConnection {
   #onData(bytes: Uint8Array): void {
     if (this.ended) return
     this.#lastHeardMs = this.#options.clock.now()
+    this.#options.onAnswer?.()
     this.#frames.push(bytes)
     try {
       for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
@@ -330,6 +334,7 @@ export class ClientConnection implements IpcConnection {
     if (!success && header.status !== STATUS_ERROR) {
       throw new RangeError(`the answer to call ${callId} has the unknown status ${header.status}`)
     }
+    this.#commands.delete(callId)
     if (this.#abandoned.delete(callId)) return
     const call = this.#settle(callId)
     if (call === undefined) throw new RangeError(`received an answer to the unknown call ${callId}`)

@@ -110,6 +110,39 @@ describe('how an RPC client connects', () => {
     expect(connects[0]?.signal?.aborted).toBe(true)
   })
 
+  test('an urgent call does not wait for the connection attempt of an earlier call', async () => {
+    const { client, links } = world(['never', 'link'])
+    void client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 })
+    const urgent = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0, isUrgent: true })
+    await settled()
+    answer(links[0], 0)
+    await expect(urgent).resolves.toHaveProperty('state')
+  })
+
+  test('a call via a dedicated connection opens another only when that one ends', async () => {
+    const { client, links } = world([])
+    const via = await client.open(ADDRESS, STATUS.protocol, { connectTimeoutMs: 1000 })
+    const call = client.call(via.remote, STATUS, {}, { rpcTimeoutMs: 0, via })
+    await settled()
+    expect(links).toHaveLength(1)
+    links[0].onClose({ kind: 'reset' })
+    await settled()
+    answer(links[1], 1)
+    await expect(call).resolves.toHaveProperty('state')
+  })
+
+  test('a call does not go via a connection to another port, and its answer is reported', async () => {
+    const answered = []
+    const { client, links } = world([], { onAnswer: address => answered.push(address) })
+    const via = await client.open(ADDRESS, STATUS.protocol, { connectTimeoutMs: 1000 })
+    const other = { ...via.remote, port: 8021 }
+    const call = client.call(other, STATUS, {}, { rpcTimeoutMs: 0, via })
+    await settled()
+    answer(links[1], 0)
+    await call
+    expect(answered).toEqual([other])
+  })
+
   test('aborting a call while the client waits to retry the connection ends that wait immediately', async () => {
     const { client, clock, connects } = world(['ETIMEDOUT'])
     const { signal, abort } = abortable()

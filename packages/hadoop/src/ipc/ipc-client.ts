@@ -5,7 +5,7 @@
  * A refused connection is reported immediately. Java sleeps for one second and retries, which
  * accounts for most of the time that a failover takes in stock Hadoop.
  */
-import { NetworkError, sleep } from '@baton/runtime'
+import { formatAddress, NetworkError, sleep } from '@baton/runtime'
 import type { Address, Cancel, Connection, Runtime } from '@baton/runtime'
 import type { Method } from '../protocol/method.ts'
 import type { LoggedIn, LogIn, LogInOptions } from './log-in.ts'
@@ -15,7 +15,7 @@ import {
   type IpcConnection,
 } from './client-connection.ts'
 import { IpcError, ipcError, RemoteException, type IpcErrorCode } from './ipc-error.ts'
-import { repeatWhileTooBusy, type Patience } from './too-busy.ts'
+import { isTooBusy, repeatWhileTooBusy, type Patience } from './too-busy.ts'
 
 export interface IpcClientOptions {
   /** The user name that is sent with simple authentication. */
@@ -40,12 +40,25 @@ export interface IpcClientOptions {
   readonly responseBytesMax?: number
   /** The size limit for a request. Default: 128 MiB, like `ipc.maximum.data.length`. */
   readonly requestBytesMax?: number
+  /** Is called whenever a server has answered, even with an error or after the call's timeout. */
+  readonly onAnswer?: (address: Address) => void
 }
 
 export interface CallOptions extends ConnectionCallOptions, Patience {
   /** How many times to retry after a connection attempt has timed out. Default: 0. */
   readonly connectRetriesOnTimeouts?: number
   readonly connectTimeoutMs?: number
+  /**
+   * An urgent call does not share the connection attempt of an earlier call. A full backlog may have
+   * dropped that attempt, and the kernel repeats it ever more rarely.
+   */
+  readonly isUrgent?: boolean
+  /**
+   * A dedicated connection of the same protocol, which is tried first if it leads to the same address.
+   * A new connection would wait for the server's whole backlog. If this one ends before the answer, the
+   * call is sent again, so it must be safe to repeat.
+   */
+  readonly via?: IpcConnection | undefined
 }
 
 type IpcRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
@@ -111,7 +124,7 @@ export class IpcClient {
   /**
    * Makes a call over the pooled connection. Rejects with `RemoteException` if the server returns
    * an error, and with `IpcError` for any other failure. A call is sent again only if the server
-   * says that it is too busy.
+   * says that it is too busy, or as `via` describes.
    */
   call<Request, Response>(
     address: Address,
@@ -119,9 +132,31 @@ export class IpcClient {
     request: Request,
     options: CallOptions,
   ): Promise<Response> {
+    const { via } = options
+    if (via !== undefined && formatAddress(via.remote) === formatAddress(address)) {
+      return this.#callVia(via, method, request, options)
+    }
     return repeatWhileTooBusy(this.#runtime.clock, address, options, rpcTimeoutMs =>
       this.#callOnce(address, method, request, { ...options, rpcTimeoutMs }),
     )
+  }
+
+  async #callVia<Request, Response>(
+    via: IpcConnection,
+    method: Method<Request, Response>,
+    request: Request,
+    options: CallOptions,
+  ): Promise<Response> {
+    const { clock } = this.#runtime
+    const endMs = clock.now() + options.rpcTimeoutMs
+    try {
+      return await via.call(method, request, options)
+    } catch (error) {
+      const hasEnded = error instanceof IpcError && ['closed', 'reset'].includes(error.code)
+      if (!hasEnded && !isTooBusy(error)) throw error
+      const rpcTimeoutMs = options.rpcTimeoutMs && Math.max(1, Math.round(endMs - clock.now()))
+      return this.call(via.remote, method, request, { ...options, rpcTimeoutMs, via: undefined })
+    }
   }
 
   async #callOnce<Request, Response>(
@@ -236,7 +271,8 @@ export class IpcClient {
     if (options.signal?.aborted === true) return Promise.reject(aborted(address))
     const pooled = this.#pool.get(key)
     if (pooled !== undefined && !pooled.connection.ended) return Promise.resolve(pooled)
-    const opening = this.#opening.get(key) ?? this.#startOpening(key, address, protocol, options)
+    const shared = options.isUrgent ? undefined : this.#opening.get(key)
+    const opening = shared ?? this.#startOpening(key, address, protocol, options)
     this.#opening.set(key, opening)
     const result = this.#waitFor(opening, address, options.signal)
     const { requestLimitMs } = this.#limitsOf(options)
@@ -264,12 +300,17 @@ export class IpcClient {
       .then(connection => this.#enterPool(key, connection))
       .finally(() => {
         release()
-        this.#opening.delete(key)
+        if (this.#opening.get(key)?.abort === abort) this.#opening.delete(key)
       })
     return { result, abort, requestLimitMs: this.#limitsOf(options).requestLimitMs, waiterCount: 0 }
   }
 
   #enterPool(key: string, connection: ClientConnection): Pooled {
+    const faster = this.#pool.get(key)
+    if (faster !== undefined && !faster.connection.ended) {
+      connection.close()
+      return faster
+    }
     const openedMs = this.#runtime.clock.now()
     const pooled: Pooled = { connection, openedMs, polls: new Map(), idleUntilMs: Infinity }
     this.#pool.set(key, pooled)
@@ -350,6 +391,7 @@ export class IpcClient {
       responseBytesMax: this.#responseBytesMax,
       requestBytesMax: this.#options.requestBytesMax ?? FRAME_BYTES_MAX,
       nextCallId: () => this.#callCount++ & CALL_ID_MASK,
+      onAnswer: () => this.#options.onAnswer?.(address),
     })
   }
 

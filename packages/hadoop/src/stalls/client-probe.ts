@@ -43,6 +43,10 @@ export class ClientProbe {
     this.#clock = options.clock
   }
 
+  get connection(): IpcConnection | undefined {
+    return this.#connection
+  }
+
   async call(): Promise<void> {
     const { signal } = this.#abort
     while (this.#clock.now() >= this.#retryAtMs && !signal.aborted) {

@@ -11,7 +11,7 @@
  */
 import { messageOf, within, type Clock, type Logger } from '@baton/runtime'
 import { clientRpcAddress, type HaTarget } from '../conf/index.ts'
-import { RemoteException, type IpcClient } from '../ipc/index.ts'
+import { RemoteException, type IpcClient, type IpcConnection } from '../ipc/index.ts'
 import { ClientProtocol, HAServiceProtocol, NamenodeProtocol } from '../protocol/index.ts'
 import { fetchThreadDump, isLockHeld, isWebRefusal, sampleTxid } from '../web/index.ts'
 import { unlessOfPeer, type JmxFailure, type WebEndpoint } from '../web/index.ts'
@@ -150,7 +150,13 @@ export class NameNodeSampler {
     ])
     const deadlock = this.#deadlock?.host === host && { deadlock: this.#deadlock.threads }
     this.#deadlock = undefined
-    return { ...sample, ...ofWeb, ...deadlock }
+    const guard = this.#web.access.guards?.get(this.#web.url)
+    return { ...sample, ...ofWeb, ...deadlock, ...(guard && { answeredMs: guard.answeredMs }) }
+  }
+
+  /** The connection for ClientProtocol that stays open while the NameNode is active. */
+  get clientConnection(): IpcConnection | undefined {
+    return this.#probe.connection
   }
 
   /**

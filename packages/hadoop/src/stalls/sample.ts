@@ -34,6 +34,8 @@ export interface Sample extends ProcessSample {
   readonly txid?: number
   /** True if the process is not stopped, yet its web port gave no answer. Absent if not checked. */
   readonly isWebSilent?: boolean
+  /** When the JVM last answered any request of this program, however slowly. */
+  readonly answeredMs?: number
 }
 
 interface DiskSample {

@@ -45,7 +45,7 @@ test('a long probe holds calls back for only a minute, because the host may have
   const { sim, guard, read } = await open(() => Infinity)
   await read()
   await sim.runFor(400_000)
-  guard.onCalled(new IpcError('timeout', ADDRESS, ''))
+  guard.onCallFailed(new IpcError('timeout', ADDRESS, ''))
   await sim.runFor(59_000)
   expect(guard.hasUnansweredCall).toBe(true)
   await sim.runFor(2000)
@@ -66,14 +66,23 @@ test('a slow port still answers the requests whose limit is long enough', async 
   expect([await read(500), await read(2000)]).toEqual(['silent', 'answered'])
 })
 
+test('a probe that a full backlog has dropped holds no request back', async () => {
+  const { sim, read } = await open(() => 0)
+  const [listener] = sim.network.listening
+  listener.backlogCount = Infinity
+  while (sim.now < 50_000) expect(await read()).toBe('silent')
+  listener.backlogCount = 0
+  expect(await read(500)).toBe('answered')
+})
+
 test('a bean that waits for a lock holds no other back', async () => {
   const { read } = await open(request => (request.includes('locked') ? Infinity : 0))
   expect([await read(500, 'locked'), await read(500)]).toEqual(['silent', 'answered'])
 })
 
 test.each([
-  ['the RPC port answers', ({ guard }) => guard.onCalled()],
-  ['the RPC port refuses', ({ guard }) => guard.onCalled(new IpcError('refused', ADDRESS, ''))],
+  ['the RPC port answers', ({ guard }) => guard.onAnswered()],
+  ['the RPC port refuses', ({ guard }) => guard.onCallFailed(new IpcError('refused', ADDRESS, ''))],
   ['the probe is replaced', ({ sim }) => sim.runFor(15_000)],
 ])('after a lost probe, requests and calls go on once %s', async (_, happen) => {
   const world = await open(() => Infinity)
@@ -81,7 +90,7 @@ test.each([
   await read()
   await read()
   port.delayOf = () => 0
-  guard.onCalled(new IpcError('timeout', ADDRESS, ''))
+  guard.onCallFailed(new IpcError('timeout', ADDRESS, ''))
   expect([await read(), guard.hasUnansweredCall]).toEqual(['silent', true])
   await happen(world)
   expect([await read(), guard.hasUnansweredCall]).toEqual(['answered', false])

@@ -25,7 +25,10 @@ export interface WebAccess extends HttpAccess {
   /** Hold requests back while a port is silent, by the port's URL: see `BacklogGuard`. */
   readonly guards?: ReadonlyMap<
     string,
-    { read(withinMs: number, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer> }
+    {
+      readonly answeredMs: number
+      read(withinMs: number, ask: () => Promise<BeanAnswer>): Promise<BeanAnswer>
+    }
   >
 }
 
@@ -37,6 +40,7 @@ export interface WebEndpoint {
   readonly signal?: AbortSignal
   /** See `HttpQuestion`. */
   readonly connectMs?: number
+  readonly onReached?: () => void
 }
 
 /** The reasons for which a running web port stays unreadable until an operator acts. */
@@ -79,13 +83,19 @@ export async function readBean(
 }
 
 async function request(
-  { access, url, signal, connectMs }: WebEndpoint,
+  { access, url, signal, connectMs, onReached }: WebEndpoint,
   query: BeanQuery,
   withinMs: number,
 ): Promise<BeanAnswer> {
   const fail = (kind: JmxFailure['kind'], detail: string) => ({ failure: { kind, detail } })
   try {
-    const limits = { withinMs, connectMs, bytesMax: BYTES_MAX, ...(signal && { signal }) }
+    const limits = {
+      withinMs,
+      connectMs,
+      onReached,
+      bytesMax: BYTES_MAX,
+      ...(signal && { signal }),
+    }
     const { status, text } = await askHttp(access, beanUrl(url, query), limits)
     if (status !== 200) return fail(REFUSALS[status] ?? 'status', `HTTP status ${status}`)
     const beans = parseBeans(text)

@@ -1,7 +1,7 @@
 /** Finds out whether a NameNode is in safe mode, and why. */
 import type { Address } from '@baton/runtime'
 import { IpcError, RemoteException } from '../ipc/index.ts'
-import type { IpcClient } from '../ipc/index.ts'
+import type { IpcClient, IpcConnection } from '../ipc/index.ts'
 import { ClientProtocol, SAFEMODE_GET } from '../protocol/index.ts'
 import { nameNodeAttribute } from './jmx.ts'
 import type { WebEndpoint } from './jmx.ts'
@@ -72,11 +72,12 @@ export async function fetchSafeModeByRpc(
   ipc: IpcClient,
   address: Address,
   limitMs: number,
+  via?: IpcConnection,
 ): Promise<string | undefined> {
-  const limits = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs }
+  const options = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs, isUrgent: true, via }
   try {
     const request = { action: SAFEMODE_GET }
-    const { result } = await ipc.call(address, ClientProtocol.setSafeMode, request, limits)
+    const { result } = await ipc.call(address, ClientProtocol.setSafeMode, request, options)
     return result ? 'Safe mode is ON. The cause is unknown, because /jmx cannot be read.' : ''
   } catch (error) {
     if (error instanceof IpcError || error instanceof RemoteException) return undefined

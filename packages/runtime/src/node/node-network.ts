@@ -170,6 +170,7 @@ export class NodeNetwork implements Network {
       socket.once('error', onError)
       socket.once('connect', () => {
         onReached?.()
+        options.onReached?.()
         if (this.#tls === undefined) return settle(undefined)
         socket.off('error', onError)
         socket.on('error', () => {}) // The TLS socket reports the errors from now on.

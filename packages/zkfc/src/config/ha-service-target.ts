@@ -1,4 +1,5 @@
 import {
+  clientRpcAddress,
   getNameNodeIds,
   readHaTarget,
   nameNodeHostName,
@@ -38,6 +39,12 @@ export function addressOf(node: NodeRef, targets: readonly HaServiceTarget[]): A
 /** The ports at which the controller calls the NameNode, and by which it finds the process. */
 export function rpcPorts({ address, healthAddress }: HaServiceTarget): readonly number[] {
   return [...new Set([address.port, healthAddress.port])]
+}
+
+/** The addresses of the service, lifeline and client ports, which may all be the same. */
+export function rpcAddresses(target: HaServiceTarget): readonly Address[] {
+  const { address, healthAddress, conf } = target
+  return [address, healthAddress, clientRpcAddress(conf, target) ?? address]
 }
 
 export async function createTarget(

@@ -193,7 +193,11 @@ export class FenceIo {
   readonly #senders: Senders = {
     stepDown: (node, signal) => this.#askToStepDown(node, signal),
     oldState: (node, signal) =>
-      fetchState(this.#options.ipc, this.#addressOf(node), { ...OLD_STATE_LIMITS, signal }),
+      fetchState(this.#options.ipc, this.#addressOf(node), {
+        ...OLD_STATE_LIMITS,
+        signal,
+        isUrgent: true,
+      }),
     oldHost: (node, signal) => {
       const { runtime, ipc } = this.#options
       const address = { ...this.#addressOf(node), zkfcPort: node.zkfcPort }
@@ -225,7 +229,7 @@ export class FenceIo {
   async #askToStepDown(node: NodeRef, signal: AbortSignal): Promise<Answers['stepDown']> {
     const { ipc, connectTimeoutMs, stepDownLimitMs, fencers, runtime } = this.#options
     const untilMs = runtime.clock.now() + stepDownLimitMs
-    const limits = { rpcTimeoutMs: stepDownLimitMs, connectTimeoutMs, signal }
+    const limits = { rpcTimeoutMs: stepDownLimitMs, connectTimeoutMs, signal, isUrgent: true }
     this.#refreshed = fencers.refresh()
     try {
       const { transitionToStandby } = HAServiceProtocol

@@ -16,7 +16,7 @@ const BY_CONTROLLER = { source: 'zkfc' } as const
 
 /**
  * Calls HAServiceProtocol on the local NameNode. It uses one connection for the health monitor, one
- * that is opened in advance for `transitionToActive`, and a pooled connection for all other calls.
+ * that is opened in advance for `transitionToActive`, and a pooled connection for most other calls.
  */
 export class HaServiceClient {
   readonly #ipc: IpcClient
@@ -125,7 +125,7 @@ export class HaServiceClient {
     callerContext: string | undefined,
   ): void {
     const connectLimit = limitMs === 0 ? {} : { connectTimeoutMs: limitMs }
-    const options = { rpcTimeoutMs: limitMs, ...connectLimit, callerContext }
+    const options = { rpcTimeoutMs: limitMs, ...connectLimit, callerContext, isUrgent: true }
     const done =
       call === 'transitionToStandby'
         ? this.#stepDown(options)
@@ -138,7 +138,10 @@ export class HaServiceClient {
   async #stepDown(limits: CallOptions): Promise<CallOutcome> {
     this.#steppingDown?.abort()
     this.#steppingDown = new AbortController()
-    const options = { ...limits, signal: this.#steppingDown.signal }
+    // After a long collection, the next one may begin before the NameNode has accepted a connection.
+    // A step-down with a timeout could not afford its repetition if the health connection ended.
+    const via = limits.rpcTimeoutMs === 0 ? this.#health : undefined
+    const options = { ...limits, via, signal: this.#steppingDown.signal }
     await this.#ipc.call(
       this.#address,
       HAServiceProtocol.transitionToStandby,

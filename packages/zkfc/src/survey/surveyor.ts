@@ -26,7 +26,7 @@ import {
   SAFE_MODE,
   unlessOfPeer,
 } from '@baton/hadoop'
-import type { BacklogGuard, IpcClient, WebAccess } from '@baton/hadoop'
+import type { BacklogGuard, IpcClient, IpcConnection, WebAccess } from '@baton/hadoop'
 import { fail, maxOf, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
@@ -66,6 +66,8 @@ export interface Sources extends Targets {
   readonly access: WebAccess
   /** By the URL of a NameNode's web port. */
   readonly guards: ReadonlyMap<string, BacklogGuard>
+  /** Returns an open connection to the clients' port of our NameNode. */
+  readonly clientConnection: () => IpcConnection | undefined
   readonly journal: SurveyedQuorum | undefined
   readonly parentPath: string
   readonly checkpointPeriodMs: number
@@ -106,7 +108,9 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   status: (s, limitMs) => fetchStatus(s, s.local, limitMs),
   isResponsive: answersRequests,
   protection: fetchProtection,
-  safeMode: strictly((s, limitMs) => fetchSafeModeByRpc(s.ipc, s.local.address, limitMs)),
+  safeMode: strictly((s, limitMs) =>
+    fetchSafeModeByRpc(s.ipc, s.local.address, limitMs, s.clientConnection()),
+  ),
   checkpoint: s => fetchCheckpoint(webOf(s), s.checkpointPeriodMs, s.runtime.clock),
   tailer: (s, ms) =>
     fetchTailerSample(
@@ -163,11 +167,7 @@ function fetchStatus(
     { ...target, web: webOf(s, target) },
     limitMs,
   )
-  const guard = s.guards.get(target.web)
-  asked.then(
-    () => guard?.onCalled(),
-    (error: unknown) => guard?.onCalled(error),
-  )
+  asked.catch((error: unknown) => s.guards.get(target.web)?.onCallFailed(error))
   return within(clock, limitMs + OTHER_PORTS_AFTER_MS, asked.catch(unlessOfPeer))
 }
 

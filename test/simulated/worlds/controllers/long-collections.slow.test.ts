@@ -67,6 +67,40 @@ test.each([
   expect(await collect({ onResigning })).toMatchObject({ hasResigned: true, isAlive, active: [id] })
 })
 
+const listenerAt = port =>
+  [...cluster.sim.network.listening].find(
+    ({ owner, address }) => owner.host.name === 'nn1' && address.port === port,
+  )
+
+/** Lets a port of nn1 drop connection attempts. */
+function fillBacklog(port, durationMs) {
+  const listener = listenerAt(port)
+  listener.backlogCount += 1000
+  cluster.sim.schedule(cluster.sim.now + durationMs, () => (listener.backlogCount -= 1000))
+}
+
+/** Makes the web port of nn1 slower than the limit of a sample. */
+function slowWebPort() {
+  const listener = listenerAt(9870)
+  const { onConnection, owner } = listener
+  listener.onConnection = link => owner.runtime.clock.after(600, () => onConnection(link))
+}
+
+test.each([
+  ['had a full backlog', () => fillBacklog(9870, 7000)],
+  ['is slow', slowWebPort],
+])('a NameNode gets time for a slow step-down if its web port %s', async (_, before) => {
+  const onResigning = () => cluster.makeBusy('nn1', 3800, 'handlers')
+  const { events, ...outcome } = await collect({ before, onResigning })
+  expect(outcome).toEqual({ hasResigned: true, isAlive: true, active: ['nn2'] })
+  expect(events.filter(({ kind, ok }) => kind === 'standbyEnded' && !ok)).toEqual([])
+})
+
+test('the step-down needs no new connection to a port whose backlog is full', async () => {
+  const outcome = await collect({ before: () => fillBacklog(RPC_PORT, 60_000) })
+  expect(outcome).toMatchObject({ hasResigned: true, isAlive: true, active: ['nn2'] })
+})
+
 /** Lists the ports of nn1 to which the controllers connect. */
 class CountingCluster extends TakeoverCluster {
   ports = []

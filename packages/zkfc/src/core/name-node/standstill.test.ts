@@ -13,3 +13,9 @@ test.each([
   }
   expect([standstill.currentMs, standstill.longestMs]).toEqual(expected)
 })
+
+test('a standstill is no older than the last answer of the JVM, even if the sample got none', () => {
+  const before = { currentMs: 4000, longestMs: 4000, sampledMs: 5000 }
+  const sample = { atMs: 6000, isWebSilent: true, answeredMs: 5700 }
+  expect(updateStandstill(before, sample, 1000)).toMatchObject({ currentMs: 300, longestMs: 4000 })
+})

@@ -3,7 +3,7 @@ import type { NameNodeSample } from './hang-verdict.ts'
 
 /**
  * Measures how long the NameNode's whole JVM stands still, as in a garbage collection: a health call
- * is pending, and the web port is silent too. During a long lock or an overload that port answers.
+ * is pending, and nothing else is answered. During a long lock or an overload the web port answers.
  */
 export interface Standstill {
   /** The length of the current standstill. */
@@ -18,12 +18,17 @@ export const NO_STANDSTILL: Standstill = { currentMs: 0, longestMs: 0, sampledMs
 /** `askedMs` is when the pending health call was sent, or Infinity if there is none. */
 export function updateStandstill(
   before: Standstill,
-  { atMs, isWebSilent }: Pick<NameNodeSample, 'atMs' | 'isWebSilent'>,
+  {
+    atMs,
+    isWebSilent,
+    answeredMs = -Infinity,
+  }: Pick<NameNodeSample, 'atMs' | 'isWebSilent' | 'answeredMs'>,
   askedMs: number,
 ): Standstill {
   if (isWebSilent === undefined || askedMs === Infinity) return before
   // The JVM may have run during a long gap between two samples.
   const seenMs = Math.min(atMs - Math.max(before.sampledMs, askedMs), GAP_MAX_MS)
-  const currentMs = isWebSilent ? before.currentMs + seenMs : 0
+  // A JVM that is short of processor time misses the limit of every sample, but answers other requests.
+  const currentMs = isWebSilent ? Math.min(before.currentMs + seenMs, atMs - answeredMs) : 0
   return { currentMs, longestMs: Math.max(before.longestMs, currentMs), sampledMs: atMs }
 }

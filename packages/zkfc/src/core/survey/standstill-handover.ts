@@ -17,7 +17,8 @@ import type { Surveys } from './surveys.ts'
  * question for the safe mode already waits in the JVM, beside the health call. The step-down leaves as
  * soon as both are answered. Hadoop's controller first waits for a thread dump, which takes longer.
  * If the early question fails or is late, one more call decides. `BacklogGuard` and the sampler keep
- * the rest of our requests out of the way.
+ * the rest of our requests out of the way. Clients may have filled the port's backlog, so the questions
+ * and the step-down use connections from before the standstill where there are any.
  *
  * This is safe, and ends no worse than with Hadoop, for these reasons:
  *
