@@ -198,8 +198,13 @@ const limited = (more, measured = {}) =>
 const NO_FAILOVER = { periods: [active('nn1', -4, 60)], transitions: [] }
 const AGAIN = [3_000, 11_000].map(at => ({ nameNode: 'nn2', kind: 'activating', at }))
 const KILLED = { endings: [ended('nn1', 9, true)] }
+const waited = (...pairs) =>
+  limited(waits(...pairs), { to: 130_000, pausesMs: { default: 60_000 } })
 
 test.for([
+  ['failover=allowed', 'waited 120.0 s in total', waited([0, 60], [61, 121]), waited([0, 66])],
+  ['failover=allowed', '', waited([0, 60], [61, 80], [130, 200]), waited([0, 60])],
+  ['failover=allowed', '', waited([0, 120]), limited(waits([0, 10]))],
   ['failover=required', '', limited(KILLED)],
   ['failover=required', 'no NameNode took over', limited(NO_FAILOVER)],
   ['failover=required', 'began 2 transitions', limited({ transitions: AGAIN })],

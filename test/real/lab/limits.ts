@@ -1,5 +1,5 @@
 /* The criteria of a schedule with limits. `test/bench/README.md` summarizes them. */
-import { activeIn, coveredMs, endedNameNodes, seconds, twoActive } from './history.ts'
+import { activeIn, coveredMs, endedNameNodes, seconds, twoActive, waitMs } from './history.ts'
 import type { Ending, History, Transition } from './history.ts'
 import { failureOf } from './schedule.ts'
 import type { Limits } from './schedule.ts'
@@ -11,6 +11,8 @@ const PAUSE_NOISE_MS = 8_000
  * up to 23 s between two attempts, and one attempt to connect takes 20 s while no NameNode is active.
  */
 const AGENT_EXTRA_MS = 45_000
+/** An application's total wait varies more than the writer's pause, by one such sleep. */
+const CLIENT_SLEEP_MS = 23_000
 /** If a NameNode is killed, another one must begin its transition to active within this time. */
 const REPLACED_MS = 10_000
 /** The time of a failover counts from the last of these steps, or else from `measure`. */
@@ -65,13 +67,27 @@ export const CRITERIA = {
     ]
   },
 
-  pause({ failover, extra }, baton, hadoop) {
+  pause(limits, baton, hadoop) {
     const [ours, theirs = Infinity] = [baton.measurement.pauseMs, hadoop?.measurement.pauseMs]
-    const hasFailedOver = allows(failover) && takeoverOf(baton) !== undefined
     return [
       !baton.measurement.isServing && 'the writer is not served at the end',
-      ours >= theirs + (hasFailedOver ? extra * 1000 : PAUSE_NOISE_MS) &&
+      ours >= theirs + allowedExtraMs(limits, baton) &&
         `the writer waited ${seconds(ours)}, and ${seconds(theirs)} with Hadoop's controllers`,
+    ]
+  },
+
+  /** The longest step hides it if an application waits twice, as through two collections. */
+  totalWait(limits, baton, hadoop) {
+    if (hadoop === undefined) return []
+    // An application that is still waiting has no total yet.
+    const names = Object.keys(baton.measurement.pausesMs).filter(name =>
+      [baton, hadoop].every(({ measurement }) => measurement.pausesMs[name] !== null),
+    )
+    const [ours, theirs] = [measuredWaitMs(baton, names), measuredWaitMs(hadoop, names)]
+    const limitMs = Math.max(theirs + allowedExtraMs(limits, baton) + CLIENT_SLEEP_MS, theirs * 1.5)
+    return [
+      ours > limitMs &&
+        `the mean application waited ${seconds(ours)} in total, and ${seconds(theirs)} with Hadoop's controllers`,
     ]
   },
 
@@ -101,6 +117,20 @@ export const CRITERIA = {
     return [seen !== known && `Hadoop's side ${seen.replace('-', ' ')}, unlike in earlier runs`]
   },
 } satisfies Record<string, (limits: Limits, baton: History, hadoop?: History) => (string | false)[]>
+
+function allowedExtraMs({ failover, extra }: Limits, baton: History): number {
+  return allows(failover) && takeoverOf(baton) !== undefined ? extra * 1000 : PAUSE_NOISE_MS
+}
+
+/** Returns the total wait of an application during the measurement, as the mean of those with `names`. */
+export function measuredWaitMs(history: History, names: string[]): number {
+  const { from, to } = history.measurement
+  const outside = [
+    { from: -Infinity, to: from },
+    { from: to, to: Infinity },
+  ]
+  return waitMs(history, names, outside)
+}
 
 /** Under Hadoop's controllers, Baton's JournalNodes and its agent must do no harm either. */
 function harmsOfClients({ applications, measurement, unsettled }: History): string[] {

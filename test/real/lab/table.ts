@@ -8,13 +8,13 @@ import { check } from './check.ts'
 import { all } from './clients.ts'
 import { coveredMs, seconds, twoActive } from './history.ts'
 import type { History } from './history.ts'
-import { lossesOf, takeoverOf } from './limits.ts'
+import { lossesOf, measuredWaitMs, takeoverOf } from './limits.ts'
 import { formatEnding, lostCount, markdownTable } from './results.ts'
 import type { Result } from './results.ts'
 import type { Row } from './rows.ts'
 
 const HEAD = [
-  'failure: longest pause of the writer (and of the applications)',
+  'failure: longest pause of the writer (and of the applications; their mean total wait)',
   "Hadoop's controllers",
   "Baton's",
 ]
@@ -59,10 +59,11 @@ function courseOf({ name, controllers, history, load, logs }: Result): string {
 function summary(history: History): string {
   const { isServing, pauseMs, pausesMs } = history.measurement
   const pauses = Object.values(pausesMs).map(ms => (ms === null ? 'waits' : Math.round(ms / 1000)))
+  const totalMs = measuredWaitMs(history, Object.keys(pausesMs))
   const bothMs = coveredMs(twoActive(history))
   const parts = [
     isServing
-      ? `${seconds(pauseMs)} (${pauses.join(', ')})`
+      ? `${seconds(pauseMs)} (${pauses.join(', ')}; ${seconds(totalMs)})`
       : `still down after ${seconds(pauseMs)}`,
     takeoverOf(history) && 'failover',
     ...lossesOf(history).map(formatEnding),
