@@ -57,6 +57,11 @@ interface SegmentEnd {
   readonly endTxid: number
 }
 
+/** Waits for everything that was queued before it. */
+interface Mark extends Pick<Waiting, 'resolve' | 'reject'> {
+  readonly kind: 'mark'
+}
+
 /**
  * The result of queuing an edit for the journal. The promise `safe` resolves when a majority of the
  * JournalNodes has stored the edit.
@@ -72,7 +77,7 @@ const WAITING_COUNT_MAX = 10_000
 export class EditLogWriter {
   readonly #options: EditLogWriterOptions
   readonly #journal: QuorumJournal
-  #queue: (Waiting | SegmentEnd)[] = []
+  #queue: (Waiting | SegmentEnd | Mark)[] = []
   #waitingBytes = 0
   #round: Promise<void> | undefined
   #failure: Error | undefined
@@ -167,6 +172,14 @@ export class EditLogWriter {
     this.#add({ kind: 'roll', endTxid })
   }
 
+  /** Like `roll`, but resolves only when the new segment has begun, as Hadoop's `rollEditLog` does. */
+  async rollAndWait(): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.#isClosing) throw new Error('the edit log is being closed')
+    this.roll()
+    await new Promise<void>((resolve, reject) => this.#add({ kind: 'mark', resolve, reject }))
+  }
+
   /**
    * Waits until all queued edits are stored on the JournalNodes, and then finalizes the segment.
    * Rejects if one of these steps fails.
@@ -195,7 +208,7 @@ export class EditLogWriter {
     this.#journal.close()
   }
 
-  #add(step: Waiting | SegmentEnd): void {
+  #add(step: Waiting | SegmentEnd | Mark): void {
     this.#queue.push(step)
     this.#round ??= this.#rounds()
   }
@@ -204,6 +217,12 @@ export class EditLogWriter {
     // Wait one microtask, so that edits logged at the same time share the first batch.
     await Promise.resolve()
     while (this.#queue.length > 0 && this.#failure === undefined) {
+      const [first] = this.#queue
+      if (first?.kind === 'mark') {
+        this.#queue.shift()
+        first.resolve()
+        continue
+      }
       const batch = this.#takeEdits()
       try {
         if (batch.length > 0) await this.#makeSafe(batch)
@@ -239,7 +258,7 @@ export class EditLogWriter {
   async #endSegment(): Promise<void> {
     const step = this.#queue.shift()
     assert(
-      step !== undefined && step.kind !== 'edit',
+      step?.kind === 'roll' || step?.kind === 'close',
       'the next queued step must be the end of a segment',
     )
     const { kind, endTxid } = step
@@ -265,7 +284,7 @@ export class EditLogWriter {
   }
 
   #rejectQueue(error: Error): void {
-    for (const step of this.#queue) if (step.kind === 'edit') step.reject(error)
+    for (const step of this.#queue) if ('reject' in step) step.reject(error)
     this.#queue = []
     this.#waitingBytes = 0
   }

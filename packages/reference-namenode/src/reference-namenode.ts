@@ -273,10 +273,10 @@ export class ReferenceNameNode {
     return server
   }
 
-  #roll(context: CallContext, operation: string): object {
+  async #roll(context: CallContext, operation: string): Promise<object> {
     this.#requireSuperuser(context, operation)
     throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
-    this.#writer?.roll()
+    await this.#writer?.rollAndWait()
     return {}
   }
 

@@ -5,10 +5,19 @@ const OTHER_LOSSES = 'cut off: (zoo|journal)|silent'
 
 // Two faults give too many states for every step of the model, so each search leaves some out.
 test.each([
-  ['crashes', 'steps down|gives up|is deleted|network is back|suspended|clock|stopped|stalls'],
+  [
+    'crashes',
+    'steps down|gives up|operator|is deleted|network is back|suspended|clock|stopped|stalls',
+  ],
   ['has its clock stepped', 'successor|expires|suspended|stopped|stalls|crashes'],
 ])('the lease is kept by a controller that is cut off and %s', async (_, others) => {
   const bounds = { lost: 1, crashes: 1, without: `${OTHER_LOSSES}|${others}` }
+  const [found] = await runMany([{ model: 'lease', starts: [0], bounds }])
+  expect([found.failure, found.outcome]).toEqual([undefined, 'complete'])
+})
+
+test('a restarted controller sends no NameNode that can write to standby without a roll', async () => {
+  const bounds = { crashes: 1, without: 'steps down|writes the|suspended|clock|stopped|stalls' }
   const [found] = await runMany([{ model: 'lease', starts: [0], bounds }])
   expect([found.failure, found.outcome]).toEqual([undefined, 'complete'])
 })

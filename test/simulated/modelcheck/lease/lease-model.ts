@@ -5,7 +5,8 @@
  * The controller activates its NameNode, may lose the lock at any moment, and may win it again. One
  * successor may take over, by the lease or because the NameNode steps down. It may also give up
  * after it has raised the epoch, or lose its NameNode after the takeover, and then leave no
- * breadcrumb or write our name back.
+ * breadcrumb or write our name back. While our controller is down, an operator may activate the other
+ * NameNode for a moment. The restarted controller tests a doubtful epoch with a roll.
  *
  * The bounds limit three kinds of faults:
  *
@@ -40,6 +41,7 @@ const stepsFor = waitTicks => [
     w =>
       w.stage === 'activating' &&
       w.call === null &&
+      w.roll === null &&
       w.lock === 'ours' &&
       reachesZooKeeper(w) &&
       answers(w),
@@ -49,6 +51,17 @@ const stepsFor = waitTicks => [
     'transitionToActive is answered',
     w => w.call === 'done' && isRunning(w),
     world => world.confirm(),
+  ],
+  ['the NameNode tries the roll', w => w.roll === 'sent' && answers(w), world => world.roll()],
+  [
+    'the roll is answered, and the lock is still ours',
+    w => w.roll === 'done' && w.lock === 'ours' && reachesZooKeeper(w),
+    world => world.keepAfterRoll(),
+  ],
+  [
+    'the roll is refused in safe mode, or its time is up',
+    w => w.roll !== null && isRunning(w) && answers(w),
+    world => world.stepDown(),
   ],
   [
     'our session expires',
@@ -91,6 +104,12 @@ const stepsFor = waitTicks => [
     "the successor's NameNode dies, and its controller writes our name back",
     w => w.successor === 'active' && w.process === 'frozen',
     set({ successor: 'gone', lock: 'free', crumb: 'foreign' }),
+  ],
+
+  [
+    'an operator activates the other NameNode for a moment',
+    w => w.successor === 'standby' && w.controller === 'crashed' && w.lock === 'free',
+    world => set({ successor: 'gone', epoch: world.w.epoch + 1 })(world),
   ],
 
   // Faults, and their ends

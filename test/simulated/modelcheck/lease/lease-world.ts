@@ -35,6 +35,8 @@ const INITIAL = {
   ownEpoch: 0,
   /** Our transitionToActive: `sent`, or `done` if only its answer is missing. */
   call: null,
+  /** The roll that tests the epoch, with the same values. */
+  roll: null,
   lock: 'free',
   crumb: 'none',
   isLeaseValid: false,
@@ -123,6 +125,7 @@ export class LeaseWorld {
   /** Returns the state as plain data, in a form that is equal for states that behave alike. */
   save() {
     const { w } = this
+    if (w.stage !== 'activating') w.roll = null
     if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
     if (w.mustRunUntilMs <= 0 || w.controller !== 'running') w.mustRunUntilMs = -Infinity
     if (w.controller === 'crashed' || w.controller === 'stopped') return { w }
@@ -199,9 +202,10 @@ export class LeaseWorld {
       Object.assign(w, { call: 'sent', knowsOwnEpoch: false })
       return this.#run(() => observed.onActivationSent())
     }
+    if (keeper.isEpochLost && keeper.mayHaveMissedOwnEpoch) return void (w.roll = 'sent')
     if (keeper.isEpochLost) {
-      Object.assign(w, { state: 'standby', stage: undefined, lock: 'free' })
-      return this.#run(() => observed.onSteppedDown())
+      if (w.epoch === w.ownEpoch) w.wrong = 'a NameNode that can write is sent to standby untested'
+      return this.stepDown()
     }
     if (w.epoch > w.ownEpoch && w.canCompareEpochs && w.cut === 'none') {
       w.wrong = 'a NameNode that can no longer write is called active'
@@ -209,6 +213,27 @@ export class LeaseWorld {
     Object.assign(w, { stage: undefined, holdsRole: true })
     // Without the JournalNodes, the controller takes the next epoch that it sees for its own.
     w.knowsOwnEpoch &&= w.epoch === w.ownEpoch
+  }
+
+  /** A NameNode exits if no majority takes its edit. */
+  roll() {
+    const { w } = this
+    if (w.state !== 'active') return
+    const reachesMajority = w.cut !== 'both' && w.cut !== 'journalNodes'
+    if (reachesMajority && w.epoch === w.ownEpoch) w.roll = 'done'
+    else w.process = 'killed'
+  }
+
+  keepAfterRoll() {
+    const { w } = this
+    if (w.epoch > w.ownEpoch) w.wrong = 'a NameNode has lost its epoch since the roll, and is kept'
+    Object.assign(w, { roll: null, stage: undefined, holdsRole: true })
+  }
+
+  stepDown() {
+    const lock = this.w.lock === 'ours' ? 'free' : this.w.lock
+    Object.assign(this.w, { state: 'standby', stage: undefined, roll: null, lock })
+    this.#run(() => this.#core.observed.onSteppedDown())
   }
 
   confirm() {

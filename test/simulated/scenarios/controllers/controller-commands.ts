@@ -48,6 +48,8 @@ export async function openControllers(text) {
   const commands = {
     run: ([time]) => sim.runFor(parseMs(time)),
     kill: ([what, id]) => slotOf(what, id).process?.kill({ sockets: 'end' }),
+    /** Kills a controller as soon as its NameNode receives the next transitionToActive. */
+    'kill-in-activation': ([id]) => cluster.killInActivation(id),
     start: ([what, id]) => slotOf(what, id).start(),
     pause: ([what, id, time]) =>
       what === 'namenode'

@@ -431,6 +431,16 @@ export class Cluster {
     })
   }
 
+  /** Kills a controller `delayMs` after its NameNode has received the next transitionToActive. */
+  killInActivation(id, delayMs = 0) {
+    this.once(
+      ({ kind, call, node }) =>
+        kind === 'transitionReceived' && call === 'transitionToActive' && node === id,
+      () => delayMs,
+      () => this.controllers.get(id).process?.kill({ sockets: 'end' }),
+    )
+  }
+
   /** Stops a controller as SIGTERM does. */
   stopController(id, mode) {
     this.#stopped.add(this.controllers.get(id).process)

@@ -97,7 +97,12 @@ test.each([
 })
 
 test('the step-down needs no new connection to a port whose backlog is full', async () => {
-  const outcome = await collect({ before: () => fillBacklog(RPC_PORT, 60_000) })
+  const before = async () => {
+    fillBacklog(RPC_PORT, 60_000)
+    // The pooled connection is closed when it is idle.
+    await cluster.sim.runFor(12_000)
+  }
+  const outcome = await collect({ before })
   expect(outcome).toMatchObject({ hasResigned: true, isAlive: true, active: ['nn2'] })
 })
 

@@ -45,6 +45,7 @@ const CALLS = [
   'getServiceStatus',
   'monitorHealth',
   'versionRequest',
+  'rollEditLog',
   'cedeActive',
 ]
 const WORDS = CALLS.map(call => Buffer.from(call))
