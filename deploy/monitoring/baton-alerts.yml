@@ -18,7 +18,15 @@ groups:
           summary: '{{ $labels.nameservice }} would not survive the next failure: {{ $labels.about }} ({{ $labels.rule }})'
           description: 'Run baton status, and follow its ERROR lines.'
       - alert: BatonNoActiveNameNode
-        expr: max by (nameservice) (baton_zkfc_namenode_active) == 0
+        # The active NameNode's controller may give no metrics, as Hadoop's does. Controllers before
+        # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
+        expr: >-
+          max by (nameservice) (baton_zkfc_namenode_active) == 0
+          unless on (nameservice) baton_zkfc_other_namenode{state="active"} == 1
+          unless on (nameservice) (
+            baton_zkfc_election_role{state="standby"} == 1
+            unless on (nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
+          )
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -40,7 +48,13 @@ groups:
           summary: 'NameNode {{ $labels.target }} of {{ $labels.nameservice }} cannot be fenced, so {{ $labels.namenode }} does not take over'
           description: 'Restart the old active NameNode. If its host is down, see "When every method fails" in deploy/fencing.md.'
       - alert: BatonCoordinationServiceAway
-        expr: max by (nameservice) (baton_zkfc_session_connected) == 0
+        # The controller of an Observer or of a failed NameNode needs no session.
+        expr: >-
+          max by (nameservice) (
+            baton_zkfc_session_connected
+            unless baton_zkfc_namenode_observer == 1
+            unless ignoring (state) baton_zkfc_namenode_health{state="healthy"} == 0
+          ) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -68,11 +82,15 @@ groups:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} does not answer or is not healthy: it cannot take over'
           description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
-        # The count leaves out a nameservice whose standby has Hadoop's controller.
+        # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
         expr: >-
           max by (nameservice) (baton_zkfc_can_take_over) == 0
           and count by (nameservice) (baton_zkfc_can_take_over) > 1
           unless max by (nameservice) (baton_zkfc_paused) == 1
+          unless on (nameservice) (
+            label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")
+            unless on (nameservice, namenode) baton_zkfc_can_take_over
+          )
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -1,4 +1,5 @@
 # Add this to the configuration of Prometheus. The alert rules use the names of the jobs.
+# List only Baton's daemons: a target without metrics, such as Hadoop's controller, counts as down.
 rule_files:
   - baton-alerts.yml
 

@@ -33,6 +33,7 @@ import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
 import type { JournalNodeState } from '../core/edit-log/roll-decision.ts'
 import { namedIn } from '../core/election/active-breadcrumb.ts'
+import { ACL_REFUSALS } from '../core/election/zk-results.ts'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import { QUERY_MS, takeoverOf } from '../core/survey/facts.ts'
@@ -130,6 +131,14 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
       return status === undefined || status.isBusy ? [] : [target.ref.namenodeId]
     })
     return (await Promise.all(asked)).flat()
+  },
+  otherStates: async (s, limitMs) => {
+    const asked = s.others.map(async target => {
+      if (s.guards.get(target.web)?.hasUnansweredCall) return []
+      const status = await fetchStatus(s, target, limitMs)
+      return status === undefined ? [] : [[target.ref.namenodeId, status.state] as const]
+    })
+    return Object.fromEntries((await Promise.all(asked)).flat())
   },
   journalConnectedMs: async ({ journal, ipc }) =>
     journal &&
@@ -306,6 +315,8 @@ async function readBreadcrumb(s: Sources): Promise<Result<readonly string[]>> {
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     if (error.codeName === 'sessionExpired') return fail('it has no session')
-    return error.codeName === 'noNode' ? succeed([]) : fail(error.message)
+    if (error.codeName === 'noNode') return succeed([])
+    const refusal = ACL_REFUSALS[error.codeName]
+    return fail(refusal === undefined ? error.message : `${error.codeName} (${refusal})`)
   }
 }

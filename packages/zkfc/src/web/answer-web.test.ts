@@ -32,6 +32,8 @@ test('the health routes and the metrics of a controller show the new state after
   expect(await ask('nn2', '/health/active?x')).toBe('503 not active\n')
   expect(await ask('nn2', '/health/ready')).toBe('200 standby\n')
   expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 1$/m)
+  expect(await ask('nn2', '/metrics')).toContain('target="nn1",state="active"} 1\n')
+  expect(await ask('nn1', '/metrics')).toContain('result="success",cause="start"} 1\n')
   world.nameNodes.get('nn2').node.setSafeMode(true)
   expect(await ask('nn2', '/health/ready')).toBe('503 nn2 is in safe mode\n')
   expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 0$/m)

@@ -9,6 +9,7 @@ import { fencesNothing } from '../core/fencing/method-names.ts'
 import { ACTION_KINDS } from '../core/history/automatic-actions.ts'
 import { LEASE_ADVICE } from '../core/lease-faults.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
+import type { Facts } from '../core/survey/facts.ts'
 import { isActive } from './health.ts'
 
 const HEALTH = ['initializing', 'healthy', 'unhealthy', 'notResponding', 'monitorFailed']
@@ -20,6 +21,8 @@ export interface MetricSources {
   readonly counts: ControllerCounts
   /** Undefined unless the NameNode is active. */
   readonly checkpoint?: Checkpoint | undefined
+  /** Undefined if the NameNode is active, because the others are then not asked. */
+  readonly otherStates?: Facts['otherStates'] | undefined
   /** The number of events that were dropped from a full queue, by sink. */
   readonly droppedEvents: Readonly<Record<string, number>>
 }
@@ -55,6 +58,22 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
     'baton_zkfc_namenode_active',
     'Whether the NameNode reports that it is active, even if it should not be.',
     ({ report }) => report.nameNode.reported === 'active' || isActive(report),
+  ),
+  row(
+    'baton_zkfc_namenode_observer',
+    'Whether the NameNode is an Observer.',
+    ({ report }) => report.nameNode.reported === 'observer',
+  ),
+  row(
+    'baton_zkfc_other_namenode target state',
+    "Whether another NameNode reports that it is active or standby. The active NameNode's controller does not ask.",
+    ({ report: { places = [], namenodeId }, otherStates }) => {
+      if (otherStates === undefined) return []
+      const others = places.map(place => place.namenodeId).filter(id => id !== namenodeId)
+      return others.flatMap(id =>
+        ['active', 'standby'].map((state): Reading => [[id, state], otherStates[id] === state]),
+      )
+    },
   ),
   row(
     'baton_zkfc_namenode_health state',
@@ -159,7 +178,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   ),
   row(
     'baton_zkfc_failovers_total result cause',
-    'Attempts of the controller to make its NameNode active.',
+    'Attempts of the controller to make its NameNode active. The cause is request, automatic, or start if no NameNode is known to have been active before.',
     s => Object.entries(s.counts.failovers).flatMap(([result, found]) => withLabel(result, found)),
   ),
   {

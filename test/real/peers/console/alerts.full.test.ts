@@ -350,6 +350,26 @@ test('an alert, status and switchover report a standby that cannot load a segmen
   )
 })
 
+test("no alert fires while the active NameNode has Hadoop's controller, until HDFS is down", async () => {
+  const hdfs = { 'dfs.ha.fencing.methods': 'shell(/bin/echo fenced)' }
+  const cluster = await HadoopCluster.start({ teardown, journalNodes: ['baton', 'baton', 'baton'], hdfs })
+  const [port] = await freePorts(1)
+  await cluster.formatZooKeeper('baton')
+  cluster.startController('java', 'nn1')
+  await cluster.untilActive('nn1')
+  cluster.startController('baton', 'nn2', ['-D', `baton.zkfc.http-address=127.0.0.1:${port}`])
+  await cluster.untilWatches('nn2')
+  const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [port] })
+  const isSteady = 'sum_over_time(baton_zkfc_can_take_over[1m]) >= 5'
+  await until('the rules have seen the standby', () => prometheus.answers(isSteady))
+  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await cluster.nameNodes.get('nn2').kill()
+  await expectAlert(prometheus, 'BatonNameNodeNotWell')
+  expect(await prometheus.answers('count_over_time(ALERTS{severity="critical"}[5m])')).toBe(false)
+  await cluster.nameNodes.get('nn1').kill()
+  await expectAlert(prometheus, 'BatonNoActiveNameNode')
+})
+
 test('the alert about a stall fires while the audit log is blocked', async () => {
   const [port] = await freePorts(1)
   const core = { 'baton.zkfc.http-address.mycluster.nn1': `127.0.0.1:${port}` }

@@ -37,6 +37,8 @@ export interface Facts {
   readonly firstPeers?: readonly Peer[]
   /** The ids of the other NameNodes that answer a call within the limit. */
   readonly answering?: readonly string[]
+  /** The states of the other NameNodes, by id. A NameNode that reports none is left out. */
+  readonly otherStates?: Readonly<Record<string, ObservedStatus['state']>>
   /** Since when our connections to all JournalNodes have lasted, or Infinity. It takes no request. */
   readonly journalConnectedMs?: number
   readonly journalNodes?: readonly {

@@ -1,0 +1,103 @@
+/* Gives written series to Prometheus's own test tool. `test/real/peers/console` uses real metrics. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, onTestFinished, test } from 'vitest'
+import { ROOT, temporaryDirectory } from '../support/paths.ts'
+
+const HEALTHY = 'namenode_health state="healthy"'
+const WAITS = 'election_role state="standby"'
+const DOWN = {
+  namenode_active: 0,
+  lock_held: 0,
+  can_take_over: 0,
+  session_connected: 0,
+  [HEALTHY]: 0,
+}
+const UP = { ...DOWN, session_connected: 1, [HEALTHY]: 1 }
+const ACTIVE = { ...UP, namenode_active: 1, lock_held: 1 }
+const STANDBY = { ...UP, can_take_over: 1, [WAITS]: 1 }
+const OBSERVER = { ...UP, session_connected: 0, namenode_observer: 1 }
+const sees = (id, state, value = 1) => ({
+  [`other_namenode target="${id}",state="${state}"`]: value,
+})
+const activated = cause => ({ [`failovers_total result="success",cause="${cause}"`]: '0x10 1' })
+const SEES_ACTIVE = sees('nn1', 'active')
+const SEES_NONE = sees('nn1', 'active', 0)
+
+/** The situation, the metrics of each of Baton's controllers, and the alerts that fire. */
+const CASES = [
+  ['the first start', { nn1: { ...ACTIVE, ...activated('start') }, nn2: STANDBY }, []],
+  ['only the active has Baton', { nn1: ACTIVE }, []],
+  ['only the standby has Baton', { nn2: { ...STANDBY, ...SEES_ACTIVE } }, []],
+  ['only the standby has Baton 0.9', { nn2: STANDBY }, []],
+  ['only the Observer has Baton', { nn3: { ...OBSERVER, ...SEES_ACTIVE } }, []],
+  [
+    'only the standby lacks Baton',
+    { nn1: ACTIVE, nn3: { ...OBSERVER, ...sees('nn2', 'standby') } },
+    [],
+  ],
+  ['a failover', { nn1: { ...ACTIVE, ...activated('automatic') }, nn2: STANDBY }, ['Failover']],
+  ['the standby with Baton is down', { nn2: { ...DOWN, ...SEES_ACTIVE } }, ['NameNodeNotWell']],
+  [
+    'the standby is unfit',
+    { nn1: ACTIVE, nn2: UP, nn3: { ...OBSERVER, ...sees('nn2', 'standby') } },
+    ['NoStandby'],
+  ],
+  [
+    "Hadoop's controller holds the lock in vain",
+    { nn2: { ...STANDBY, ...SEES_NONE } },
+    ['NoActiveNameNode'],
+  ],
+  [
+    'Baton 0.9 holds the lock in vain',
+    { nn1: { ...UP, lock_held: 1 }, nn2: STANDBY },
+    ['NoActiveNameNode'],
+  ],
+  ['only the Observer is left', { nn3: { ...OBSERVER, ...SEES_NONE } }, ['NoActiveNameNode']],
+  [
+    'both NameNodes are down',
+    { nn1: DOWN, nn2: DOWN },
+    ['NoActiveNameNode', 'NameNodeNotWell', 'NoStandby'],
+  ],
+  [
+    'the ensemble is down',
+    { nn1: { ...ACTIVE, session_connected: 0 } },
+    ['CoordinationServiceAway'],
+  ],
+]
+
+function seriesOf([id, metrics]) {
+  return Object.entries(metrics).map(([signature, value]) => {
+    const [name, labels = ''] = signature.split(' ')
+    return {
+      series: `baton_zkfc_${name}{nameservice="c",namenode="${id}",${labels}}`,
+      values: `${value}x20`,
+    }
+  })
+}
+
+test('the sample alerts are silent on healthy clusters, and fire in outages', async () => {
+  const { path, remove } = temporaryDirectory('alert-rules')
+  onTestFinished(remove)
+  const tests = CASES.map(([name, controllers, alerts]) => ({
+    name,
+    interval: '1m',
+    input_series: Object.entries(controllers).flatMap(seriesOf),
+    promql_expr_test: [
+      {
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: alerts.map(alert => ({ labels: `{alertname="Baton${alert}"}`, value: 1 })),
+      },
+    ],
+  }))
+  const file = join(path, 'tests.yml')
+  const rules = join(ROOT, 'deploy/monitoring/baton-alerts.yml')
+  writeFileSync(file, JSON.stringify({ rule_files: [rules], tests }))
+  const { exitCode, all } = await execa('promtool', ['test', 'rules', file], {
+    reject: false,
+    all: true,
+  })
+  expect(exitCode, all).toBe(0)
+})
