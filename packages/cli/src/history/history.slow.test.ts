@@ -52,7 +52,9 @@ test('baton history prints one row for each change of the active NameNode, as te
 
 test('baton explain shows only the first and last of many failover attempts, and escapes control characters', async () => {
   const { stdout } = await baton(['explain'])
-  expect(stdout).toMatch(/^2026-12-21 03:00:00 UTC, 1 min 0 s in all\nnn2 took over from nn1: /)
+  expect(stdout).toMatch(
+    /^2026-12-21 03:00:00 UTC, an outage of at least 1 min 0 s\nnn2 took over from nn1: /,
+  )
   expect(stdout).toContain('nn1 was fenced by shell(off). Failed attempts: 3. ')
   expect(stdout.match(/holds the lock/g)).toHaveLength(2)
   expect(stdout).toContain('… 2 more tries, which --json shows …')

@@ -7,6 +7,7 @@ import {
   narrateEvent,
   fencingOutput,
   HANG_PROOFS,
+  withoutActiveText,
 } from '@baton/zkfc'
 import type { ControllerEvent, RoleChange } from '@baton/zkfc'
 import { linesText, table } from '../shared/io/print.ts'
@@ -21,11 +22,12 @@ export function renderChange(
   { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
   page: Page,
 ): string {
-  const { at, endedAt } = change
-  const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
   const summary = [describeChange(change), describePhases(change) ?? []].flat()
   return [
-    linesText([`${timeText(at)} UTC${took}`, ...summary.map(text => plain(`${text}.`))]),
+    linesText([
+      `${timeText(change.at)} UTC${describeLength(change)}`,
+      ...summary.map(text => plain(`${text}.`)),
+    ]),
     linesText(advice.map(text => plain(`-> ${text}`))),
     table([['TIME (UTC)', 'WHO', 'WHAT'], ...listSteps(change)], page),
     linesText(listLaterActions(change).map(plain)),
@@ -33,6 +35,12 @@ export function renderChange(
   ]
     .filter(part => part !== '')
     .join('\n')
+}
+
+/** An outage may have begun long before the first event of its change. */
+function describeLength({ at, endedAt, withoutActive }: RoleChange): string {
+  if (withoutActive !== undefined) return `, an outage of ${withoutActiveText(withoutActive)}`
+  return endedAt === undefined ? '' : `, the steps below took ${durationText(endedAt - at)}`
 }
 
 /** If the failover took three or more attempts, only the first and the last one are listed. */

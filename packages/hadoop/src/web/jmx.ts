@@ -147,11 +147,11 @@ const RESTART = 'Then restart the NameNodes one at a time, the active one after 
 /** Without Kerberos, every reader is the user `dr.who` (Hadoop 3.5 `StaticUserWebFilter`). */
 export const WEB_REFUSAL_ADVICE: Readonly<Record<WebRefusal, string>> = {
   webForbidden:
-    'set hadoop.security.instrumentation.requires.admin to false. If the web ports require Kerberos,' +
-    ` you can instead add the NameNodes' user to dfs.cluster.administrators. ${RESTART}`,
+    "if hadoop.security.instrumentation.requires.admin is true, add the NameNodes' user to" +
+    ` dfs.cluster.administrators. Web ports without Kerberos cannot identify that user, and need the first key to be false. ${RESTART}`,
   webNeedsLogin:
-    'if the web ports require Kerberos, check that a KDC answers and has the principal HTTP/HOST.' +
-    ` Otherwise set hadoop.http.authentication.simple.anonymous.allowed to true. ${RESTART}`,
+    'check that a KDC answers and has the principal HTTP/HOST. That needs no restart. For a web port' +
+    ' without Kerberos, see /jmx in deploy/failover.md',
   webTls:
     'check that the certificate of that web port is valid for its host name and has not expired,' +
     ' and that the trust store in ssl-client.xml contains its authority',

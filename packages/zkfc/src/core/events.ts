@@ -144,7 +144,7 @@ export interface EventDetails {
     readonly methodCount: number
     /** With the lease, the configured methods that may have acted too. Since 0.5. */
     readonly otherMethods?: readonly string[]
-    /** Those of `otherMethods` that have not reported success. Since 0.9. */
+    /** Those of `otherMethods` that have not reported success. Since 0.9, which omits an empty list. */
     readonly failedMethods?: readonly string[]
   }
   fencingEnded: { readonly target: NodeName; readonly ok: boolean }
@@ -423,9 +423,9 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
     e.periodMs > 0
       ? `${e.caller} asks to cede the active role for ${e.periodMs} ms`
       : `${e.caller} ends the cede period`,
+  // `electionLeft` says whether the NameNode has to be fenced. An Observer never has to be.
   cedeEnded: e =>
-    (e.ok ? 'ceded the active role' : 'could not cede the active role') +
-    (e.needFence ? '; the next active must fence this NameNode' : ''),
+    e.ok ? 'ceded the active role' : 'stays out of the election without a confirmed step-down',
   gracefulFailoverRequested: e =>
     `${e.caller} asks for a failover to this NameNode` + (e.reason ? ` (${e.reason})` : ''),
   gracefulFailoverEnded: e => `the failover to this NameNode ${e.ok ? 'is done' : 'failed'}`,

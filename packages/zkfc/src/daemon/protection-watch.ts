@@ -21,6 +21,12 @@ export interface ProtectionSources {
 
 /** A lease normally begins within a second. By this time, a disk that hangs has been noticed. */
 const LEASE_BEGINS_MS_MAX = 10_000
+/**
+ * A refusal is reported for this long after the controller has last looked. The rarest regular read
+ * comes every 35 s, but some reads end with the controller's role.
+ */
+const REFUSAL_KEPT_MS = 60_000
+const JOURNAL = 'the JournalNodes'
 const ADVICE = { ...LEASE_ADVICE, ...WEB_REFUSAL_ADVICE }
 
 /**
@@ -31,9 +37,14 @@ export class ProtectionWatch {
   readonly #sources: ProtectionSources
   readonly #faults = new Map<string, Fault>()
   #withoutLeaseSinceMs = Infinity
+  /** When each web port has last refused a read, by the subject of its fault. */
+  readonly #refusedAtMs = new Map<string, number>()
+  /** The JournalNodes are called at the start, and then only for an active NameNode or a standby. */
+  #watchedJournalAtMs: number
 
   constructor(sources: ProtectionSources) {
     this.#sources = sources
+    this.#watchedJournalAtMs = sources.runtime.clock.now()
   }
 
   /** Returns the faults as they are now. It is also called at each tick, for the log. */
@@ -41,9 +52,14 @@ export class ProtectionWatch {
     const { runtime, core, journal, expectsLease } = this.#sources
     const { isRefusal = false, text = '' } = journal?.whyNoMajority() ?? {}
     const refusal = `the JournalNodes refuse the controller, so it can neither begin a lease nor take over by one, and rolls no edit log: ${text}`
-    this.set('the JournalNodes', isRefusal ? { kind: 'journalRefusal', text: refusal } : undefined)
     const nowMs = runtime.clock.now()
     const isActive = core.election.isActive || core.nameNode.reported === 'active'
+    if (isActive || core.election.role === 'standby') this.#watchedJournalAtMs = nowMs
+    if (nowMs - this.#watchedJournalAtMs > REFUSAL_KEPT_MS) this.#forget(JOURNAL)
+    else this.set(JOURNAL, isRefusal ? { kind: 'journalRefusal', text: refusal } : undefined)
+    for (const [subject, atMs] of this.#refusedAtMs) {
+      if (nowMs - atMs > REFUSAL_KEPT_MS) this.#forget(subject)
+    }
     const isWaiting = isActive && core.lease.report.problem === null && expectsLease()
     this.#withoutLeaseSinceMs = isWaiting ? Math.min(this.#withoutLeaseSinceMs, nowMs) : Infinity
     const isLate = nowMs - this.#withoutLeaseSinceMs > LEASE_BEGINS_MS_MAX && !isRefusal
@@ -71,9 +87,17 @@ export class ProtectionWatch {
     const text =
       `the controller cannot read ${subject} (${failure?.detail}). Without /jmx, it sees neither` +
       ' DataNodes nor progress, gives up a long activation, hands no role over, and rolls no edit log'
-    if (isWebRefusal(failure?.kind)) this.set(subject, { kind: failure.kind, text })
     // A daemon that is down has no fault of this kind, but one that is slow may still have it.
-    else if (failure?.kind !== 'silent') this.set(subject, undefined)
+    if (failure?.kind === 'silent') return
+    if (!isWebRefusal(failure?.kind)) return this.set(subject, undefined)
+    this.#refusedAtMs.set(subject, this.#sources.runtime.clock.now())
+    this.set(subject, { kind: failure.kind, text })
+  }
+
+  #forget(subject: string): void {
+    if (!this.#faults.delete(subject)) return
+    const text = `the problem with ${subject} is no longer reported, because no recent request has met it`
+    this.#sources.runtime.logger.info({}, text)
   }
 
   set(subject: string, fault: Fault | undefined): void {

@@ -444,7 +444,7 @@ function judge(
   if (signal.aborted && result.exitCode !== 0) return { ok: false, cause: 'ssh was canceled' }
   if (result.exitCode === SSH_OWN_EXIT_CODE) return { ok: false, cause: sshCause(result, target) }
   const said = parseVerdict(result, target)
-  if (said === undefined) return { ok: false, cause: noVerdictCause(result.exitCode, target) }
+  if (said === undefined) return { ok: false, cause: noVerdictCause(result, target) }
   return { ok: VERDICTS[said.name].ok && result.exitCode === 0, cause: said.cause }
 }
 
@@ -469,7 +469,7 @@ function loginCause(result: ExecResult, target: FenceTarget): string {
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
   if (exitCode === MISSING_PROGRAM) return 'ssh is not installed here'
   if (exitCode === SSH_OWN_EXIT_CODE) return sshCause(result, target)
-  return noVerdictCause(exitCode, target)
+  return noVerdictCause(result, target)
 }
 
 function refutedCause(said: string): string {
@@ -480,13 +480,20 @@ function refutedCause(said: string): string {
   )
 }
 
-function noVerdictCause(exitCode: number, target: FenceTarget): string {
+const NEW_HOST_KEY = 'Warning: Permanently added'
+const QUOTE_LENGTH_MAX = 200
+
+function noVerdictCause({ exitCode, stdout, stderr }: ExecResult, target: FenceTarget): string {
   if (exitCode === 127) return 'exit code 127: ssh is not installed here, or sh is missing there'
   if (exitCode === 137) return `the commands on ${target.host} did not end in time and were killed`
-  return (
-    `${target.host} ended with exit code ${exitCode} and did not run the fencing commands: ` +
-    'is the account or its key restricted to another command?'
-  )
+  // sshd reports an expired password in two lines, and `nologin` prints on standard output.
+  const lines = `${stderr}\n${stdout}`.split('\n').map(line => line.trim())
+  const last = lines.filter(line => line !== '' && !line.startsWith(NEW_HOST_KEY)).slice(-2)
+  const output =
+    last.length === 0
+      ? 'it printed nothing'
+      : `it printed "${last.join(' ').slice(-QUOTE_LENGTH_MAX)}"`
+  return `${target.host} ended with exit code ${exitCode} and did not run the fencing commands: ${output}`
 }
 
 /**

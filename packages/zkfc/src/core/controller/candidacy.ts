@@ -242,14 +242,14 @@ export class Candidacy {
 
   /** Called when the controller has left the election and has no ZooKeeper session. */
   onLeft(): void {
-    const { context } = this.#parts
+    const { context, nameNode } = this.#parts
     const { quits } = this.state
     this.state.quits = []
     for (const { reason, proof, request } of quits) {
       if (reason === 'health' && this.#settings.threadDumps) context.emit({ kind: 'threadDump' })
       if (request === undefined) continue
-      const needFence = proof === undefined
-      context.event({ kind: 'cedeEnded', ok: !needFence, needFence })
+      const needFence = proof === undefined && nameNode.reported !== 'observer'
+      context.event({ kind: 'cedeEnded', ok: proof !== undefined, needFence })
       context.emit({ kind: 'answer', request })
     }
     this.joinIfEligible()

@@ -63,8 +63,7 @@ export class FencingRecord {
       attempt,
       number,
       methodCount: Math.max(number, methods.length),
-      ...(otherMethods.length > 0 && { otherMethods }),
-      ...(failedMethods.length > 0 && { failedMethods }),
+      ...(otherMethods.length > 0 && { otherMethods, failedMethods }),
     }
     this.#attempts.push(attempt)
     this.#context.emit({

@@ -40,11 +40,12 @@ export function actionIn(event: ControllerEvent): AutomaticAction | undefined {
   }
   if (event.kind !== 'fencingAttempt' || event.attempt.method !== LEASE_METHOD) return undefined
   const old = event.target.namenodeId
-  const methods = event.otherMethods?.map(name =>
-    event.failedMethods?.includes(name) ? `${name} without success` : name,
+  // An older event without `failedMethods` does not say how the methods have ended.
+  const verb = event.failedMethods === undefined ? 'ran too' : 'succeeded'
+  const results = (event.otherMethods ?? []).map(
+    name => `; ${name} ${event.failedMethods?.includes(name) ? 'ran without success' : verb}`,
   )
-  const ran = methods ? `ran ${methods.join(' and ')}, and ` : ''
-  const text = `the controller of ${namenodeId} ${ran}fenced ${old} by the lease: ${event.attempt.cause}`
+  const text = `the controller of ${namenodeId} fenced ${old} by the lease: ${event.attempt.cause}${results.join('')}`
   return event.attempt.ok ? { kind: 'leaseTakeover', atMs, namenodeId: old, text } : undefined
 }
 

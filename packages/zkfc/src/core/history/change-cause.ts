@@ -21,12 +21,33 @@ export function isFailedTry(event: ControllerEvent): boolean {
   return event.kind === 'retryScheduled'
 }
 
+/**
+ * Leaves out what the controller of `from` has seen after a restart during the takeover. After a power
+ * loss, for example, those events describe the next boot.
+ */
+function withoutLaterRun(events: readonly ControllerEvent[], from: string | undefined) {
+  const takenAt = find(events, 'lockAcquired')?.at ?? Infinity
+  const restart = events.find(
+    ({ kind, namenodeId, at }) =>
+      kind === 'controllerStarted' && namenodeId === from && at > takenAt,
+  )
+  return events.filter(
+    ({ namenodeId, at }) => namenodeId !== from || at < (restart?.at ?? Infinity),
+  )
+}
+
 /** Returns the records of the controller of `from`, without those that the takeover has caused. */
 function listRecords(events: readonly ControllerEvent[], from: string | undefined) {
   const takenAt = find(events, 'lockAcquired')?.at ?? Infinity
   const askedAt = find(events, 'gracefulFenceStarted')?.at ?? Infinity
-  return events.flatMap(({ at, kind, namenodeId, outage }) => {
+  return withoutLaterRun(events, from).flatMap(event => {
+    const { at, kind, namenodeId, outage } = event
     if (namenodeId !== from || outage === undefined) return []
+    // The error of a controller's first check says nothing about an earlier failure.
+    if (kind === 'healthChanged' && event.from === 'initializing' && event.to === 'notResponding') {
+      const why = `the controller of ${from} was away, and ${from} did not respond when it returned`
+      return { at, ...outage, why }
+    }
     const isLateStepDown = outage.why === undefined && (outage.start?.at ?? at) > takenAt
     return isLateStepDown || (kind === 'stateMismatch' && at > askedAt) ? [] : { at, ...outage }
   })
@@ -118,7 +139,7 @@ export function findOutageStart(
   if (from === undefined) return undefined
   const recorded = earliestOf(listRecords(events, from).filter(({ start }) => start !== undefined))
   if (recorded !== undefined) return recorded.start
-  const stepped = find(events, 'standbyEnded', from)
+  const stepped = find(withoutLaterRun(events, from), 'standbyEnded', from)
   const said = stepped?.ok === true ? stepped : find(events, 'gracefulFenceEnded')
   if (said?.ok === true) {
     const askedAt = find(events, 'gracefulFenceStarted')?.at ?? said.at

@@ -617,7 +617,7 @@ test('a summary and its automatic action name every script that has run beside t
     'fenced by the lease of its own controller and by shell(pdu). shell(ipmi) ran without reporting success',
   )
   expect(change.actions[0].text).toContain(
-    'ran shell(ipmi) without success and shell(pdu), and fenced nn1',
+    'fenced nn1 by the lease: epoch 3; shell(ipmi) ran without success; shell(pdu) succeeded',
   )
 })
 
@@ -739,4 +739,26 @@ test.each([
 ])('after "%s" and %s, a warning of waiting applications is %s', (cause, method, isWarned) => {
   const text = lastChange([...NN1_ACTIVE, ...takeover({ ok: false, cause }, method)])
   expect(/without the client agent .* \(until 00:03:10 UTC\)/.test(text)).toBe(isWarned)
+})
+
+test.each([
+  ['during the takeover', 60_000, 'the host of nn1 was down or cut off'],
+  ['before its lock expires', 8000, expect.stringMatching(/^the controller of nn1 was away/)],
+])('a refusal after a boot of the old host %s is not the cause', (_, bootAt, why) => {
+  const rows = [
+    ...NN1_ACTIVE,
+    ...FENCING_FAILS.slice(0, 2),
+    [9100, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, cause: HOST_IS_SILENT }],
+    [bootAt, 'nn1', 'controllerStarted'],
+    [
+      bootAt + 5,
+      'nn1',
+      'healthChanged',
+      { from: 'initializing', to: 'notResponding', cause: REFUSED },
+    ],
+    [80_000, 'nn2', 'activationEnded', { outcome: 'active' }],
+    [80_001, 'nn2', 'failoverEnded', { ok: true, steps: [], from: NN1 }],
+  ]
+  const events = buildEvents(rows).toSorted((a, b) => a.at - b.at)
+  expect(roleChanges(events, NODES).at(-1)).toMatchObject({ from: 'nn1', to: 'nn2', why })
 })
