@@ -177,6 +177,7 @@ const PARSERS = [
   'packages/host/src/secrets/{secret-patterns,secrets}.ts',
   'packages/host/src/logs/log-entries.ts',
   'packages/host/src/logs/log-runs.ts',
+  'packages/host/src/daemons/port-owners.ts',
   'packages/host/src/boot/follow-program.ts',
   'packages/cli/src/fence/agent.ts',
   'packages/zkfc/src/node/fence-agent/agent-process.ts',

@@ -9,6 +9,7 @@ export interface ShownFinding {
   readonly severity: string
   readonly about: string
   readonly why: string
+  readonly facts?: Finding['facts']
   readonly remedy: string | null
   /** A warning about an action that the operator must not take, because it would do harm. */
   readonly never?: string | undefined
@@ -52,12 +53,15 @@ export function findings(all: readonly ShownFinding[], toggled: Toggled): Child 
 }
 
 function finding(one: ShownFinding, toggled: Toggled): Element {
-  const { severity, about, why, remedy, never, consequences } = one
+  const { severity, about, why, facts = [], remedy, never, consequences } = one
   return element(
     'li',
     { class: severity },
     element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
     element('p', { class: 'why' }, withCode(sentence(why))),
+    facts.map(fact =>
+      element('p', { class: 'fact' }, element('b', {}, `${fact.about}: `), fact.text),
+    ),
     remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
     never && element('p', { class: 'never' }, withCode(`Never: ${never}`)),
     consequences &&

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { DAEMONS } from '../../support/stand-in-cluster.ts'
 import type { Host, Hosts } from './hosts.ts'
 import { freeSpace, moveJournalAway } from './troubles.ts'
 
@@ -28,19 +27,13 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/systemctl restart ([\w-]+)/, (host, [daemon]) => host.restart(host.daemon(daemon))],
   [/hdfs --daemon start namenode/, host => host.startNameNode()],
   [/kill -9 (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGKILL')],
+  [/kill -CONT (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGCONT')],
   [/kill its process \(kill -9\)/, host => host.running('namenode').kill()],
   [/stop the NameNode process of \w+/, host => host.running('namenode').stop()],
   [/started again/, host => host.startAndWait('namenode')],
   [
     /let the DataNodes connect to ([\d.]+)/,
     ({ cluster }, [address = '']) => (cluster.host(address).blocksDataNodes = false),
-  ],
-  [
-    /restart these daemons/,
-    async host => {
-      for (const daemon of DAEMONS) await host.signal(daemon, 'SIGKILL')
-      for (const daemon of DAEMONS) await host.startAndWait(daemon)
-    },
   ],
   [/hdfs dfsadmin -rollEdits/, host => host.cluster.rollEdits()],
   [/free some space/, freeSpace],

@@ -13,6 +13,7 @@ import {
 } from '@baton/diagnosis/check'
 import { cmd } from '@baton/runtime'
 import { renderLogs } from '../shared/reports/render-logs.ts'
+import { describeFacts } from '../shared/reports/render-status.ts'
 import { locateManual } from '../shared/about.ts'
 import { linesText } from '../shared/io/print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../shared/io/text-page.ts'
@@ -79,7 +80,12 @@ function renderFinding(finding: Finding, page: Page): readonly string[] {
   const head = `${severity.toUpperCase()} ${key === '' ? '' : `${key}: `}${why}`
   const where = files.length === 0 ? [] : [`in ${files.join(', ')}`]
   const warning = never === undefined ? [] : [`never: ${never}`]
-  const lines = findingLines(head, COLOURS[severity], [...where, `-> ${remedy}`, ...warning], page)
+  const lines = findingLines(
+    head,
+    COLOURS[severity],
+    [...where, ...describeFacts(finding), `-> ${remedy}`, ...warning],
+    page,
+  )
   return [...lines, ...renderLogs(finding, page)]
 }
 

@@ -41,8 +41,10 @@ function renderBadForecast(status: NameserviceStatus, page: Page): readonly stri
 
 function renderFaulty(status: NameserviceStatus, page: Page): readonly string[] {
   const causes = listCauses(status.findings)
-  const faults = causes.filter(isPresentFault)
   const head = renderVerdict(status, page)
+  const ordered = postponeOutageWarning(causes.filter(isPresentFault))
+  const lineCount = head.length + ordered.flatMap(one => renderAdvice(one, page)).length
+  const faults = lineCount + LOG_LINES_MIN > SCREEN_LINES ? raiseFacts(ordered, status) : ordered
   const foot = ['', ...renderBadForecast(status, page), ...renderRest(status, causes, page)]
   const advice = faults.map(finding => renderAdvice(finding, page))
   let room = Math.max(LOG_LINES_MIN, SCREEN_LINES - [head, foot, ...advice].flat().length)
@@ -54,10 +56,29 @@ function renderFaulty(status: NameserviceStatus, page: Page): readonly string[] 
   return [...head, ...body, ...foot]
 }
 
+/** The general warning of an outage would stand between the reader and the advice on its causes. */
+function postponeOutageWarning(faults: readonly Finding[]): readonly Finding[] {
+  const [outage, next, ...rest] = faults
+  if (outage?.rule !== 'no-active' || next === undefined) return faults
+  const { never, ...first } = outage
+  const warnings = [...new Set([next.never ?? [], never ?? []].flat())]
+  return [first, { ...next, never: warnings.join('. Never ') }, ...rest]
+}
+
+/** Moves all facts to the first finding, because the later findings may not fit the screen. */
+function raiseFacts(
+  faults: readonly Finding[],
+  { findings }: NameserviceStatus,
+): readonly Finding[] {
+  const facts = findings.filter(isPresentFault).flatMap(one => one.facts ?? [])
+  return listCauses(faults.map(fault => ({ ...fault, facts })))
+}
+
 /** Leaves out the logs that were read and had nothing to show. */
 function withTellingLogs(finding: Finding): Finding {
   const logs = (finding.logs ?? []).filter(
-    ({ quotes, read, lacksShutdown }) => quotes.length > 0 || read.length === 0 || lacksShutdown,
+    ({ quotes, read, unread, lacksShutdown }) =>
+      quotes.length > 0 || unread.length > 0 || read.length === 0 || lacksShutdown,
   )
   return { ...finding, logs }
 }

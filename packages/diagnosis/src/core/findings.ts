@@ -21,6 +21,8 @@ export interface Found {
   /** The affected component or host, as an id or an address. */
   readonly about?: string
   readonly why: string
+  /** What else is known to be wrong with the affected daemons. No rule sets this. Since 0.10. */
+  readonly facts?: readonly AdverseFact[]
   /** What the operator should do. It must be safe in every situation that matches the rule. */
   readonly remedy: string
   /** A harmful action that an operator may be tempted to take, and its consequence. */
@@ -31,6 +33,13 @@ export interface Found {
   readonly logs?: readonly DaemonLog[]
   /** The other hosts that have the log of an affected daemon. */
   readonly logHosts?: readonly string[]
+}
+
+export interface AdverseFact {
+  readonly kind: 'lookup' | 'process' | 'port' | 'unit' | 'obstacle' | 'controller' | 'command'
+  /** The id or address by which findings name the daemon, or `this host`. */
+  readonly about: string
+  readonly text: string
 }
 
 export interface DaemonLog {
@@ -105,6 +114,7 @@ export function findCause<F extends Finding>(
  * Returns the findings that a screen shows: one for each cause. A cause takes over the highest
  * severity and the warnings of its consequences, so that hiding them hides no danger. It also takes
  * over their logs, unless another finding on the screen names that daemon or already shows them.
+ * Each adverse fact appears once, at the first finding that it concerns.
  */
 export function listCauses<F extends Finding>(findings: readonly F[]): readonly F[] {
   const groups = new Map<F, F[]>()
@@ -130,7 +140,11 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
       .map(withNewProblems)
     const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew(`on ${host}`))
     const hasLogs = group.some(one => one.logs ?? one.logHosts)
-    const cause = hasLogs ? { ...first, logs, logHosts } : first
+    const all = [first, ...group].flatMap(one => one.facts ?? [])
+    const facts = all.filter(
+      ({ about, text }) => isNew(`${about}: ${text}`) && !first.why.includes(text),
+    )
+    const cause = { ...first, ...(hasLogs && { logs, logHosts }), ...(all.length > 0 && { facts }) }
     if (group.length === 1) return cause
     const [{ severity } = cause] = sortBySeverity(group)
     const warnings = new Set([cause, ...group].flatMap(({ never }) => never ?? []))

@@ -53,13 +53,13 @@ test.each([
     'restarts it in a loop',
     'server',
     [unit('baton-server', LOOPS)],
-    /^systemd is restarting .* correct the error in its log, which sudo baton status quotes on here$/,
+    /^systemd is restarting .* correct the error in its log, which sudo baton status quotes$/,
   ],
   [
     'has given up',
     'server',
     [unit('baton-server', 'ActiveState=failed')],
-    /^baton-server has failed.* Then on here: systemctl start baton-server$/,
+    /^if it has exited by itself.* Then on here: systemctl start baton-server$/,
   ],
 ])('the advice fits a host that %s', async (_, daemon, units, advice) => {
   const run = async () => ({ stdout: units.join('\n\n') })

@@ -36,6 +36,7 @@ const PROPERTIES = [
   'SubState',
   'UnitFileState',
   'NRestarts',
+  'Result',
   'RemainAfterExit',
   'Environment',
   'ExecStart',
@@ -119,13 +120,15 @@ export async function readHostSetup(
   for (const daemon of Object.keys(UNIT_NAMES) as UnitKind[]) {
     const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
     if (found === undefined) continue
-    const { Id = '', RemainAfterExit, UnitFileState } = found
+    const { Id = '', RemainAfterExit, UnitFileState, Result, NRestarts } = found
     const state = stateOf(found)
     const name = Id.replace(/\.service$/, '')
     units[daemon] = {
       name,
       host: hosts[daemon],
       state,
+      failure: Result === 'success' ? undefined : Result,
+      restartCount: NRestarts,
       staysActive: RemainAfterExit === 'yes',
       isUnused:
         name.startsWith('baton-') &&

@@ -50,6 +50,7 @@ import { askCoordination, openCoordination, type Coordination } from './coordina
 import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
+import { listSilentPorts, type LocalPort } from '../core/status/subjects.ts'
 import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
@@ -102,6 +103,8 @@ export interface NameserviceWatchOptions {
   readonly localAddresses: readonly string[]
   /** Makes polls reuse answers of the NameNodes' web ports. Only for a program that acts on none. */
   readonly reusesBeans?: boolean
+  /** Reading another process can block, so only a poll that a person has asked for calls this. */
+  readonly findPortOwners?: (ports: readonly LocalPort[]) => Promise<NameserviceFacts['portOwners']>
   /** Returns the command that starts a NameNode. The default is Hadoop's own script. */
   readonly startCommand?: ((namenodeId: string) => string) | undefined
 }
@@ -321,7 +324,12 @@ export class NameserviceWatch {
       one.severity !== 'notice' || findLogSubjects(facts, one).length > 0
     if (!status.findings.some(needsSetup)) return status
     this.#setup ??= hostSetupReader(this.#options, facts)
-    this.#troubled = { ...facts, setup: await this.#setup() }
+    const ports = stalls ? listSilentPorts(facts) : []
+    const [setup, portOwners] = await Promise.all([
+      this.#setup(),
+      ports.length > 0 ? this.#options.findPortOwners?.(ports) : undefined,
+    ])
+    this.#troubled = { ...facts, setup, portOwners }
     return buildStatus(this.#troubled)
   }
 

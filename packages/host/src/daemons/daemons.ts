@@ -151,7 +151,7 @@ export function commandLineOf(daemon: Daemon): readonly string[] {
   return [...process.args.slice(0, flags.length + 2), ...genericOptionsOf(daemon)]
 }
 
-async function userNameOf(host: HostReader, id: number): Promise<string> {
+export async function userNameOf(host: HostReader, id: number): Promise<string> {
   const { stdout } = await host.run(['getent', 'passwd', String(id)])
   return stdout.split(':')[0] || String(id)
 }

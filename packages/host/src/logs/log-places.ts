@@ -7,6 +7,7 @@ import type { LogSubject } from '@baton/diagnosis/status'
 import { hostPath } from '@baton/runtime/node/host-root'
 import type { HostReader } from '../access/host-reader.ts'
 import { openFilesOf, propertyOf, type Recognized } from '../daemons/daemons.ts'
+import { findListeners } from '../daemons/port-owners.ts'
 import { chooseByOwner } from './log-names.ts'
 
 export interface LogPlaces {
@@ -63,25 +64,11 @@ async function findProcess(
 ): Promise<Recognized | undefined> {
   const alike = running.filter(({ kind }) => kind === subject.daemon)
   if (alike.length === 0 || (alike.length === 1 && subject.isDistinct)) return alike[0]
-  const sockets = await findListeners(host, subject)
+  const sockets = (await findListeners(host, subject)).map(({ link }) => link)
   for (const one of sockets.length === 0 ? [] : alike) {
     if ((await openFilesOf(host, one.process)).some(file => sockets.includes(file))) return one
   }
   return undefined
-}
-
-/** Returns the sockets that listen at the daemon's port, on all interfaces or at its IPv4 address. */
-async function findListeners(
-  host: HostReader,
-  { port, ips }: LogSubject,
-): Promise<readonly string[]> {
-  const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
-  const rows = tables.join('\n').matchAll(/: \w*(\w{8}):(\w{4}) \S+ 0A(?: +\S+){5} +(\d+)/g)
-  return [...rows].flatMap(([, hexIp = '', hexPort = '', inode]) => {
-    const ip = Buffer.from(hexIp, 'hex').reverse().join('.')
-    const isAt = Number.parseInt(hexPort, 16) === port && ['0.0.0.0', ...ips].includes(ip)
-    return isAt ? `socket:[${inode}]` : []
-  })
 }
 
 /** Hadoop's daemons share a directory, and a coordination server has its own. */

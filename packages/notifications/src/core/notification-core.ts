@@ -14,8 +14,12 @@ export interface PolledStatus {
   readonly atMs: number
   readonly verdict: { readonly outcome: string; readonly text: string }
   /** The most severe finding comes first. */
-  readonly findings: readonly Readonly<Record<'rule' | 'about' | 'remedy', string>>[]
+  readonly findings: readonly PolledFinding[]
   readonly nameNodes: readonly { readonly id: string; readonly state: string | null }[]
+}
+
+interface PolledFinding extends Readonly<Record<'rule' | 'about' | 'remedy', string>> {
+  readonly facts?: readonly Readonly<Record<'about' | 'text', string>>[]
 }
 
 export interface Notification {
@@ -136,9 +140,10 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     }
     this.#sent = found
     const namenodeId = nameNodes.find(({ state }) => state === 'active')?.id ?? ''
+    const facts = (worst?.facts ?? []).map(({ about, text }) => `. ${about}: ${text}`).join('')
     const remedy = worst === undefined ? '' : `. Do this: ${worst.remedy}`
     const origin = { at: atMs, nameserviceId: nameservice, namenodeId }
-    this.#send('protectionLost', origin, verdict.text + remedy)
+    this.#send('protectionLost', origin, verdict.text + facts + remedy)
   }
 
   #send(

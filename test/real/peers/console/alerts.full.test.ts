@@ -352,7 +352,11 @@ test('an alert, status and switchover report a standby that cannot load a segmen
 
 test("no alert fires while the active NameNode has Hadoop's controller, until HDFS is down", async () => {
   const hdfs = { 'dfs.ha.fencing.methods': 'shell(/bin/echo fenced)' }
-  const cluster = await HadoopCluster.start({ teardown, journalNodes: ['baton', 'baton', 'baton'], hdfs })
+  const cluster = await HadoopCluster.start({
+    teardown,
+    journalNodes: ['baton', 'baton', 'baton'],
+    hdfs,
+  })
   const [port] = await freePorts(1)
   await cluster.formatZooKeeper('baton')
   cluster.startController('java', 'nn1')

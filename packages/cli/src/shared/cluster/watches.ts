@@ -1,6 +1,7 @@
 import {
   ADVICE_WITHOUT_HA,
   NameserviceWatch,
+  type LocalPort,
   type NameserviceStatus,
   type StallQuery,
 } from '@baton/diagnosis/status'
@@ -13,6 +14,7 @@ import {
   openWebTickets,
   type Configuration,
 } from '@baton/hadoop'
+import { findPortOwners } from '@baton/host/daemons/port-owners'
 import { limitLookups } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../io/cli-io.ts'
@@ -60,7 +62,11 @@ export async function withWatches<T>(
     user: userName(io),
     environment: io.env,
   }
-  const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
+  const here = {
+    localAddresses: io.localAddresses(),
+    startCommand: startInDemo(conf),
+    findPortOwners: async (ports: readonly LocalPort[]) => findPortOwners(await io.host(), ports),
+  }
   const watches = await Promise.all(
     selectNameservices(conf, named).map(nameservice =>
       NameserviceWatch.create({ ...common, ...here, nameservice, ticketsUntilMs, reusesBeans }),

@@ -2,7 +2,7 @@
  * Formats the output of `baton status` as text. It shows the verdict (whether a failover would
  * work), the problems that were found with advice, and the state of each daemon.
  */
-import { listCauses } from '@baton/diagnosis/findings'
+import { listCauses, type Found } from '@baton/diagnosis/findings'
 import {
   FENCES_NOTHING,
   type Finding,
@@ -105,7 +105,17 @@ export function renderAdvice(finding: Finding, page: Page): readonly string[] {
   const { severity, about, why, remedy, never } = finding
   const head = `${severity.toUpperCase()} ${about}: ${why}`
   const warning = never === undefined ? [] : [`never: ${never}`]
-  return findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
+  return findingLines(
+    head,
+    SEVERITY_COLOURS[severity],
+    [...describeFacts(finding), `-> ${remedy}`, ...warning],
+    page,
+  )
+}
+
+/** A fact names its daemon, unless the finding is about only that one. */
+export function describeFacts({ about: subject, facts = [] }: Found): readonly string[] {
+  return facts.map(({ about, text }) => (about === subject ? `* ${text}` : `* ${about}: ${text}`))
 }
 
 function renderNameNodes(status: NameserviceStatus, page: Page): readonly string[] {

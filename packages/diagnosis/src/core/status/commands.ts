@@ -7,7 +7,7 @@ import { hostOf } from './answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
 
-export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes'> &
+export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &
   Partial<Pick<NameserviceFacts, 'journalNodes' | 'coordinationServers'>> & {
     readonly nameNodes?: readonly Pick<NameNodeFacts, 'address' | 'software' | 'controller'>[]
   }
@@ -126,8 +126,9 @@ export function stopCommands(view: Setup, nodes: readonly NameNode[]): string {
   return commands.length === 0 ? '' : ` (${commands.join('; ')})`
 }
 
-/** Says how to see the cluster from the place of a NameNode. */
-export function adviseStatusOn(view: Setup, host: string): string {
+/** Says how to see the cluster from the place of a NameNode. Undefined if that is this host. */
+export function adviseStatusOn(view: Setup, host: string): string | undefined {
+  if (view.hosts?.some(({ names, isLocal }) => isLocal && names.includes(host))) return undefined
   const pod = podOf(view, host)
   return `run ${pod === undefined ? `${cmd`baton status`} on ${host}` : runInPod(pod, 'baton status')}`
 }

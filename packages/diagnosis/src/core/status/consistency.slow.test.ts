@@ -228,6 +228,10 @@ const RULES: Record<string, (status: NameserviceStatus, facts) => boolean> = {
         !findings.some(({ never = '' }) => warning.test(never)) ||
         !listCauses(findings).some(({ remedy }) => advice.test(remedy)),
     ),
+  'no advice sends the reader to this host': status =>
+    !/(?:status`? on|quotes on|check that) (?:\w+ or )*(?:nn|zk|jn)1\b|on the host of a NameNode|undefined/.test(
+      adviceOf(status),
+    ),
   'no advice formats a NameNode': status => !/-format\b/.test(adviceOf(status)),
   'no advice both ends a pause and repeats it': status =>
     !/end the pause/.test(adviceOf(status)) || !/^repeat baton pause/m.test(adviceOf(status)),

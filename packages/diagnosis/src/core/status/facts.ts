@@ -155,6 +155,8 @@ export interface NameserviceFacts {
   readonly lastActive?: LastActive | undefined
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
+  /** Who listens at the ports of this host's silent daemons, by the daemon's address. */
+  readonly portOwners?: Readonly<Record<string, PortOwner>> | undefined
   /** Set if this command runs in a pod of Kubernetes. */
   readonly kubernetes?: { readonly namespace: string | undefined } | undefined
   /** The hosts on which the components run. */
@@ -181,6 +183,23 @@ export interface Listener {
   readonly port: number
 }
 
+export interface PortOwner {
+  readonly user: string
+  /** Undefined if the caller may not see which process has the socket. */
+  readonly process: LocalProcess | undefined
+}
+
+export interface LocalProcess {
+  readonly pid: number
+  /** The name of the program, without its arguments, which may be secret. */
+  readonly program: string
+  /** True if the program certainly is not the daemon whose port it has. */
+  readonly isForeign: boolean
+  /** The systemd service in which the process runs, without `.service`. */
+  readonly unit: string | undefined
+  readonly fault: 'suspended' | 'traced' | 'frozenGroup' | 'outOfFiles' | undefined
+}
+
 export type Daemon = 'server' | 'journalnode' | 'namenode' | 'zkfc'
 
 export interface HostSetup {
@@ -196,6 +215,9 @@ export interface Unit {
   readonly host: string | undefined
   /** The state, assuming that the daemon does not listen. A running unit is then still starting. */
   readonly state: 'stopped' | 'starting' | 'restarting' | 'failed'
+  /** How its last run has failed, in systemd's words, such as `oom-kill`. */
+  readonly failure?: string | undefined
+  readonly restartCount?: number | undefined
   /** True if systemd calls the unit active after its process has exited, as with init scripts. */
   readonly staysActive: boolean
   /** True if Baton's package has installed the unit, but the site does not seem to use it. */

@@ -1,12 +1,15 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
 import { applyRule, sortBySeverity, type Severity } from '../findings.ts'
-import { whyNot } from './answers.ts'
+import { evidenceOf, whyNot } from './answers.ts'
 import { findSingleNameNode } from './conversion.ts'
 import { ABOUT_CALLER, describeDenials, isDenied } from './denials.ts'
+import { listMembers } from './evidence.ts'
+import type { Answer } from './facts.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
 import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import type { Found } from './rules/rule.ts'
+import { explainUnresolved } from './silent-daemons.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
@@ -21,7 +24,7 @@ export function collectFindings(view: View): readonly Finding[] {
       const why = 'no component of the cluster could be asked'
       return [{ ...CUT_OFF, why, remedy }, ...lookups]
     }
-    return [runsInPods(view) ? { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS } : CUT_OFF]
+    return [explainSilence(view)]
   }
   const single = findSingleNameNode(view)
   if (single !== undefined) return [single]
@@ -47,15 +50,31 @@ function judge(view: View): readonly Finding[] {
   return sortBySeverity(advised)
 }
 
+const START_ALL =
+  'If everything really is down, start the coordination service and the JournalNodes, then the NameNodes, then the controllers'
+
 export const CUT_OFF: Finding = {
   rule: 'nothing-answers',
   severity: 'unclear',
   about: 'this host',
   why: 'no component of the cluster answers. They are all down, this host is cut off, or its configuration belongs to another cluster',
-  remedy:
-    'run this on the host of a NameNode. If everything really is down, start the coordination service and the' +
-    ' JournalNodes, then the NameNodes, then the controllers',
+  remedy: `run this on the host of a NameNode. ${START_ALL}`,
   gist: 'this host gets no answer from any component of the cluster',
+}
+
+function explainSilence(view: View): Finding {
+  if (runsInPods(view)) return { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS }
+  const isLocal = (answer: Answer<unknown>): boolean => evidenceOf(answer)?.isLocal === true
+  const onNames = explainUnresolved(
+    view,
+    listMembers(view).filter(({ answer }) => !isLocal(answer)),
+  )
+  if (onNames !== undefined) return { ...CUT_OFF, ...onNames }
+  if (!view.nameNodes.some(({ status }) => isLocal(status))) return CUT_OFF
+  return {
+    ...CUT_OFF,
+    remedy: `check the network of this host, and run this on another one. ${START_ALL}`,
+  }
 }
 
 /**

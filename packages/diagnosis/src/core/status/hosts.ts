@@ -4,14 +4,15 @@
  * cannot be reached, or that are working.
  */
 import { cmd } from '@baton/runtime'
-import { causeOf, controllerName, hostOf, isLate, isRefused, isUnresolved } from './answers.ts'
+import { causeOf, controllerName, hostOf, isLate, isRefused } from './answers.ts'
 import { withCause } from './consequences.ts'
 import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
 import { CUT_OFF } from './findings.ts'
+import { findProcess } from './local-causes.ts'
 import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
-import { adviseBeforeStart } from './silent-daemons.ts'
+import { adviseBeforeStart, explainUnresolved } from './silent-daemons.ts'
 import type { View } from './view.ts'
 
 interface Component {
@@ -56,14 +57,6 @@ function explainCutOff(
     .filter(({ isLocal }) => isLocal)
     .flatMap(host => listComponents(view, host))
   const names = silent.map(host => host.names[0]).join(', ')
-  const unknown = silent
-    .flatMap(host => listComponents(view, host))
-    .filter(({ answer }) => isUnresolved(answer))
-    .map(({ address }) => hostOf(address))
-  const onNames =
-    unknown.length === 0
-      ? ''
-      : `. This host cannot resolve ${[...new Set(unknown)].join(', ')}, so check its name servers too, and the spelling in its configuration`
   const cutOff: Finding = {
     rule: 'host-cut-off',
     severity: worst.severity,
@@ -71,9 +64,13 @@ function explainCutOff(
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
     remedy: runsInPods(view)
       ? ADVICE_ON_SILENT_PODS
-      : `run ${cmd`baton status`} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there${onNames}`,
+      : `run ${cmd`baton status`} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
+    ...explainUnresolved(
+      view,
+      silent.flatMap(host => listComponents(view, host)),
+    ),
   }
   const isSafe = (finding: Finding): boolean =>
     finding.rule === 'frozen' || advisesRestart(finding, local)
@@ -99,6 +96,8 @@ function explainSilentHost(
   const first = findings.find(one => advisesRestart(one, components))
   // A single silent daemon says nothing about its host, because it may just hang.
   if (first === undefined || components.length < 2) return findings
+  // The findings about the single daemons have the advice for a known cause.
+  if (components.some(({ answer }) => findProcess(view, answer)?.fault)) return findings
   const [name = ''] = host.names
   const lost = view.nameNodes.filter(({ id }) => components.some(({ about }) => about === id))
   const wait = findWaitForTakeover(view, lost, findings)
@@ -109,6 +108,7 @@ function explainSilentHost(
     about: name,
     why: `none of its ${components.length} daemons answers (${listNames(components)}): ${state}`,
     remedy: wait === undefined ? check : `${adviseWhileHostIsLost(view, wait)}. Then ${check}`,
+    ...explainUnresolved(view, components),
   }
   const remedy = `first bring ${name} back`
   return findings.flatMap(one => {

@@ -2,18 +2,26 @@ import { expect, test } from 'vitest'
 import { listCauses } from '../findings.ts'
 import { findLogSubjects } from './log-subjects.ts'
 
+const answer = { kind: 'answered', value: null }
 const node = (id, host) => ({
   id,
   address: `${host}:8020`,
-  controller: { address: `${host}:8019` },
+  status: answer,
+  controller: { address: `${host}:8019`, answer },
   safeMode: { kind: 'answered', value: '' },
   dataNodes: { heardCount: 3, liveCount: 3 },
 })
 const FACTS = {
   nameservice: 'c',
   nameNodes: [node('nn1', 'here'), node('nn2', 'there')],
-  journalNodes: [{ address: 'here:8485' }, { address: 'there:8485' }],
-  coordinationServers: [{ address: 'here:2181' }, { address: 'there:2181' }],
+  journalNodes: [
+    { address: 'here:8485', answer },
+    { address: 'there:8485', answer },
+  ],
+  coordinationServers: [
+    { address: 'here:2181', answer },
+    { address: 'there:2181', answer },
+  ],
   hosts: [
     { names: ['here'], isLocal: true },
     { names: ['there'], isLocal: false },
@@ -60,7 +68,10 @@ test("a standby's log is quoted if only the web port of the active NameNode is s
 })
 
 test('two daemons of one kind on this host are not distinct', () => {
-  const journalNodes = [{ address: 'here:8485' }, { address: 'here:8486' }]
+  const journalNodes = [
+    { address: 'here:8485', answer },
+    { address: 'here:8486', answer },
+  ]
   const subjects = subjectsOf({ rule: 'journalnode-down', about: 'here:8486' }, { journalNodes })
   expect(subjects).toMatchObject([{ port: 8486, isLocal: true, isDistinct: false }])
 })

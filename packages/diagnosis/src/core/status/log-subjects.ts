@@ -1,9 +1,10 @@
 /** Says whose logs belong to a finding. No rule has to know about logs: its `about` decides. */
 import { controllerName, hostOf, portOf, valueOf } from './answers.ts'
 import { findBlockedUploader } from './evidence.ts'
-import type { Answer, Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
 import { CUT_OFF } from './findings.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
+import { listSubjects, type Subject } from './subjects.ts'
 
 export interface LogSubject {
   readonly daemon: Daemon | 'datanode'
@@ -22,21 +23,12 @@ export interface LogSubject {
   readonly unit: Unit | undefined
 }
 
-interface Member {
-  readonly daemon: Daemon
-  readonly name: string
-  readonly address: string
-  readonly answer: Answer<unknown> | undefined
-  /** The values of `about` that include this daemon. The first is its own. */
-  readonly abouts: readonly string[]
-}
-
 export function findLogSubjects(facts: NameserviceFacts, finding: Finding): readonly LogSubject[] {
   // The advice for a pod names `kubectl logs`.
   if (facts.kubernetes !== undefined) return []
   const abouts = listAbouts(facts, finding)
   if (abouts.length === 0) return []
-  const members = listMembers(facts)
+  const members = listSubjects(facts)
   // This host gets no answers. Its own daemons may have logged why.
   if (finding.about === CUT_OFF.about)
     return members.map(member => toSubject(facts, members, member)).filter(one => one.isLocal)
@@ -65,38 +57,16 @@ function listAbouts(facts: NameserviceFacts, finding: Finding): readonly string[
     : [...abouts, ...othersThan(fencingOf).map(controllerName)]
 }
 
-function listMembers(facts: NameserviceFacts): readonly Member[] {
-  const { nameservice, nameNodes, journalNodes = [], coordinationServers } = facts
-  return [
-    ...nameNodes.flatMap(({ id, address, status, controller }): readonly Member[] => {
-      const abouts = [id, address, 'NameNodes', nameservice]
-      const node = { daemon: 'namenode', name: id, address, answer: status, abouts } as const
-      if (controller === undefined) return [node]
-      const name = controllerName(id)
-      const names = [name, 'controllers', nameservice]
-      return [node, { ...controller, daemon: 'zkfc', name, abouts: names }]
-    }),
-    ...journalNodes.map(({ address, answer }): Member => {
-      const abouts = [address, 'JournalNodes', nameservice]
-      return { daemon: 'journalnode', name: `JournalNode ${address}`, address, answer, abouts }
-    }),
-    ...coordinationServers.map(({ address, answer }): Member => {
-      const abouts = [address, 'coordination service', nameservice]
-      return { daemon: 'server', name: `coordination server ${address}`, address, answer, abouts }
-    }),
-  ]
-}
-
 function toSubject(
   { hosts = [], setup }: NameserviceFacts,
-  members: readonly Member[],
-  { daemon, name, address, answer, abouts: [about = name] }: Member,
+  members: readonly Subject[],
+  { daemon, name, address, answer, abouts: [about] }: Subject,
 ): LogSubject {
   const factsOf = (at: string) => hosts.find(({ names }) => names.includes(hostOf(at)))
   const host = hostOf(address)
   const { isLocal = false, ips = [] } = factsOf(address) ?? {}
   const local = members.filter(one => one.daemon === daemon && factsOf(one.address)?.isLocal)
-  const isOnly = (list: readonly Member[]): boolean => list.length === 1
+  const isOnly = (list: readonly Subject[]): boolean => list.length === 1
   const found = setup?.units[daemon]
   const hasUnit = found?.host === host && isOnly(local.filter(one => hostOf(one.address) === host))
   const unit = hasUnit && !found.isUnused ? found : undefined
@@ -107,7 +77,7 @@ function toSubject(
     about,
     host,
     isLocal,
-    isSilent: answer?.kind === 'silent',
+    isSilent: answer.kind === 'silent',
     isDistinct,
     port: Number(portOf(address)),
     ips,

@@ -1,8 +1,11 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
 import { cmd } from '@baton/runtime'
-import { evidenceOf, hostOf, isDown, isLate, isRefused, portOf } from './answers.ts'
+import type { Found } from '../findings.ts'
+import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from './answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
-import { CLOSED, type Answer, type Daemon } from './facts.ts'
+import type { Member } from './evidence.ts'
+import { CLOSED, type Answer, type Daemon, type NameserviceFacts } from './facts.ts'
+import { adviseOnProcess } from './local-causes.ts'
 import { adviseOnSilentPod, podOf } from './pods.ts'
 
 /** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */
@@ -28,7 +31,7 @@ export function adviseStart(
 export function adviseBeforeStart(answers: readonly Answer<unknown>[]): string {
   const doubts = answers.flatMap(answer => {
     const evidence = evidenceOf(answer)
-    const isPlain = isDown(answer) || (isLate(answer) && evidence?.isLocal)
+    const isPlain = isDown(answer) || (!isRefused(answer) && evidence?.isLocal)
     return evidence === undefined || isPlain ? [] : { ...evidence, isRefused: isRefused(answer) }
   })
   if (doubts.length === 0) return ''
@@ -38,9 +41,12 @@ export function adviseBeforeStart(answers: readonly Answer<unknown>[]): string {
     const ports = list(doubts.map(({ address }) => portOf(address)))
     return `if ${cmd`ss -ltn`} on ${hosts} lists port ${ports}, check the address that it shows, and the firewall. Otherwise, `
   }
+  const others = list(
+    doubts.filter(({ isLocal }) => !isLocal).map(({ address }) => hostOf(address)),
+  )
   const run = doubts.every(({ isHostUp }) => isHostUp)
-    ? `run ${cmd`baton status`} on ${hosts}`
-    : `check that ${hosts} is up, and run ${cmd`baton status`} there`
+    ? `run ${cmd`baton status`} on ${others}`
+    : `check that ${others} is up, and run ${cmd`baton status`} there`
   return `${run}. If the daemon answers there, check the firewall and the network. Otherwise, `
 }
 
@@ -53,7 +59,31 @@ export function adviseInsteadOfStart(
 ): string | undefined {
   const pod = podOf(view, host)
   if (pod !== undefined) return adviseOnSilentPod(pod, daemon, answer)
-  return adviseOnConnection(view, daemon, answer) ?? adviseOnUnit(view, daemon, host, answer)
+  return (
+    adviseOnProcess(view, daemon, answer) ??
+    adviseOnConnection(view, daemon, answer) ??
+    adviseOnUnit(view, daemon, host, answer)
+  )
+}
+
+/**
+ * Explains the silence of daemons if none of their names exists here. That says nothing about their
+ * hosts or the network, unless the name servers are silent too. A pod loses its name when it stops.
+ */
+export function explainUnresolved(
+  { slowLookups = [], kubernetes }: NameserviceFacts,
+  members: readonly Member[],
+): Pick<Found, 'why' | 'remedy'> | undefined {
+  if (kubernetes !== undefined || slowLookups.some(({ hasFailed }) => hasFailed)) return undefined
+  const names = [...new Set(members.map(({ address }) => hostOf(address)))]
+  const [first] = names
+  if (first === undefined || !members.every(({ answer }) => isUnresolved(answer))) return undefined
+  const why = `this host cannot resolve ${names.join(', ')}, so no daemon there was asked`
+  return { why, remedy: adviseOnName(first) }
+}
+
+function adviseOnName(host: string): string {
+  return `check the spelling of ${host} in the configuration. If it is right, correct /etc/hosts or the DNS until getent hosts ${host} works on this host`
 }
 
 function adviseOnConnection(
@@ -64,9 +94,7 @@ function adviseOnConnection(
   if (answer.kind !== 'silent' || answer.evidence === undefined) return undefined
   const { address, conclusion, listensOn } = answer.evidence
   const [host, port] = [hostOf(address), portOf(address)]
-  if (answer.isUnknownHost) {
-    return `check the spelling of ${host} in the configuration. If it is right, correct /etc/hosts or the DNS until getent hosts ${host} works on this host`
-  }
+  if (answer.isUnknownHost) return adviseOnName(host)
   if (conclusion === 'firewall') {
     return `${host} answers at other ports, so a firewall rejects this one: let this host connect to ${address}`
   }
@@ -97,10 +125,10 @@ function adviseOnUnit(
   if (state === 'starting') {
     return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
   }
-  const correct = `correct the error in its log, which ${cmd`sudo baton status`} quotes on ${host}`
+  const correct = `correct the error in its log, which ${cmd`sudo baton status`} quotes`
   if (state === 'restarting') {
     return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }
   if (state !== 'failed') return undefined
-  return `${name} has failed. If it has exited by itself, ${correct}. Then ${commandOn(view, 'start', daemon, host)}`
+  return `if it has exited by itself, ${correct}. Then ${commandOn(view, 'start', daemon, host)}`
 }

@@ -354,7 +354,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active',
     finding: 'critical no-active mycluster',
-    advice: /^nn2 cannot become active: Couldn't make nn2\. read the log of that NameNode/,
+    advice: /^nn2 cannot become active: read the log of that NameNode/,
     never: FORCE,
   },
   'both NameNodes are down': {
@@ -1386,10 +1386,11 @@ test.each([NO_ANSWER, { kind: 'silent', cause: 'unreachable', why: 'there is no 
   },
 )
 
-test('a host that seems cut off says which names it cannot resolve', () => {
+test('names that do not resolve are not called a cut of the network', () => {
   const answer = { ...REFUSED, cause: 'unreachable', isUnknownHost: true }
   const { first } = seenFromFirstHost([2, 3], answer, { election: silent })
-  expect(first?.remedy).toMatch(/cannot resolve nn2.example.com, .* name servers/)
+  expect(first?.why).toMatch(/^this host cannot resolve nn2.example.com, /)
+  expect(first?.remedy).toContain('/etc/hosts')
 })
 
 test('a silent host is named once, in place of the advice to restart each of its daemons', () => {

@@ -29,6 +29,7 @@ import {
   valueOf,
   whyNot,
 } from './answers.ts'
+import { withAdverseFacts } from './adverse-facts.ts'
 import { markConsequences } from './consequences.ts'
 import { isDenied, listDenials } from './denials.ts'
 import { collectFindings } from './findings.ts'
@@ -183,7 +184,9 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
     verdict,
-    findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))),
+    findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))).map(one =>
+      withAdverseFacts(view, one),
+    ),
     hostLoss:
       allowsTakeover && !findings.some(({ rule }) => rule === 'not-one-ensemble')
         ? hostLossStatus(view)

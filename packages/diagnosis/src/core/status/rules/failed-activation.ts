@@ -41,12 +41,8 @@ const ADVISERS: Readonly<Partial<Record<FailureKind, Advise>>> = {
 
 export function adviseOnFailure(view: View, failing: Failing): string {
   const { node, failure } = failing
-  const advise = ADVISERS[failure.kind]
-  if (advise !== undefined) return advise(view, failing)
-  // The finding about a failed fence gives the reason already.
-  const reason =
-    failure.unfenced === null ? `${node.id} cannot become active: ${failure.reason}. ` : ''
-  return reason + markQuoted(FAILURE_ADVICE[failure.kind])
+  const lead = failure.unfenced === null ? `${node.id} cannot become active: ` : ''
+  return ADVISERS[failure.kind]?.(view, failing) ?? lead + markQuoted(FAILURE_ADVICE[failure.kind])
 }
 
 /** A NameNode that answers the waiting controller steps down, and then needs no fencing. */
@@ -72,7 +68,7 @@ export function adviseOnHadoopFence(view: View, next: NameNodeFacts): string | u
   const { id, host, status, fencing } = old
   const must = `Hadoop's controller must fence ${id} before ${next.id} takes over`
   if (view.electionState?.lock?.namenodeId === id) {
-    return `check again in ${durationText(view.sessionTimeoutMs)}. If ${id} still has the lock then, its controller runs: ${adviseStatusOn(view, host)}. Otherwise ${must}`
+    return `check again in ${durationText(view.sessionTimeoutMs)}. If ${id} still has the lock then, its controller runs: ${adviseStatusOn(view, host) ?? commandForLog(view, 'zkfc', [host])}. Otherwise ${must}`
   }
   const isOnlySsh = fencing.methods.length > 0 && fencing.methods.every(needsHost)
   const first =

@@ -99,7 +99,7 @@ function foreignJournal(view: View): Found {
   )
   const unknown = active.length === 0 ? nameNodes.find(({ namespace }) => !namespace) : undefined
   const first = unknown
-    ? `first ${adviseStatusOn(view, unknown.host)}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
+    ? `first ${adviseStatusOn(view, unknown.host) ?? `repeat this command as the user of ${unknown.id}`}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
     : ''
   return {
     about: 'JournalNodes',

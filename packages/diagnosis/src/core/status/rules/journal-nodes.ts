@@ -266,9 +266,10 @@ function adviseOnMajority(view: View): string {
   // A restart of JournalNodes that only this host cannot reach would end the active NameNode.
   const needsRestart = silent.some(({ answer }) => mayServeOthers(answer) && !isRefused(answer))
   const writer = needsRestart ? view.active[0] : undefined
+  const there = writer && adviseStatusOn(view, writer.host)
   const check =
-    writer &&
-    `${adviseStatusOn(view, writer.host)}, and on their own hosts. If they answer on their own hosts, repair the network or the firewall. Only if they are silent everywhere, `
+    there &&
+    `${there}, and on their own hosts. If they answer on their own hosts, repair the network or the firewall. Only if they are silent everywhere, `
   if (silent.length > 0) return adviseStarts(view, 'journalnode', silent, 'start them', check)
   if (!lacksMajority(journalNodes, isMissing))
     return 'correct the JournalNodes that are named below'

@@ -17,6 +17,7 @@ import {
 import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../commands.ts'
 import { adviseFirstStart } from '../conversion.ts'
 import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts.ts'
+import { findProcess } from '../local-causes.ts'
 import { runsInPods } from '../pods.ts'
 import { takeoverBy } from '../readiness.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
@@ -27,6 +28,7 @@ import {
   failuresIn,
   type Failing,
 } from './failed-activation.ts'
+import { adviseOnElection, adviseSecondLook } from './idle-controller.ts'
 import { adviseOnObserver } from './observers.ts'
 import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
@@ -205,18 +207,17 @@ function adviseStartOrder(view: View): string {
 
 function unfenced(view: View, failing: Failing): readonly Found[] {
   const { node, failure, retryInMs } = failing
-  const { unfenced: id, triedCount, sinceMs, reason, output } = failure
+  const { unfenced: id, triedCount, sinceMs, reason } = failure
   if (id === null) return []
   const times = triedCount === 1 ? 'once' : `${triedCount} times`
   const since = `in ${ageText(view.atMs - sinceMs)}`
   const next = retryInMs === undefined ? '' : `. Next try in ${ageText(Math.max(0, retryInMs))}`
-  const said = output === '' ? '' : `, with the output "${output}"`
   const so = view.active.some(one => one.id === node.id)
     ? `${node.id} is active, and ${id} may still answer clients`
     : `${node.id} does not become active`
   const step = describeCurrentStep(node)
   const now = step === undefined ? next : `. In the current attempt, ${step}`
-  const why = `fencing failed ${times} ${since}: ${reason}${said}. Until it succeeds, ${so}${now}`
+  const why = `fencing failed ${times} ${since}: ${reason}. Until it succeeds, ${so}${now}`
   return [
     {
       ...aboutFencing(id),
@@ -373,7 +374,8 @@ function hangs(view: View, node: NameNodeFacts): Found {
   const outside = isRejecting
     ? TOO_BUSY.why
     : 'the cause is unknown, because a long garbage collection, a hang, a lost host and a firewall look the same from here'
-  const seen = reportOf(node.controller)?.silence?.text ?? outside
+  const isKnown = findProcess(view, node.status)?.fault !== undefined
+  const seen = reportOf(node.controller)?.silence?.text ?? (isKnown ? whyNot(node.status) : outside)
   // Without the kill, a NameNode that answers its health checks is never replaced.
   const report = reportOf(node.controller)
   const staysForGood = report?.silence?.isKillOff && (report.health.leftMs ?? null) === null
@@ -382,9 +384,11 @@ function hangs(view: View, node: NameNodeFacts): Found {
   const isWitnessed = isRejecting || report !== undefined
   const symptom = node.status.kind === 'answered' ? 'hangs' : 'does not answer'
   const why = `it has the active role but ${symptom}, so clients ${isWitnessed ? 'cannot' : 'may be unable to'} write: ${seen}`
-  const otherwise = isWitnessed
-    ? ''
-    : `. If it does not, ${adviseStatusOn(view, node.host)}, because ${node.id} may be silent only for this host`
+  const there = adviseStatusOn(view, node.host)
+  const otherwise =
+    isWitnessed || there === undefined
+      ? ''
+      : `. If it does not, ${there}, because ${node.id} may be silent only for this host`
   const remedy =
     candidate === undefined || view.isNewWriterRefused
       ? (adviseOnObserver(view) ??
@@ -444,8 +448,6 @@ function adviseOnOutage(view: View): string | undefined {
   const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const candidate = candidates[0] ?? nameNodes.find(node => isAboutToJoin(view, node))
   const [failing] = failuresIn(view)
-  const log = ({ host }: NameNodeFacts): string =>
-    `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc', [host])}`
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'answered')
     const silent = nameNodes.find(({ id, status }) => id === asked?.breadcrumb && isLate(status))
@@ -466,14 +468,20 @@ function adviseOnOutage(view: View): string | undefined {
   if (afterFence !== undefined) return afterFence
   if (owner?.status.kind === 'answered') {
     return (
-      adviseOnIdleLock(view, owner) ?? `${owner.id} holds the lock and takes over: ${log(owner)}`
+      adviseOnIdleLock(view, owner) ??
+      `${owner.id} holds the lock and takes over: ${adviseSecondLook(view, owner)}`
     )
   }
   if (candidate === undefined) return adviseOnObserver(view)
   if (election === undefined) return adviseManualFailover(view, candidate)
-  if (owner === undefined) return log(candidate)
+  if (owner === undefined) return adviseOnElection(view, candidate)
   if (isHeld) {
-    return `the controller of ${owner.id} still holds the lock, and releases it if ${owner.id} has failed. Check again in a few seconds. If nothing has changed, ${adviseStatusOn(view, owner.host)}, because ${owner.id} may be silent only for this host`
+    const there = adviseStatusOn(view, owner.host)
+    const next =
+      there === undefined
+        ? commandForLog(view, 'zkfc', [owner.host])
+        : `${there}, because ${owner.id} may be silent only for this host`
+    return `the controller of ${owner.id} still holds the lock, and releases it if ${owner.id} has failed. Check again in a few seconds. If nothing has changed, ${next}`
   }
   return `${candidate.id} takes over once ${describeExpiry(view, owner)}. Check again then. If the lock stays, see ${STRAY_LOCK}`
 }

@@ -4,7 +4,7 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { isBusy, reportOf, valueOf } from '../answers.ts'
-import { commandForLog, firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
+import { firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
 import { podOf, runsInPods } from '../pods.ts'
@@ -26,6 +26,7 @@ import {
 } from './safe-mode.ts'
 import { explainDifference } from '../../comparison/findings.ts'
 import { NEVER_FORMAT } from './identity.ts'
+import { adviseOnElection } from './idle-controller.ts'
 import { adviseOnSafeModePause } from './pauses.ts'
 import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
 
@@ -262,7 +263,7 @@ function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): E
     pauses.length > 0 ||
     (valueOf(node.health) ?? '') !== ''
   if (report === undefined || isExplained) return undefined
-  const remedy = `check again in a few seconds. If nothing has changed: ${commandForLog(view, 'zkfc', [node.host])}`
+  const remedy = adviseOnElection(view, node)
   return { why: `${text}, so it would not take over`, remedy }
 }
 

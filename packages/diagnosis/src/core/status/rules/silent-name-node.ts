@@ -9,6 +9,7 @@ import { adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
 import { firewallOf, startCommandFor } from '../commands.ts'
 import { adviseBootstrap } from '../conversion.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { adviseOnProcess, adviseResume, findProcess } from '../local-causes.ts'
 import { describePod, podOf } from '../pods.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
@@ -30,6 +31,8 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
   const instead = adviseInsteadOfStart(view, 'namenode', host, status)
   const firewall = firewallOf(view, host)
   const pod = podOf(view, host)
+  const local = pod ? undefined : adviseOnProcess(view, 'namenode', status)
+  if (local !== undefined) return local
   if (answersItsController(node)) {
     // The controller's connection is old, so it does not show that the NameNode accepts new ones.
     const first = isLate(status)
@@ -52,7 +55,7 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
       )
     }
     const log = pod ? commandForLog(view, 'namenode', [host]) : `Its log on ${host}`
-    return `wait while it makes progress: its web port answers, so it is probably loading its namespace. ${log} shows that progress, or what it waits for`
+    return `wait while it makes progress: its web port answers, as it does while a NameNode is loading its namespace. ${log} shows that progress, or what it waits for`
   }
   if (!isLate(status)) return instead ?? `${adviseBeforeStart([status])}on ${host}: ${start}`
   const report = reportOf(controller)
@@ -61,6 +64,8 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
     return `${id} is suspended on ${host}. If a dump or a snapshot is running there, wait for it or end it`
   }
   if (report?.silence?.isProven === true) return pod ? kill : `on ${host}: ${kill}`
+  const onStandstill = adviseOnStandstill(view, node)
+  if (onStandstill !== undefined) return onStandstill
   const leftMs = report?.health.leftMs ?? null
   if (leftMs !== null) {
     return `wait, because it may only be busy, and a restart takes longer. Its controller gives up in ${ageText(leftMs)} at the latest. Check again then`
@@ -71,8 +76,26 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
   if (report?.health.state === 'notResponding') {
     return view.pauses.length > 0 ? waitForDump(node) + look : look
   }
+  const there = adviseStatusOn(view, host)
+  if (there === undefined) return look
   const first = pod ? `if ${describePod(pod)} shows that the pod and its node are up, ` : ''
-  return `${first}${adviseStatusOn(view, host)}. If ${id} answers there, check ${firewall}. Otherwise ${look}`
+  return `${first}${there}. If ${id} answers there, check ${firewall}. Otherwise ${look}`
+}
+
+/**
+ * Advises on a NameNode of this host whose process stands still. If it was active, it may have been
+ * frozen and replaced, and would then serve old data. Only its controller knows that it was a standby.
+ */
+function adviseOnStandstill(view: View, node: NameNodeFacts): string | undefined {
+  const process = findProcess(view, node.status)
+  const resume = process && adviseResume(process)
+  if (process === undefined || resume === undefined) return undefined
+  const { activeAtMs, nameNode, lease } = reportOf(node.controller) ?? {}
+  const wasStandby =
+    activeAtMs === null || ['standby', 'observer'].includes(nameNode?.reported ?? '')
+  const where = `unless a dump or a snapshot is running, on ${node.host}:`
+  if (wasStandby && !lease?.isFrozen) return `${where} ${resume}`
+  return `${where} ${adviseKill(view, node, process.pid)}. Let it continue instead only if you know that it was a standby`
 }
 
 /** Begins the advice on a silent NameNode during a pause, which is how operators take a long dump. */

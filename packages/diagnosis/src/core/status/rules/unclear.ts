@@ -147,10 +147,11 @@ export const NOTICE_RULES = defineRules([
         if (isTried || lacksRight || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
         const sudo = view.caller?.isOtherAccount ? 'sudo -u hdfs ' : ''
+        const there = other && adviseStatusOn(view, other.host)
         const remedy = !isSuperuser(nameNodes)
           ? `on the host of the standby: ${adviceOnRights}`
-          : causeOf(failures) === 'wrongHost' && other !== undefined
-            ? `${adviseStatusOn(view, other.host)}, which tests them from there`
+          : causeOf(failures) === 'wrongHost' && there !== undefined
+            ? `${there}, which tests them from there`
             : `run ${cmd`${sudo}baton fence test`} on the host of the standby: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),

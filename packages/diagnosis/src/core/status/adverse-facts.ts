@@ -1,0 +1,127 @@
+/**
+ * Gives each finding the adverse facts about its daemons. The rules choose only the advice, so a fact
+ * is shown whichever rule has fired, also for a fault that no rule knows.
+ */
+import { isWebRefusal } from '@baton/hadoop'
+import type { AdverseFact } from '../findings.ts'
+import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
+import { findHost } from './evidence.ts'
+import { CUT_OFF } from './findings.ts'
+import { findLocalUnit } from './local-causes.ts'
+import { failuresIn } from './rules/failed-activation.ts'
+import type { Finding } from './rules/index.ts'
+import { listSubjects, type Subject } from './subjects.ts'
+import type { View } from './view.ts'
+
+type Read = (subject: Subject, view: View) => readonly string[]
+
+/** A fact that may explain another one comes before it. */
+const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
+  ['process', readProcess],
+  ['port', readPort],
+  ['obstacle', readObstacles],
+  ['controller', readHealth],
+  ['controller', readProblems],
+  ['command', readFailure],
+  ['unit', readUnit],
+]
+
+export function withAdverseFacts(view: View, finding: Finding): Finding {
+  const subjects = listSubjects(view).filter(subject => concerns(view, finding, subject))
+  const facts = [
+    ...(subjects.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(view)] : []),
+    ...READERS.flatMap(([kind, read]) =>
+      subjects.flatMap(one => read(one, view).map(text => ({ kind, about: one.abouts[0], text }))),
+    ),
+  ]
+  return facts.length === 0 ? finding : { ...finding, facts }
+}
+
+/** A NameNode and its controller count together. An outage and fencing involve all NameNodes. */
+function concerns(view: View, { about, severity, fencingOf }: Finding, subject: Subject): boolean {
+  const { abouts, address, node } = subject
+  if (about === CUT_OFF.about) return true
+  if (node !== undefined && (severity === 'critical' || fencingOf !== undefined)) return true
+  const names = [...abouts, node?.id, ...(findHost(view, address)?.names.slice(0, 1) ?? [])]
+  return about.split(', ').some(name => names.includes(name))
+}
+
+/** One fact names all failed lookups, because they usually have one cause. */
+function describeLookups(view: View): AdverseFact {
+  const failed = listSubjects(view).filter(({ answer }) => isUnresolved(answer))
+  const names = new Set(failed.map(({ address }) => hostOf(address)))
+  return { kind: 'lookup', about: CUT_OFF.about, text: `cannot resolve ${[...names].join(', ')}` }
+}
+
+const PROCESS_FAULTS = {
+  suspended: 'is suspended, as by SIGSTOP',
+  traced: 'is halted by a debugger or a dump',
+  frozenGroup: 'is in a frozen control group',
+  outOfFiles: 'has reached its limit of open files',
+} as const
+
+function readProcess({ address }: Subject, { portOwners }: View): readonly string[] {
+  const { pid, fault } = portOwners?.[address]?.process ?? {}
+  return fault === undefined ? [] : [`process ${pid} ${PROCESS_FAULTS[fault]}`]
+}
+
+function readPort({ daemon, address }: Subject, view: View): readonly string[] {
+  const owner = view.portOwners?.[address]
+  if (owner === undefined) return []
+  const { user, process } = owner
+  const port = `port ${portOf(address)} belongs to`
+  if (process === undefined) return [`${port} a process of the user ${user}`]
+  const unit = findLocalUnit(view, daemon, hostOf(address))
+  const outside = unit && unit.name !== process.unit ? `, outside the unit ${unit.name}` : ''
+  // The fact about its fault has named the daemon's own process.
+  if (process.fault !== undefined && !process.isForeign && outside === '') return []
+  return [`${port} process ${process.pid} (${process.program}, user ${user})${outside}`]
+}
+
+function readUnit({ daemon, address, answer }: Subject, view: View): readonly string[] {
+  const unit = findLocalUnit(view, daemon, hostOf(address))
+  if (unit === undefined || answer.kind !== 'silent') return []
+  const { name, state, failure, restartCount = 0, staysActive } = unit
+  const result = failure ? ` (${failure})` : ''
+  if (state === 'stopped') return staysActive ? [] : [`the unit ${name} is stopped`]
+  if (state === 'failed') return [`the unit ${name} has failed${result}`]
+  if (state === 'starting') return []
+  return [`the unit ${name} has exited before${result}. Restarts by systemd: ${restartCount}`]
+}
+
+/** A pause and a lag have findings of their own, and the holder of the lock need not wait for it. */
+function readObstacles({ daemon, node, answer }: Subject): readonly string[] {
+  if (daemon !== 'namenode' || node === undefined || answer.kind !== 'answered') return []
+  const { lockHolder, failure, nameNode } = reportOf(node.controller) ?? {}
+  if (nameNode?.reported === 'active' || nameNode?.reported === 'observer') return []
+  const hasWon = lockHolder === node.id || Boolean(failure)
+  return (node.controller?.takeover?.obstacles ?? [])
+    .filter(({ kind }) => kind !== 'paused' && kind !== 'lag' && !(kind === 'election' && hasWon))
+    .map(({ text }) => text)
+}
+
+/** The controller's error adds nothing if the NameNode does not answer this host either. */
+function readHealth({ daemon, node, answer }: Subject): readonly string[] {
+  const health = reportOf(node?.controller)?.health
+  if (daemon !== 'namenode' || answer.kind === 'silent' || !health?.cause) return []
+  if (health.state === 'unhealthy') return [health.cause]
+  const hasFailed = health.state === 'notResponding' || health.state === 'monitorFailed'
+  return hasFailed ? [`its controller's health check fails: ${health.cause}`] : []
+}
+
+/** Leaves out the problems that cause no other fault. Each of them has a finding of its own. */
+function readProblems({ daemon, node }: Subject): readonly string[] {
+  if (daemon !== 'zkfc') return []
+  return listProblems(node?.controller)
+    .filter(
+      ({ kind }) => !isWebRefusal(kind) && kind !== 'notificationLost' && kind !== 'journalSilence',
+    )
+    .map(({ text }) => text)
+}
+
+function readFailure({ daemon, node }: Subject, view: View): readonly string[] {
+  const failure = failuresIn(view).find(one => one.node === node)?.failure
+  if (daemon !== 'zkfc' || failure === undefined) return []
+  const { reason, output } = failure
+  return output ? [reason, `the last line of its fencing method was "${output}"`] : [reason]
+}
