@@ -64,10 +64,11 @@ const KEY = /\b(?:dfs|ha|baton)(?:\.[\w-]+)+/g
 const HOST = /127\.0\.0\.\d/g
 /**
  * Matches the parts of Baton's advice that the simulated operator skips. They apply only to
- * Hadoop's own daemons, to a setting that was changed on purpose, or to a host that is lost.
+ * Hadoop's own daemons, to a setting that was changed on purpose, to a host that is lost, or to an
+ * operator who knows the earlier roles.
  */
 const FOR_OTHERS =
-  / \(Hadoop's own: [^)]*\)| If it is intended: .*| If that host is gone for good.*/g
+  / \(Hadoop's own: [^)]*\)| If it is intended: .*| If that host is gone for good.*|if you know that \w+ was a standby, [^.]*/g
 
 /**
  * Returns the actions that a piece of advice asks for. `operatorHost` is the default host for

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NO_ANSWER, REFUSED } from '../../../diagnosis/src/core/status/facts.ts'
 import { buildStatus } from '../../../diagnosis/src/core/status/status.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 import { renderBrief } from './render-brief.ts'
 
 const answered = value => ({ kind: 'answered', value })
@@ -119,7 +120,7 @@ test.each(Object.keys(FACTS))('the first screen says "%s", whatever else is wron
     const cluster = healthyCluster()
     for (const fault of faults) FAULTS[fault](cluster)
     FACTS[words](cluster, daemon)
-    const lines = renderBrief([buildStatus(cluster)], { columns: 100 })
+    const lines = renderBrief([asPiped(buildStatus(cluster))], { columns: 100 })
     expect(lines.slice(0, 24).join(' ').replaceAll(/ +/g, ' ')).toContain(words)
     if (faults.length === 0) expect(lines.length).toBeLessThanOrEqual(24)
   })

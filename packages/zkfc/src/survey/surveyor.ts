@@ -315,8 +315,22 @@ async function readBreadcrumb(s: Sources): Promise<Result<readonly string[]>> {
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     if (error.codeName === 'sessionExpired') return fail('it has no session')
-    if (error.codeName === 'noNode') return succeed([])
-    const refusal = ACL_REFUSALS[error.codeName]
-    return fail(refusal === undefined ? error.message : `${error.codeName} (${refusal})`)
+    return error.codeName === 'noNode' ? confirmAccess(s, client) : fail(describeRefusal(error))
   }
+}
+
+/** Everybody learns that a znode is absent, so only its parent shows that an ACL shuts us out. */
+async function confirmAccess(s: Sources, client: ZooKeeper): Promise<Result<readonly string[]>> {
+  try {
+    await client.getData(s.parentPath)
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    if (error.codeName === 'noAuth') return fail(describeRefusal(error))
+  }
+  return succeed([])
+}
+
+function describeRefusal({ codeName, message }: ZooKeeperError): string {
+  const advice = ACL_REFUSALS[codeName]
+  return advice === undefined ? message : `${codeName} (${advice})`
 }

@@ -1,5 +1,6 @@
 /** The advice for a silent daemon of this host, if its process or the owner of its port explains it. */
-import { evidenceOf, hostOf } from './answers.ts'
+import { cmd } from '@baton/runtime'
+import { evidenceOf, hostOf, isLate } from './answers.ts'
 import { commandTo, type Setup } from './commands.ts'
 import type { Answer, Daemon, LocalProcess, Unit } from './facts.ts'
 
@@ -29,14 +30,14 @@ export function adviseOnProcess(
     return `unless process ${pid} on ${host} forwards the port to the daemon, stop it or give it another port. Then ${restart}`
   }
   if (fault === 'outOfFiles') {
-    return `on ${host}: raise the limit with prlimit --pid ${pid} --nofile=NUMBER, or stop the client with the most connections`
+    return `on ${host}: raise the limit with ${cmd`prlimit --pid ${pid} --nofile=NUMBER`}, or stop the client with the most connections`
   }
   // To end or to continue a NameNode can do harm, so `rules/silent-name-node.ts` decides that.
   if (daemon === 'namenode') return undefined
   const unit = findLocalUnit(view, daemon, host)
   const isFailing = unit?.state === 'restarting' || unit?.state === 'failed'
-  if (isFailing && unit.name !== process.unit) {
-    return `the unit cannot start while another process has its port. On ${host}: kill -9 ${pid}, then ${restart}`
+  if (isLate(answer) && isFailing && unit.name !== process.unit) {
+    return `the unit cannot start while another process has its port. On ${host}: ${cmd`kill -9 ${pid}`}, then ${restart}`
   }
   const resume = adviseResume(process)
   return resume && `unless a dump or a snapshot is running, on ${host}: ${resume}`
@@ -44,8 +45,8 @@ export function adviseOnProcess(
 
 /** Says how a process that stands still continues. Undefined if it runs. */
 export function adviseResume({ pid, fault, unit }: LocalProcess): string | undefined {
-  if (fault === 'suspended') return `kill -CONT ${pid}`
+  if (fault === 'suspended') return cmd`kill -CONT ${pid}`
   if (fault === 'traced') return `end the program that /proc/${pid}/status names as TracerPid`
   if (fault !== 'frozenGroup') return undefined
-  return unit === undefined ? `thaw the group in /proc/${pid}/cgroup` : `systemctl thaw ${unit}`
+  return unit === undefined ? `thaw the group in /proc/${pid}/cgroup` : cmd`systemctl thaw ${unit}`
 }

@@ -1,5 +1,5 @@
 /** Advice for a controller that runs, but does not make its standby active, or would not. */
-import { listProblems } from '../answers.ts'
+import { hasDiskFault, listProblems, reportOf } from '../answers.ts'
 import { commandForLog, commandOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
@@ -7,9 +7,16 @@ import type { View } from '../view.ts'
 export function adviseOnElection(view: View, node: NameNodeFacts): string {
   const { id, host, controller } = node
   const isKeptOut = controller?.takeover?.obstacles.some(({ kind }) => kind === 'election')
-  const isOutdated = listProblems(controller).some(({ kind }) => kind === 'needsRestart')
-  if (!isKeptOut || !isOutdated) return adviseSecondLook(view, node)
-  return `if the new settings of ${id} are right, ${commandOn(view, 'restart', 'zkfc', host)}`
+  if (!isKeptOut || view.coordinationServers.some(hasDiskFault)) return adviseSecondLook(view, node)
+  const restart = commandOn(view, 'restart', 'zkfc', host)
+  if (listProblems(controller).some(({ kind }) => kind === 'needsRestart')) {
+    return `if the new settings of ${id} are right, ${restart}`
+  }
+  // A controller that may not read the lock is not told of its release, even after a repair.
+  const { role, session } = reportOf(controller) ?? {}
+  return role === 'standby' && session?.state === 'connected'
+    ? `if this lasts, remove the obstacle of ${id}. Then, ${restart}`
+    : adviseSecondLook(view, node)
 }
 
 export function adviseSecondLook(view: View, { host }: NameNodeFacts): string {

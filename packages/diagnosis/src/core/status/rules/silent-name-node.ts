@@ -95,7 +95,7 @@ function adviseOnStandstill(view: View, node: NameNodeFacts): string | undefined
     activeAtMs === null || ['standby', 'observer'].includes(nameNode?.reported ?? '')
   const where = `unless a dump or a snapshot is running, on ${node.host}:`
   if (wasStandby && !lease?.isFrozen) return `${where} ${resume}`
-  return `${where} ${adviseKill(view, node, process.pid)}. Let it continue instead only if you know that it was a standby`
+  return `${where} if you know that ${node.id} was a standby, ${resume}. Otherwise ${adviseKill(view, node, process.pid)}`
 }
 
 /** Begins the advice on a silent NameNode during a pause, which is how operators take a long dump. */
