@@ -1,9 +1,11 @@
 /** Tests which refusals end a controller, and which ones it outlasts. */
 import { Perms, ZooKeeper } from '@baton/client'
+import { IpcClient } from '@baton/hadoop'
 import { expect, onTestFinished, test } from 'vitest'
-import { PARENT } from '../../../../test/simulated/worlds/controllers/cluster-conf.ts'
+import { PARENT, ZKFC_PORT } from '../../../../test/simulated/worlds/controllers/cluster-conf.ts'
 import { TakeoverCluster } from '../../../../test/simulated/worlds/controllers/takeover-cluster.ts'
 import { localProcesses } from '../../../../test/simulated/worlds/controllers/programs.ts'
+import { ControlClient } from '../control/control-client.ts'
 import { Zkfc } from './zkfc.ts'
 
 async function start() {
@@ -25,10 +27,10 @@ async function runOn(cluster, host, main) {
   return ended.result
 }
 
-const permit = (cluster, perms) =>
+const permit = (cluster, perms, path = PARENT) =>
   runOn(cluster, 'admin', async runtime => {
     const client = new ZooKeeper({ runtime, connectString: 'zk:2181' })
-    await client.setACL(PARENT, [{ perms, id: { scheme: 'world', id: 'anyone' } }])
+    await client.setACL(path, [{ perms, id: { scheme: 'world', id: 'anyone' } }])
     await client.close()
   })
 
@@ -53,6 +55,22 @@ const failToStart = (cluster, mistake) =>
   })
 
 const WRONG_LOGIN = ['ha.zookeeper.auth', 'unknown:secret']
+
+test('an ACL that denies a standby is an obstacle even if there is no breadcrumb', async () => {
+  const cluster = await start()
+  await permit(cluster, Perms.delete, `${PARENT}/ActiveStandbyElectorLock`)
+  await permit(cluster, Perms.delete)
+  const old = cluster.nameNodes.get('nn1')
+  old.supervised = false
+  old.process.kill()
+  await cluster.sim.runUntil(() => cluster.znodes.lock === undefined)
+  const { value } = await runOn(cluster, 'admin', runtime => {
+    const limits = { rpcTimeoutMs: 3_000, connectTimeoutMs: 1_000 }
+    const control = new ControlClient(new IpcClient(runtime, { user: 'hdfs' }), limits)
+    return control.getControllerStatus({ host: 'nn2', port: ZKFC_PORT }, { checksTakeover: true })
+  })
+  expect(value.takeover.obstacles[0].text).toContain('noAuth')
+})
 
 test('a controller outlasts an ACL that denies it the lock, and takes over within 2 s of the repair', async () => {
   const cluster = await start()

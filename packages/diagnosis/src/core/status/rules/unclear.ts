@@ -148,11 +148,12 @@ export const NOTICE_RULES = defineRules([
         const why = `the fencing methods have not been tested: ${failures.why}`
         const sudo = view.caller?.isOtherAccount ? 'sudo -u hdfs ' : ''
         const there = other && adviseStatusOn(view, other.host)
+        const place = other && there === undefined ? 'this host' : 'the host of the standby'
         const remedy = !isSuperuser(nameNodes)
-          ? `on the host of the standby: ${adviceOnRights}`
+          ? `on ${place}: ${adviceOnRights}`
           : causeOf(failures) === 'wrongHost' && there !== undefined
             ? `${there}, which tests them from there`
-            : `run ${cmd`${sudo}baton fence test`} on the host of the standby: deploy/fencing.md`
+            : `run ${cmd`${sudo}baton fence test`} on ${place}: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
