@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nodeClock } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { cmd } from '@baton/runtime'
 import { ConsoleFeed } from '../web/index.ts'
 import { serveConsole } from './index.ts'
 
-const history = { problems: [], failovers: [] }
+const history = { problems: [`\`x\`: run ${cmd`baton status`}`], failovers: [] }
 const fault = { severity: 'error', rule: 'fencing-would-fail', about: 'fencing of nn1' }
 const nameservices = [
   { nameservice: 'ns', nameNodes: [], verdict: { outcome: 'notReady' }, findings: [fault, fault] },
@@ -64,11 +65,17 @@ test('the Content-Security-Policy of the console forbids external resources and 
 })
 
 test('the console serves the cluster status as JSON and as server-sent events', async () => {
-  const now = { nameservices, history }
+  const now = { nameservices, history: { ...history, problems: ['`x`: run baton status'] } }
   expect(JSON.parse((await ask('/status.json')).text)).toEqual(now)
   const stream = await ask('/events', { until: 'event: status' })
   expect(stream.headers['content-type']).toContain('text/event-stream')
   expect((await ask('/health/live')).text).toBe('ok\n')
+})
+
+test('only the page gets the marks of commands', async () => {
+  const read = async path => (await ask(path, { until: 'failovers' })).text
+  expect(await read('/events')).toContain('`x`: run baton status')
+  expect(await read('/events?marked')).toContain(history.problems[0])
 })
 
 test('the metrics of the console contain the overall cluster status and each problem found', async () => {

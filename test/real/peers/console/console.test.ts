@@ -3,6 +3,7 @@ import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
 import { nodeClock } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { cmd } from '@baton/runtime'
 import { PAGE_DIRECTORY } from '../../../../packages/cli/src/shared/about.ts'
 import { otherThan, Rig } from '../../e2e/rig.ts'
 import { Teardown, until } from '../../../support/child.ts'
@@ -239,7 +240,7 @@ function hostLost() {
         ...cause,
         severity: 'error',
         why: 'that host is down',
-        remedy: 'check the power, and run baton status -ns prod on m2',
+        remedy: `check the power, and run ${cmd`baton status -ns prod`} on m2`,
       },
       ...['nn1', 'controller of nn1'].map(consequence),
     ],
