@@ -16,12 +16,15 @@ import {
 } from '../core/spare/server-lists.ts'
 import { isServing, portOf } from '../core/status/answers.ts'
 import { isStandalone } from '../core/status/ensemble.ts'
-import { ANSWER_WITHIN_MS, NO_ANSWER } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts.ts'
-import { toAnswer } from './answer-of.ts'
+import { silent, toAnswer } from './answer-of.ts'
 import { locate } from './shared-hosts.ts'
 
 const CLOSE_WITHIN_MS = 500
+/** The server has just answered `srvr`, but a session and its login take longer on a busy host. */
+const READ_WITHIN_MS = 2 * ANSWER_WITHIN_MS
+const NO_SESSION = silent('it has accepted no session in time', 'late')
 
 /** Repeated polls keep the sessions, because opening one is a write. */
 export class ServerSessions {
@@ -41,12 +44,12 @@ export class ServerSessions {
   }
 
   async ask(address: string): Promise<Answer<OwnConfig>> {
-    if (this.#isClosed) return NO_ANSWER
+    if (this.#isClosed) return NO_SESSION
     const zookeeper = this.#sessions.get(address) ?? this.#open(address)
     this.#sessions.set(address, zookeeper)
     const answer = await toAnswer(readConfig(zookeeper))
     if (answer.kind !== 'answered') await this.forget(address)
-    return answer.kind === 'silent' ? NO_ANSWER : answer
+    return answer.kind === 'silent' ? NO_SESSION : answer
   }
 
   /** Ends the attempts to reach a server. */
@@ -63,7 +66,7 @@ export class ServerSessions {
 }
 
 async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
-  const found = await orAbsent(zookeeper.getConfig({ timeoutMs: ANSWER_WITHIN_MS }))
+  const found = await orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
   const sid = Number(BigInt.asUintN(64, zookeeper.session?.id ?? 0n) >> 56n)
   return { sid, config: String(found?.data ?? '') }
 }

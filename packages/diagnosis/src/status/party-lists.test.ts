@@ -1,0 +1,41 @@
+import { Simulation } from '@baton/simulation'
+import { expect, test } from 'vitest'
+import { LastAnswers } from './last-answers.ts'
+import { PartyLists } from './party-lists.ts'
+
+const tell = value => ({ kind: 'answered', value })
+const asked = { journalnode: ['h1:8485', 'h2:8485'], server: ['h1:2181', 'h2:2181'] }
+const assumed = part => ({ part, addresses: asked[part], unknown: { isLasting: true } })
+
+/** Reads on h1 the lists of a NameNode on h2, whose web port denies the caller, and of its controller. */
+async function read(reportWith) {
+  const sim = new Simulation({ seed: 1 })
+  const node = {
+    ...{ id: 'nn2', address: 'h2:8020', status: tell({ state: 'standby' }) },
+    lastTxid: { kind: 'withheld', cause: 'webForbidden', why: 'HTTP status 403' },
+    controller: { answer: tell(reportWith(sim.host('h2').ip)) },
+  }
+  const results = []
+  sim.host('h1').spawn('status', async runtime => {
+    const tools = { lastAnswers: new LastAnswers(runtime.clock) }
+    const lists = new PartyLists(tools, { runtime, localAddresses: [sim.host('h1').ip] })
+    results.push(await lists.read([node], { asked, configured: asked }))
+  })
+  await sim.runUntil(() => results.length > 0)
+  return results[0]
+}
+
+const knowing = (...servers) => ({ members: { servers, journalNodes: [] } })
+
+test.each([
+  ["is Hadoop's", () => null, [assumed('server')]],
+  [
+    'is of an older release',
+    ip => ({ lease: { quorum: `${ip}:8485;old:8485/c` } }),
+    [assumed('server'), { part: 'journalnode', addresses: ['h2:8485', 'old:8485'] }],
+  ],
+  ['names localhost', () => knowing('localhost:2181'), [{ addresses: ['h2:2181'] }]],
+  ['uses another network', () => knowing('p1:2181', 'p2:2181'), [assumed('server')]],
+])("the lists have this host's addresses if the controller %s", async (_, report, expected) => {
+  expect(await read(report)).toMatchObject([assumed('journalnode'), ...expected])
+})
