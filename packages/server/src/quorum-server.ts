@@ -34,7 +34,7 @@ import { Leading } from './zab/leading.ts'
 import { initConfig, type PeerRole } from './zab/peer-context.ts'
 import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
-import { clientBinding, isSameBinding } from './core/membership/client-binding.ts'
+import { changesTls, clientBinding, isSameBinding } from './core/membership/client-binding.ts'
 import type { ClientBinding } from './core/membership/client-binding.ts'
 import type { MembershipUpdate } from './core/membership/reconfig-log.ts'
 import { reportedMembership } from './core/membership/reconfiguration.ts'
@@ -289,6 +289,7 @@ export class EnsembleMember {
 
   async #listenForClients(): Promise<void> {
     const { config } = this.#parts
+    this.#warnAboutTls()
     try {
       await this.#serving.listen(this.#clientBinding)
     } catch (error) {
@@ -307,10 +308,23 @@ export class EnsembleMember {
     this.#parts.runtime.logger.error(fields, text)
   }
 
+  /** A leader of ZooKeeper 3.10 accepts a `reconfig` that Baton's would refuse. */
+  #warnAboutTls(): void {
+    const { quorum, runtime } = this.#parts
+    const { myId, verifier } = quorum
+    if (!changesTls(verifier.servers.get(myId), this.#lists.own.servers.get(myId))) return
+    runtime.logger.error(
+      { server: myId },
+      "a reconfiguration has changed this server's use of TLS, which is not applied. " +
+        "Make sure that this server's files have the new server.N line, and restart it",
+    )
+  }
+
   /** Moves the client port to the address in the current quorum configuration. */
   async #moveClients(): Promise<void> {
     const { config, quorum, runtime } = this.#parts
     const { own } = this.#lists
+    this.#warnAboutTls()
     const binding = clientBinding(config, own, quorum.myId)
     if (!own.servers.has(quorum.myId) || isSameBinding(binding, this.#clientBinding)) return
     this.#clientBinding = binding

@@ -30,6 +30,7 @@ import { ConfigError } from './config-error.ts'
 import { standaloneHosts, type Hosts } from './default-hosts.ts'
 import { isTolerant } from './java-values.ts'
 import { buildQuorumConfig, type QuorumConfig } from './quorum-config.ts'
+import { chooseSecurePort, hasSecureLine } from './secure-port.ts'
 import {
   isServerKey,
   readServerLines,
@@ -126,6 +127,8 @@ export interface OtherSettings {
   readonly mayLackFlags?: boolean
   /** The keys and values given with `baton -D`. */
   readonly overrides?: Iterable<readonly [string, string]>
+  /** The number in `myid`, which selects the `server.N` line whose TLS port applies. */
+  readonly myId?: number | undefined
   /** The path and the text of the file that `dynamicConfigFile` names. */
   readonly serverList?: { readonly file: string; readonly text: string } | undefined
 }
@@ -388,7 +391,7 @@ interface Checked extends Draft {
   readonly values: ReturnType<typeof readAllTables>
 }
 
-function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): ServerConfig {
+function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSettings): ServerConfig {
   const values = readAllTables(unchecked)
   const draft = { ...unchecked, values }
   const { warnings } = draft
@@ -396,7 +399,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
   if (dataDir === '')
     problem(draft, 'dataDir', 'dataDir is missing: set it to the directory for the data')
   const { lines, version } = serverLines(draft, serverList)
-  const isSecureOnly = takeSecurePort(draft, lines)
+  const isSecureOnly = takeSecurePort(draft, lines, myId)
   const report = mayLackFlags
     ? (_: number, text: string) => void warnings.push(text)
     : reporter(draft)
@@ -437,7 +440,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
     auth: buildAuthConfig({
       values: values.auth,
       listed: draft.authLists,
-      hasCertificates: tls.clients !== undefined,
+      hasCertificates: tls.clients !== undefined || (myId === undefined && hasSecureLine(lines)),
       report,
     }),
     tls: { ...tls, isSecureOnly },
@@ -612,12 +615,14 @@ function readQuorum(draft: Checked, lines: ServerLines, version: number): Quorum
 }
 
 /**
- * Makes the TLS port the main client port if no plaintext client port is configured. Returns true
- * in that case.
+ * Sets the TLS port, and makes it the main client port if no plaintext client port is configured.
+ * Returns true in that case.
  */
-function takeSecurePort({ values: { server, tls } }: Checked, { servers }: ServerLines): boolean {
-  const isNamed = [...servers.values()].some(({ clientAddress }) => clientAddress !== undefined)
-  if (server.clientPort !== undefined || isNamed || tls.secureClientPort < 0) return false
+function takeSecurePort(draft: Checked, lines: ServerLines, myId: number | undefined): boolean {
+  const { server, tls } = draft.values
+  const { hasPlainLine, ...port } = chooseSecurePort(tls, lines, myId, reporter(draft))
+  Object.assign(tls, port)
+  if (server.clientPort !== undefined || hasPlainLine || tls.secureClientPort < 0) return false
   server.clientPort = tls.secureClientPort
   server.clientPortAddress = tls.secureClientHost ?? server.clientPortAddress
   return true
@@ -636,7 +641,11 @@ function clientAddress(
   const [only] = lines.servers.values()
   const inLine = only?.clientAddress
   const isMissing = (clientPort ?? inLine) === undefined && !draft.given.has('clientPort')
-  if (isMissing && (quorum === undefined || quorum.clientAddresses.size === 0)) {
+  if (
+    isMissing &&
+    !hasSecureLine(lines) &&
+    (quorum === undefined || quorum.clientAddresses.size === 0)
+  ) {
     problem(
       draft,
       'clientPort',

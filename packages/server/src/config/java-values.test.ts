@@ -35,7 +35,7 @@ test.each([
   ['snapCount=1', { snapCount: 2 }],
   ['snapCount=10k', { snapCount: 100_000 }],
   ['maxClientCnxns=-1', { maxClientCnxns: 0 }],
-  ['autopurge.purgeInterval=-1', { purgeIntervalHours: 0 }],
+  ['autopurge.purgeInterval=-1', { purgeIntervalMs: 0 }],
   ['snapshotSizeFactor=2', { quorum: { snapshotSizeFactor: 0.33 } }],
   ['leaderServes=false', { quorum: { leaderServes: true } }],
 ])('with the invalid setting %s, the server logs a warning and uses %j', (line, expected) => {

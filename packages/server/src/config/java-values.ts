@@ -76,6 +76,31 @@ export function parsedInt(min = 0, unit = ''): TolerantType<number> {
   }
 }
 
+const UNITS_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
+
+/** Returns NaN if the text is no interval. */
+function parseInterval(text: string): number {
+  const [, count, unit = 'h'] = /^(0x[\da-f]+|[+-]?\d+)([a-z]+)?$/.exec(text.toLowerCase()) ?? []
+  return Number(count) * (UNITS_MS[unit] ?? Number.NaN)
+}
+
+/** A number of hours, or a number with a unit (ZooKeeper 3.10 `Time.parseTimeInterval`), in ms. */
+export const hoursOrInterval: TolerantType<number> = {
+  unit: 'hours, or with ms, s, m, h, d',
+  read(text) {
+    const ms = parseInterval(text)
+    if (ms >= 0 && Number.isSafeInteger(ms)) return ms
+    throw new RangeError('expected a whole number of hours, or one with the unit ms, s, m, h or d')
+  },
+  fallback: text => (parseInterval(text) < 0 ? { text: '0' } : parsedInt().fallback(text)),
+}
+
 function nearestBound(value: number, min: number, max: number): Fallback | undefined {
   if (value < min) return { text: String(min) }
   return value > max ? { text: String(max) } : undefined

@@ -17,6 +17,8 @@ const MYID_BYTES_MAX = 1024
  * normally a server id, but the value 255 in that byte marks a TTL znode.
  */
 const TTL_BYTE = 255
+const RELATIVE =
+  'If this server has data already, change to its working directory instead, because dataDir is a relative path.'
 const RULE = "it must contain the number N of this server's server.N line"
 
 /**
@@ -24,8 +26,14 @@ const RULE = "it must contain the number N of this server's server.N line"
  * the file is missing or invalid, and passes disk errors on.
  */
 export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<ServerConfig> {
+  const myId = await readMyId(disk, config)
+  return myId === undefined ? config : withMyId(config, myId)
+}
+
+/** Returns the number in `myid`, or undefined for a standalone server. */
+export async function readMyId(disk: Disk, config: ServerConfig): Promise<number | undefined> {
   const { quorum } = config
-  if (quorum === undefined) return config
+  if (quorum === undefined) return undefined
   const path = `${config.dataDir}/myid`
   const bytes = await readFile(disk, path, MYID_BYTES_MAX)
   if (bytes === undefined) {
@@ -37,9 +45,10 @@ export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<S
         text: `the file is missing: ${RULE} in ${config.file}. Create it with one of these commands:`,
       },
       ...commands,
+      ...(isMade || config.dataDir.startsWith('/') ? [] : [RELATIVE]),
     ])
   }
-  return withMyId(config, parseMyId(bytes, path, config))
+  return parseMyId(bytes, path, config)
 }
 
 /** Parses the content of the file `myid` at `path`. Throws `ConfigError`. */

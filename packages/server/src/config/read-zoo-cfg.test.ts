@@ -140,3 +140,45 @@ test('a placeholder in the JAAS file stands for a JVM flag, a line of zoo.cfg, o
   const { auth } = await readZooCfg(disk, join(directory, 'zoo.cfg'), options)
   expect(auth.sasl.passwords.get('bob')).toBe('123')
 })
+
+const KEY_STORE = 'ssl.keyStore.location=/k.jks\nssl.clientAuth=none\n'
+
+async function readAsServer2(ports: string, more: string) {
+  const servers = `server.1=a:1:2;;3381\nserver.2=b:1:2${ports}\nserver.3=c:1:2;;3381`
+  await write('myid', '2')
+  await write('zoo.cfg', `dataDir=${directory}\ninitLimit=5\nsyncLimit=5\n${servers}\n${more}`)
+  return readZooCfg(disk, join(directory, 'zoo.cfg'))
+}
+
+test.each([
+  [';2181', '', 2181, { secureClientPort: -1, clients: undefined }],
+  [';2181;2281', KEY_STORE, 2181, { secureClientPort: 2281, secureClientHost: undefined }],
+  [';2181;tls:2281', KEY_STORE, 2181, { secureClientHost: 'tls', isSecureOnly: false }],
+  [';;2281', KEY_STORE, 2281, { isSecureOnly: true }],
+  [';;2281', `${KEY_STORE}clientPort=2181`, 2181, { secureClientPort: 2281, isSecureOnly: false }],
+])("only the server's own line decides on its TLS port: %s", async (ports, more, port, tls) => {
+  expect(await readAsServer2(ports, more)).toMatchObject({ clientAddress: { port }, tls })
+})
+
+test.each([
+  ['ssl.keyStore.location is missing', ''],
+  ['ssl.ocsp', `${KEY_STORE}ssl.ocsp=true`],
+  ['secureClientPort says 1 and', `${KEY_STORE}secureClientPort=1`],
+  ['secureClientPortAddress says x and', `${KEY_STORE}secureClientPortAddress=x`],
+])('a TLS port in a server line is refused with "%s"', async (message, more) => {
+  await expect(readAsServer2(';2181;b:2281', more)).rejects.toThrow(message)
+})
+
+test.each([
+  ['12', 43_200_000],
+  ['12h', 43_200_000],
+  ['1D', 86_400_000],
+  ['30m', 1_800_000],
+  ['5s', 5000],
+  ['500MS', 500],
+  ['1w', expect.stringContaining('autopurge.purgeInterval=1w')],
+])('autopurge.purgeInterval=%s is read as by ZooKeeper 3.10', async (value, expected) => {
+  await write('zoo.cfg', `dataDir=/data\nclientPort=2181\nautopurge.purgeInterval=${value}`)
+  const read = readZooCfg(disk, join(directory, 'zoo.cfg'))
+  expect(await read.then(config => config.purgeIntervalMs, String)).toEqual(expected)
+})

@@ -14,7 +14,7 @@ import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
 import { DEBIAN_FILE, FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
 import { resolveJaas } from './jaas-config.ts'
-import { resolveQuorum } from './my-id.ts'
+import { readMyId, withMyId } from './my-id.ts'
 
 export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
   /** The environment of the process, which may contain JVM flags. The default is empty. */
@@ -71,7 +71,9 @@ export async function readZooCfg(
   const serverList = await readServerList(disk, file, text, isCopy)
   const mayLackFlags = isForData || lacksVariables || !flags.isExact
   const others = { jvmFlags: flags.properties, mayLackFlags, overrides, serverList }
-  const parsed = parseZooCfg(text, file, others)
+  // The file says where `myid` is, and `myid` says which line of the file names the TLS port.
+  const myId = isCopy ? undefined : await readMyId(disk, parseZooCfg(text, file, others))
+  const parsed = parseZooCfg(text, file, { ...others, myId })
   const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
   const config = {
     ...parsed,
@@ -86,7 +88,8 @@ export async function readZooCfg(
   )
   const properties = new Map([...flags.properties, ...lines, ...overrides])
   const readsJaas = !isForData && (flags.isExact || guessesJaas)
-  return resolveQuorum(disk, readsJaas ? await resolveJaas(disk, config, properties) : config)
+  const withLogins = readsJaas ? await resolveJaas(disk, config, properties) : config
+  return myId === undefined ? withLogins : withMyId(withLogins, myId)
 }
 
 async function readFlagFiles(

@@ -9,6 +9,7 @@ import {
   bytesProperty,
   doubleProperty,
   exactFlag,
+  hoursOrInterval,
   inBytes,
   intProperty,
   msProperty,
@@ -80,7 +81,7 @@ export const SERVER_KEYS = {
       /**
        * The interval between purges of old snapshots and txn logs. With 0, they are never purged.
        */
-      purgeIntervalHours: row('autopurge.purgeInterval', parsedInt(), 0),
+      purgeIntervalMs: row('autopurge.purgeInterval', hoursOrInterval, 0),
       reconfigEnabled: row('reconfigEnabled', flag, false),
     },
   ),

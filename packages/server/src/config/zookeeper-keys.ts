@@ -1,5 +1,5 @@
 /**
- * The keys of ZooKeeper 3.4 to 3.9 that Baton does not support. Together with `server-settings.ts`,
+ * The keys of ZooKeeper 3.4 to 3.10 that Baton does not support. Together with `server-settings.ts`,
  * this is the complete list, so any other key is a typing error.
  *
  * If ignoring a key would be unsafe, the server refuses to start or turns off the affected feature.
@@ -78,6 +78,8 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   }),
   warned('ignored, because Baton does not support this feature', {
     ensembleAuthName: ANY,
+    'multiRead.maxOps': ANY,
+    'multiRead.maxResponseBytes': ANY,
     'IPAuthenticationProvider.usexforwardedfor': OFF,
   }),
   warned('ignored; TTL znodes in the format of ZooKeeper 3.5.3 never expire', {
@@ -90,7 +92,8 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   }),
   warned(
     'ignored; these settings apply only to clients',
-    all('client.secure clientCnxnSocket disableAutoWatchReset request.timeout sasl.'),
+    all(`client.secure clientCnxnSocket disableAutoWatchReset hostProvider. request.timeout sasl.
+      shuffleDnsResponse`),
   ),
   warned(
     "ignored; these settings tune the threads, caches and timeouts of ZooKeeper's Java code",

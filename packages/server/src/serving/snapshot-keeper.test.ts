@@ -32,7 +32,7 @@ test('while dataDir hangs, only one task waits for it, and the others run when i
     endTurn: () => keeper.onTurnEnd(),
   }
   sim.host('server').spawn('server', async runtime => {
-    const config = { purgeIntervalHours: 1, snapRetainCount: 3 }
+    const config = { purgeIntervalMs: 3_600_000, snapRetainCount: 3 }
     keeper = new SnapshotKeeper({ runtime, config, store, serving } as never)
     keeper.start()
     await new Promise(() => {})

@@ -24,7 +24,6 @@ export interface SnapshotKeeperOptions {
 type Chore = 'check' | 'purge'
 
 const SNAP_RETAIN_MIN = 3
-const HOUR_MS = 3_600_000
 const CHECK_FILES_INTERVAL_MS = 60_000
 const FILES_DELETED =
   'another program deleted a snapshot or txn log that a restart needs, so a new snapshot is ' +
@@ -52,9 +51,9 @@ export class SnapshotKeeper {
   start(): void {
     const { config, runtime } = this.#options
     this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => this.#begin('check'))
-    if (config.purgeIntervalHours <= 0) return
+    if (config.purgeIntervalMs <= 0) return
     const purge = (): void => this.#begin('purge')
-    this.#cancelPurge = runtime.clock.every(config.purgeIntervalHours * HOUR_MS, purge)
+    this.#cancelPurge = runtime.clock.every(config.purgeIntervalMs, purge)
     purge()
   }
 

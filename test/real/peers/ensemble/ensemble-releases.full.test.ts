@@ -1,4 +1,4 @@
-/** Tests mixed ensembles with ZooKeeper 3.5 to 3.8. Releases 3.4 and 3.9 have their own tests. */
+/** Tests mixed ensembles with ZooKeeper 3.5 to 3.10. Releases 3.4 and 3.9 have their own tests. */
 import { afterEach, expect, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { clientOf, expectOneTree, startLedBy } from './stage.ts'
@@ -6,7 +6,7 @@ import { clientOf, expectOneTree, startLedBy } from './stage.ts'
 const teardown = new Teardown()
 afterEach(() => teardown.run())
 
-test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.4'])(
+test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.4', '3.10.0'])(
   'Baton leads two servers of ZooKeeper %s, and follows one of them after a snapshot sync',
   async release => {
     const java = { jars: `zookeeper@${release}` } as const

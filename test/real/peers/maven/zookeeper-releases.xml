@@ -44,6 +44,11 @@
               <artifactId>zookeeper</artifactId>
               <version>3.9.5</version>
             </artifactItem>
+            <artifactItem>
+              <groupId>org.apache.zookeeper</groupId>
+              <artifactId>zookeeper</artifactId>
+              <version>3.10.0</version>
+            </artifactItem>
           </artifactItems>
         </configuration>
       </plugin>

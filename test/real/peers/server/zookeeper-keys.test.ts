@@ -13,7 +13,7 @@ import { ROOT } from '../../../support/paths.ts'
 const NO_SETTINGS =
   /^(\[|true|false|observer|participant|group|weight|version|zookeeper\.(version|configuration|controllerPort|test\..*|testingonly\..*))$/
 
-test('for every setting of ZooKeeper 3.4 to 3.9, Baton either supports it, refuses it, or warns about it', async () => {
+test('for every setting of ZooKeeper 3.4 to 3.10, Baton either supports it, refuses it, or warns about it', async () => {
   const folder = jarsOf('zookeeper-releases')
   const jars = readdirSync(folder).map(name => join(folder, name))
   const program = join(ROOT, 'test/real/peers/java/KeyNames.java')

@@ -4,8 +4,8 @@
  * `0.0.0.0:port`. In that case the host from zoo.cfg is kept, so that a `reconfig` never exposes
  * the port on an interface that the operator did not name.
  */
-import type { Address } from '@baton/runtime'
-import type { QuorumVerifier } from './quorum-verifier.ts'
+import { sameAddress, type Address } from '@baton/runtime'
+import type { QuorumServer, QuorumVerifier } from './quorum-verifier.ts'
 
 export interface ClientBinding {
   readonly clientAddress: Address
@@ -31,4 +31,19 @@ export function clientBinding(
 export function isSameBinding(one: ClientBinding, other: ClientBinding): boolean {
   const [a, b] = [one.clientAddress, other.clientAddress]
   return a.host === b.host && a.port === b.port && one.clientsOnLoopback === other.clientsOnLoopback
+}
+
+/**
+ * True if a server's new line opens, moves or closes its TLS port, or opens or closes the plaintext
+ * port beside it. A running server cannot do that.
+ */
+export function changesTls(
+  before: QuorumServer | undefined,
+  after: QuorumServer | undefined,
+): boolean {
+  if (before === undefined || after === undefined) return false
+  const [from, to] = [before.secureAddress, after.secureAddress]
+  if (from === undefined || to === undefined) return from !== to
+  const isSecureOnly = ({ clientAddress }: QuorumServer): boolean => clientAddress === undefined
+  return !sameAddress(from, to) || isSecureOnly(before) !== isSecureOnly(after)
 }

@@ -15,9 +15,9 @@ test.each([
   expect(readQuorumText(text)?.text).toBe(text)
 })
 
-test('the TLS port that ZooKeeper 3.10 adds to a server line is ignored', () => {
+test('the TLS port that ZooKeeper 3.10 adds to a server line is kept', () => {
   const read = readQuorumText('server.1=a:1:2:participant;0.0.0.0:2181;0.0.0.0:2281\nversion=0')
-  expect(read?.text).toBe('server.1=a:1:2:participant;0.0.0.0:2181\nversion=0')
+  expect(read?.text).toBe('server.1=a:1:2:participant;0.0.0.0:2181;0.0.0.0:2281\nversion=0')
 })
 
 test.each([

@@ -55,10 +55,17 @@ export function readQuorumText(text: string): QuorumVerifier | undefined {
 
 function parseServer(sid: number, value: string): QuorumServer | undefined {
   try {
-    const { addresses, observer, clientAddress } = readServerLine(value)
+    const { addresses, observer, clientAddress, secureAddress } = readServerLine(value)
     const [first, ...others] = addresses
     const more = others.length === 0 ? {} : { otherAddresses: others }
-    return { sid, ...first, ...more, clientAddress, observer }
+    return {
+      sid,
+      ...first,
+      ...more,
+      ...(secureAddress && { secureAddress }),
+      clientAddress,
+      observer,
+    }
   } catch (error) {
     if (error instanceof RangeError) return undefined
     throw error

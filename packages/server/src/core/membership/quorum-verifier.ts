@@ -25,6 +25,8 @@ export interface QuorumServer extends PeerAddresses {
   /** Additional addresses, with `multiAddress.enabled`. */
   readonly otherAddresses?: readonly PeerAddresses[]
   readonly clientAddress: Address | undefined
+  /** The TLS port for clients, which a line may name since ZooKeeper 3.10. */
+  readonly secureAddress?: Address
   readonly observer: boolean
 }
 
@@ -190,13 +192,15 @@ function serverLines(members: ReadonlyMap<number, QuorumServer>): string {
 /** The value of a `server.N` line, as Java's `QuorumServer.toString()` prints it. */
 export function serverText(server: QuorumServer | undefined): string {
   assert(server !== undefined, 'a server that is printed must be in the quorum configuration')
-  const { clientAddress, observer } = server
+  const { clientAddress, secureAddress, observer } = server
   const addressTexts = addressesOf(server).map(({ quorumAddress, electionAddress }) => {
     return `${hostText(quorumAddress.host)}:${quorumAddress.port}:${electionAddress.port}`
   })
   const text = `${addressTexts.join('|')}:${observer ? 'observer' : 'participant'}`
-  if (clientAddress === undefined) return text
-  return `${text};${hostText(clientAddress.host)}:${clientAddress.port}`
+  const ports = [clientAddress, secureAddress].map(one =>
+    one ? `${hostText(one.host)}:${one.port}` : '',
+  )
+  return [text, ...ports].join(';').replace(/;+$/, '')
 }
 
 function groupLines(groupOf: ReadonlyMap<number, number>): string {

@@ -50,3 +50,15 @@ test('a reconfig is refused if its version would be older than the current versi
   const copied = { ...ensemble(3), version: 0x500000007 }
   expect(changedMembership(copied, { leaving: '3' }, RULES).problem).toMatch(/version 500000007/)
 })
+
+test('a reconfig keeps the TLS port of a server line, and refuses to change it', () => {
+  const join = (list, ports) =>
+    changedMembership(list, { joining: `4=s4:1:2${ports}` }, { version: 0 })
+  const { membership } = join(ensemble(3), ';2181;2281')
+  expect(changedMembership(membership, { leaving: '1' }, RULES).membership.text).toContain(
+    'server.4=s4:1:2:participant;0.0.0.0:2181;0.0.0.0:2281\n',
+  )
+  expect(join(membership, ';2182;2281').ok).toBe(true)
+  for (const ports of [';2181', ';;2281', ';2181;2282'])
+    expect(join(membership, ports).problem).toContain('cannot change its use of TLS')
+})

@@ -4,6 +4,7 @@
  * quorums. A bulk request names the whole new membership.
  */
 import { parseProperties } from '@baton/runtime'
+import { changesTls } from './client-binding.ts'
 import { zxidOf } from '../tree/zxid.ts'
 import { serverText, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -114,8 +115,9 @@ export function changedMembership(
     const joined = read(splitAtCommas(joining).map(withServerKey).join('\n'))
     if (joined.groups !== undefined)
       problems.push('groups and weights can be changed only by giving the whole list')
-    for (const { sid, clientAddress } of joined.servers.values()) {
-      if (clientAddress === undefined) problems.push(`server.${sid} has no port for clients`)
+    for (const { sid, clientAddress, secureAddress } of joined.servers.values()) {
+      if ((clientAddress ?? secureAddress) === undefined)
+        problems.push(`server.${sid} has no port for clients`)
     }
     const staying = [...present.servers].filter(([sid]) => !gone.has(sid))
     // Parse all lines together again, to detect two servers that share an address.
@@ -125,6 +127,14 @@ export function changedMembership(
   const made =
     problems.length > 0 ? undefined : membershipOf(lines, version, text => problems.push(text))
   if (made === undefined) return invalid(problems.join('; '))
+  const moved = [...made.servers.values()].find(one =>
+    changesTls(present.servers.get(one.sid), one),
+  )
+  if (moved !== undefined) {
+    return invalid(
+      `server.${moved.sid} cannot change its use of TLS while it runs: remove it, restart it with the new line, and add it again`,
+    )
+  }
   const several = [...made.servers.values()].some(server => server.otherAddresses !== undefined)
   if (several && rules.multiAddressEnabled === false)
     return invalid('several addresses need multiAddress.enabled=true')

@@ -1,8 +1,8 @@
 /**
  * Parses the value of a `server.N` line, from zoo.cfg or from another server's message (ZooKeeper
- * 3.9 `QuorumServer`):
+ * 3.10 `QuorumServer`):
  *
- *     host:quorumPort:electionPort[|host:…]...[:participant|observer][;[[host:]clientPort][;…]]
+ *     host:quorumPort:electionPort[|host:…]...[:participant|observer][;[[host:]clientPort][;[host:]tlsPort]]
  *
  * An IPv6 literal is written in brackets.
  */
@@ -22,8 +22,11 @@ export interface ServerLine {
   /** The address of the client port. If the line names only a port, the host is 0.0.0.0. */
   readonly clientAddress: Address | undefined
   readonly isClientHostNamed: boolean
-  /** True if a TLS port follows a second `;`, which ZooKeeper 3.10 allows. */
-  readonly isSecurePortNamed: boolean
+  /** Like `clientAddress`, for the TLS port. */
+  readonly secureAddress: Address | undefined
+  readonly isSecureHostNamed: boolean
+  /** True if something follows the TLS port. */
+  readonly hasSurplus: boolean
 }
 
 const FORM = 'host:quorumPort:electionPort[:participant|observer][;[host:]clientPort]'
@@ -33,7 +36,7 @@ const KIND = /^(.*:\d+:\d+):(\w+)$/
 
 /** Parses the text after `server.N=`. Throws `RangeError` if it is invalid. */
 export function readServerLine(value: string): ServerLine {
-  const [where = '', client = '', ...more] = value.split(';').map(part => part.trim())
+  const [where = '', client = '', secure = '', ...more] = value.split(';').map(part => part.trim())
   // A line may list several addresses, separated by `|`. Each may end in `:participant` or
   // `:observer`.
   const parts = where.split('|').map(part => KIND.exec(part) ?? [part, part])
@@ -49,7 +52,9 @@ export function readServerLine(value: string): ServerLine {
     observer: kinds.has('observer'),
     clientAddress: readClient(client),
     isClientHostNamed: client.includes(':'),
-    isSecurePortNamed: more.length > 0,
+    secureAddress: readClient(secure),
+    isSecureHostNamed: secure.includes(':'),
+    hasSurplus: more.length > 0,
   }
 }
 

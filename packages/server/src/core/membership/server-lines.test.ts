@@ -46,7 +46,10 @@ const REFUSED = [
   ['server.1=::1:2888:3888', FORM],
   ['server.1=a:b:3888', FORM],
   ['server.1=a:2888:3888:boss', '"boss" is neither participant nor observer'],
-  ['server.1=a:2888:3888;1;2', 'expected at most one ";": set the TLS port with secureClientPort'],
+  [
+    'server.1=a:2888:3888;1;2;3',
+    'expected at most two ";", before the client port and the TLS port',
+  ],
   ['server.1=a:2888:3888;b:c', '"b:c" is not host:port'],
   ['server.1=a:2888:3888;70000', 'port 70000 is not from 1 to 65535'],
   ['server.1=a:0:3888', 'port 0 is not from 1 to 65535'],

@@ -30,6 +30,8 @@ export interface ServerLines {
    * binds such a port on all interfaces.
    */
   readonly anyClientHost: ReadonlySet<number>
+  /** The same for the TLS port. */
+  readonly anySecureHost: ReadonlySet<number>
   readonly lines: ReadonlyMap<number, number>
 }
 
@@ -43,6 +45,7 @@ export function readServerLines(properties: readonly Property[], report: Report)
     groups: new Map<number, number[]>(),
     weights: new Map<number, number>(),
     anyClientHost: new Set<number>(),
+    anySecureHost: new Set<number>(),
     lines: new Map<number, number>(),
   }
   const seen = new Map<string, number>()
@@ -73,6 +76,7 @@ interface Draft {
   readonly groups: Map<number, number[]>
   readonly weights: Map<number, number>
   readonly anyClientHost: Set<number>
+  readonly anySecureHost: Set<number>
   readonly lines: Map<number, number>
 }
 
@@ -80,17 +84,19 @@ const READERS: Readonly<Record<string, (draft: Draft, id: number, line: Property
   server(draft, sid, { value, line }) {
     if (sid > SID_MAX) throw new RangeError(`expected server.N with N from 0 to ${SID_MAX}`)
     const read = readServerLine(value)
-    const { addresses, observer, clientAddress } = read
+    const { addresses, observer, clientAddress, secureAddress } = read
     const [first, ...others] = addresses
-    if (read.isSecurePortNamed) {
-      throw new RangeError('expected at most one ";": set the TLS port with secureClientPort')
+    if (read.hasSurplus) {
+      throw new RangeError('expected at most two ";", before the client port and the TLS port')
     }
     if (addresses.some(way => sameAddress(way.quorumAddress, way.electionAddress))) {
       throw new RangeError('the quorum port and the election port must differ')
     }
     if (clientAddress !== undefined && !read.isClientHostNamed) draft.anyClientHost.add(sid)
+    if (secureAddress !== undefined && !read.isSecureHostNamed) draft.anySecureHost.add(sid)
+    const secure = secureAddress && { secureAddress }
     const more = others.length === 0 ? {} : { otherAddresses: others }
-    draft.servers.set(sid, { sid, ...first, ...more, clientAddress, observer })
+    draft.servers.set(sid, { sid, ...first, ...more, ...secure, clientAddress, observer })
     draft.lines.set(sid, line)
   },
   group(draft, id, { value }) {
