@@ -105,6 +105,10 @@ export const DATANODE_KEYS = {
   heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds, '0.2'),
 }
 
+export const OBSERVER_KEYS = {
+  startsAsObserver: hadoop('dfs.namenode.observer.enabled', lenientFlag, '0.10'),
+}
+
 /** The keys that only the reference NameNode reads. */
 export const STAND_IN_KEYS = {
   dataNodesMin: hadoop('dfs.namenode.safemode.min.datanodes', whole(), '0.2'),
@@ -329,6 +333,7 @@ const GROUPS: readonly Settings[] = [
   FRAME_KEYS,
   CONTROLLER_KEYS,
   DATANODE_KEYS,
+  OBSERVER_KEYS,
   STAND_IN_KEYS,
   HAADMIN_KEYS,
   SSH_KEYS,

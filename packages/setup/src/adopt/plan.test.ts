@@ -24,7 +24,7 @@ test.each<[string, (cluster: FakeCluster) => unknown]>([
     'nn1 on this host is the active',
     ({ changes }) => (changes.nn1 = { controller: { holdsLock: true } }),
   ],
-  ['nn1 is an observer', ({ changes }) => (changes.nn1 = { state: 'observer' })],
+  ['nn1 is an observer', ({ changes }) => (changes.nn1 = { state: 'observer', observer: {} })],
   ['No NameNode says that it is active', ({ changes }) => (changes.nn2 = { state: 'standby' })],
   [
     'JournalNode, the others would be no majority of 3: host3:1 is down',

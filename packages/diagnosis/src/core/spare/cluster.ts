@@ -64,12 +64,22 @@ export interface Places {
   readonly isSame: (address: string, other: string) => boolean
 }
 
+export interface ObserverView {
+  /** By the caller's site files, so this holds only for a NameNode of the caller's host. */
+  readonly startsAsObserver: boolean
+  /** The commands that change its state. */
+  readonly toStandby: string
+  readonly toObserver: string
+}
+
 export interface NameNodeView {
   readonly id: string
   readonly address: string
   readonly isHere: boolean
   /** Absent if the NameNode has not reported its state. */
   readonly state?: string
+  /** Present if the state is `observer`. */
+  readonly observer?: ObserverView
   /** Why the NameNode could not take over now. Absent if it could, or is active. */
   readonly fault?: string
   /** The message with which the caller was denied the state. */

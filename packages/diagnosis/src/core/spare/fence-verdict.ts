@@ -2,6 +2,7 @@
 import type { Identity } from '@baton/hadoop'
 import { fail, succeed, type Result } from '@baton/runtime'
 import { NOUNS, PARTS, SEE_STATUS, type ClusterView, type NameNodeView } from './cluster.ts'
+import { adviseDetour } from './observers.ts'
 import { findObstacles } from './obstacles.ts'
 import { ADVICE_ON_RIGHTS } from './roles.ts'
 
@@ -13,6 +14,10 @@ export function judgeTestFence(
   const nodes = cluster.nameservices.find(({ name }) => name === nameserviceId)?.nameNodes ?? []
   const target = nodes.find(node => node.id === id)
   if (target?.state === 'active') return fail(`${id} is the active NameNode. Name a standby.`)
+  if (target?.observer)
+    return fail(
+      `${id} is an observer, from which clients may read. ${adviseDetour(target.observer)}`,
+    )
   if (target?.state !== 'standby') {
     const remedy = target?.denial ? ADVICE_ON_RIGHTS.fence : SEE_STATUS
     const why = target?.fault ?? `is ${target?.state ?? 'in another cluster'}`

@@ -4,6 +4,7 @@ import { cmd } from '@baton/runtime'
 import type { NameNodeFacts } from '../status/facts.ts'
 import type { ControllerStatus, NameNodeStatus } from '../status/status.ts'
 import type { NameNodeView } from './cluster.ts'
+import { viewObserver, type ObserverSite } from './observers.ts'
 
 export interface NameNodeReading extends Pick<NameNodeView, 'isHere' | 'isUpgrading'> {
   readonly node: NameNodeStatus
@@ -12,7 +13,7 @@ export interface NameNodeReading extends Pick<NameNodeView, 'isHere' | 'isUpgrad
   readonly state: string | undefined
 }
 
-export function viewNameNode(reading: NameNodeReading): NameNodeView {
+export function viewNameNode(reading: NameNodeReading, site: ObserverSite): NameNodeView {
   const { node, health, state, isHere, isUpgrading } = reading
   const { id, address, silence, isRefusing, isWithoutHa, isBusy = false, controller } = node
   const denial = state === undefined && isRefusing && !isWithoutHa ? silence : undefined
@@ -28,6 +29,7 @@ export function viewNameNode(reading: NameNodeReading): NameNodeView {
     isInSafeMode: node.isInSafeMode === true,
     isUnsupervised: controller?.report?.isUnsupervised === true,
     ...(state && { state }),
+    ...(state === 'observer' && { observer: viewObserver(id, Boolean(controller), site) }),
     ...(fault && { fault }),
     ...(denial && { denial }),
     ...(whyNotServing && { whyNotServing }),

@@ -2,6 +2,7 @@
 import { cmd } from '@baton/runtime'
 import { SEE_STATUS } from './cluster.ts'
 import type { ClusterView, Loss, NameNodeView, Nameservice, Obstacle } from './cluster.ts'
+import { adviseDetour } from './observers.ts'
 
 const ADMIT_DAEMON =
   "Allow the daemon's account in security.ha.service.protocol.acl, or let it read /jmx of the NameNodes. With Kerberos, check its keytab and the KDC."
@@ -66,6 +67,9 @@ function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
     return `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`
   const others = nameNodes.filter(node => !node.isHere)
   if (others.length === 0) return 'Add a NameNode on another host, or plan for an outage of HDFS.'
+  const observer = others.every(node => node.observer) ? others[0]?.observer : undefined
+  if (observer !== undefined)
+    return `An observer never takes over. As the HDFS superuser, first run ${observer.toStandby}`
   if (!others.some(canTakeOver)) {
     return `No NameNode on another host is seen to be ready. When ${cmd`baton status`} shows one, run ${cmd`baton switchover`}.`
   }
@@ -74,16 +78,15 @@ function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
     : `First make another NameNode active with ${cmd`baton haadmin -failover`}.`
 }
 
-/** A NameNode always restarts as a standby, so it must be known to be one. */
+/** A NameNode must be known to restart in the state that it has now. */
 export function keepState({ nameNodes }: Nameservice, { parts }: Loss): readonly Obstacle[] {
   if (!parts.includes('namenode')) return []
   const own = nameNodes.filter(node => node.isHere && !hasRole(node))
-  return own.flatMap(({ id, state, fault }): readonly Obstacle[] => {
+  return own.flatMap(({ id, state, fault, observer }): readonly Obstacle[] => {
     if (state === undefined) return [{ text: `${id} ${fault}.`, remedy: SEE_STATUS }]
-    if (state !== 'observer') return []
+    if (observer === undefined || observer.startsAsObserver) return []
     const text = `${id} is an observer, and would restart as a standby.`
-    const remedy = `Run ${cmd`hdfs haadmin -transitionToStandby ${id}`}, and make it an observer again afterwards.`
-    return [{ kind: 'unsupported', text, remedy }]
+    return [{ kind: 'unsupported', text, remedy: adviseDetour(observer) }]
   })
 }
 

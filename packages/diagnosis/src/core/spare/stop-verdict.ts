@@ -2,6 +2,7 @@
 import { cmd } from '@baton/runtime'
 import { NOUNS, PARTS, QUORUMS } from './cluster.ts'
 import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal, Part } from './cluster.ts'
+import { describeReturn } from './observers.ts'
 import { findObstacles, listAssumptions } from './obstacles.ts'
 import { canTakeOver, listActive, stopsRole } from './roles.ts'
 import { tally, type Quorum } from './tally.ts'
@@ -40,9 +41,13 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   const ofReplicas = hasDataNode(cluster, loss) ? [REPLICAS] : []
   if (obstacles.length > 0) return { parts, obstacles, remaining: [], notJudged: ofReplicas }
   const journals = parts.includes('journalnode') ? cluster.otherJournals : []
+  const nameNodes = parts.includes('namenode')
+    ? cluster.nameservices.flatMap(one => one.nameNodes)
+    : []
   const remaining = [
     ...cluster.nameservices.map(one => describeRest(one, loss)),
     ...journals.flatMap(one => (one.writer === 'abandoned' ? [] : describeJournal(one, loss))),
+    ...nameNodes.flatMap(describeReturn),
   ]
   const notJudged = [
     ...ofReplicas,

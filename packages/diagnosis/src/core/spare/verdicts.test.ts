@@ -19,6 +19,7 @@ const DOWN = { silence: 'it refuses connections', state: null, mode: null, answe
 const DENIED = { kind: 'withheld', cause: 'denied', why: 'access denied' }
 const NOT_TOLD = { state: null, isRefusing: true, silence: DENIED.why }
 const SWAPPED = { nn1: { state: 'standby' }, nn2: { state: 'active' } }
+const OBSERVER = { state: 'observer' }
 const TRANSLATED = { address: 'translated:1' }
 
 /** Three hosts with one daemon of each kind. h2 is to be lost. `changes` are by kind or by daemon. */
@@ -32,9 +33,10 @@ function nameservice({ here = 'h2', report = answered([]), before, voterCount, a
       ...changes[kind],
       ...changes[kind + at],
     }))
+  const site = { startsAsObserver: changes.startsAsObserver, complete: text => text }
   const nameNodes = three('nn', SERVING).map(node => {
     const { state = node.id === 'nn1' ? 'active' : 'standby', health, address } = node
-    return viewNameNode({ node, state: state ?? undefined, health, isHere: isHere(address) })
+    return viewNameNode({ node, state: state ?? undefined, health, isHere: isHere(address) }, site)
   })
   const seats = three('jn', { lastTxid: 7, batchCount: 1 }).map(node => ({
     address: node.address,
@@ -119,6 +121,7 @@ test.each([
   [/has not answered its health check/, { nn1: { health: REFUSED } }],
   [/is the active NameNode. First run .*baton switchover/, { here: 'h1' }],
   [/is the active NameNode. No NameNode on another host/, { here: 'h1', nn2: DOWN, nn3: DOWN }],
+  [/-transitionToStandby --forcemanual nn2/, { here: 'h1', nn2: OBSERVER, nn3: OBSERVER }],
   [/name no part of HDFS/, { here: 'h9' }],
   [/name no NameNode/, { nn2: TRANSLATED, named: ['namenode'] }],
   [/name no NameNode/, { nn2: TRANSLATED, running: ['namenode'] }],
@@ -150,6 +153,20 @@ test.each([
   expect(obstacles.map(({ risk }) => risk)).toEqual(risks)
 })
 
+test.each([
+  [{ nn2: OBSERVER }, true],
+  [{ nn2: OBSERVER, startsAsObserver: true }, false],
+  [{ nn2: OBSERVER, named: ['journalnode'] }, false],
+  [{ nn3: OBSERVER }, false],
+])('a stop and a restart say if an observer would return as a standby: %j', (changes, isSaid) => {
+  const loss = { purpose: 'restart', parts: changes.named ?? ['namenode'] }
+  const remedies = findObstacles(cluster(changes), loss).map(({ remedy }) => remedy)
+  const expected = isSaid
+    ? [expect.stringContaining('-transitionToObserver --forcemanual nn2')]
+    : []
+  expect([stop(changes).remaining.slice(1), remedies]).toEqual([expected, expected])
+})
+
 test('JournalNodes are paired with channels by address, and only the rest by position', () => {
   const at = (...all) => all.map(address => ({ address }))
   const paired = pairWithChannels(at('b', 'a', 'moved'), at('a', 'b', 'c'), Object.is)
@@ -167,6 +184,8 @@ test.each([
   [SWAPPED, 'nn2 is the active NameNode'],
   [{ nn2: DOWN }, 'not known to be a standby'],
   [{ nn2: { controller: { ...controller, lock: {} } } }, 'about to become active'],
+  [{ nn2: OBSERVER }, '-transitionToStandby --forcemanual nn2'],
+  [{ nn2: { ...OBSERVER, controller: null } }, '-transitionToStandby nn2'],
   [{ nn1: { isBusy: true } }, 'nn1 is busy'],
   [{ nn1: DOWN }, 'No NameNode says that it is active'],
   [{ nn1: { isHealthy: false } }, 'has not passed its health check'],

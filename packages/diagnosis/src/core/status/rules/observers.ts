@@ -1,6 +1,6 @@
 /** Advice for a nameservice in which only an observer is left to take over. */
-import { cmd } from '@baton/runtime'
 import { valueOf } from '../answers.ts'
+import { transitionCommand } from '../observer-commands.ts'
 import { adviseStart } from '../silent-daemons.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
@@ -18,12 +18,11 @@ export function adviseOnObserver(view: View): string | undefined {
     observers.find(({ controller }) => controller?.answer.kind === 'answered') ?? observers[0]
   if (observer === undefined) return undefined
   const { id, host, controller } = observer
-  // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
-  const byForce = election === undefined ? '' : ' --forcemanual'
-  const answer = byForce && '. Answer Y: this is safe for an observer'
+  const isAutomatic = election !== undefined
+  const answer = isAutomatic ? '. Answer Y: this is safe for an observer' : ''
   const start =
     controller === undefined || controller.answer.kind === 'answered'
       ? ''
       : `. Then ${adviseStart(view, 'zkfc', host, controller.answer)}`
-  return `make the observer ${id} a standby, so that it can take over: ${cmd`baton haadmin -transitionToStandby${byForce} ${id}`}${answer}${start}`
+  return `make the observer ${id} a standby, so that it can take over: ${transitionCommand('Standby', id, isAutomatic)}${answer}${start}`
 }

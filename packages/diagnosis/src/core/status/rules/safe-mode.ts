@@ -40,7 +40,8 @@ export function adviseOnSafeMode(view: View, node: NameNodeFacts): Advice {
   }
   if (cause === 'permanent') {
     // The active NameNode comes first, because the safe mode of a standby protects only until then.
-    const alike = [...view.active, ...view.others].filter(one => messageOf(one) === message)
+    const inOrder = new Set([...view.active, ...view.nameNodes])
+    const alike = [...inOrder].filter(one => messageOf(one) === message)
     const remedy = `${LASTS}, because somebody turned it on by hand. When it is no longer needed: ${alike.map(leave).join(', then ')}`
     return { remedy }
   }

@@ -1,0 +1,11 @@
+/** The commands that make an observer a standby, and a standby an observer. */
+import { cmd } from '@baton/runtime'
+
+/** With automatic failover, Hadoop refuses both without --forcemanual. Neither moves the active role. */
+export function transitionCommand(
+  to: 'Standby' | 'Observer',
+  id: string,
+  isAutomatic: boolean,
+): string {
+  return cmd`baton haadmin -transitionTo${to}${isAutomatic ? ' --forcemanual' : ''} ${id}`
+}
