@@ -65,9 +65,10 @@ export class HaServiceClient {
     this.#step({ kind: 'healthConnected', id })
     connection.onClose = ({ kind }) => {
       if (this.#health !== connection) return
-      this.#health = undefined
-      // The rejected call reports this end, which must not restart the health timeout.
+      // This end must not restart the health timeout, so a health call reports it as a rejection. If
+      // only a step-down was rejected, the next health call gets the error from the ended connection.
       if (isTooBusy(connection.failure)) return
+      this.#health = undefined
       this.#step({ kind: 'healthConnectionEnded', id, how: kind === 'local' ? 'other' : kind })
     }
   }
