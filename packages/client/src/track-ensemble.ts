@@ -14,6 +14,8 @@ export interface TrackEnsembleOptions {
   readonly connectString: string
   /** Called with each new server list, as a connect string. */
   readonly onServers?: (servers: string) => void
+  /** Called with the data of `/zookeeper/config` each time that it has been read. */
+  readonly onConfig?: (config: string) => void
 }
 
 const LINE = /^server\.\d+=(\[[^\]]+\]|[^:]+):\d+:\d+[^;]*;(?:([^;]*):)?(\d+)/
@@ -21,7 +23,7 @@ const ANY_HOST = /^(?:0\.0\.0\.0|\[[0:]+\])?$/
 
 export function trackEnsemble(
   client: ZooKeeper,
-  { connectString, onServers = () => {} }: TrackEnsembleOptions,
+  { connectString, onServers = () => {}, onConfig }: TrackEnsembleOptions,
 ): Cancel {
   const { servers: configured } = parseConnectString(connectString)
   let isOver = false
@@ -32,7 +34,9 @@ export function trackEnsemble(
     // next connects.
     client.submit({ kind: 'getConfig', watch: read }, (error, value) => {
       if (isOver || error !== undefined) return
-      const found = changedServers(String(value?.data ?? ''))
+      const config = String(value?.data ?? '')
+      onConfig?.(config)
+      const found = changedServers(config)
       const all = new Set([...found, ...configured].map(formatAddress))
       const text = [...all].join(',')
       if (found.length === 0 || text === present) return

@@ -34,6 +34,7 @@ export class ZkSessionIo {
   #handle = 0
   /** The connect string after a reconfiguration of the ensemble. */
   #followed: string | undefined
+  #ensembleConfig = ''
   #stopFollowing: Cancel = () => {}
   /** All watches of a session share this function, so that the client reports each event once. */
   #onWatchFired: (event: WatchedEvent) => void = () => {}
@@ -76,6 +77,11 @@ export class ZkSessionIo {
     return parseConnectString(this.#followed ?? this.#config.quorum).servers
   }
 
+  /** The data of `/zookeeper/config` as it was last read. It is empty until then. */
+  get ensembleConfig(): string {
+    return this.#ensembleConfig
+  }
+
   get timeoutMs(): number {
     return this.#client?.negotiatedTimeoutMs ?? 0
   }
@@ -115,10 +121,13 @@ export class ZkSessionIo {
       const text = `the membership of the coordination service has changed: ${servers}`
       logger.info({ configured: connectString }, text)
     }
+    const onConfig = (config: string): void => {
+      this.#ensembleConfig = config
+    }
     this.#followed = undefined
     this.#stopFollowing()
     this.#stopFollowing = clock.after(FOLLOW_AFTER_MS, () => {
-      this.#stopFollowing = trackEnsemble(client, { connectString, onServers })
+      this.#stopFollowing = trackEnsemble(client, { connectString, onServers, onConfig })
     })
   }
 
