@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { preflight } from '../switchover/preflight.ts'
 import { REFUSED } from './facts.ts'
 import { buildStatus } from './status.ts'
 
@@ -72,6 +73,21 @@ test('the verdict and the forecast for servers and JournalNodes, beside the Name
       "-+++- ready/covered ready/covered ready/covered ready/covered",
     ]
   `)
+})
+
+test.each([
+  ['++-', '', true],
+  ['+--', '', false],
+  ['+--', 'group.1=1:2:3\nweight.1=3', true],
+  ['-++', 'group.1=1:2:3\nweight.1=3', false],
+  ['++-', 'group.1=1\ngroup.2=2:3', false],
+])('a switchover counts the servers %s by the rule %j', (zk, weights, isOk) => {
+  const sids = [1, 2, 3]
+  const config = sids.map(sid => `server.${sid}=zk-${sid}:2888:3888\n`).join('') + weights
+  const addresses = sids.map(sid => `zk-${sid}:1`)
+  const lists = [{ part: 'server', party: 'server', addresses, rule: { config, sids } }]
+  const { checks } = preflight(status({ zk, lists }), 'nn2', [])
+  expect(checks.find(({ name }) => name === 'coordination servers').isOk).toBe(isOk)
 })
 
 const IN_PODS = { isApart: true, kubernetes: { namespace: 'hdfs' } }

@@ -26,6 +26,7 @@ import {
   collectProofs,
   isBusy,
   isLate,
+  isServing,
   valueOf,
   whyNot,
 } from './answers.ts'
@@ -40,6 +41,7 @@ import { withoutForeignIds } from './rules/foreign-election.ts'
 import type { Finding } from './rules/index.ts'
 import { putFaultsFirst } from './standing-advice.ts'
 import { describeStrayLock } from './rules/one-election.ts'
+import { lacksServerQuorum } from './takeover-quorums.ts'
 import { decideVerdict, type Verdict } from './verdict.ts'
 import { buildView, type View } from './view.ts'
 
@@ -62,6 +64,8 @@ export interface NameserviceStatus {
   readonly coordinationServers: readonly CoordinationServerStatus[]
   /** The number of voters that the ensemble reports. `coordinationServers` may lack some of them. */
   readonly voterCount?: number | undefined
+  /** Present if the servers that are seen to serve are no quorum by their own rule. Since 0.10. */
+  readonly lacksServerQuorum?: true
   readonly journalNodes: readonly JournalNodeStatus[]
   /** What the caller may not check, such as "the JournalNodes". Absent if nothing was denied. */
   readonly denied?: readonly string[]
@@ -219,6 +223,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
     ),
     ...(denied.length > 0 && { denied }),
     voterCount: view.electionState?.members?.voterCount,
+    ...(lacksServerQuorum(view, server => !isServing(server)) && { lacksServerQuorum: true }),
     journalNodes: (facts.journalNodes ?? []).map(
       ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
         const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL

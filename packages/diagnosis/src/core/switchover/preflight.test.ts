@@ -111,7 +111,10 @@ test.each([
   ],
   [
     'that a majority of the coordination servers is down',
-    status([nn1, nn2], { coordinationServers: [down, down, { mode: 'x' }] }),
+    status([nn1, nn2], {
+      coordinationServers: [down, down, { mode: 'x' }],
+      lacksServerQuorum: true,
+    }),
     [],
     'coordination servers',
   ],

@@ -3,6 +3,7 @@ import { cmd } from '@baton/runtime'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
+import { isQuorum } from '../spare/lists.ts'
 import { ABOUT_CALLER } from '../status/denials.ts'
 import { ruleOf } from '../status/rules/index.ts'
 
@@ -225,7 +226,7 @@ function judgeFencing({ fencing }: NameNodeStatus, hasLease: boolean): Omit<Chec
 }
 
 function runChecks(
-  { coordinationServers, journalNodes, findings, hostLoss }: NameserviceStatus,
+  { coordinationServers, lacksServerQuorum, journalNodes, findings, hostLoss }: NameserviceStatus,
   from: NameNodeStatus,
   to: NameNodeStatus,
   pauses: readonly Pause[],
@@ -297,7 +298,11 @@ function runChecks(
             isOk: hostLoss.outcome === 'covered' ? true : null,
           },
         ]),
-    majorityCheck('coordination servers', serving, coordinationServers.length),
+    {
+      name: 'coordination servers',
+      value: `${serving} of ${coordinationServers.length}`,
+      isOk: serving > 0 && !lacksServerQuorum,
+    },
     ...(journalNodes.length === 0 ? [] : [journalCheck(journalNodes)]),
   ]
 }
@@ -319,11 +324,13 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
 
 /** JournalNodes that deny the caller may work. The check fails only if they could not save it. */
 function journalCheck(nodes: NameserviceStatus['journalNodes']): Check {
-  const writing = nodes.filter(one => one.lastTxid !== null && one.faults.length === 0).length
+  const writing = nodes.map(one => one.lastTxid !== null && one.faults.length === 0)
   const denying = nodes.filter(({ isDenied }) => isDenied).length
-  const check = majorityCheck('JournalNodes', writing, nodes.length)
+  const check = countJournalNodes(writing)
   if (denying === 0 || check.isOk) return check
-  const atBest = majorityCheck(check.name, writing + denying, nodes.length)
+  const atBest = countJournalNodes(
+    nodes.map(({ isDenied }, at) => writing[at] === true || isDenied === true),
+  )
   if (!atBest.isOk) return { ...atBest, value: `at most ${atBest.value}` }
   return {
     ...check,
@@ -332,8 +339,9 @@ function journalCheck(nodes: NameserviceStatus['journalNodes']): Check {
   }
 }
 
-function majorityCheck(name: string, answering: number, count: number): Check {
-  return { name, value: `${answering} of ${count}`, isOk: answering > count / 2 }
+function countJournalNodes(counts: readonly boolean[]): Check {
+  const value = `${counts.filter(Boolean).length} of ${counts.length}`
+  return { name: 'JournalNodes', value, isOk: isQuorum(counts) }
 }
 
 function choose(value: boolean | null, yes: string, no: string): string {
