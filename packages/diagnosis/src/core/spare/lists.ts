@@ -15,7 +15,9 @@ export function isQuorum(counts: readonly boolean[], list?: MemberList): boolean
 
 /** Returns the `group.N` and `weight.N` lines, which are none for a plain majority. */
 export function weightsIn(list: MemberList | undefined): readonly string[] {
-  return list?.rule?.config.match(/^(?:group|weight)\..*/gm) ?? []
+  // Java prints these lines in an order that depends on the file, so they are printed anew.
+  const text = readQuorumText(list?.rule?.config ?? '')?.text
+  return text?.match(/^(?:group|weight)\..*/gm) ?? []
 }
 
 /** Two lists have the same description if they have the same quorums. */

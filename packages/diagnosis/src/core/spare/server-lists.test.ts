@@ -17,6 +17,9 @@ const FIVE = lines('h1 h2 h3 h4 h5')
 const PRIVATE = lines('p1 p2 p3')
 const WEIGHTED = lines('p1 p2 p3', 'group.1=1:2:3\nweight.3=0')
 const GROUPED = lines('h1 h2 h3 h4 h5', 'group.1=1\ngroup.2=2\ngroup.3=3:4:5')
+/** Java and Baton may print the same groups and weights in different orders. */
+const REORDERED = lines('p1 p2 p3', 'group.1=3:2:1\nweight.3=1\nweight.1=1')
+const EQUAL = lines('p1 p2 p3', 'group.1=1:2:3\nweight.1=1\nweight.3=1')
 const MOVED = lines('h1 h2 old')
 const HIDDEN = { kind: 'withheld', why: 'the login has failed' }
 
@@ -51,6 +54,7 @@ test.each([
     'h1',
   ],
   ['the server has no weight', [WEIGHTED, WEIGHTED, WEIGHTED], 'h3'],
+  ['the servers print one rule differently', [EQUAL, EQUAL, REORDERED], 'h1'],
   ['two servers are most of the groups', [GROUPED, GROUPED, GROUPED, null, null], 'h3'],
   ['both lists keep a quorum', [FIVE, THREE, FIVE, FIVE, FIVE], 'h3'],
   ['only the leader has the old list', [THREE, FIVE, FIVE, FIVE, FIVE], 'h1'],
