@@ -1,3 +1,4 @@
+import { ZooKeeperError } from '@baton/client'
 import { RemoteException } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { NotWorking, toAnswer } from './answer-of.ts'
@@ -16,4 +17,9 @@ test.each([
   ['outOfService', new NotWorking('java.io.IOException: Input/output error')],
 ])("a server's own message becomes the cause %s", async (cause, error) => {
   expect(await toAnswer(Promise.reject(error))).toMatchObject({ cause })
+})
+
+test('a coordination server that requires a login withholds its answer, and is not silent', async () => {
+  const requiresLogin = new ZooKeeperError(-124)
+  expect(await toAnswer(Promise.reject(requiresLogin))).toMatchObject({ kind: 'withheld' })
 })

@@ -107,5 +107,7 @@ function zooKeeperErrorToAnswer({ codeName, message }: ZooKeeperError): Answer<n
   if (codeName === 'noAuth') return { kind: 'withheld', cause: 'denied', why: message }
   // A login also fails while no KDC answers.
   if (codeName === 'authFailed') return { kind: 'withheld', why: message }
+  if (codeName === 'sessionClosedRequireSaslAuth')
+    return { kind: 'withheld', why: 'the coordination service requires a login' }
   return silent('no server accepts a session')
 }
