@@ -431,7 +431,11 @@ export class NameserviceWatch {
     const told = await this.#lists.read(nameNodes, {
       configured: { journalnode, server: this.#coordination?.servers.map(formatAddress) ?? [] },
       asked: { journalnode, server },
-      sharedName:
+      voters: facts.lists?.[0]?.addresses ?? [],
+      observers: coordinationServers
+        .filter(({ answer }) => valueOf(answer)?.mode === 'observer')
+        .map(({ address }) => address),
+      onlyServer:
         coordinationServers.length === 1 && furtherServers.length > 0 ? server[0] : undefined,
     })
     const lists = [...(facts.lists ?? []), ...told]

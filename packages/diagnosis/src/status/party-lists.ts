@@ -16,8 +16,11 @@ type Addresses = readonly string[]
 export interface KnownMembers {
   readonly configured: Readonly<Record<QuorumPart, Addresses>>
   readonly asked: Readonly<Record<QuorumPart, Addresses>>
-  /** An address that stands for all coordination servers. */
-  readonly sharedName: string | undefined
+  /** The only configured coordination server, if further ones were found. It may stand for all. */
+  readonly onlyServer: string | undefined
+  /** The asked servers that vote, and those that run as observers. */
+  readonly voters: Addresses
+  readonly observers: Addresses
 }
 
 interface Told extends Pick<MemberList, 'part' | 'party'> {
@@ -46,7 +49,7 @@ export class PartyLists {
   /** Returns the lists, in which every asked member has the address under which it was asked. */
   async read(
     nodes: readonly NameNodeFacts[],
-    { configured, asked, sharedName }: KnownMembers,
+    { configured, asked, onlyServer, voters, observers }: KnownMembers,
   ): Promise<readonly MemberList[]> {
     const running = nodes.filter(
       ({ status }) => status.kind !== 'silent' && asked.journalnode.length > 0,
@@ -63,17 +66,23 @@ export class PartyLists {
       ...all.flatMap(({ node, answer }) => [node.address, ...(valueOf(answer) ?? [])]),
     ])
     const spell = speller(all, asked, places)
+    // A load balancer has the address of no server, and a name in the DNS has those of several.
+    const standsForAll = (address: string): boolean =>
+      address === onlyServer &&
+      !isLoopback(hostOf(address)) &&
+      [...voters, ...observers].filter(one => places.isSame(one, address)).length !== 1
+    // If the NameNodes answer calls, but no web port does, a firewall or a proxy is in the way.
+    const isWebHidden = running.every(({ lastTxid }) => lastTxid.kind !== 'answered')
     return all.map(told => {
       const { part, party, node } = told
       const list = { part, party, name: node.id }
-      const expand = (list: Addresses): Addresses =>
-        list.some(one => one === sharedName && !isLoopback(hostOf(one))) ? asked.server : list
+      const expand = (list: Addresses): Addresses => (list.some(standsForAll) ? asked.server : list)
       const addresses = expand(spell(told))
       // Names of another network say nothing about the servers that this host sees.
       const isForeign = part === 'server' && !addresses.some(one => asked.server.includes(one))
       const answer = isForeign ? NOT_REPORTED : told.answer
       if (answer.kind === 'answered') return { ...list, addresses }
-      const isLasting = answer.kind === 'withheld' && answer.cause !== undefined
+      const isLasting = answer.kind === 'withheld' && (answer.cause !== undefined || isWebHidden)
       return {
         ...list,
         addresses: expand(
