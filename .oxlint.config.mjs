@@ -15,7 +15,7 @@ const LAYERS = {
   client: ['runtime', 'jute', 'security'],
   recipes: ['runtime', 'client'],
   journal: ['runtime', 'hadoop', 'security'],
-  zkfc: ['runtime', 'hadoop', 'client', 'jute', 'security'],
+  zkfc: ['runtime', 'hadoop', 'server', 'client', 'jute', 'security'],
   'reference-namenode': ['runtime', 'hadoop', 'journal'],
   notifications: ['runtime', 'hadoop', 'zkfc'],
   diagnosis: ['runtime', 'hadoop', 'server', 'client', 'journal', 'zkfc', 'notifications'],
