@@ -15,6 +15,11 @@ export function switchoverCommand(): BatonCommand {
     .option('--reason <text>', `the reason, which ${cmd`baton history`} shows`)
     .option('--dry-run', 'only check, and change nothing')
     .option(
+      '--catch-up',
+      'first wait until the target has loaded its next segment of edits, if that shortens the outage (default in a terminal)',
+    )
+    .option('--no-catch-up', 'do not wait for that (default in scripts and with --json)')
+    .option(
       '--force',
       'move the role even if that ends the protection of safe mode, which can delete blocks',
     )

@@ -3,9 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { cmd, durationText, minuteText } from '@baton/runtime'
-import { describeFencing, roleChanges } from '@baton/zkfc'
-import { isSerious, preflight, type Preflight } from '@baton/diagnosis/switchover'
-import { expectedOutage, outageText, type ExpectedOutage } from '@baton/diagnosis/expected-outage'
+import { describeFencing, LAG_TXNS_MAX, roleChanges } from '@baton/zkfc'
+import { isSerious, preflight, type CatchUpPlan, type Preflight } from '@baton/diagnosis/switchover'
+import {
+  busyOutageText,
+  estimateBusyOutage,
+  expectedOutage,
+  outageText,
+  type BusyOutage,
+  type ExpectedOutage,
+} from '@baton/diagnosis/expected-outage'
 import { listCauses } from '@baton/diagnosis/findings'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
@@ -16,10 +23,15 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { render, renderJudgement } from '../shared/reports/render-status.ts'
 import { detectPage } from '../shared/io/text-page.ts'
-import { runPreflight, type Overrides } from '../shared/switchover/run-preflight.ts'
+import {
+  runPreflight,
+  type Overrides,
+  type PreflightResult,
+} from '../shared/switchover/run-preflight.ts'
 import { renderPreflight } from '../shared/switchover/render-preflight.ts'
 import { moveRole } from '../shared/switchover/move-role.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from '../shared/switchover/tools.ts'
+import { CatchUp, describeWait, type WaitResult } from './catch-up.ts'
 import { observeOldNameNode, type Observation } from './old-name-node.ts'
 
 interface Options extends Overrides {
@@ -27,6 +39,7 @@ interface Options extends Overrides {
   readonly to?: string
   readonly reason?: string
   readonly dryRun?: true
+  readonly catchUp?: boolean
   readonly at?: string
   readonly json?: true
   readonly verbose?: true
@@ -70,6 +83,9 @@ function parseStartTime({ at, dryRun }: Options, nowMs: number): number | undefi
 interface Plan extends Preflight {
   readonly expected: ExpectedOutage | undefined
   readonly activationMs: number | undefined
+  readonly busyOutage: BusyOutage | undefined
+  /** The wait for the target. A dry run has no result. */
+  readonly catchUp: (CatchUpPlan & Partial<WaitResult>) | undefined
 }
 
 /** The result of a switchover. */
@@ -99,17 +115,44 @@ class Switchover {
     const { to } = this.#options
     if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#explainNoControllers()
     if (atMs !== undefined) {
-      const { plan } = await runPreflight(this.#tools, to, this.#options)
+      const { plan } = await this.#check(to)
       const text = 'obstacle' in plan ? [plan.obstacle] : this.#render(plan)
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
       const last = `This is the state now. The switchover begins at ${minuteText(atMs)} UTC, in ${wait}, after another check. Ctrl-C cancels it`
       io.stderr(linesText([...text, last]))
-      if (!(await unlessInterrupted(io, over => this.#waitUntil(atMs, over)))) {
-        io.stderr('Cancelled: nothing was changed\n')
-        return EXIT.interrupted
-      }
+      if (!(await unlessInterrupted(io, over => this.#waitUntil(atMs, over)))) return this.#cancel()
     }
-    return this.#moveNow()
+    const { json, allowFencing, catchUp = io.columns() !== undefined && !json } = this.#options
+    return catchUp && !allowFencing ? this.#catchUpAndMove() : this.#move(await this.#check(to))
+  }
+
+  #check(to: string | undefined, more: Overrides = {}): Promise<PreflightResult> {
+    return runPreflight(this.#tools, to, { ...this.#options, ...more })
+  }
+
+  #cancel(): number {
+    this.#tools.io.stderr('Cancelled: nothing was changed\n')
+    return EXIT.interrupted
+  }
+
+  /** Checks first, so that nobody waits for a refusal. The target stays the same from then on. */
+  async #catchUpAndMove(): Promise<number> {
+    const first = await this.#check(this.#options.to, { allowLag: true })
+    if ('obstacle' in first.plan || !first.plan.isReady) return this.#move(first)
+    const { from, to } = first.plan
+    const catchUp = new CatchUp(this.#tools, first.plan)
+    const wait = await catchUp.prepare(first.status)
+    if (wait === undefined)
+      return this.#move((to.behindTxns ?? 0) > LAG_TXNS_MAX ? await this.#check(to.id) : first)
+    if (this.#options.dryRun) return this.#move(first, wait.plan)
+    const result = await unlessInterrupted(this.#tools.io, signal => catchUp.wait(wait, signal))
+    if (result === undefined) return this.#cancel()
+    const second = await this.#check(to.id)
+    if ('from' in second.plan && second.plan.from.id !== from.id) {
+      const obstacle = `the role is NOT moved again: ${second.plan.from.id} has become active during the wait`
+      return this.#move({ ...second, plan: { obstacle } })
+    }
+    return this.#move(second, { ...wait.plan, ...result })
   }
 
   /**
@@ -149,10 +192,12 @@ class Switchover {
     }
   }
 
-  async #moveNow(): Promise<number> {
+  async #move(
+    { status, plan: found, events }: PreflightResult,
+    catchUp?: Plan['catchUp'],
+  ): Promise<number> {
     const { io, conf, nameservice } = this.#tools
     const { to, json, dryRun } = this.#options
-    const { status, plan: found, events } = await runPreflight(this.#tools, to, this.#options)
     if (to !== undefined && isActive(status, to)) {
       if (json) printJson(io, { nameservice, isDone: true, active: to })
       else io.stdout(`${to} is active already: there is nothing to do\n`)
@@ -165,7 +210,14 @@ class Switchover {
     }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     const activationMs = lastActivationMs(status.nameNodes.map(one => one.controller?.report))
-    const plan = { ...found, activationMs, expected: expectedOutage(events, nodes, nameservice) }
+    const target = dryRun && catchUp ? { ...found.to, behindTxns: catchUp.leftTxns } : found.to
+    const plan = {
+      ...found,
+      activationMs,
+      catchUp,
+      expected: expectedOutage(events, nodes, nameservice),
+      busyOutage: estimateBusyOutage(status.nameNodes, target),
+    }
     if (!json) this.#show(plan)
     if (dryRun || !plan.isReady) {
       if (json) printJson(io, toJson(nameservice, plan))
@@ -190,9 +242,11 @@ class Switchover {
 
   #show(plan: Plan): void {
     const { io } = this.#tools
-    const { from, isReady, expected, activationMs } = plan
+    const { from, isReady, expected, activationMs, busyOutage, catchUp } = plan
+    const outage = busyOutage ? busyOutageText(busyOutage) : outageText(expected, activationMs)
+    const wait = this.#options.dryRun && catchUp ? `, after a wait of ${describeWait(catchUp)}` : ''
     const last = isReady
-      ? `expected: ${outageText(expected, activationMs)}`
+      ? `expected: ${outage}${wait}`
       : `the role is NOT moved: ${from.id} stays active`
     const lines = [...this.#render(plan), last]
     io.stdout(linesText(lines))
@@ -285,5 +339,7 @@ function toJson(nameservice: string, plan: Plan): object {
     findings,
     expectedOutage: expected ?? null,
     lastActivationMs: plan.activationMs ?? null,
+    busyOutage: plan.busyOutage ?? null,
+    catchUp: plan.catchUp ?? null,
   }
 }

@@ -39,8 +39,8 @@ export async function startScriptedSite(quorum: string) {
     'dfs.namenode.http-address.mycluster.nn2': web.nn2.address,
     'dfs.namenode.shared.edits.dir': `qjournal://${await startJournalNode()}/mycluster`,
   })
-  const baton = (args: readonly string[], processUser = 'alice') =>
-    run([...argv, ...args], { io: { processUser, runtime: async () => withoutPauses() } })
+  const baton = (args: readonly string[], processUser = 'alice', io = {}) =>
+    run([...argv, ...args], { io: { processUser, runtime: async () => withoutPauses(), ...io } })
   return { nn1, nn2, web, baton }
 }
 

@@ -17,6 +17,7 @@ import {
   type Configuration,
   type InitiatorCredential,
   type LogIn,
+  type WebEndpoint,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
 import { assert, formatAddress, isIpLiteral, NetworkError, parseAddress } from '@baton/runtime'
@@ -55,6 +56,7 @@ import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
+import { LoadSpeeds } from './load-speeds.ts'
 import { readListeners } from './local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
 import { PartyLists } from './party-lists.ts'
@@ -150,6 +152,7 @@ export class NameserviceWatch {
   readonly #askDataNodes: ReturnType<typeof dataNodeReader>
   readonly #comparison: StandbyComparison
   readonly #lists: PartyLists
+  readonly #speeds: LoadSpeeds
   readonly #namespaces: readonly NamespaceReader[]
   #latest: NameserviceFacts | undefined
   /** The facts of the latest poll that has found a problem. */
@@ -188,6 +191,7 @@ export class NameserviceWatch {
       runtime,
       localAddresses: options.localAddresses,
     })
+    this.#speeds = new LoadSpeeds(this.#tools)
     this.#namespaces = parts.map(
       ({ target, isLocal }) =>
         new NamespaceReader(this.#tools, target, isLocal ? runtime.disk : undefined),
@@ -267,7 +271,9 @@ export class NameserviceWatch {
     }
     const writer = { askNamespaces, isActive: askedNameNodes.then(nodes => nodes.some(isActive)) }
     const [nameNodes, coordination, journalNodes] = await Promise.all([
-      askedNameNodes.then(nodes => this.#comparison.addTo(nodes)),
+      askedNameNodes
+        .then(nodes => this.#comparison.addTo(nodes))
+        .then(nodes => this.#speeds.addTo(nodes)),
       askCoordination(this.#coordination, runtime, lastAnswers),
       // Querying the JournalNodes can be slow, because those that seem to lag are queried twice. So
       // the previous answer may be used in place of a slow one.
@@ -360,6 +366,13 @@ export class NameserviceWatch {
   async askStartTime(namenodeId: string): Promise<number | undefined> {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
     return part && askStartTime(this.#tools, part.target)
+  }
+
+  /** Returns a NameNode's web port, with the caller's login. */
+  webOf(namenodeId: string): WebEndpoint {
+    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
+    assert(part !== undefined, 'only a configured NameNode has a web port')
+    return { access: this.#tools.web, url: part.target.web }
   }
 
   /** Ends the sampling that a poll with `stalls` has begun. Another such poll begins it anew. */

@@ -1,7 +1,7 @@
 /** Reads how a standby loads edits. Hadoop caches the metrics here for a period that the site chooses, but not the txid and the file count. */
 import { maxOf } from '@baton/runtime'
 import { nameNodeAttribute, readBean } from './jmx.ts'
-import type { WebEndpoint } from './jmx.ts'
+import type { Bean, WebEndpoint } from './jmx.ts'
 import { fetchNumber, fetchTxid, FILE_COUNT } from './name-node-beans.ts'
 
 export interface TailerSample {
@@ -21,7 +21,12 @@ export interface TailerSample {
   readonly writtenTxid: number
   /** Likewise, for the finalized segments. */
   readonly finalizedTxid: number
+  /** The speed of the latest attempts, if they have loaded enough edits to tell. */
+  readonly txnsPerSecond?: number | undefined
 }
+
+/** Loading fewer edits takes little more time than finding and opening their segment. */
+export const NOTABLE_LOAD_TXNS = 5_000
 
 const ACTIVITY = { name: 'Hadoop:service=NameNode,name=NameNodeActivity' }
 const CACHE_STAMP = nameNodeAttribute('FSNamesystem', 'MillisSinceLastLoadedEdits')
@@ -34,7 +39,7 @@ export async function fetchTailerSample(
   others: readonly WebEndpoint[],
   withinMs: number,
 ): Promise<TailerSample | undefined> {
-  const cacheStamp = await fetchNumber(standby, CACHE_STAMP, withinMs)
+  const cacheStamp = await fetchMsSinceLoad(standby, withinMs)
   if (cacheStamp === undefined) return undefined
   const { bean = {} } = await readBean(standby, ACTIVITY, withinMs)
   const { EditLogTailIntervalNumOps: begunCount, EditLogTailTimeNumOps: attemptCount } = bean
@@ -53,7 +58,29 @@ export async function fetchTailerSample(
     cacheStamp,
     writtenTxid: maxOf(logs.map(({ writtenTxid }) => writtenTxid)),
     finalizedTxid: maxOf(logs.map(({ finalizedTxid }) => finalizedTxid)),
+    txnsPerSecond: loadSpeedIn(bean),
   }
+}
+
+export function fetchMsSinceLoad(web: WebEndpoint, withinMs: number): Promise<number | undefined> {
+  return fetchNumber(web, CACHE_STAMP, withinMs)
+}
+
+/** Fetches only `txnsPerSecond` of a `TailerSample`. */
+export async function fetchLoadSpeed(
+  web: WebEndpoint,
+  withinMs: number,
+): Promise<number | undefined> {
+  return loadSpeedIn((await readBean(web, ACTIVITY, withinMs)).bean ?? {})
+}
+
+/** Both averages cover the same attempts: those of the last period of the cache that had any. */
+function loadSpeedIn(bean: Bean): number | undefined {
+  const txns = Number(bean['NumEditLogLoadedAvgCount'])
+  const durationMs = Number(bean['EditLogTailTimeAvgTime'])
+  return txns >= NOTABLE_LOAD_TXNS && durationMs > 0
+    ? Math.ceil((1000 * txns) / durationMs)
+    : undefined
 }
 
 async function fetchEndOfLog(web: WebEndpoint, withinMs: number) {

@@ -42,6 +42,7 @@ import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
+import type { LoadMeter } from './load-meter.ts'
 
 interface Limits {
   readonly limitMs: number
@@ -71,6 +72,7 @@ export interface Sources extends Targets {
   readonly clientConnection: () => IpcConnection | undefined
   readonly journal: SurveyedQuorum | undefined
   readonly parentPath: string
+  readonly loadMeter: Pick<LoadMeter, 'onSample'>
   readonly checkpointPeriodMs: number
   readonly client: () => ZooKeeper | undefined
   readonly fencing: () => Promise<Facts['fencing']>
@@ -113,12 +115,12 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
     fetchSafeModeByRpc(s.ipc, s.local.address, limitMs, s.clientConnection()),
   ),
   checkpoint: s => fetchCheckpoint(webOf(s), s.checkpointPeriodMs, s.runtime.clock),
-  tailer: (s, ms) =>
-    fetchTailerSample(
-      webOf(s),
-      s.others.map(one => webOf(s, one)),
-      ms,
-    ),
+  tailer: async (s, ms) => {
+    const others = s.others.map(one => webOf(s, one))
+    const sample = await fetchTailerSample(webOf(s), others, ms)
+    if (sample !== undefined) s.loadMeter.onSample(sample)
+    return sample
+  },
   editLog: fetchEditLog,
   nameNodes: strictly(fetchNameNodes),
   standbys: async (s, ms) =>

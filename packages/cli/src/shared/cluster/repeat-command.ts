@@ -9,6 +9,7 @@ export function repeatCommand(name: string, argument: string | undefined, option
     if (COMPLETED.includes(key)) return []
     const flag = `--${key.replaceAll(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
     if (typeof value === 'string' || typeof value === 'number') return [flag, String(value)]
+    if (value === false) return [flag.replace('--', '--no-')]
     return value === true ? [flag] : []
   })
   return [name, argument ?? [], flags].flat().map(shellWord).join(' ')

@@ -38,6 +38,8 @@ export interface Overrides {
   readonly allowDifferences?: true
   /** The active NameNode may be fenced if it cannot step down. */
   readonly allowFencing?: true
+  /** The target may lack any number of edits, because it gets the time to load them. */
+  readonly allowLag?: true
 }
 
 /** Runs the checks that must pass before a switchover (a planned failover). */

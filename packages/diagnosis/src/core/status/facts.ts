@@ -269,6 +269,8 @@ export interface NameNodeFacts {
   readonly dataNodes?: DataNodeFacts | undefined
   /** True if automatic failover is on in this host's files, but off in the running NameNode. */
   readonly isManual?: boolean | undefined
+  /** The measured speed of a standby that lags. */
+  readonly loadedTxnsPerSecond?: number | undefined
   /** How a standby differs from the active NameNode. */
   readonly differences?: readonly Difference[]
   /** The block reports that a standby has queued. Undefined if unknown or not needed. */

@@ -118,6 +118,8 @@ export interface NameNodeStatus extends Silence {
   readonly lastTxid: number | null
   /** How many transactions this NameNode lags behind the active NameNode. */
   readonly behindTxns: number | null
+  /** How fast it loads them. Present if it lags, and a speed has been measured. Since 0.10. */
+  readonly loadedTxnsPerSecond?: number
   /** Null if automatic failover is off, so that there is no controller. */
   readonly controller: ControllerStatus | null
   /** Whether the other controllers could fence this NameNode. Null if no rehearsal is known. */
@@ -291,6 +293,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     isInSafeMode: not(isNone(safeMode)),
     lastTxid: valueOf(lastTxid) ?? null,
     behindTxns: active && !second ? (countMissingEdits(node, active) ?? null) : null,
+    ...(node.loadedTxnsPerSecond && { loadedTxnsPerSecond: node.loadedTxnsPerSecond }),
     controller:
       controller === undefined
         ? null

@@ -3,8 +3,9 @@
  * failover relies on the lease. The time of fencing scripts is not included.
  */
 import { maxOf } from '@baton/runtime'
-import type { ControllerReport } from '@baton/zkfc'
+import { LAG_TXNS_MAX } from '@baton/zkfc'
 import { reportOf, valueOf } from './answers.ts'
+import { bareActivationMs, estimateLoadMs } from './edit-loading.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { countMissingEdits } from './readiness.ts'
 
@@ -17,10 +18,8 @@ const STEP_DOWN_MS = 2_000
 const LEASE_MARGIN_MS = 1_000
 const ACTIVATION_MS_MIN = 1_000
 const NOTABLE_ACTIVATION_MS = 2_000
-/** A cautious figure for the speed at which a NameNode loads edits. */
-const LOADED_TXNS_PER_MS = 20
-/** A lag is reported if loading the missing edits takes at least this long. */
-const NOTABLE_CATCH_UP_MS = 5_000
+/** A lag is reported if it reaches both of these. */
+const NOTABLE_LAG = { txns: 100_000, ms: 2_000 }
 
 export interface TakeoverTime {
   readonly totalMs: number
@@ -32,29 +31,15 @@ export interface TakeoverTime {
 export interface CatchUp {
   readonly behindTxns: number
   readonly durationMs: number
+  readonly isNotable: boolean
 }
 
-/** Estimates how long `standby` needs to load the edits that it lacks, if that time matters. */
-export function estimateCatchUp(
-  standby: NameNodeFacts,
-  active: NameNodeFacts,
-): CatchUp | undefined {
+/** Estimates how long `standby` needs to load the edits that it lacks. */
+export function estimateCatchUp(standby: NameNodeFacts, active: NameNodeFacts): CatchUp {
   const behindTxns = countMissingEdits(standby, active) ?? 0
-  const durationMs = behindTxns / LOADED_TXNS_PER_MS
-  return durationMs < NOTABLE_CATCH_UP_MS ? undefined : { behindTxns, durationMs }
-}
-
-/**
- * Returns the longest of the NameNodes' last activations, or undefined if none was measured. A
- * NameNode counts its quotas while it becomes active, so the time grows with the namespace.
- */
-export function lastActivationMs(
-  reports: readonly (ControllerReport | null | undefined)[],
-): number | undefined {
-  const measuredMs = reports
-    .flatMap(report => (report?.lastFailover?.ok ? report.lastFailover.steps : []))
-    .flatMap(({ name, durationMs }) => (name === 'activation' ? durationMs : []))
-  return measuredMs.length === 0 ? undefined : maxOf(measuredMs)
+  const durationMs = estimateLoadMs(behindTxns, standby.loadedTxnsPerSecond)
+  const isSlow = behindTxns >= NOTABLE_LAG.txns && durationMs >= NOTABLE_LAG.ms
+  return { behindTxns, durationMs, isNotable: isSlow || behindTxns > LAG_TXNS_MAX }
 }
 
 export function estimateTakeover(
@@ -79,15 +64,17 @@ export function estimateTakeover(
     ? Math.max(lockGoneMs, leaseWaitMs)
     : lockGoneMs + STEP_DOWN_MS + leaseWaitMs
   const catchUp = estimateCatchUp(standby, active)
-  const measuredMs = lastActivationMs(facts.nameNodes.map(({ controller }) => reportOf(controller)))
+  const measuredMs = bareActivationMs(facts.nameNodes.map(({ controller }) => reportOf(controller)))
   const activationMs = Math.max(ACTIVATION_MS_MIN, measuredMs ?? 0)
   const delays = [
     isLeaderLost ? [`${secondsText(electionMs)} because that host leads the ensemble`] : [],
-    catchUp ? [`${secondsText(catchUp.durationMs)} to load ${catchUp.behindTxns} edits`] : [],
+    catchUp.isNotable
+      ? [`${secondsText(catchUp.durationMs)} to load ${catchUp.behindTxns} edits`]
+      : [],
     activationMs >= NOTABLE_ACTIVATION_MS ? [`${secondsText(activationMs)} to become active`] : [],
   ].flat()
   return {
-    totalMs: fencedMs + (catchUp?.durationMs ?? 0) + activationMs,
+    totalMs: fencedMs + catchUp.durationMs + activationMs,
     delays,
     isActivationMeasured: measuredMs !== undefined,
   }

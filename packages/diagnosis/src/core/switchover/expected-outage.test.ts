@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { outageText } from './expected-outage.ts'
+import { busyOutageText, estimateBusyOutage, outageText } from './expected-outage.ts'
 
 const once = ms => ({ ms, leastMs: ms, mostMs: ms, count: 1 })
 
@@ -10,4 +10,35 @@ test.each([
   ['a switchover includes the last activation', once(9300), 6100, /^9\.3 s .* like last time/],
 ])('the expected outage if %s', (_, expected, activationMs, text) => {
   expect(outageText(expected, activationMs)).toMatch(text)
+})
+
+const activated = (durationMs, editLoading) => ({
+  controller: {
+    report: {
+      editLoading,
+      lastFailover: { ok: true, steps: [{ name: 'activation', durationMs }] },
+    },
+  },
+})
+const UNDER_LOAD = [activated(4000, { inActivationMs: 3900 }), activated(5000, undefined)]
+
+test.each([
+  [
+    'adds the missing edits',
+    [activated(300, undefined)],
+    600_000,
+    150_000,
+    /^about 4\.7 s .*4\.0 s to load 600000 edits\)$/,
+  ],
+  ['leaves out the edits of the last activation', UNDER_LOAD, 15_000, 150_000, /^about 600 ms/],
+  ['does so even if no edit is missing', UNDER_LOAD, 0, undefined, /^about 500 ms/],
+  ['says what was not measured', [{}], 100_000, undefined, /assumed 20000 .* an unknown time/],
+])('the forecast for a busy cluster %s', (_, nodes, behindTxns, loadedTxnsPerSecond, text) => {
+  expect(busyOutageText(estimateBusyOutage(nodes, { behindTxns, loadedTxnsPerSecond }))).toMatch(
+    text,
+  )
+})
+
+test('a quiet cluster keeps the forecast from its earlier switchovers', () => {
+  expect(estimateBusyOutage([activated(300, undefined)], { behindTxns: 2400 })).toBeUndefined()
 })

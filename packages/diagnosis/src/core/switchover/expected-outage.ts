@@ -1,10 +1,19 @@
-/** Estimates the outage of a switchover from the measurements of earlier ones. */
+/** Estimates the outage of a switchover from the measurements of earlier ones, and the missing edits. */
+import { NOTABLE_LOAD_TXNS } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { roleChanges, type ControllerEvent, type NameNodeIds } from '@baton/zkfc'
+import {
+  ASSUMED_TXNS_PER_SECOND,
+  bareActivationMs,
+  estimateLoadMs,
+} from '../status/edit-loading.ts'
+import type { NameNodeStatus } from '../status/status.ts'
 
 const LAST_MAX = 10
 /** Activations of the same namespace differ by up to this time. */
 const NOISE_MS = 1_000
+/** The step-down, the election and the recovery of the journal take about this time. */
+const HANDOVER_MS = 400
 
 export interface ExpectedOutage {
   /** The median of the measured outages. */
@@ -54,4 +63,43 @@ export function outageText(
   if (count === 1) return `${durationText(ms)} without an active NameNode, like last time`
   const range = `${durationText(leastMs)} to ${durationText(mostMs)}`
   return `about ${durationText(ms)} without an active NameNode (the last ${count}: ${range})`
+}
+
+export interface BusyOutage {
+  /** The whole outage. It lacks the rest of the activation unless `isActivationMeasured`. */
+  readonly ms: number
+  readonly missingTxns: number
+  readonly loadMs: number
+  readonly isSpeedMeasured: boolean
+  readonly isActivationMeasured: boolean
+}
+
+/**
+ * Adds up the outage of a busy cluster, whose earlier switchovers say little, because each had another
+ * number of edits to load. Returns undefined if edits play no part, now or in the last activations.
+ */
+export function estimateBusyOutage(
+  nameNodes: readonly NameNodeStatus[],
+  { behindTxns, loadedTxnsPerSecond }: NameNodeStatus,
+): BusyOutage | undefined {
+  const reports = nameNodes.map(({ controller }) => controller?.report)
+  const missingTxns = behindTxns ?? 0
+  const wasBusy = behindTxns !== null && reports.some(one => one?.editLoading?.inActivationMs)
+  if (missingTxns < NOTABLE_LOAD_TXNS && !wasBusy) return undefined
+  const loadMs = Math.round(estimateLoadMs(missingTxns, loadedTxnsPerSecond))
+  const activationMs = bareActivationMs(reports)
+  return {
+    ms: Math.round(HANDOVER_MS + loadMs + (activationMs ?? 0)),
+    missingTxns,
+    loadMs,
+    isSpeedMeasured: loadedTxnsPerSecond !== undefined,
+    isActivationMeasured: activationMs !== undefined,
+  }
+}
+
+export function busyOutageText(outage: BusyOutage): string {
+  const { ms, missingTxns, loadMs, isSpeedMeasured, isActivationMeasured } = outage
+  const speed = isSpeedMeasured ? '' : ` at an assumed ${ASSUMED_TXNS_PER_SECOND} a second`
+  const unknown = isActivationMeasured ? '' : ', plus an unknown time to become active'
+  return `about ${durationText(ms)} without an active NameNode (including ${durationText(loadMs)} to load ${missingTxns} edits${speed})${unknown}`
 }

@@ -1,4 +1,6 @@
 export { isSerious } from '../comparison/differences.ts'
+export { readTailingPeriods } from '../comparison/tailing.ts'
+export * from './catch-up.ts'
 export * from './preflight.ts'
 export * from './same-service.ts'
 export * from './step-down.ts'

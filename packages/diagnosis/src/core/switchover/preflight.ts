@@ -38,6 +38,8 @@ interface Permissions {
   readonly force?: boolean
   /** The active NameNode may be fenced if it cannot step down. */
   readonly allowFencing?: boolean
+  /** The target may lack any number of edits, because it gets the time to load them. */
+  readonly allowLag?: boolean
 }
 
 const RIGHT = 'right to move the role'
@@ -51,7 +53,7 @@ export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
   pauses: readonly Pause[],
-  { force: isForced = false, allowFencing = false }: Permissions = {},
+  { force: isForced = false, allowFencing = false, allowLag = false }: Permissions = {},
 ): Preflight | NoSwitchover {
   const { nameNodes, findings } = status
   const ids = nameNodes.map(({ id }) => id).join(', ')
@@ -70,7 +72,7 @@ export function preflight(
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
   if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
   const checks = [
-    ...runChecks(status, from, target, pauses),
+    ...runChecks(status, from, target, { pauses, allowLag }),
     ...checkTakeover(nameNodes, target),
     ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
@@ -229,9 +231,11 @@ function runChecks(
   { coordinationServers, lacksServerQuorum, journalNodes, findings, hostLoss }: NameserviceStatus,
   from: NameNodeStatus,
   to: NameNodeStatus,
-  pauses: readonly Pause[],
+  { pauses, allowLag }: { readonly pauses: readonly Pause[]; readonly allowLag: boolean },
 ): readonly Check[] {
-  const { id, state, isReady, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
+  const { id, state, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
+  // A lag is the last of all obstacles, so it hides no other.
+  const isReady = (allowLag && obstacle?.kind === 'lag') || to.isReady
   const [pause] = pauses
   const serving = coordinationServers.filter(
     ({ mode, isDiskFull, isDiskHung }) => mode !== null && !isDiskFull && !isDiskHung,
@@ -274,7 +278,7 @@ function runChecks(
     {
       name: `edits that ${id} lacks`,
       value: behindTxns === null ? 'not known' : String(behindTxns),
-      isOk: behindTxns === null ? null : behindTxns <= LAG_TXNS_MAX,
+      isOk: behindTxns === null ? null : behindTxns <= LAG_TXNS_MAX || (allowLag ? null : false),
     },
     ...[from, to].map(controllerCheck),
     {

@@ -96,6 +96,8 @@ export interface ControllerReport {
   readonly problemKinds?: readonly ControllerProblem['kind'][]
   /** The last failover that this controller carried out or attempted. */
   readonly lastFailover: LastFailover | null
+  /** Present once the NameNode has lacked or loaded many edits. Since 0.10. */
+  readonly editLoading?: EditLoading | undefined
   /** The newest automatic actions, also of earlier runs, the oldest first. Since 0.4. */
   readonly actions?: readonly AutomaticAction[]
   /** The rehearsal result of each fencing method against each other NameNode. */
@@ -194,6 +196,13 @@ export const NO_ATTACH_SOCKET = {
     'add -XX:+StartAttachListener to HDFS_NAMENODE_OPTS in hadoop-env.sh before the next restart of the NameNode. If it has that flag already, see "Deadlocks and dumps" in deploy/failover.md',
 } as const
 
+export interface EditLoading {
+  /** The speed at which the NameNode has last loaded many edits as a standby. */
+  readonly txnsPerSecond?: number
+  /** The part of its last activation that had passed when it had loaded the missing edits. */
+  readonly inActivationMs?: number
+}
+
 export interface LastFailover {
   readonly atMs: number
   readonly ok: boolean
@@ -226,6 +235,7 @@ export interface ReportSources {
   readonly isUnsupervised: () => boolean
   readonly lacksAttachSocket: () => boolean
   readonly service: () => ServiceReport | undefined
+  readonly editLoading: () => EditLoading | undefined
   readonly activeAtMs: () => number | undefined
 }
 
@@ -323,6 +333,7 @@ export class Reporter {
       problems: problems.map(({ text }) => text),
       problemKinds: problems.map(({ kind }) => kind),
       lastFailover: this.#lastFailover,
+      editLoading: this.#sources.editLoading(),
       actions: [...this.#actions],
       fencingProofs: fencingProofs(),
       fencingRuns: this.#fencingRuns,

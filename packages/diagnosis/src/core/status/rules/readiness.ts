@@ -33,7 +33,11 @@ import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found }
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
 const NEEDS_SERVICE = `: without a Service of its own, a JournalNode has a name only while its pod runs (${cmd`kubectl get services,pods`})`
-const CATCH_UP_NOW = `before a switchover: ${cmd`hdfs dfsadmin -rollEdits`}, then wait for one dfs.ha.tail-edits.period. For a lasting remedy, `
+/**
+ * Short periods use the same code of Hadoop as its defaults. With in-progress tailing, a standby
+ * before 3.4 can exit in a failover if a JournalNode lags (HDFS-16689). Hadoop 2 accepts no units.
+ */
+const SHORT_PERIODS = 'dfs.ha.log-roll.period to 10 and dfs.ha.tail-edits.period to 2'
 
 export const READINESS_RULES = defineRules([
   {
@@ -85,10 +89,9 @@ export const READINESS_RULES = defineRules([
           about: node.id,
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
-            (behindTxns > LAG_TXNS_MAX ? CATCH_UP_NOW : '') +
-            'set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 0ms for the' +
-            ` NameNodes and JournalNodes, and ${adviseRestartForTailing(view, node)}.` +
-            ` If these keys are set already, check the log of ${node.id} instead`,
+            (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
+            `set ${SHORT_PERIODS} for the NameNodes. ${adviseRestartForTailing(view, node)}.` +
+            ` If the periods are that short already, check the log of ${node.id} instead`,
         })),
     ],
   },
@@ -299,13 +302,17 @@ function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string 
   return `${command}. The controller does this by itself after baton.zkfc.handover.after.ms, unless that is 0`
 }
 
+function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
+  const now =
+    election === undefined
+      ? `before a failover: ${cmd`hdfs dfsadmin -rollEdits`}, then wait for one dfs.ha.tail-edits.period`
+      : `to move the role when it has loaded them: ${cmd`baton switchover ${id} --catch-up`}`
+  return `${now}. For a lasting remedy, `
+}
+
 function adviseRestartForTailing(view: View, node: NameNodeFacts): string {
-  if (runsInPods(view)) return `run ${cmd`kubectl apply -k`}, which restarts the pods`
-  return (
-    'restart the JournalNodes one at a time.' +
-    ` After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down.` +
-    ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
-  )
+  if (runsInPods(view)) return `Then run ${cmd`kubectl apply -k`}, which restarts the pods`
+  return `Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
 }
 
 function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
@@ -313,6 +320,6 @@ function findLagging({ active, others }: View): readonly (CatchUp & { node: Name
   if (from === undefined || second !== undefined) return []
   return others.flatMap(node => {
     const catchUp = valueOf(node.status) && estimateCatchUp(node, from)
-    return catchUp === undefined ? [] : [{ ...catchUp, node }]
+    return catchUp?.isNotable ? [{ ...catchUp, node }] : []
   })
 }

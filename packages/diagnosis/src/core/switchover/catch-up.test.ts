@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest'
+import { hasCaughtUp, planCatchUp, whyNotWait } from './catch-up.ts'
+
+const DEFAULTS = { rollMs: 120_000, sleepMs: 60_000 }
+const lag = (behindTxns, more = {}) => ({
+  behindTxns,
+  loadedTxnsPerSecond: 100_000,
+  writtenTxnsPerMs: 5,
+  ...more,
+})
+
+test('the wait lasts until the first attempt after the roll period has loaded the segment', () => {
+  const plan = { expectedWaitMs: 66_000, limitMs: 192_000, leftTxns: 35_000 }
+  expect(planCatchUp(lag(300_000), DEFAULTS, 60_000)).toEqual(plan)
+  expect(planCatchUp(lag(300_000), { ...DEFAULTS, rollMs: 70_000 }, 60_000)).toEqual(plan)
+})
+
+test.each([
+  ['would save less than two seconds', lag(220_000), false],
+  ['would leave as many edits', lag(300_000, { loadedTxnsPerSecond: 8000 }), false],
+  [
+    'has an unknown gain',
+    lag(300_000, { loadedTxnsPerSecond: undefined, writtenTxnsPerMs: 20 }),
+    true,
+  ],
+  ['avoids a refusal', lag(1_100_000, { loadedTxnsPerSecond: 1e6 }), true],
+])('whether there is a wait that %s', (_, now, isPlanned) => {
+  expect(planCatchUp(now, DEFAULTS, 60_000) !== undefined).toBe(isPlanned)
+})
+
+test.each([
+  ['no load', lag(30_000), 0, false],
+  ['a new segment', lag(30_000), 600_000, true],
+  ['a slow load of a new segment', lag(200_000, { loadedTxnsPerSecond: 15_000 }), 600_000, true],
+  ['a segment that a third NameNode has rolled 50 s ago', lag(260_000), 300_000, false],
+])('whether the target has caught up after %s', (_, now, loadedTxns, expected) => {
+  expect(hasCaughtUp(now, loadedTxns)).toBe(expected)
+})
+
+test.each([{ stall: {} }, { isHealthy: false }, { state: null }])(
+  'an active NameNode with %j allows no wait',
+  fault => {
+    const nameNodes = [{ id: 'nn1', state: 'active', ...fault }]
+    expect(whyNotWait({ nameNodes, findings: [] }, { from: 'nn1', to: 'nn2' })).toMatch(/^nn1 /)
+  },
+)

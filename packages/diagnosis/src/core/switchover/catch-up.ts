@@ -1,0 +1,90 @@
+/*
+ * Decides whether a switchover waits for its target to load edits, and until when.
+ *
+ * A standby sleeps between its attempts. At the first one after the roll period, it makes the active
+ * NameNode finalize the open segment, and loads that (Hadoop 3.4.3 `EditLogTailerThread.doWork`). It
+ * then lacks only the edits that were written during the load, so a switchover costs least.
+ */
+import { LAG_TXNS_MAX } from '@baton/zkfc'
+import type { TailingPeriods } from '../comparison/tailing.ts'
+import { estimateLoadMs } from '../status/edit-loading.ts'
+import { ruleOf } from '../status/rules/index.ts'
+import type { NameserviceStatus } from '../status/status.ts'
+
+const SAVING_MS_MIN = 2_000
+/** The time for noticing the end of the load, and for repeating the checks. */
+const CHECKS_MS = 1_000
+/** A load can take this many times as long as the last one. */
+const LOAD_MARGIN = 2
+
+export interface Lag {
+  readonly behindTxns: number
+  /** Undefined if the standby's speed has not been measured. */
+  readonly loadedTxnsPerSecond: number | undefined
+  /** The rate at which the active NameNode writes. */
+  readonly writtenTxnsPerMs: number
+}
+
+export interface CatchUpPlan {
+  readonly expectedWaitMs: number
+  readonly limitMs: number
+  /** How many edits the target is expected to lack after the wait. */
+  readonly leftTxns: number
+}
+
+/** True if the lag costs so much that a wait is worth planning. */
+export function isCostlyLag(behindTxns: number, loadedTxnsPerSecond: number | undefined): boolean {
+  return (
+    behindTxns > LAG_TXNS_MAX || estimateLoadMs(behindTxns, loadedTxnsPerSecond) >= SAVING_MS_MIN
+  )
+}
+
+/** Returns undefined if a wait would save too little. `idleMs` is the time since the last load. */
+export function planCatchUp(
+  { behindTxns, loadedTxnsPerSecond: speed, writtenTxnsPerMs }: Lag,
+  { rollMs, sleepMs }: TailingPeriods,
+  idleMs: number,
+): CatchUpPlan | undefined {
+  const cycleMs = sleepMs === 0 ? rollMs : Math.max(1, Math.ceil(rollMs / sleepMs)) * sleepMs
+  const untilLoadMs = Math.max(0, cycleMs - idleMs)
+  const loadMs = estimateLoadMs(behindTxns + writtenTxnsPerMs * untilLoadMs, speed)
+  const leftTxns = Math.min(behindTxns, Math.round(writtenTxnsPerMs * (loadMs + CHECKS_MS)))
+  // The assumed speed is so low that a very busy standby would never seem to gain anything.
+  const savingMs = estimateLoadMs(speed === undefined ? behindTxns : behindTxns - leftTxns, speed)
+  if (savingMs < SAVING_MS_MIN && behindTxns <= LAG_TXNS_MAX) return undefined
+  return {
+    expectedWaitMs: Math.round(untilLoadMs + loadMs),
+    limitMs: Math.round(cycleMs + sleepMs + LOAD_MARGIN * loadMs),
+    leftTxns,
+  }
+}
+
+/**
+ * True if the standby, which has just loaded `loadedTxns` edits, is as close as it gets. It is not
+ * after an old segment: one that another standby has rolled, or that a checkpoint has held back.
+ */
+export function hasCaughtUp(
+  { behindTxns, loadedTxnsPerSecond: speed, writtenTxnsPerMs }: Lag,
+  loadedTxns: number,
+): boolean {
+  if (loadedTxns <= 0) return false
+  const loadMs = LOAD_MARGIN * estimateLoadMs(loadedTxns, speed)
+  return !isCostlyLag(behindTxns, speed) || behindTxns <= writtenTxnsPerMs * (loadMs + CHECKS_MS)
+}
+
+/** Says why the cluster's state allows no wait. Clients that are not served would wait too. */
+export function whyNotWait(
+  { nameNodes, findings }: NameserviceStatus,
+  ids: { readonly from: string; readonly to: string },
+): string | undefined {
+  const [from, to] = [ids.from, ids.to].map(id => nameNodes.find(node => node.id === id))
+  if (from?.state !== 'active') return `${ids.from} does not answer as active`
+  const isFailing =
+    from.stall ||
+    from.isHealthy === false ||
+    from.controller?.report?.silence ||
+    findings.some(one => one.about === from.id && ruleOf(one).affectsOnlyClients)
+  if (isFailing) return `${from.id} fails to serve its clients`
+  // A standby may not answer while it loads. If it is down, the limit ends the wait.
+  return to?.state && to.state !== 'standby' ? `${to.id} is ${to.state}` : undefined
+}
