@@ -4,6 +4,7 @@ import { InvalidArgumentError } from 'commander'
 import { cleanUpAfterUs } from '../support/clean-up.ts'
 import { program, someOf, wholeNumber } from '../support/program.ts'
 import { benchApplications, MAIN_ROWS, ROW_NAMES } from './applications.ts'
+import { benchBusy, BUSY_FIGURES, MAIN_FIGURES } from './busy/busy.ts'
 import { benchClientAgent, SOCKET_COUNTS } from './client-agent.ts'
 import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
@@ -55,6 +56,18 @@ bench('applications', ROW_NAMES, benchApplications, 3, wholeNumber)
     '--results <file>',
     'each result is appended to this file; the runs that it already has are not repeated',
     join(tmpdir(), `baton-applications-${Date.now()}.jsonl`),
+  )
+
+bench('busy', BUSY_FIGURES, benchBusy, 1)
+  .summary('changes of roles while clients write thousands of edits a second; needs root')
+  .description(`Needs root. Without --only, it measures: ${MAIN_FIGURES.join(' ')}`)
+  .option('--edits <count>', 'edits a second; the figure "rate" begins there', positiveNumber, 5000)
+  .option('--setup <choices>', 'more choices of a schedule, such as tailing=short', '')
+  .option(
+    '--controllers <kind,...>',
+    'the sides to measure, in this order',
+    someOf(CONTROLLERS),
+    CONTROLLERS.toReversed(),
   )
 
 bench('client-agent', SOCKET_COUNTS, benchClientAgent, 1).description(

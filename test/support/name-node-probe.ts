@@ -65,6 +65,9 @@ const setSafeMode = clientCall<'enter' | 'leave'>('setSafeMode', action => [
   Buffer.from([1 << 3, action === 'enter' ? 2 : 1]),
 ])
 
+/** The NameNode call `delete`, with DeleteRequestProto {src = 1, recursive = 2}. */
+const remove = clientCall<string>('delete', path => [field(1, Buffer.from(path)), flag(2)])
+
 const saveNamespace = clientCall<undefined>('saveNamespace', () => [])
 const rollEdits = clientCall<undefined>('rollEdits', () => [])
 
@@ -173,6 +176,11 @@ export class NameNodeProbe {
     } catch {
       return false // The request was refused or timed out.
     }
+  }
+
+  /** Returns whether the NameNode acknowledged the deletion. */
+  async delete(id: string, path: string, timeoutMs?: number): Promise<boolean> {
+    return this.#ask(id, remove, path, timeoutMs).then(isTrue, () => false)
   }
 
   async exists(id: string, path: string, timeoutMs?: number): Promise<boolean> {

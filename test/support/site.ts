@@ -40,7 +40,7 @@ export function sampleProperties(file: string): Map<string, string> {
   return new Map([...text.matchAll(PROPERTY)].map(([, name = '', value = '']) => [name, value]))
 }
 
-const LOG4J = `log4j.rootLogger=INFO,c
+export const LOG4J = `log4j.rootLogger=INFO,c
 log4j.logger.http.requests=WARN
 log4j.appender.c=org.apache.log4j.ConsoleAppender
 log4j.appender.c.target=System.err

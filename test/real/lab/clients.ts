@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Application } from '../../support/application.ts'
 import { until } from '../../support/child.ts'
 import { EditWriter } from '../../support/edit-writer.ts'
+import { FileChurn } from '../../support/file-churn.ts'
 import { succeeded } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import type { ApplicationHistory } from './history.ts'
@@ -11,6 +13,8 @@ import type { Schedule } from './schedule.ts'
 
 export const WRITES_PER_SECOND = 5
 const WAIT_MS_MIN = 1_000
+/** On a busy site, the standbys lack the edits of this time when the first failure comes. */
+const HEAD_START_MS = 30_000
 
 /** The kinds of application. The sysctl and the agent affect a whole host, so each has its own. */
 export const APPLICATIONS = {
@@ -82,6 +86,8 @@ export class Clients {
    * that NameNode's own host, so an edit is in flight during a cut even if the cut began between two.
    */
   load: EditWriter | undefined
+  /** The clients of a busy site. They never rest. */
+  churn: FileChurn | undefined
   readonly #cluster: Cluster
   readonly #started = new Map<string, Application>()
   #root = ''
@@ -108,9 +114,13 @@ export class Clients {
   /** Makes all clients begin new work below `root`. */
   async begin(root: string, { setup, limits }: Schedule): Promise<void> {
     const { works, threads } = CLIENTS[setup.clients]
-    this.#root = root
-    await Promise.all(this.applications.map(([name, each]) => each.begin(`${root}/${name}`, works)))
     const nameNodes = this.#cluster.partsOf('nn').map(({ name }) => name)
+    this.#root = root
+    if (setup.edits > 0) {
+      this.churn = new FileChurn(this.#cluster.clientProbe, nameNodes, `${root}/churn`, setup.edits)
+      await sleep(HEAD_START_MS)
+    }
+    await Promise.all(this.applications.map(([name, each]) => each.begin(`${root}/${name}`, works)))
     const pace = { threads, pauseMs: 1000 / WRITES_PER_SECOND }
     this.writer =
       limits && new EditWriter(this.#cluster.clientProbe, nameNodes, `${root.slice(1)}/edit`, pace)
@@ -168,7 +178,7 @@ export class Clients {
       reads: each.reads().map(([at, count]) => [since(at), count] as const),
       failed: each.failures(),
     }))
-    const ofWriters = Object.entries({ writer: this.writer, load: this.load })
+    const ofWriters = Object.entries({ writer: this.writer, load: this.load, churn: this.churn })
       .filter(([, writer]) => writer !== undefined && active !== undefined)
       .map(async ([name, writer]) => {
         const [lost, verifiedCount] = [await writer.missingOn(active), writer.acknowledged.length]

@@ -12,6 +12,7 @@ import { BATON } from '../../support/paths.ts'
 import { startRelay } from '../../support/relay.ts'
 import { NAMESERVICE } from '../../support/site.ts'
 import { unitEnvironment } from '../../support/systemd-unit.ts'
+import { BUSY_DISK_MEGABYTES, withBusySite } from './busy-site.ts'
 import { DATA_NODES, daemonsOf, emptyCoordinationData } from './daemons.ts'
 import { jaasFlags, java, writeData } from './daemons.ts'
 import type { Daemon } from './daemons.ts'
@@ -65,11 +66,11 @@ export class Cluster {
     program: readonly string[],
     setup: Setup,
     specialOf: (hosts: Hosts) => Special | Promise<Special>,
-    diskMegabytes?: number,
+    diskMegabytes = setup.edits > 0 ? BUSY_DISK_MEGABYTES : undefined,
   ): Promise<Cluster> {
     const checkout = join(program[1], '../../../../..')
     const hosts = await Hosts.create(teardown, setup, checkout, diskMegabytes)
-    const site = { hosts, setup, special: await specialOf(hosts), run: 0 }
+    const site = { hosts, setup, special: withBusySite(await specialOf(hosts), setup), run: 0 }
     await writeSecrets(hosts, setup.kerberos !== 'none' || setup.web === 'https')
     writeSiteFiles(site)
     await writeData(site)

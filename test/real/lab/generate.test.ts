@@ -67,6 +67,7 @@ test.for([
   ['setup kerberos=host1\npower-off host1', 'hadoop apache'],
   ['setup dns=host1\ncut host2 all', 'baton baton'],
   ['setup dns=apart\npower-off host1', 'baton baton'],
+  ['setup edits=3000\nkill nn1', 'hadoop apache'],
   ['setup journal=hadoop\nkill nn1', 'hadoop baton'],
 ])('the run of %j with the controllers of Hadoop has the servers %j', ([text, servers]) => {
   const { journal, zookeeper } = hadoopSetup(parseSchedule(text))

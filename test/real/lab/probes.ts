@@ -57,13 +57,16 @@ export async function logIn(site: Site): Promise<LogIn | undefined> {
   return openKerberosLogIn({ conf, runtime, credential: 'ticketCache' })
 }
 
-/** Fetches a JMX bean from the NameNode on a host. Returns an empty object if there is no such bean. */
+/**
+ * Fetches a JMX bean, or only `BEAN::ATTRIBUTE`, from the NameNode on a host. Returns an empty object
+ * if there is no such bean.
+ */
 export async function readBean({ hosts, setup }: Site, host: number, name: string) {
   const [web, port] = setup.web === 'https' ? [https, MORE_PORTS.http[0]] : [http, PORTS.http]
   const request = web.get({
     host: hosts.address(host),
     port,
-    path: `/jmx?qry=Hadoop:service=NameNode,name=${name}`,
+    path: `/jmx?${name.includes('::') ? 'get' : 'qry'}=Hadoop:service=NameNode,name=${name}`,
     headers: setup.kerberos === 'none' ? {} : { authorization: await webTicket(host) },
     rejectUnauthorized: false,
     signal: AbortSignal.timeout(30_000),

@@ -23,6 +23,11 @@ const command = program('chaos')
   .option('--seed <number>', 'the first seed (default: a random one)', wholeNumber)
   .option('--seeds <count>', 'the number of seeds', wholeNumber, 100)
   .option('--minutes <count>', 'begin no run after this time; 0 prints the table', wholeNumber, 10)
+  .option(
+    '--setup <choices>',
+    'add these to the setup line of each seed; "edits=3000" makes a busy site',
+    '',
+  )
   .option('--print', 'only print the schedules')
   .option(
     '--replay <file...>',
@@ -65,6 +70,14 @@ function readSchedule(file) {
   }
 }
 
+function withChoices(schedule) {
+  try {
+    return parseSchedule(formatSchedule(schedule).replace('\n', ` ${options.setup}\n`))
+  } catch (error) {
+    return command.error(`--setup: ${error.message}`)
+  }
+}
+
 function matchingRows(pattern) {
   try {
     const matching = ROWS.filter(({ name }) => new RegExp(pattern).test(name))
@@ -82,7 +95,7 @@ const schedules =
   (rows === undefined ? undefined : matchingRows(rows)) ??
   Array.from({ length: seeds }, (_, at) => ({
     name: `seed ${seed + at}`,
-    schedule: generate(seed + at),
+    schedule: withChoices(generate(seed + at)),
     share: `seeds ${Math.floor((seed + at) / SEEDS_PER_CLUSTER)}`,
   }))
 

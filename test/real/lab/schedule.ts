@@ -33,6 +33,8 @@ export const SETUPS = {
   clients: ['write', 'read', 'changes', 'repeats', 'crowd', 'timed'],
   /** On a `busy` cluster, every failure meets an edit in flight: see `Clients.load`. */
   load: ['idle', 'busy'],
+  /** How the standbys load edits: see `busy-site.ts`. */
+  tailing: ['default', 'short', 'in-progress'],
   /** A special cluster from `variants.ts`. */
   variant: [
     'none',
@@ -214,12 +216,16 @@ const NEED_DURATION = ['lock', 'long-gc']
 const NEED_LIMITS = ['measure', 'only-read', 'until-written']
 
 export type Action = keyof typeof ACTIONS
-export type Setup = { readonly [Key in keyof typeof SETUPS]: (typeof SETUPS)[Key][number] }
+export type Setup = { readonly [Key in keyof typeof SETUPS]: (typeof SETUPS)[Key][number] } & {
+  /** The edits a second that further clients write, which makes a busy site. */
+  readonly edits: number
+}
 export type Limits = Readonly<typeof LIMITS>
 
-export const PLAIN_SETUP = Object.fromEntries(
-  Object.entries(SETUPS).map(([key, [value]]) => [key, value]),
-) as Setup
+export const PLAIN_SETUP = {
+  ...Object.fromEntries(Object.entries(SETUPS).map(([key, [value]]) => [key, value])),
+  edits: 0,
+} as Setup
 
 /** The other variants may have a flaw that `baton status` rightly reports. */
 export const isFlawless = ({ variant }: Setup): boolean =>

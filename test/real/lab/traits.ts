@@ -59,8 +59,9 @@ export function missingTrait(setup: Setup, { action, args }: Step): keyof Setup 
 }
 
 /**
- * Returns the setup for the run with Hadoop's controllers. If the surroundings fail, that run also has
- * Hadoop's JournalNodes and ZooKeeper, so that a fault of Baton's servers cannot hide on both sides.
+ * Returns the setup for the run with Hadoop's controllers. On a busy site, or if the surroundings fail,
+ * that run also has Hadoop's JournalNodes and ZooKeeper, so that a fault of Baton's servers cannot
+ * hide on both sides.
  */
 export function hadoopSetup({ setup, steps }: Schedule): Setup {
   const host1 = setup.servers === 'shared' ? ['host1', 'server1'] : ['host1']
@@ -71,7 +72,7 @@ export function hadoopSetup({ setup, steps }: Schedule): Setup {
     // In `cut host2 all`, the second word does not name what fails.
     places.includes(args[0]) ||
     (places.length > 0 && host1.includes(args[1]))
-  return steps.some(strikesSurroundings)
+  return setup.edits > 0 || steps.some(strikesSurroundings)
     ? { ...setup, journal: 'hadoop', zookeeper: 'apache' }
     : setup
 }

@@ -267,7 +267,7 @@ export class Trial {
 
   async #stop(): Promise<void> {
     clearInterval(this.#supervisor)
-    const { writer, load } = this.#rig.clients
-    await Promise.all([this.#watch?.stop(), writer?.stop(), load?.stop()])
+    const { writer, load, churn } = this.#rig.clients
+    await Promise.all([this.#watch?.stop(), writer?.stop(), load?.stop(), churn?.stop()])
   }
 }

@@ -1,0 +1,39 @@
+/* What the choices `edits=` and `tailing=` change in a site. */
+import { LOG4J } from '../../support/site.ts'
+import type { Setup } from './schedule.ts'
+import type { Special } from './site-files.ts'
+
+/** Hadoop keeps the edits of two checkpoints, and a million more. */
+export const BUSY_DISK_MEGABYTES = 3000
+
+/** The standby's settings, and the time between two rolls that follows from them. */
+export const TAILINGS = {
+  default: { rollSeconds: 120, hdfs: {} },
+  /** The advice of `baton status`. */
+  short: {
+    rollSeconds: 10,
+    hdfs: { 'dfs.ha.log-roll.period': '10', 'dfs.ha.tail-edits.period': '2' },
+  },
+  /** One attempt fetches at most 5,000 edits, so a longer period would not keep up. */
+  'in-progress': {
+    rollSeconds: 120,
+    hdfs: { 'dfs.ha.tail-edits.in-progress': 'true', 'dfs.ha.tail-edits.period': '250ms' },
+  },
+}
+
+/** These loggers write a line for each call, and the laboratory reads whole logs. */
+const QUIET_LOGGERS = ['StateChange', 'server.namenode.FSNamesystem.audit']
+  .map(name => `log4j.logger.org.apache.hadoop.hdfs.${name}=WARN\n`)
+  .join('')
+
+export function withBusySite(special: Special, { edits, tailing }: Setup): Special {
+  const hdfs = { ...TAILINGS[tailing].hdfs, ...special.hdfs }
+  if (edits === 0) return { ...special, hdfs }
+  return {
+    ...special,
+    // The retry cache holds the calls of ten minutes. Its table is sized for much larger heaps.
+    hdfs: { ...hdfs, 'dfs.namenode.retrycache.heap.percent': '2' },
+    javaFlags: ['-Xms1500m', '-Xmx1500m', '-Xmn200m', ...(special.javaFlags ?? [])],
+    files: { 'log4j.properties': LOG4J + QUIET_LOGGERS, ...special.files },
+  }
+}

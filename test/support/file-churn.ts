@@ -1,0 +1,67 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { NameNodeProbe } from './name-node-probe.ts'
+
+/** A file is created, closed, renamed and deleted. */
+const EDITS_PER_FILE = 4
+/** A NameNode syncs the edits of concurrent calls together, so a high rate needs many writers. */
+const EDITS_PER_WRITER = 50
+/** Of this many files, one stays, and the deletion of another one is checked. */
+const SAMPLE_EVERY = 100
+const REQUEST_TIMEOUT_MS = 5_000
+/** Quicker retries of so many writers would take the processors from the failover. */
+const RETRY_MS = 500
+
+/** Creates, closes, renames and deletes empty files at a steady rate, on whichever NameNode accepts that. */
+export class FileChurn {
+  /** A sample of the files whose last change was acknowledged. */
+  readonly acknowledged: { readonly path: string; readonly exists: boolean }[] = []
+  readonly #probe: NameNodeProbe
+  readonly #ids: readonly string[]
+  readonly #done: Promise<unknown>
+  #isRunning = true
+  #fileCount = 0
+
+  constructor(probe: NameNodeProbe, ids: readonly string[], root: string, editsPerSecond: number) {
+    this.#probe = probe
+    this.#ids = ids
+    const length = Math.ceil(editsPerSecond / EDITS_PER_WRITER)
+    const everyMs = (1000 * EDITS_PER_FILE * length) / editsPerSecond
+    this.#done = Promise.all(
+      Array.from({ length }, (_, at) => this.#write(`${root}/${at}`, everyMs)),
+    )
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false
+    await this.#done
+  }
+
+  /** Returns the files of the sample whose last change the NameNode lacks. */
+  async missingOn(id: string): Promise<string[]> {
+    const missing: string[] = []
+    for (const { path, exists } of this.acknowledged.slice()) {
+      if ((await this.#probe.exists(id, path)) !== exists) missing.push(path)
+    }
+    return missing
+  }
+
+  /** A writer that is late does not make up for it, so no burst follows an outage. */
+  async #write(directory: string, everyMs: number): Promise<void> {
+    for (let target = 0; this.#isRunning;) {
+      const startMs = performance.now()
+      const isDone = await this.#changeFile(this.#ids[target], directory)
+      if (!isDone) target = (target + 1) % this.#ids.length
+      await sleep(isDone ? Math.max(0, startMs + everyMs - performance.now()) : RETRY_MS)
+    }
+  }
+
+  async #changeFile(id: string, directory: string): Promise<boolean> {
+    const number = this.#fileCount++
+    const [path, exists] = [`${directory}/${number}`, number % SAMPLE_EVERY === 0]
+    const isDone =
+      (await this.#probe.createAndRename(id, path, REQUEST_TIMEOUT_MS)) &&
+      (exists || (await this.#probe.delete(id, path, REQUEST_TIMEOUT_MS)))
+    if (isDone && number % SAMPLE_EVERY <= 1) this.acknowledged.push({ path, exists })
+    return isDone
+  }
+}
