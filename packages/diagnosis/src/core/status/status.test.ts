@@ -1277,6 +1277,16 @@ test.each([
     { nameNodes: [{ ...allBaton.nameNodes[0], lastTxid: tell(1_000_100) }, allBaton.nameNodes[1]] },
     '61 s (including 50 s to load 1000000 edits)',
   ],
+  [
+    'the speed of that standby has been measured',
+    {
+      nameNodes: [
+        { ...allBaton.nameNodes[0], lastTxid: tell(1_000_100) },
+        { ...allBaton.nameNodes[1], loadedTxnsPerSecond: 200_000 },
+      ],
+    },
+    '16 s (including 5 s to load 1000000 edits)',
+  ],
 ])('the estimated failover time after a host loss if %s', (_, differs, time) => {
   const { hostLoss } = buildStatus({ ...well, ...allBaton, ...differs })
   expect(hostLoss?.text).toBe(`nn2 takes over in about ${time}`)
