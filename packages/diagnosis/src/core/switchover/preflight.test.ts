@@ -270,3 +270,10 @@ test('a switchover to a busy NameNode begins only once that NameNode has answere
   expect(withBusyChecks(plan, []).isReady).toBe(false)
   expect(withBusyChecks(plan, ['nn2']).isReady).toBe(true)
 })
+
+test('an observer is refused as the target, with the command that makes it a standby', () => {
+  expect(preflight(status([nn1, nn2, node('nn3', 'observer')]), 'nn3', [])).toMatchObject({
+    isReady: false,
+    findings: [{ remedy: expect.stringContaining('-transitionToStandby --forcemanual nn3') }],
+  })
+})

@@ -5,6 +5,7 @@ import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
 import { isQuorum } from '../spare/lists.ts'
 import { ABOUT_CALLER } from '../status/denials.ts'
+import { transitionCommand } from '../status/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
 
 export interface Check {
@@ -83,6 +84,7 @@ export function preflight(
     to: target,
     checks,
     findings: [
+      ...explainObserver(target),
       ...(isForced ? [] : explainRisk(target)),
       ...findings.filter(({ severity, rule }) => severity !== 'notice' || rule === 'caller-denied'),
     ],
@@ -146,6 +148,13 @@ function checkProtection(
   return from.isInSafeMode
     ? [{ name, value: 'not affected', isOk: true }]
     : [{ name, value: `not known: ${from.id} does not report its safe mode`, isOk: null }]
+}
+
+function explainObserver({ id, state, controller }: NameNodeStatus): readonly Finding[] {
+  if (state !== 'observer') return []
+  const why = 'it is an observer, and an observer never takes over'
+  const remedy = `as the HDFS superuser, first make it a standby: ${transitionCommand('Standby', id, Boolean(controller))}`
+  return [{ rule: 'target-is-observer', severity: 'error', about: id, why, remedy }]
 }
 
 function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {

@@ -71,6 +71,7 @@ export type RuleName = (typeof RULES | typeof SUMMARIES)[number]['name']
 type CommandRuleName =
   | 'cannot-step-down'
   | 'ends-safe-mode'
+  | 'target-is-observer'
   | 'journalnode-not-ready'
   | 'not-allowed'
 
