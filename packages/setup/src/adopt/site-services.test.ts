@@ -228,8 +228,10 @@ describe('on a host that release 0.7.0 has adopted', () => {
     const cluster = new FakeCluster('runuser').adoptAsRelease070('runuser')
     expect(cluster.daemons()).toContain(IN_OWN_UNIT)
     cluster.changes.nn1 = { state: 'active' }
+    cluster.changes.nn2 = { state: 'standby' }
     await expect(cluster.adopt()).rejects.toThrow('is the active NameNode')
     cluster.changes.nn1 = {}
+    cluster.changes.nn2 = {}
     await cluster.adopt()
     expect(cluster.daemons()).toContain(IN_SITE_UNIT)
     expect((await overviewOf(cluster)).daemons[2]).toMatchObject({ isAdopted: true, outdated: [] })
