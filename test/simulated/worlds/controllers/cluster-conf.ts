@@ -39,6 +39,10 @@ const JOURNAL_CALLS = [
   'write-txns',
   'http.read',
 ]
+export const JOURNAL_TIMEOUTS = JOURNAL_CALLS.map(call => [
+  `dfs.qjournal.${call}.timeout.ms`,
+  String(JOURNAL_TIMEOUT_MS),
+])
 
 export function clusterConf(nodes, id, entries = []) {
   return Configuration.fromEntries([
@@ -54,7 +58,7 @@ export function clusterConf(nodes, id, entries = []) {
     ['baton.fencing.ssh.command-timeout.ms', '10000'],
     ['baton.fencing.shell.timeout.ms', String(FENCE_LIMIT_MS)],
     SHARED_EDITS,
-    ...JOURNAL_CALLS.map(call => [`dfs.qjournal.${call}.timeout.ms`, String(JOURNAL_TIMEOUT_MS)]),
+    ...JOURNAL_TIMEOUTS,
     ['dfs.ha.nn.not-become-active-in-safemode', 'true'],
     ['ha.zookeeper.quorum', 'zk:2181'],
     ['ha.zookeeper.session-timeout.ms', String(SESSION_TIMEOUT_MS)],

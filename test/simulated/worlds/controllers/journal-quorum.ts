@@ -7,7 +7,7 @@ import { startTestJournalNode } from '../../../../packages/journal/test/test-jou
 export const JOURNAL_HOSTS = ['j1', 'j2', 'j3']
 const RPC_PORT = 8485
 const HTTP_PORT = 8480
-export const EDITS_DIRECTORY = '/data'
+const EDITS_DIRECTORY = '/data'
 const JOURNAL_ID = 'mycluster'
 /** The configuration entry that points NameNodes to these JournalNodes. */
 export const SHARED_EDITS = [

@@ -137,7 +137,7 @@ function isExpected(error) {
  * Runs the main function of a simulated process. An expected error makes only this process exit.
  * Any other error fails the simulation.
  */
-async function orEnd(self, run) {
+export async function orEnd(self, run) {
   try {
     await run()
   } catch (error) {

@@ -1,17 +1,12 @@
 /** Compares the verdict on a stop with what happens when the host really stops. */
-import { judgeStop, judgeTestFence, PARTS } from '@baton/diagnosis/spare'
-import { NameserviceWatch } from '@baton/diagnosis/status'
-import { surveyCluster } from '@baton/diagnosis/survey'
-import { Configuration } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
 import { expect, test } from 'vitest'
 import { NAMESERVICE } from '../controllers/cluster-conf.ts'
-import { EDITS_DIRECTORY } from '../controllers/journal-quorum.ts'
-import { HOSTS, SECOND, SECOND_SITE, SITE, ThreeHosts } from './three-hosts.ts'
+import { shuffle } from './layout.ts'
+import { fenceTest, FORECAST, obstaclesOn, okToStop, USERS } from './questions.ts'
+import { HOSTS, SECOND, SECOND_SITE, ThreeHosts } from './three-hosts.ts'
 
 const SEED_COUNT = Number(process.env['SPARE_SEEDS'] ?? 16)
-/** The JournalNodes and the health checks deny the second user. */
-const USERS = ['hdfs', 'operator']
 /** An idle NameNode does not notice a cut link. The lease probes of its controller take this long. */
 const NOTICED_AFTER_MS = 4_000
 const NAMING_BOTH = [
@@ -19,25 +14,6 @@ const NAMING_BOTH = [
   ['dfs.nameservices', `${NAMESERVICE},${SECOND.nameservice}`],
   ['dfs.internal.nameservices', NAMESERVICE],
 ]
-
-function survey(cluster, host, { user = 'hdfs', entries = [], beside = undefined } = {}) {
-  return cluster.run(host, async runtime => {
-    const conf = Configuration.fromEntries([...SITE, ...entries])
-    const options = { runtime, conf, localAddresses: [cluster.sim.host(host).ip], beside }
-    const watch = await NameserviceWatch.create({
-      ...options,
-      nameservice: NAMESERVICE,
-      user,
-      environment: {},
-    })
-    return surveyCluster([await watch.inspect()], options)
-  })
-}
-
-async function obstaclesOn(cluster, host, caller = {}) {
-  const running = PARTS.filter(part => cluster.processOf(host, part))
-  return judgeStop(await survey(cluster, host, caller), { named: [], running }).obstacles
-}
 
 /** Each event gets a random host, and the host of a random active NameNode. */
 const EVENTS = {
@@ -71,17 +47,8 @@ const EVENTS = {
   write: (cluster, { writer }) => cluster.write(writer),
 }
 
-/** Returns the first host that `ok-to-stop` would let stop, or else that a test may fence. */
-async function findSpareHost(cluster, caller, hosts): Promise<string | undefined> {
-  for (const host of hosts) if ((await obstaclesOn(cluster, host, caller)).length === 0) return host
-  const view = await survey(cluster, 'h1', { ...caller, beside: 'h2:8020' })
-  return judgeTestFence(view, { nameserviceId: NAMESERVICE, namenodeId: 'h2' }).ok
-    ? 'h2'
-    : undefined
-}
-
-/** Returns whether a stop was allowed. */
-async function damageAndStop(seed: number): Promise<boolean> {
+/** Returns whether a question was answered with yes. */
+async function damageAndAct(seed: number): Promise<boolean> {
   const cluster = await ThreeHosts.start(seed)
   const { sim } = cluster
   const random = sim.random.fork('damage')
@@ -98,27 +65,20 @@ async function damageAndStop(seed: number): Promise<boolean> {
     await sim.runFor(random.int(1_000))
   }
   const caller = { user: pick(USERS), entries: namesBoth ? NAMING_BOTH : [] }
-  const host = await findSpareHost(
-    cluster,
-    caller,
-    pick([
-      ['h2', 'h3'],
-      ['h3', 'h2'],
-    ]),
-  )
-  if (host === undefined) return false
-  const told = `${story.join(', ')}; ${caller.user} stops ${host}`
-  const hadSecond = cluster.processOf(SECOND.host, 'namenode') !== undefined
-  sim.host(host).crash()
-  expect((await cluster.write('h1')) || (await cluster.write('h2')), told).toBe(true)
-  if (hadSecond) expect(await cluster.write(SECOND.host), `${told}; second journal`).toBe(true)
-  await cluster.until(() => cluster.hasServingMajority())
-  return true
+  const stops = shuffle(random, [okToStop('h2'), okToStop('h3')])
+  for (const { name, ask, act } of [...stops, fenceTest('h2'), FORECAST]) {
+    const { isYes, text } = await ask(cluster, caller)
+    if (!isYes) continue
+    const told = `${story.join(', ')}; ${name}, as ${caller.user}: ${text}`
+    expect(await act(cluster, text), told).toBeUndefined()
+    return true
+  }
+  return false
 }
 
-test('after a yes in a damaged cluster, writes succeed and both majorities remain', async () => {
+test('after a yes in a damaged cluster, writes succeed', async () => {
   let allowedCount = 0
-  for (let seed = 1; seed <= SEED_COUNT; seed++) if (await damageAndStop(seed)) allowedCount++
+  for (let seed = 1; seed <= SEED_COUNT; seed++) if (await damageAndAct(seed)) allowedCount++
   expect(allowedCount / SEED_COUNT).toBeGreaterThan(0.2)
   expect(allowedCount / SEED_COUNT).toBeLessThan(1)
 }, 600_000)
@@ -191,9 +151,10 @@ test('after the move of a JournalNode, the advised restart of the controller end
 test("if the host's JournalNode hangs, its disk shows the journals, and a stray file is none", async () => {
   const cluster = await ThreeHosts.start(1)
   cluster.processOf('h3', 'journalnode').pause()
+  const directory = cluster.directoryOf('h3', 'journalnode')
   for (const path of ['backup.tar', 'old/notes', 'further/current/VERSION'])
-    cluster.sim.host('h3').disk.put(`${EDITS_DIRECTORY}/${path}`, Buffer.from('text'))
-  const entries = [['dfs.journalnode.edits.dir', EDITS_DIRECTORY]]
+    cluster.sim.host('h3').disk.put(`${directory}/${path}`, Buffer.from('text'))
+  const entries = [['dfs.journalnode.edits.dir', directory]]
   expect(await obstaclesOn(cluster, 'h3', { entries })).toMatchObject([
     { text: expect.stringContaining('also keeps the journal further') },
   ])

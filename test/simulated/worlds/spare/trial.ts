@@ -1,0 +1,85 @@
+/**
+ * Asks Baton in each state of a story, and acts on the answers. An action spoils the site, so the
+ * story is then played again from its seed.
+ */
+import { Simulation } from '@baton/simulation'
+import { CARELESS_CHANGES } from './careless-changes.ts'
+import { randomLayout, USUAL_LAYOUT } from './layout.ts'
+import { PROCEDURES } from './procedures.ts'
+import { FORECAST, listQuestions, USERS } from './questions.ts'
+import { Site } from './site.ts'
+import { settle } from './steps.ts'
+
+/** In this state, a refusal is acted on too, and must prove to be necessary. */
+const HEALTHY = 'the site is healthy'
+
+const endingHealthy = ({ steps, needs }) => ({
+  needs,
+  async *steps(site, random) {
+    yield* steps(site, random)
+    await settle(site)
+    yield HEALTHY
+  },
+})
+
+export const STORIES = {
+  'no change': endingHealthy({ steps: () => [] }),
+  ...CARELESS_CHANGES,
+  ...Object.fromEntries(
+    Object.entries(PROCEDURES).map(([name, procedure]) => [name, endingHealthy(procedure)]),
+  ),
+}
+
+const randomOf = (seed, name) => new Simulation({ seed }).random.fork(name)
+
+/** Starts the site of a story. Seed 0 has the usual layout, and every other seed a random one. */
+async function begin(story: string, seed: number) {
+  const { steps, needs } = STORIES[story]
+  const random = randomOf(seed, story)
+  const layout = { ...(seed === 0 ? USUAL_LAYOUT : randomLayout(random)), ...needs }
+  const site = await new Site(seed, layout).boot()
+  return { site, layout, steps: steps(site, random), states: [] }
+}
+
+/** Plays on to the state with the index `at`. Returns its name, or undefined after the last state. */
+async function advance({ steps, states }, at: number): Promise<string | undefined> {
+  while (states.length <= at) states.push((await steps.next()).value)
+  return states[at]
+}
+
+/**
+ * Returns the wrong answers, and the numbers of questions and of actions. `only` selects among texts
+ * such as "server h2 has started: ok-to-stop all on h3". Of the questions other than the forecast,
+ * only a random `share` is asked.
+ */
+export async function runTrial(story: string, seed: number, { only = /./, share = 1 } = {}) {
+  const random = randomOf(seed, `questions of ${story}`)
+  const result = { wrong: [], questionCount: 0, actionCount: 0 }
+  let play
+  for (let at = 0, state; state !== HEALTHY; at++) {
+    play ??= await begin(story, seed)
+    state = await advance(play, at)
+    if (state === undefined) break
+    for (const question of listQuestions(play.site)) {
+      const isChosen = question === FORECAST || random.chance(share)
+      if (!isChosen || !only.test(`${state}: ${question.name}`)) continue
+      play ??= await begin(story, seed)
+      await advance(play, at)
+      const user = random.pick(USERS)
+      const { isYes, text } = await question.ask(play.site, { user })
+      result.questionCount++
+      if (!isYes && state !== HEALTHY) continue
+      const harm = await question.act(play.site, text)
+      if (isYes !== (harm === undefined))
+        result.wrong.push(describeFault(play, `${question.name}, as ${user}: ${text}`, harm))
+      result.actionCount++
+      play = undefined
+    }
+  }
+  return result
+}
+
+function describeFault({ layout, states }, answer: string, harm: string | undefined) {
+  const fault = harm === undefined ? 'a needless refusal' : `a false promise: ${harm}`
+  return { fault, answer, states, layout: JSON.stringify({ ...layout, entries: undefined }) }
+}
