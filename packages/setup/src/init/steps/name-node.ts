@@ -40,7 +40,7 @@ export function dropInOf(unit: string): string {
 }
 
 export function putDropIn(step: Step, unit: string, lines: readonly string[]): Promise<void> {
-  const text = [`# Written by the steps of ${cmd`baton init`}.`, ...lines, ''].join('\n')
+  const text = ['# Written by the steps of baton init.', ...lines, ''].join('\n')
   return step.files.put({ path: dropInOf(unit), text, mode: 0o644 })
 }
 
