@@ -42,7 +42,8 @@ export async function writeDirectory(
     if (syscall === 'rename') {
       throw new SetupError(
         'input',
-        `${directory} exists, and was left as it is. If its steps have changed a host, follow its steps.txt. Otherwise move it away, or name a new directory with --out`,
+        `${directory} exists, and was left as it is.`,
+        'If its steps have changed a host, follow its steps.txt. Otherwise move it away, or name a new directory with --out',
       )
     }
     throw new UnusableArgument(

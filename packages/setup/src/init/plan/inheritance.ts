@@ -100,7 +100,8 @@ export async function requireReadable({ machine, installation, files }: Site): P
     if (await isReadBy(machine, account, path, file)) continue
     throw new SetupError(
       'input',
-      `${account.name} cannot read ${path}, which its NameNode needs: make the file readable, or name the right account with --user`,
+      `${account.name} cannot read ${path}, which its NameNode needs:`,
+      'make the file readable, or name the right account with --user',
     )
   }
 }
@@ -121,7 +122,7 @@ export async function readInheritance(machine: Machine, folder: string): Promise
 }
 
 export function incompleteFolder(path: string): SetupError {
-  return new SetupError('input', `${path} is missing or unreadable: copy the whole folder again`)
+  return new SetupError('input', `${path} is missing or unreadable:`, 'copy the whole folder again')
 }
 
 /** Returns undefined for a directory, and for a file that is missing, large or unreadable. */

@@ -140,7 +140,8 @@ function chooseName(oldName: string, { ns }: PlanOptions, hosts: readonly string
   if (oldName !== '' && name !== oldName) {
     throw new SetupError(
       'input',
-      `dfs.nameservices already names this cluster ${oldName}: leave out -ns`,
+      `dfs.nameservices already names this cluster ${oldName}:`,
+      'leave out -ns',
     )
   }
   if (/^[a-z](?:[a-z\d-]*[a-z\d])?$/i.test(name) && !hosts.includes(name.toLowerCase())) return name
@@ -203,7 +204,8 @@ function requireNoData(old: Site, { name, data }: Storage): void {
   if (used === undefined) return
   throw new SetupError(
     'input',
-    `${used} has data of HDFS, so this is not a new cluster. To convert it, leave out --new, and give its site files with --conf DIR`,
+    `${used} has data of HDFS, so this is not a new cluster.`,
+    'To convert it, leave out --new, and give its site files with --conf DIR',
   )
 }
 
@@ -212,7 +214,8 @@ function requireSameStorage(before: Storage, after: Storage): void {
     if (before[kind].join() === after[kind].join()) continue
     throw new SetupError(
       'input',
-      `the new keys would move the ${kind} directories from ${before[kind].join()} to ${after[kind].join()}: remove the key or the -D option that has the second path`,
+      `the new keys would move the ${kind} directories from ${before[kind].join()} to ${after[kind].join()}:`,
+      'remove the key or the -D option that has the second path',
     )
   }
 }

@@ -3,10 +3,10 @@ import { SetupError } from '@baton/host/access/setup-error'
 
 /** Collects the reasons to refuse, so that the operator gets them in one list. */
 export class Problems {
-  readonly #texts = new Set<string>()
+  readonly #byText = new Map<string, string | Error>()
 
   add(problem: string | Error): void {
-    this.#texts.add(typeof problem === 'string' ? problem : problem.message)
+    this.#byText.set(typeof problem === 'string' ? problem : problem.message, problem)
   }
 
   /** Returns the result of `work`, or undefined after adding the problem that it throws. */
@@ -24,8 +24,10 @@ export class Problems {
   static async collect<T extends object>(work: (problems: Problems) => Promise<T>): Promise<T> {
     const problems = new Problems()
     const result = await problems.attempt(() => work(problems))
-    const texts = [...problems.#texts]
+    const texts = [...problems.#byText.keys()]
     if (result !== undefined && texts.length === 0) return result
+    const [first] = problems.#byText.values()
+    if (texts.length === 1 && first instanceof SetupError && first.code === 'input') throw first
     const head = texts.length > 1 ? [`correct these ${texts.length} problems first:`] : []
     throw new SetupError('input', [...head, ...texts].join('\n- '))
   }
