@@ -138,7 +138,9 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
     const asked = s.others.map(async target => {
       if (s.guards.get(target.web)?.hasUnansweredCall) return []
       const status = await fetchStatus(s, target, limitMs)
-      return status === undefined ? [] : [[target.ref.namenodeId, status.state] as const]
+      // The web port says `active` as soon as an activation begins, even if that never ends.
+      if (status === undefined || (status.isBusy && status.state === 'active')) return []
+      return [[target.ref.namenodeId, status.state] as const]
     })
     return Object.fromEntries((await Promise.all(asked)).flat())
   },
