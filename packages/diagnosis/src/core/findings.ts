@@ -36,7 +36,15 @@ export interface Found {
 }
 
 export interface AdverseFact {
-  readonly kind: 'lookup' | 'process' | 'port' | 'unit' | 'obstacle' | 'controller' | 'command'
+  readonly kind:
+    | 'lookup'
+    | 'process'
+    | 'port'
+    | 'unit'
+    | 'obstacle'
+    | 'controller'
+    | 'command'
+    | 'output'
   /** The id or address by which findings name the daemon, or `this host`. */
   readonly about: string
   readonly text: string

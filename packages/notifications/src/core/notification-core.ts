@@ -19,7 +19,7 @@ export interface PolledStatus {
 }
 
 interface PolledFinding extends Readonly<Record<'rule' | 'about' | 'remedy', string>> {
-  readonly facts?: readonly Readonly<Record<'about' | 'text', string>>[]
+  readonly facts?: readonly Readonly<Record<'kind' | 'about' | 'text', string>>[]
 }
 
 export interface Notification {
@@ -140,7 +140,11 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     }
     this.#sent = found
     const namenodeId = nameNodes.find(({ state }) => state === 'active')?.id ?? ''
-    const facts = (worst?.facts ?? []).map(({ about, text }) => `. ${about}: ${text}`).join('')
+    // A script may print a password, and a notification leaves the cluster.
+    const facts = (worst?.facts ?? [])
+      .filter(({ kind }) => kind !== 'output')
+      .map(({ about, text }) => `. ${about}: ${text}`)
+      .join('')
     const remedy = worst === undefined ? '' : `. Do this: ${worst.remedy}`
     const origin = { at: atMs, nameserviceId: nameservice, namenodeId }
     this.#send('protectionLost', origin, verdict.text + facts + remedy)

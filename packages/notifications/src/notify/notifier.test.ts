@@ -107,6 +107,18 @@ test('the operator is notified when two status polls in a row find no ready stan
   expect(sent.slice(1)).toEqual([lost, lost])
 })
 
+test("a notification has the facts, but not a fencing script's output", async () => {
+  const facts = [
+    { kind: 'command', about: 'nn2', text: 'exit code 1' },
+    { kind: 'output', about: 'nn2', text: '+ ipmitool -P secret' },
+  ]
+  const look = { ...ALONE, findings: [{ ...ALONE.findings[0], facts }] }
+  const { sim, sent, tell } = start({ looks: [look, look] })
+  await tell(TAKES_OVER)
+  await sim.runFor(900_000)
+  expect(sent[1]).toMatch(/nn1 is down\. nn2: exit code 1\. Do this: start it$/)
+})
+
 test('a notification that cannot be delivered is retried three times, then logged, and reported for a day', async () => {
   let count = 0
   const { sim, lines, tell, notifier } = start({ send: async () => `no (${(count += 1)})` })

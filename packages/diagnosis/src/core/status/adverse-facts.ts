@@ -23,6 +23,7 @@ const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
   ['controller', readHealth],
   ['controller', readProblems],
   ['command', readFailure],
+  ['output', readOutput],
   ['unit', readUnit],
 ]
 
@@ -121,7 +122,10 @@ function readProblems({ daemon, node }: Subject): readonly string[] {
 
 function readFailure({ daemon, node }: Subject, view: View): readonly string[] {
   const failure = failuresIn(view).find(one => one.node === node)?.failure
-  if (daemon !== 'zkfc' || failure === undefined) return []
-  const { reason, output } = failure
-  return output ? [reason, `the last line of its fencing method was "${output}"`] : [reason]
+  return daemon === 'zkfc' && failure !== undefined ? [failure.reason] : []
+}
+
+function readOutput({ daemon, node }: Subject, view: View): readonly string[] {
+  const output = failuresIn(view).find(one => one.node === node)?.failure.output
+  return daemon === 'zkfc' && output ? [`the last line of its fencing method was "${output}"`] : []
 }
