@@ -41,9 +41,10 @@ export function rpcPorts({ address, healthAddress }: HaServiceTarget): readonly 
   return [...new Set([address.port, healthAddress.port])]
 }
 
-/** The addresses of the service, lifeline and client ports, which may all be the same. */
-export function rpcAddresses(target: HaServiceTarget): readonly Address[] {
+/** The addresses at which the controller calls `target`. It uses only its own NameNode's client port. */
+export function rpcAddresses(target: HaServiceTarget, { local }: Targets): readonly Address[] {
   const { address, healthAddress, conf } = target
+  if (target !== local) return [address, healthAddress]
   return [address, healthAddress, clientRpcAddress(conf, target) ?? address]
 }
 
