@@ -144,7 +144,13 @@ export type ProgressInput =
       readonly facts?: Facts
     }
   /** Whether the web port gave no answer in time. A refusal is an answer. */
-  | { readonly kind: 'webPortChecked'; readonly id: number; readonly isSilent: boolean }
+  | {
+      readonly kind: 'webPortChecked'
+      readonly id: number
+      readonly isSilent: boolean
+      /** When the JVM last answered anything, at any of its ports. */
+      readonly answeredMs?: number | undefined
+    }
   /** A sample from the web port. `sample` is undefined if the port did not answer. */
   | {
       readonly kind: 'progressSampled'

@@ -252,7 +252,9 @@ export class NameNodeProcess {
 
   async checkWebPort(id: number): Promise<void> {
     const { web, step } = this.#options
-    step({ kind: 'webPortChecked', id, isSilent: (await sampleTxid(web)).isWebSilent })
+    const { isWebSilent: isSilent } = await sampleTxid(web)
+    const answeredMs = web.access.guards?.get(web.url)?.answeredMs
+    step({ kind: 'webPortChecked', id, isSilent, answeredMs })
   }
 
   async dumpThreads(): Promise<void> {

@@ -11,7 +11,7 @@ let cluster
 afterEach(() => cluster.dispose())
 
 /** `onResigning` runs when the controller of nn1 decides that its NameNode steps down. */
-async function collect({ before, during, onResigning }) {
+async function collect({ before, during, onResigning, durationMs = 7000 }) {
   const events = []
   const onEvent = event => {
     events.push(event)
@@ -24,7 +24,7 @@ async function collect({ before, during, onResigning }) {
   cluster.writer.process.pause()
   const { process } = cluster.nameNodes.get('nn1')
   await before?.()
-  collectGarbage(cluster, 'nn1', 7000)
+  collectGarbage(cluster, 'nn1', durationMs)
   // The check of the successor may be 2.5 s old when the collection ends.
   await cluster.sim.runFor(4500)
   await during?.()
@@ -65,6 +65,15 @@ test.each([
   ['the next collection begins', 'nn2', false, () => collectGarbage(cluster, 'nn1', 60_000)],
 ])('if %s during the step-down, %s becomes active', async (_, id, isAlive, onResigning) => {
   expect(await collect({ onResigning })).toMatchObject({ hasResigned: true, isAlive, active: [id] })
+})
+
+test('a short collection at the health timeout does not turn a long lock into a standstill', async () => {
+  const before = async () => {
+    cluster.makeBusy('nn1', 9000, 'handlers')
+    await cluster.sim.runFor(3000)
+  }
+  const outcome = await collect({ before, durationMs: 2500 })
+  expect(outcome).toMatchObject({ hasResigned: false, isAlive: true, active: ['nn1'] })
 })
 
 const listenerAt = port =>

@@ -4,6 +4,7 @@ import type { HealthState } from '../events.ts'
 import type { ActiveProcess } from './active-process.ts'
 import { ProgressWatch } from './progress-watch.ts'
 import type { Hang } from './progress-watch.ts'
+import type { AnswerGap } from './standstill.ts'
 import type { TransitionListener } from './local-name-node.ts'
 import type { HealthInput, ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
@@ -76,8 +77,11 @@ interface HealthMonitorState {
   retryAtOnceUntilMs: number
   /** How much the timeout has been extended because the controller itself was stalled. */
   graceMs: number
-  /** Set once the web port was asked in this silence. The NameNode gets until `untilMs`. */
-  webCheck: { readonly id: number; readonly untilMs: number; readonly isSilent: boolean } | null
+  /**
+   * Set once the web port was asked in this silence. The NameNode gets until `untilMs`. `gap` is set
+   * if the port was silent.
+   */
+  webCheck: { readonly id: number; readonly untilMs: number; readonly gap?: AnswerGap } | null
   /** The kind of the last reported connection failure. A repetition is not reported again. */
   reportedFailure: string
   /**
@@ -122,6 +126,7 @@ type WatchedProcess = Pick<
   'identity' | 'onSilent' | 'onConnectionEnded' | 'onConnectionNew'
 >
 
+type WebChecked = Extract<HealthInput | ProgressInput, { kind: 'webPortChecked' }>
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']
 
 /**
@@ -232,6 +237,7 @@ export class HealthMonitor implements TransitionListener {
       input.kind === 'processSampled' ||
       input.kind === 'progressSampled'
     ) {
+      if (input.kind === 'processSampled') this.#endGap(input.sample?.answeredMs)
       const hang = this.watch.step(input, this.#target(facts), facts.isPaused)
       return hang && this.#onHung(hang)
     }
@@ -321,7 +327,7 @@ export class HealthMonitor implements TransitionListener {
   }
 
   #heard(): void {
-    if (this.state.webCheck?.isSilent) this.watch.countAsStandstill()
+    if (this.state.webCheck?.gap) this.watch.countAsStandstill(this.state.webCheck.gap)
     this.state.webCheck = null
     this.state.silentSinceMs = this.#context.now
     this.state.graceMs = 0
@@ -410,16 +416,23 @@ export class HealthMonitor implements TransitionListener {
     const s = this.state
     const untilMs = this.#webLimitAtMs
     if (s.webCheck !== null || s.health !== 'healthy' || this.#context.now >= untilMs) return false
-    s.webCheck = { id: this.#context.nextId(), untilMs, isSilent: false }
+    s.webCheck = { id: this.#context.nextId(), untilMs }
     this.#context.emit({ kind: 'checkWebPort', id: s.webCheck.id })
     return true
   }
 
-  #onWebChecked({ id, isSilent }: { id: number; isSilent: boolean }): HealthNews | undefined {
+  #onWebChecked({ id, isSilent, answeredMs = -Infinity }: WebChecked): HealthNews | undefined {
     const s = this.state
     if (id !== s.webCheck?.id) return undefined
-    s.webCheck = { id, isSilent, untilMs: isSilent ? s.webCheck.untilMs : -Infinity }
+    const gap = { fromMs: answeredMs, toMs: Infinity }
+    s.webCheck = isSilent ? { ...s.webCheck, gap } : { id, untilMs: -Infinity }
     return isSilent ? undefined : this.#onSilence()
+  }
+
+  /** The JVM may run again long before a handler is free for the health call. */
+  #endGap(answeredMs = -Infinity): void {
+    const gap = this.state.webCheck?.gap
+    if (gap && answeredMs > gap.fromMs) gap.toMs = Math.min(gap.toMs, answeredMs)
   }
 
   #onEnded(how: 'end' | 'reset' | 'other'): HealthNews | undefined {

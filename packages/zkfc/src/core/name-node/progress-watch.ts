@@ -9,7 +9,7 @@ import { reasonToKill } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { NO_STANDSTILL, updateStandstill } from './standstill.ts'
-import type { Standstill } from './standstill.ts'
+import type { AnswerGap, Standstill } from './standstill.ts'
 
 /*
  * Decides how long the controller waits for its NameNode. A NameNode *advances* if its txid or its
@@ -265,10 +265,11 @@ export class ProgressWatch {
     return this.standstillMs > this.#settings.healthTimeoutMs
   }
 
-  /** Counts the whole wait for the pending health call as a standstill. That needs no samples. */
-  countAsStandstill(): void {
+  /** Counts a gap as a standstill, as far as a health call was pending. That needs no samples. */
+  countAsStandstill({ fromMs, toMs }: AnswerGap): void {
     const s = this.state
-    s.endedStandstillMs = Math.max(s.endedStandstillMs, this.#context.now - s.outstanding.health)
+    const durationMs = Math.min(toMs, this.#context.now) - Math.max(fromMs, s.outstanding.health)
+    s.endedStandstillMs = Math.max(s.endedStandstillMs, durationMs)
   }
 
   /** Returns, once, how long the JVM stood still before its latest answer. */

@@ -13,6 +13,12 @@ export interface Standstill {
   readonly sampledMs: number
 }
 
+/** The time between two answers of the JVM. `toMs` is Infinity until the second one is seen. */
+export interface AnswerGap {
+  readonly fromMs: number
+  toMs: number
+}
+
 export const NO_STANDSTILL: Standstill = { currentMs: 0, longestMs: 0, sampledMs: -Infinity }
 
 /** `askedMs` is when the pending health call was sent, or Infinity if there is none. */
