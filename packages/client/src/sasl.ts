@@ -5,7 +5,9 @@ import {
   DigestMd5Login,
   GssapiLogin,
   addClientRealm,
+  completesHostNames,
   LibGssapi,
+  realmFirst,
   serviceNames,
 } from '@baton/security'
 import type {
@@ -105,12 +107,17 @@ export async function saslServerPrincipal(
 ): Promise<ServiceNames> {
   const { serverPrincipal, serviceName = 'zookeeper', canonicalizeHostName = true } = options
   const { gssapi = await LibGssapi.load(), credential = 'ticketCache' } = options
-  const complete = (name: string, canonicalHost?: string): ServiceNames =>
-    serviceNames(gssapi, addClientRealm(name, credential), canonicalHost)
+  const complete = async (name: string, canonicalHost?: string): Promise<ServiceNames> => {
+    const names = serviceNames(gssapi, addClientRealm(name, credential), canonicalHost)
+    if (typeof names === 'string' || credential !== 'ticketCache' || name.includes('@'))
+      return names
+    return realmFirst(names, await gssapi.userPrincipal())
+  }
   if (serverPrincipal !== undefined) return complete(serverPrincipal)
   if (canonicalizeHostName) return complete(`${serviceName}/${await canonicalName(host, network)}`)
   // Java adds the domain to a short name in spite of that option.
-  const fullName = /[.:]/.test(host) ? host : await canonicalName(host, network)
+  const isComplete = /[.:]/.test(host) || !completesHostNames(gssapi)
+  const fullName = isComplete ? host : await canonicalName(host, network)
   return complete(`${serviceName}/${host}`, fullName)
 }
 

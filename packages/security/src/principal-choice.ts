@@ -47,8 +47,10 @@ export class PrincipalChoice {
         errors.set(name, error)
       }
     }
-    const all = [...errors.values()]
-    if (all.length === 1 || all.every(error => error.isKdcSilent)) throw all[0]
+    // The more likely principal decides whether to wait for a KDC. The other one's KDC may never be
+    // reachable, and waiting for it would block all renewals.
+    const [first] = errors.values()
+    if (errors.size === 1 || first?.isKdcSilent) throw first
     const reasons = [...errors].map(([name, error]) => `${name}: ${error.message}`)
     throw new GssError(reasons.join('; '), false)
   }

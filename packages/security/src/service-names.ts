@@ -19,20 +19,29 @@ export function serviceNames(krb5: Krb5Conf, name: string, canonicalHost = ''): 
   if (given === undefined) return name
   const host = completeHost(krb5, given.toLowerCase(), canonicalHost.toLowerCase())
   const defaultRealm = krb5.readSetting?.('libdefaults', 'default_realm')
-  const mappedRealm = findMappedRealm(krb5, host)
-  const realm = mappedRealm ?? defaultRealm
+  const realm = findMappedRealm(krb5, host) ?? defaultRealm
   if (realm === undefined) return name
   const ofJava = `${service}/${host}@${realm}`
   const asGiven = `${service}/${given}@${givenRealm ?? defaultRealm ?? realm}`
   if (ofJava === asGiven) return ofJava
-  // The default realm is only a guess. A login that works without its KDCs must not wait for them.
-  const isGuess = mappedRealm === undefined && (givenRealm ?? realm) !== realm
-  return isGuess ? [asGiven, ofJava] : [ofJava, asGiven]
+  // A login that works in the given realm must not wait for the KDCs of another one.
+  return (givenRealm ?? realm) === realm ? [ofJava, asGiven] : [asGiven, ofJava]
+}
+
+/** Moves the names in the realm of `principal` to the front. The caller needs its KDCs anyway. */
+export function realmFirst(names: readonly string[], principal = ''): readonly string[] {
+  const [, realm] = principal.split('@')
+  return [...new Set([...names.filter(name => name.split('@')[1] === realm), ...names])]
+}
+
+/** False if krb5.conf forbids the reverse lookup that completes a host name. */
+export function completesHostNames(krb5: Krb5Conf): boolean {
+  const setting = krb5.readSetting?.('libdefaults', 'dns_canonicalize_hostname') ?? ''
+  return !/^(?:false|no)$/i.test(setting)
 }
 
 function completeHost(krb5: Krb5Conf, host: string, canonicalHost: string): string {
-  const setting = krb5.readSetting?.('libdefaults', 'dns_canonicalize_hostname') ?? ''
-  if (/^(?:false|no)$/i.test(setting)) return host
+  if (!completesHostNames(krb5)) return host
   return (canonicalHost.startsWith(`${host}.`) ? canonicalHost : host).replace(/\.$/, '')
 }
 

@@ -1,5 +1,5 @@
 import type { GetWebTicket, Network } from '@baton/runtime'
-import { GssError, serviceNames } from '@baton/security'
+import { completesHostNames, GssError, realmFirst, serviceNames } from '@baton/security'
 import type { Gssapi, InitiatorCredential, ServiceNames } from '@baton/security'
 import { canonicalHostName, isIpLiteral, type Configuration } from '../conf/index.ts'
 import { configuredFirst, principalAt } from './server-principal.ts'
@@ -43,13 +43,13 @@ export async function webPrincipal(
   host: string,
   { conf, gssapi, network }: Pick<Options, 'conf' | 'gssapi' | 'network'>,
 ): Promise<ServiceNames> {
-  const isComplete = host.includes('.') && !isIpLiteral(host)
+  const isComplete = !isIpLiteral(host) && (host.includes('.') || !completesHostNames(gssapi))
   const canonical = isComplete ? host : await canonicalHostName(host, network)
   const name = (isIpLiteral(host) ? canonical : host).toLowerCase()
   const names = serviceNames(gssapi, `HTTP/${name}`, canonical)
   if (typeof names === 'string') return names
   return configuredFirst(
-    names,
+    realmFirst(names, conf.getTrimmed('dfs.namenode.kerberos.principal')),
     principalAt(configuredWebPrincipal(conf, 'namenode') ?? '', canonical),
   )
 }

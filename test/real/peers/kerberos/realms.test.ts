@@ -3,19 +3,20 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { kerberosLogin, ZooKeeper } from '@baton/client'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { kerberosLogin, saslServerPrincipal, ZooKeeper } from '@baton/client'
 import { ClientProtocol, Configuration, IpcClient, IpcServer } from '@baton/hadoop'
 import { openKerberosLogIn, openWebLogIn, openWebTickets, QJournalProtocol } from '@baton/hadoop'
 import { askHttp, parseAddress, silentLogger } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { LibGssapi } from '@baton/security'
 import { kerberosServerLogIn } from '../../../../packages/hadoop/src/security/kerberos-server-log-in.ts'
+import { webPrincipal } from '../../../../packages/hadoop/src/security/web-ticket.ts'
 import { AuthenticatedNetwork } from '../../../../packages/server/src/quorum-auth/authenticated-network.ts'
 import { openQuorumAuth } from '../../../../packages/server/src/quorum-auth/quorum-auth.ts'
 import { run, Teardown } from '../../../support/child.ts'
 import { classesOf, javaCommand, QUICK_JAVA } from '../../../support/java.ts'
-import { hasKdc, Kdc, REALM as HADOOP } from '../../../support/kdc.ts'
+import { hasKdc, Kdc, REALM as HADOOP, startHungKdc } from '../../../support/kdc.ts'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { startCoordination } from '../../../support/zookeeper.ts'
 
@@ -66,10 +67,11 @@ function jaasProperty(section, login) {
   return `java.security.auth.login.config=${newFile(text)}`
 }
 
-function useKrb5Conf({ defaultRealm, mapping = '' }) {
+function useKrb5Conf({ defaultRealm, mapping = '', twinPort }) {
   const text = readFileSync(kdc.configuration, 'utf8')
     .replace(/default_realm = .*/, `default_realm = ${defaultRealm}`)
     .replace(/.*dns_canonicalize_hostname.*\n/, '')
+    .replace(new RegExp(`(?<=${TWIN} = {\n.*:)\\d+`), port => twinPort ?? port)
   process.env['KRB5_CONFIG'] = newFile(`${text}[domain_realm]\n${mapping}\n`)
 }
 
@@ -216,6 +218,8 @@ describe.skipIf(!hasKdc())("the realm of a service's principal", () => {
         mapping: `.test = ${TWIN}\nhadoop.test = ${HADOOP}`,
         clientRealm: TWIN,
         host: 'one',
+        // ZooKeeper's logins begin with the client's realm.
+        triedFirst: [`zookeeper/one@${TWIN}`, `quorum/${HOST}@${TWIN}`],
       },
     ],
   ])('is the same as in Java, with %s', async (_, site) => {
@@ -223,7 +227,8 @@ describe.skipIf(!hasKdc())("the realm of a service's principal", () => {
     expect(await ticketsOfJava(site)).toEqual(ticketsIn(HADOOP))
     const client = newClient(site.clientRealm)
     expect(await logInWithBaton(client, site)).toEqual(SERVICES)
-    expect(kdc.servicesAskedBy(client.principal)).toEqual(ticketsIn(HADOOP))
+    const asked = kdc.servicesAskedBy(client.principal)
+    expect(asked.filter(name => !site.triedFirst?.includes(name))).toEqual(ticketsIn(HADOOP))
   })
 
   test("is the default realm, as in Java, if ZooKeeper is not in the client's realm", async () => {
@@ -243,7 +248,10 @@ describe.skipIf(!hasKdc())("the realm of a service's principal", () => {
     'is found and kept for an outage of the KDC, although [domain_realm] wrongly names %s',
     async realm => {
       useKrb5Conf({ defaultRealm: HADOOP, mapping: `.test = ${realm}` })
-      const keys = { 'dfs.namenode.kerberos.principal': `nn/_HOST@${HADOOP}` }
+      const keys = {
+        'dfs.namenode.kerberos.principal': `nn/_HOST@${HADOOP}`,
+        'hadoop.http.authentication.kerberos.principal': `HTTP/_HOST@${realm}`,
+      }
       const client = newClient()
       expect(await logInWithBaton(client, { keys })).toEqual(SERVICES)
       expect((await gssapi.renew(client)).refused.size).toBe(0)
@@ -258,6 +266,29 @@ describe.skipIf(!hasKdc())("the realm of a service's principal", () => {
     await kdc.logIn('alice', kdc.keytab('alice'))
     const keys = { 'dfs.namenode.kerberos.principal': `nn/_HOST@${HADOOP}` }
     expect(await logInWithBaton('ticketCache', { keys })).toEqual(SERVICES)
+  })
+
+  test('is found without the silent KDC of a realm that [domain_realm] wrongly names', async () => {
+    const hung = await startHungKdc()
+    onTestFinished(hung.close)
+    useKrb5Conf({ defaultRealm: HADOOP, mapping: `.test = ${TWIN}`, twinPort: hung.port })
+    await kdc.logIn('bob', kdc.keytab('bob'))
+    const keys = {
+      'dfs.namenode.kerberos.principal': `nn/_HOST@${HADOOP}`,
+      'dfs.journalnode.kerberos.principal': `jn/_HOST@${HADOOP}`,
+    }
+    expect(await logInWithBaton(newClient(), { keys })).toEqual(SERVICES)
+    const [ofUser] = await saslServerPrincipal({ host: HOST }, network, {})
+    expect(ofUser).toBe(`zookeeper/${HOST}@${HADOOP}`)
+    expect(hung.sockets.size).toBe(0)
+  })
+
+  test('needs no reverse lookup of a short name with dns_canonicalize_hostname = false', async () => {
+    process.env['KRB5_CONFIG'] = kdc.configuration
+    const watched = { ...network, reverse: vi.fn(network.reverse) }
+    await saslServerPrincipal({ host: 'one' }, watched, { canonicalizeHostName: false })
+    await webPrincipal('one', { conf: confWith({}), gssapi, network: watched })
+    expect(watched.reverse).not.toHaveBeenCalled()
   })
 
   test('is never one that a pattern excludes', async () => {
