@@ -44,3 +44,8 @@ test.each([{ stall: {} }, { isHealthy: false }, { state: null }])(
     expect(whyNotWait({ nameNodes, findings: [] }, { from: 'nn1', to: 'nn2' })).toMatch(/^nn1 /)
   },
 )
+
+test('a load that is four times slower than assumed still ends the wait', () => {
+  const lag = { behindTxns: 153_107, loadedTxnsPerSecond: undefined, writtenTxnsPerMs: 2.6 }
+  expect(hasCaughtUp(lag, 304_906)).toBe(true)
+})

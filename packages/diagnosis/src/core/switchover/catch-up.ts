@@ -16,6 +16,8 @@ const SAVING_MS_MIN = 2_000
 const CHECKS_MS = 1_000
 /** A load can take this many times as long as the last one. */
 const LOAD_MARGIN = 2
+/** A load of this share of the missing edits ends the wait, whatever its speed was. */
+const ENOUGH_SHARE = 0.6
 
 export interface Lag {
   readonly behindTxns: number
@@ -62,12 +64,16 @@ export function planCatchUp(
 /**
  * True if the standby, which has just loaded `loadedTxns` edits, is as close as it gets. It is not
  * after an old segment: one that another standby has rolled, or that a checkpoint has held back.
+ *
+ * A load of most missing edits always counts, because it may just have been slower than expected.
+ * The next load would then end after the limit, and the role would move at the largest lag.
  */
 export function hasCaughtUp(
   { behindTxns, loadedTxnsPerSecond: speed, writtenTxnsPerMs }: Lag,
   loadedTxns: number,
 ): boolean {
   if (loadedTxns <= 0) return false
+  if (loadedTxns >= ENOUGH_SHARE * (loadedTxns + behindTxns)) return true
   const loadMs = LOAD_MARGIN * estimateLoadMs(loadedTxns, speed)
   return !isCostlyLag(behindTxns, speed) || behindTxns <= writtenTxnsPerMs * (loadMs + CHECKS_MS)
 }
