@@ -29,7 +29,7 @@ export function viewNameNode(reading: NameNodeReading, site: ObserverSite): Name
     isInSafeMode: node.isInSafeMode === true,
     isUnsupervised: controller?.report?.isUnsupervised === true,
     ...(state && { state }),
-    ...(state === 'observer' && { observer: viewObserver(id, Boolean(controller), site) }),
+    ...(state === 'observer' && { observer: viewObserver(node, Boolean(controller), site) }),
     ...(fault && { fault }),
     ...(denial && { denial }),
     ...(whyNotServing && { whyNotServing }),

@@ -1,5 +1,6 @@
 /** What a restart does to an observer, and how the operator restores its state. */
 import type { CompleteCommands } from '@baton/hadoop'
+import type { Software } from '@baton/runtime'
 import { transitionCommand } from '../status/observer-commands.ts'
 import type { NameNodeView, ObserverView } from './cluster.ts'
 
@@ -10,13 +11,19 @@ export interface ObserverSite {
   readonly complete: CompleteCommands
 }
 
+/** Hadoop ignores `dfs.namenode.observer.enabled` before 3.4, so an unknown release may too. */
+function canStartAsObserver({ version }: Software): boolean {
+  const [major = 0, minor = 0] = version?.split('.').map(Number) ?? []
+  return major > 3 || (major === 3 && minor >= 4)
+}
+
 export function viewObserver(
-  id: string,
+  { id, software }: { readonly id: string; readonly software: Software },
   isAutomatic: boolean,
   { startsAsObserver, complete }: ObserverSite,
 ): ObserverView {
   return {
-    startsAsObserver,
+    startsAsObserver: startsAsObserver && canStartAsObserver(software),
     toStandby: complete(transitionCommand('Standby', id, isAutomatic)),
     toObserver: complete(transitionCommand('Observer', id, isAutomatic)),
   }

@@ -155,7 +155,9 @@ test.each([
 
 test.each([
   [{ nn2: OBSERVER }, true],
-  [{ nn2: OBSERVER, startsAsObserver: true }, false],
+  [{ nn2: { ...OBSERVER, software: { version: '3.4.3' } }, startsAsObserver: true }, false],
+  [{ nn2: { ...OBSERVER, software: { version: '3.3.6' } }, startsAsObserver: true }, true],
+  [{ nn2: { ...OBSERVER, software: { version: null } }, startsAsObserver: true }, true],
   [{ nn2: OBSERVER, named: ['journalnode'] }, false],
   [{ nn3: OBSERVER }, false],
 ])('a stop and a restart say if an observer would return as a standby: %j', (changes, isSaid) => {
