@@ -38,6 +38,9 @@ const NEEDS_SERVICE = `: without a Service of its own, a JournalNode has a name 
  * before 3.4 can exit in a failover if a JournalNode lags (HDFS-16689). Hadoop 2 accepts no units.
  */
 const SHORT_PERIODS = 'dfs.ha.log-roll.period to 10 and dfs.ha.tail-edits.period to 2'
+/** Each roll is a write. With the defaults, an idle NameNode writes only every two minutes. */
+const RISK_OF_SHORT_PERIODS =
+  'With these periods, a brief loss of most JournalNodes can make even an idle active NameNode exit'
 
 export const READINESS_RULES = defineRules([
   {
@@ -91,7 +94,7 @@ export const READINESS_RULES = defineRules([
           remedy:
             (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
             `set ${SHORT_PERIODS} for the NameNodes. ${adviseRestartForTailing(view, node)}.` +
-            ` If the periods are that short already, check the log of ${node.id} instead`,
+            ` ${RISK_OF_SHORT_PERIODS}. If the periods are that short already, check the log of ${node.id} instead`,
         })),
     ],
   },
