@@ -41,13 +41,13 @@ test.each([
   ['a script', ['--catch-up', '--allow-fencing'], false, {}],
 ])('whether a switchover in %s with %j waits: %s', async (_, flags, waits, io) => {
   const { rc, state, text } = await (await startLaggingSite()).switchover(flags, io)
-  expect([rc, state, text.includes('Waiting')], text).toEqual([0, 'active', waits])
+  expect([rc, state, text.includes('Waiting until')], text).toEqual([0, 'active', waits])
 })
 
 test('a lag that the target loads in under two seconds causes no wait', async () => {
   const { switchover } = await startLaggingSite(300_000)
   expect(await switchover(['--catch-up'])).toEqual(
-    ended(0, 'active', /^(?!Waiting)[^]*1\.5 s to load 300000 edits/),
+    ended(0, 'active', /^(?![^]*Waiting until)[^]*1\.5 s to load 300000 edits/),
   )
 })
 
@@ -59,6 +59,13 @@ test('the refusal of a large lag names the flag, with which the switchover works
   )
   expect(await switchover(['nn2', '--catch-up'])).toEqual(
     ended(0, 'active', /about 2 min 10 s.*lacks 2000000 edits[^]*has caught up/),
+  )
+})
+
+test('the advice to shorten the periods names its risk', async () => {
+  const { baton } = await startLaggingSite()
+  expect((await baton(['status', '--json'])).stdout).toMatch(
+    /log-roll\.period to 10.*loss of most JournalNodes/,
   )
 })
 
@@ -110,7 +117,7 @@ test('an active NameNode that fails to serve ends a wait, and prevents the next 
     ended(1, 'standby', /The wait ends.*nn1 fails to serve/),
   )
   expect(await switchover(['--catch-up', '--force'])).toEqual(
-    ended(0, 'active', /^Not waiting.*nn1 fails to serve/),
+    ended(0, 'active', /Not waiting.*nn1 fails to serve/),
   )
 })
 

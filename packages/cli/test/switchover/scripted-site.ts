@@ -14,6 +14,7 @@ import { ScriptedCluster, type ScriptedNode } from '../haadmin/scripted-cluster.
 import { run } from '../test-io.ts'
 
 const AUTHORIZATION = 'org.apache.hadoop.security.authorize.AuthorizationException'
+const PATIENCE_MS = 300_000
 let siteCount = 0
 
 /**
@@ -40,18 +41,29 @@ export async function startScriptedSite(quorum: string) {
     'dfs.namenode.shared.edits.dir': `qjournal://${await startJournalNode()}/mycluster`,
   })
   const baton = (args: readonly string[], processUser = 'alice', io = {}) =>
-    run([...argv, ...args], { io: { processUser, runtime: async () => withoutPauses(), ...io } })
+    run([...argv, ...args], {
+      io: { processUser, runtime: async () => createSiteRuntime(), ...io },
+    })
   return { nn1, nn2, web, baton }
 }
 
-/** Returns a runtime in which a switchover repeats its checks at once. */
-function withoutPauses() {
+/**
+ * Returns a runtime in which a switchover repeats its checks at once, and waits for every answer of
+ * a web port. On a busy machine, a late answer would otherwise count as an unknown fact.
+ */
+function createSiteRuntime() {
   const runtime = createNodeRuntime()
   const after = runtime.clock.after.bind(runtime.clock)
   const clock = Object.create(runtime.clock)
-  // The time limits of the queries have the same length as the pause, and must stay.
-  const isPause = () => /\bsleep .*\n.*run-preflight/.test(new Error('the caller').stack)
-  clock.after = (delayMs, task) => after(isPause() ? 0 : delayMs, task)
+  // Some time limits have the same length as the pause, so only the caller tells them apart.
+  clock.after = (delayMs, task) => {
+    const { stack } = new Error('the caller')
+    if (/\bsleep .*\n.*run-preflight/.test(stack)) return after(0, task)
+    return after(/\brequestHttp /.test(stack) ? PATIENCE_MS : delayMs, task)
+  }
+  const connect = runtime.network.connect.bind(runtime.network)
+  runtime.network.connect = (address, options) =>
+    connect(address, { ...options, timeoutMs: PATIENCE_MS })
   return { ...runtime, clock }
 }
 
