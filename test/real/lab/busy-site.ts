@@ -9,15 +9,14 @@ export const BUSY_DISK_MEGABYTES = 3000
 /** The standby's settings, and the time between two rolls that follows from them. */
 export const TAILINGS = {
   default: { rollSeconds: 120, hdfs: {} },
-  /** The advice of `baton status`. */
   short: {
     rollSeconds: 10,
     hdfs: { 'dfs.ha.log-roll.period': '10', 'dfs.ha.tail-edits.period': '2' },
   },
-  /** One attempt fetches at most 5,000 edits, so a longer period would not keep up. */
+  /** The advice of `baton status`. */
   'in-progress': {
     rollSeconds: 120,
-    hdfs: { 'dfs.ha.tail-edits.in-progress': 'true', 'dfs.ha.tail-edits.period': '250ms' },
+    hdfs: { 'dfs.ha.tail-edits.in-progress': 'true', 'dfs.ha.tail-edits.period': '100ms' },
   },
 }
 

@@ -34,13 +34,11 @@ const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
 const NEEDS_SERVICE = `: without a Service of its own, a JournalNode has a name only while its pod runs (${cmd`kubectl get services,pods`})`
 /**
- * Short periods use the same code of Hadoop as its defaults. With in-progress tailing, a standby
- * before 3.4 can exit in a failover if a JournalNode lags (HDFS-16689). Hadoop 2 accepts no units.
+ * A period of 0 keeps a core busy, and a long one falls behind, because one attempt fetches at most
+ * 5,000 edits. Before 3.4, the standby can exit in a failover if a JournalNode lags (HDFS-16689).
  */
-const SHORT_PERIODS = 'dfs.ha.log-roll.period to 10 and dfs.ha.tail-edits.period to 2'
-/** Each roll is a write. With the defaults, an idle NameNode writes only every two minutes. */
-const RISK_OF_SHORT_PERIODS =
-  'With these periods, a brief loss of most JournalNodes can make even an idle active NameNode exit'
+const ADVISED_TAILING =
+  'with Hadoop 3.4 or later, set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 100ms'
 
 export const READINESS_RULES = defineRules([
   {
@@ -93,8 +91,8 @@ export const READINESS_RULES = defineRules([
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
             (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
-            `set ${SHORT_PERIODS} for the NameNodes. ${adviseRestartForTailing(view, node)}.` +
-            ` ${RISK_OF_SHORT_PERIODS}. If the periods are that short already, check the log of ${node.id} instead`,
+            `${ADVISED_TAILING} for the NameNodes and JournalNodes, and ${adviseRestartForTailing(view, node)}.` +
+            ` If these keys are set already, check the log of ${node.id} instead`,
         })),
     ],
   },
@@ -314,8 +312,12 @@ function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
 }
 
 function adviseRestartForTailing(view: View, node: NameNodeFacts): string {
-  if (runsInPods(view)) return `Then run ${cmd`kubectl apply -k`}, which restarts the pods`
-  return `Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
+  if (runsInPods(view)) return `run ${cmd`kubectl apply -k`}, which restarts the pods`
+  return (
+    'restart the JournalNodes one at a time.' +
+    ` After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down.` +
+    ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
+  )
 }
 
 function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
