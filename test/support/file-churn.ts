@@ -5,7 +5,7 @@ import type { NameNodeProbe } from './name-node-probe.ts'
 const EDITS_PER_FILE = 4
 /** A NameNode syncs the edits of concurrent calls together, so a high rate needs many writers. */
 const EDITS_PER_WRITER = 50
-/** Of this many files, one stays, and the deletion of another one is checked. */
+/** The checker samples one kept file and one deleted file out of this many files. */
 const SAMPLE_EVERY = 100
 const REQUEST_TIMEOUT_MS = 5_000
 /** Quicker retries of so many writers would take the processors from the failover. */

@@ -340,7 +340,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
     ]
   }
   if (isRetired(facts.disabled)) {
-    const text = `Remove the files that were added for the ${noun}. The Java ${noun} is not started, because ${adoption.unit} is disabled.`
+    const text = `Remove the files that were added for the ${noun}. The Java ${noun} is not started, because ${adoption.unit} is disabled. If it should start, enable that unit first.`
     return [{ action: 'undo', adoption, staysOff: true, text }, ...protectCluster(facts, true)]
   }
   const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`

@@ -155,7 +155,7 @@ export interface NameserviceFacts {
   readonly lastActive?: LastActive | undefined
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
-  /** Who listens at the ports of this host's silent daemons, by the daemon's address. */
+  /** The processes that listen at the ports of this host's silent daemons, by the daemon's address. */
   readonly portOwners?: Readonly<Record<string, PortOwner>> | undefined
   /** Set if this command runs in a pod of Kubernetes. */
   readonly kubernetes?: { readonly namespace: string | undefined } | undefined
