@@ -48,6 +48,7 @@ import {
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { askCoordination, openCoordination, type Coordination } from './coordination.ts'
+import { completeFacts } from '../core/status/adverse-facts.ts'
 import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
@@ -247,7 +248,7 @@ export class NameserviceWatch {
     const status = await this.#query(stalls)
     const complete = commandCompleter(this.#options.conf, status.nameservice)
     const findings = status.findings.map(one =>
-      completeFields(complete, one, ['why', 'remedy', 'never']),
+      completeFields(complete, completeFacts(complete, one), ['why', 'remedy', 'never']),
     )
     return { ...status, findings }
   }
