@@ -62,10 +62,10 @@ test('the refusal of a large lag names the flag, with which the switchover works
   )
 })
 
-test('the advice to shorten the periods names its risk', async () => {
+test('the advice for a lagging standby names the release of Hadoop and a modest period', async () => {
   const { baton } = await startLaggingSite()
   expect((await baton(['status', '--json'])).stdout).toMatch(
-    /log-roll\.period to 10.*loss of most JournalNodes/,
+    /Hadoop 3\.4 or later.*tail-edits\.period to 100ms/,
   )
 })
 
