@@ -1,4 +1,5 @@
 /* What the choices `edits=` and `tailing=` change in a site. */
+import { FREQUENT_ROLLS, IN_PROGRESS_TAILING } from '@baton/hadoop'
 import { LOG4J } from '../../support/site.ts'
 import type { Setup } from './schedule.ts'
 import type { Special } from './site-files.ts'
@@ -9,15 +10,8 @@ export const BUSY_DISK_MEGABYTES = 3000
 /** The standby's settings, and the time between two rolls that follows from them. */
 export const TAILINGS = {
   default: { rollSeconds: 120, hdfs: {} },
-  short: {
-    rollSeconds: 10,
-    hdfs: { 'dfs.ha.log-roll.period': '10', 'dfs.ha.tail-edits.period': '2' },
-  },
-  /** The advice of `baton status`. */
-  'in-progress': {
-    rollSeconds: 120,
-    hdfs: { 'dfs.ha.tail-edits.in-progress': 'true', 'dfs.ha.tail-edits.period': '100ms' },
-  },
+  short: { rollSeconds: 10, hdfs: Object.fromEntries(FREQUENT_ROLLS) },
+  'in-progress': { rollSeconds: 120, hdfs: Object.fromEntries(IN_PROGRESS_TAILING) },
 }
 
 /** These loggers write a line for each call, and the laboratory reads whole logs. */

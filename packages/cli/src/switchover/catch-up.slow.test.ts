@@ -62,11 +62,13 @@ test('the refusal of a large lag names the flag, with which the switchover works
   )
 })
 
-test('the advice for a lagging standby names the release of Hadoop and a modest period', async () => {
-  const { baton } = await startLaggingSite()
-  expect((await baton(['status', '--json'])).stdout).toMatch(
-    /Hadoop 3\.4 or later.*tail-edits\.period to 100ms/,
-  )
+test.each([
+  ['3.4.3', 'dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 100ms'],
+  ['3.3.6', 'dfs.ha.log-roll.period to 10 and dfs.ha.tail-edits.period to 2'],
+])('if the oldest NameNode has Hadoop %s, the advice sets %s', async (version, keys) => {
+  const { baton, web } = await startLaggingSite()
+  web.nn1.attributes.Version = `${version}, r1`
+  expect((await baton(['status', '--json'])).stdout).toContain(`set ${keys} for`)
 })
 
 test('a large lag is still refused if the target rolls no segments', async () => {

@@ -1,4 +1,5 @@
 export * from './advised-commands.ts'
+export * from './advised-tailing.ts'
 export type { ParsedFiles } from './load-configuration.ts'
 export * from './configuration-error.ts'
 export * from './configuration.ts'

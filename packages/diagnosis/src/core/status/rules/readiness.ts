@@ -4,10 +4,10 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { isBusy, reportOf, valueOf } from '../answers.ts'
-import { firewallOf, commandToRestart, startCommandFor } from '../commands.ts'
+import { firewallOf, commandToRestart } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
-import { podOf, runsInPods } from '../pods.ts'
+import { podOf } from '../pods.ts'
 import {
   describeLostDataNodes,
   findOverdue,
@@ -15,6 +15,7 @@ import {
   takeoverBy,
   type DueHandover,
 } from '../readiness.ts'
+import { adviseTailing } from '../tailing-advice.ts'
 import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
 import type { View } from '../view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
@@ -33,12 +34,6 @@ import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found }
 const NEVER_AFTER_OLD_IMAGE =
   'fail over if the NameNodes were started from an old image: the standby would delete the newer blocks'
 const NEEDS_SERVICE = `: without a Service of its own, a JournalNode has a name only while its pod runs (${cmd`kubectl get services,pods`})`
-/**
- * A period of 0 keeps a core busy, and a long one falls behind, because one attempt fetches at most
- * 5,000 edits. Before 3.4, the standby can exit in a failover if a JournalNode lags (HDFS-16689).
- */
-const ADVISED_TAILING =
-  'with Hadoop 3.4 or later, set dfs.ha.tail-edits.in-progress to true and dfs.ha.tail-edits.period to 100ms'
 
 export const READINESS_RULES = defineRules([
   {
@@ -91,8 +86,7 @@ export const READINESS_RULES = defineRules([
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
             (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
-            `${ADVISED_TAILING} for the NameNodes and JournalNodes, and ${adviseRestartForTailing(view, node)}.` +
-            ` If these keys are set already, check the log of ${node.id} instead`,
+            `${adviseTailing(view, node)}. If these keys are set already, check the log of ${node.id} instead`,
         })),
     ],
   },
@@ -309,15 +303,6 @@ function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
       ? `before a failover: ${cmd`hdfs dfsadmin -rollEdits`}, then wait for one dfs.ha.tail-edits.period`
       : `to move the role when it has loaded them: ${cmd`baton switchover ${id} --catch-up`}`
   return `${now}. For a lasting remedy, `
-}
-
-function adviseRestartForTailing(view: View, node: NameNodeFacts): string {
-  if (runsInPods(view)) return `run ${cmd`kubectl apply -k`}, which restarts the pods`
-  return (
-    'restart the JournalNodes one at a time.' +
-    ` After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down.` +
-    ` Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
-  )
 }
 
 function findLagging({ active, others }: View): readonly (CatchUp & { node: NameNodeFacts })[] {
