@@ -60,7 +60,7 @@ function finding(one: ShownFinding, toggled: Toggled): Element {
     element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
     element('p', { class: 'why' }, withCode(sentence(why))),
     facts.map(fact =>
-      element('p', { class: 'fact' }, element('b', {}, `${fact.about}: `), fact.text),
+      element('p', { class: 'fact' }, element('b', {}, `${fact.about}: `), withCode(fact.text)),
     ),
     remedy === null ? undefined : element('p', { class: 'remedy' }, withCode(`→ ${remedy}`)),
     never && element('p', { class: 'never' }, withCode(`Never: ${never}`)),

@@ -5,7 +5,7 @@
  */
 const [START, END] = ['\ufdd0`', '`\ufdd1']
 const MARK = new RegExp(`${START}|${END}`, 'g')
-const MARKED = new RegExp(`${START}(.*?)${END}`)
+const MARKED = new RegExp(`${START}(.*?)${END}`, 'g')
 
 /** Marks a command, as in: `run ${cmd`baton status`} there`. */
 export function cmd(words: TemplateStringsArray, ...values: readonly unknown[]): string {
@@ -27,7 +27,12 @@ export function splitAtCommands(text: string): readonly string[] {
   return text.split(MARKED).map(unmarked)
 }
 
+/** Changes each marked command, and leaves the prose alone. */
+export function mapCommands(text: string, change: (command: string) => string): string {
+  return text.replaceAll(MARKED, (_, command: string) => cmd`${change(command)}`)
+}
+
 /** Drops the backticks that `markQuoted` has kept, for a terminal or a page. */
 export function unquoted(text: string): string {
-  return text.replaceAll(new RegExp(`${START}\`([^\`]+)\`${END}`, 'g'), cmd`$1`)
+  return mapCommands(text, command => command.replace(/^`([^`]+)`$/, '$1'))
 }

@@ -8,7 +8,15 @@
  * callbacks that it left behind can still call its `Runtime`, but those calls have no effect,
  * because every runtime method first checks that the process is alive.
  */
-import type { Cancel, Clock, ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
+import {
+  unmarked,
+  type Cancel,
+  type Clock,
+  type ExecOptions,
+  type ExecResult,
+  type Logger,
+  type Runtime,
+} from '@baton/runtime'
 import { SimDisk } from './sim-disk.ts'
 import { SimExec, type Program, type ProgramContext } from './sim-exec.ts'
 import type { SimNetwork } from './sim-network.ts'
@@ -435,8 +443,9 @@ function makeClock(owner: SimProcess): Clock {
 
 function makeLogger(owner: SimProcess, bound: object): Logger {
   const { sim } = owner
-  const log = (level: LogLine['level']) => (fields: object, message: string) => {
+  const log = (level: LogLine['level']) => (fields: object, marked: string) => {
     if (!owner.alive) return
+    const message = unmarked(marked)
     const all = { ...bound, ...fields }
     sim.note(owner.label, `log ${level} ${message}`, all)
     sim.onLog?.({ atMs: sim.now, process: owner, level, fields: all, message })

@@ -1,7 +1,7 @@
 /** The context of a haadmin invocation, and the steps that several commands share. */
 import { commandCompleter, getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import { cmd, type Runtime } from '@baton/runtime'
 import { END_STATE, type HaCalls, type Transition } from '@baton/zkfc/manual-failover/ha-calls'
 import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
 import type { CliIo } from '../shared/io/cli-io.ts'
@@ -89,10 +89,8 @@ function suggestFailover(
   const ids = getNameNodeIds(conf, target.nameserviceId)
   if (command !== '-transitionToActive' || ids.length < 2 || !ids.includes(to)) return ''
   const ns = nameserviceId === undefined ? '' : `-ns ${nameserviceId} `
-  return commandCompleter(
-    conf,
-    target.nameserviceId,
-  )(`To fail over, run: baton switchover ${ns}${to}\n`)
+  const complete = commandCompleter(conf, target.nameserviceId)
+  return complete(`To fail over, run: ${cmd`baton switchover ${ns}${to}`}\n`)
 }
 
 /**

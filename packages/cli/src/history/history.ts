@@ -190,6 +190,6 @@ async function explain(
   const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run ${markQuoted('`baton explain`')} on their hosts`
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
   if (given.json) printJson(io, { number, ...change, advice })
-  else io.stdout(complete(renderChange(change, { advice, gaps }, detectPage(io))))
+  else io.stdout(renderChange(change, { advice, gaps }, detectPage(io), complete))
   return EXIT.ok
 }

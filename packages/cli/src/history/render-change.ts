@@ -10,6 +10,7 @@ import {
   withoutActiveText,
 } from '@baton/zkfc'
 import type { ControllerEvent, RoleChange } from '@baton/zkfc'
+import type { CompleteCommands } from '@baton/hadoop'
 import { linesText, table } from '../shared/io/print.ts'
 import { plain, type Page } from '../shared/io/text-page.ts'
 import { timeText } from './render-history.ts'
@@ -21,17 +22,20 @@ export function renderChange(
   change: RoleChange,
   { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
   page: Page,
+  complete: CompleteCommands,
 ): string {
+  const line = (text: string): string => plain(complete(text))
+  const steps = listSteps(change).map(row => row.map(complete))
   const summary = [describeChange(change), describePhases(change) ?? []].flat()
   return [
     linesText([
       `${timeText(change.at)} UTC${describeLength(change)}`,
-      ...summary.map(text => plain(`${text}.`)),
+      ...summary.map(text => line(`${text}.`)),
     ]),
-    linesText(advice.map(text => plain(`-> ${text}`))),
-    table([['TIME (UTC)', 'WHO', 'WHAT'], ...listSteps(change)], page),
-    linesText(listLaterActions(change).map(plain)),
-    linesText(gaps.map(text => plain(`Note: ${text}.`))),
+    linesText(advice.map(text => line(`-> ${text}`))),
+    table([['TIME (UTC)', 'WHO', 'WHAT'], ...steps], page),
+    linesText(listLaterActions(change).map(line)),
+    linesText(gaps.map(text => line(`Note: ${text}.`))),
   ]
     .filter(part => part !== '')
     .join('\n')

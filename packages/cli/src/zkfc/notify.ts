@@ -3,7 +3,6 @@ import type { Deliver, Notifier } from '@baton/notifications/notify'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import {
   commandCompleter,
-  completeFields,
   ConfigurationError,
   getIndirect,
   getNameNodeIds,
@@ -11,10 +10,11 @@ import {
   isKerberosOn,
   type Configuration,
 } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import { unmarked, type Runtime } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { NOTIFY } from '@baton/diagnosis/settings'
+import { FOR_OTHER_SHELLS } from '../shared/cluster/load-configuration.ts'
 
 const { key: KEY } = NOTIFY
 const STATUS_TIMEOUT_MS = 30_000
@@ -54,7 +54,7 @@ async function buildNotifier(
     ? byHttp(runtime, parseUrl(conf, destination), environment)
     : byProgram(runtime.exec, destination, environment)
   const complete = commandCompleter(conf.forOtherShells(), nameservice)
-  const send: Deliver = one => deliver(completeFields(complete, one, ['text']))
+  const send: Deliver = one => deliver({ ...one, text: unmarked(complete(one.text)) })
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
@@ -66,7 +66,7 @@ async function buildNotifier(
     const command = [...io.program, ...files, ...overrides, 'status', '--json']
     const { stdout } = await runtime.exec.run([...command, '-ns', nameservice], {
       timeoutMs: STATUS_TIMEOUT_MS,
-      env: { ...keytabLogin(conf), ...environment },
+      env: { ...keytabLogin(conf), ...environment, [FOR_OTHER_SHELLS]: '1' },
     })
     return parseStatus(stdout)
   }

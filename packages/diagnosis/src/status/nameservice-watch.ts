@@ -48,7 +48,6 @@ import {
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { askCoordination, openCoordination, type Coordination } from './coordination.ts'
-import { completeFacts } from '../core/status/adverse-facts.ts'
 import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
@@ -247,9 +246,10 @@ export class NameserviceWatch {
   async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
     const status = await this.#query(stalls)
     const complete = commandCompleter(this.#options.conf, status.nameservice)
-    const findings = status.findings.map(one =>
-      completeFields(complete, completeFacts(complete, one), ['why', 'remedy', 'never']),
-    )
+    const findings = status.findings.map(one => ({
+      ...completeFields(complete, one, ['why', 'remedy', 'never']),
+      ...(one.facts && { facts: one.facts.map(fact => completeFields(complete, fact, ['text'])) }),
+    }))
     return { ...status, findings }
   }
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { cmd, splitAtCommands, unquoted } from '@baton/runtime'
 import { commandCompleter } from './advised-commands.ts'
 import { Configuration } from './configuration.ts'
 
@@ -52,7 +53,28 @@ test.each([
   'with %s, the advice "%s" gets the options that it needs, once',
   (name, text, expected = text) => {
     const complete = commandCompleter(SITES[name], 'b')
-    expect(complete(text)).toBe(expected)
-    expect(complete(expected)).toBe(expected)
+    expect(complete(cmd`${text}`)).toBe(cmd`${expected}`)
+    expect(complete(cmd`${expected}`)).toBe(cmd`${expected}`)
   },
 )
+
+test("commands in users' text and in quoted logs stay as they are", () => {
+  const text = 'paused by ann: do not run baton resume or `sudo -u hdfs hdfs dfsadmin -report`'
+  expect(commandCompleter(SITES['--conf FILE'], 'b')(text)).toBe(text)
+})
+
+test.each([
+  'automatic failover is off in its running process. Run baton status',
+  'so it cannot take over. Run baton status on this host',
+  'kdc_timeout and max_retries in krb5.conf shorten this: see baton check',
+  'restart the active NameNode, after baton switchover if it still answers',
+  'Run baton journal verify on its host',
+  'correct what baton journal verify reports, and start the NameNode again',
+  'NameNodes roll the log every two minutes; "hdfs dfsadmin -rollEdits" does it now',
+  '`baton status` says how to end it',
+  'run `baton zkfc -formatZK` on one host, and the controllers continue by themselves',
+  'If another NameNode is active, stop this one now. Run `baton check` on this host to find the cause',
+])('the command in "%s", as release 0.9.0 sends it, is marked and completed', text => {
+  const [, command] = splitAtCommands(unquoted(commandCompleter(SITES['--conf FILE'], 'b')(text)))
+  expect(command).toMatch(/^(baton|hdfs) .*-conf \/b.xml [^`]+$/)
+})

@@ -3,13 +3,13 @@
  *
  * Rules and daemons write a command in its short form, such as `baton resume`, because they do not
  * know how the reader finds the cluster. The program that shows the advice adds the nameservice,
- * the configuration and the account. That also works for advice from a daemon of an earlier
- * release.
+ * the configuration and the account. Users' text and quoted logs have no marks, and stay as they are.
  */
-import { shellWord } from '@baton/runtime'
+import { mapCommands, shellWord } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
+import { markSentAdvice } from './sent-advice.ts'
 
-/** Returns `text` with the necessary options in each command. A second call changes nothing. */
+/** Adds the necessary options to each marked command. A second call changes nothing. */
 export type CompleteCommands = (text: string) => string
 
 /**
@@ -50,7 +50,10 @@ export function commandCompleter(
       if (rest.startsWith(' -conf ')) return all
       return `${sudo ?? ''}hdfs${add('--config ', named)} ${command}${add('-conf ', file)}${selection}`
     })
-  return text => PATTERNS.reduce(complete, text.replaceAll('sudo -u hdfs ', `sudo -u ${account} `))
+  return text =>
+    mapCommands(markSentAdvice(text), command =>
+      PATTERNS.reduce(complete, command.replaceAll('sudo -u hdfs ', `sudo -u ${account} `)),
+    )
 }
 
 /** Returns true if `program` finds this nameservice in the site files without an option. */

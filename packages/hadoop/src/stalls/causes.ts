@@ -3,6 +3,7 @@ import { ageText, minOf } from '@baton/runtime'
 import { isAdvancing, measureCollections, measureHeap, measureRate, onlySince } from './evidence.ts'
 import { SEEN_STALL_MS, STALL_MS, type Evidence, type Wait } from './evidence.ts'
 import type { Activity, Doing, Threads } from './threads.ts'
+import { sentAdvice } from '../conf/index.ts'
 
 export interface Stall {
   readonly cause: StallCause
@@ -55,8 +56,7 @@ const NAME_LENGTH_MAX = 100
 const SHORT_MS = 4_000
 const OLD_DUMP_MS = 60_000
 
-export const HEAP_ADVICE =
-  'stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh, and in /etc/baton/namenode.env if it is set there. Restart the standby first. Once it can take over, restart the active NameNode, after baton switchover if it still answers'
+export const HEAP_ADVICE = `stop any job that creates many files, and raise -Xmx for all NameNodes in hadoop-env.sh, and in /etc/baton/namenode.env if it is set there. Restart the standby first. Once it can take over, ${sentAdvice('fullHeap')}`
 
 const PROCESSOR_ADVICE =
   'check the CPU limit of its unit or container, and run top on its host to see what else uses the processors'

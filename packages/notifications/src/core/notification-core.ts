@@ -4,7 +4,7 @@
  * in the failover controller's process, but has no influence on its decisions.
  */
 import { describeStall } from '@baton/hadoop'
-import { Effects, type Core } from '@baton/runtime'
+import { Effects, markQuoted, type Core } from '@baton/runtime'
 import { FAILURE_ADVICE, ControllerStory, describeChange, stallIn } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 
@@ -121,7 +121,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     this.#isFailing = failure !== undefined
     if (change !== undefined) return this.#send('failover', event, describeChange(change))
     if (failure === undefined || wasFailing) return
-    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}. Do this: ${FAILURE_ADVICE[failure.kind]}`
+    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}. Do this: ${markQuoted(FAILURE_ADVICE[failure.kind])}`
     this.#send('failoverFailed', event, text)
   }
 

@@ -1,4 +1,4 @@
-import type { Stall } from '@baton/hadoop'
+import { sentAdvice, type Stall } from '@baton/hadoop'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, FencingStep, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
@@ -382,9 +382,7 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
     `ZooKeeper session ${e.state}` + (e.sessionId === undefined ? '' : ` (${e.sessionId})`),
   sessionReattach: e =>
     `ZooKeeper session ${e.sessionId} ` + (e.ok ? 'was resumed' : 'could not be resumed'),
-  electionZnodeMissing: e =>
-    `the coordination service has no ${e.path}: run \`baton zkfc -formatZK\` on one host, and the ` +
-    'controllers continue by themselves',
+  electionZnodeMissing: e => `the coordination service has no ${e.path}: ${sentAdvice('noZnode')}`,
   electionJoined: () => 'joined the election',
   electionLeft: e =>
     'left the election' + (e.needFence ? '; the next active must fence this NameNode' : ' cleanly'),
@@ -455,7 +453,7 @@ export function describePause(pause: Pause): string {
   const end =
     pause.cause === 'safeMode'
       ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
-      : '`baton status` says how to end it'
+      : sentAdvice('pause')
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
 }
 

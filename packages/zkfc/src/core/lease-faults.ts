@@ -1,3 +1,5 @@
+import { cmd } from '@baton/runtime'
+
 /** The causes for which the lease can be off although the NameNode could be frozen, with remedies. */
 export type LeaseFault = keyof typeof LEASE_ADVICE
 
@@ -13,5 +15,5 @@ export const LEASE_ADVICE = {
   unknownProcess: 'wait for the next search, which begins within 30 s',
   unconfirmedLease:
     'let the controller reach a majority of the coordination servers. If you have changed the roles' +
-    ' by hand during a pause, end it with baton resume',
+    ` by hand during a pause, end it with ${cmd`baton resume`}`,
 } as const

@@ -1,4 +1,4 @@
-import { messageOf, unlessMissing, withFile } from '@baton/runtime'
+import { markQuoted, messageOf, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'
@@ -111,7 +111,7 @@ export class EventFile {
     this.#runtime.logger.warn(
       { path: this.path },
       `events cannot be written to ${this.path} (${reason}): the last ${QUEUE_LENGTH_MAX} are ` +
-        'kept in memory and retried. Failover still works, but `baton explain` may miss events',
+        `kept in memory and retried. Failover still works, but ${markQuoted('`baton explain`')} may miss events`,
     )
   }
 }

@@ -22,6 +22,8 @@ export interface Named extends Pick<GenericOptions, 'conf' | 'overrides'> {
 
 type Warn = (text: string, problem: ConfigurationProblem) => void
 
+/** A daemon sets this variable for a command whose advice it passes on to readers elsewhere. */
+export const FOR_OTHER_SHELLS = 'BATON_FOR_OTHER_SHELLS'
 export const GIVE_CONF =
   'give --conf DIR or set HADOOP_CONF_DIR (a directory with core-site.xml and hdfs-site.xml)'
 const NOTHING_READ = `no configuration was read: ${GIVE_CONF}\n`
@@ -93,9 +95,9 @@ function originOf(io: CliIo, paths: ConfigurationPaths): Configuration['origin']
     io.env['HADOOP_CONF_DIR'],
   ].map(path => (path ? resolve(path) : undefined))
   const isDefault = directory === io.defaultConfDirectory && (inherited ?? directory) === directory
-  return isDefault
-    ? { file }
-    : { directory, file, isFromEnvironment: paths.isInstalled ?? directory === inherited }
+  const isFound = paths.isInstalled ?? directory === inherited
+  const isFromEnvironment = isFound && io.env[FOR_OTHER_SHELLS] === undefined
+  return isDefault ? { file } : { directory, file, isFromEnvironment }
 }
 
 /**

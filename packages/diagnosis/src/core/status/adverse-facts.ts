@@ -2,7 +2,7 @@
  * Gives each finding the adverse facts about its daemons. The rules choose only the advice, so a fact
  * is shown whichever rule has fired, also for a fault that no rule knows.
  */
-import { isWebRefusal, type CompleteCommands } from '@baton/hadoop'
+import { isWebRefusal } from '@baton/hadoop'
 import type { AdverseFact } from '../findings.ts'
 import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
 import { findHost } from './evidence.ts'
@@ -128,12 +128,4 @@ function readFailure({ daemon, node }: Subject, view: View): readonly string[] {
 function readOutput({ daemon, node }: Subject, view: View): readonly string[] {
   const output = failuresIn(view).find(one => one.node === node)?.failure.output
   return daemon === 'zkfc' && output ? [`the last line of its fencing method was "${output}"`] : []
-}
-
-/** A controller's words can advise a command. The output of a fencing method stays as it is. */
-export function completeFacts(complete: CompleteCommands, finding: Finding): Finding {
-  const facts = finding.facts?.map(fact =>
-    fact.kind === 'output' ? fact : { ...fact, text: complete(fact.text) },
-  )
-  return facts === undefined ? finding : { ...finding, facts }
 }

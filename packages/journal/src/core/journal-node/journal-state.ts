@@ -1,5 +1,5 @@
 /** The in-memory state of a journal, and queries on it. */
-import { INVALID_TXID } from '@baton/hadoop'
+import { INVALID_TXID, sentAdvice } from '@baton/hadoop'
 import type {
   GetEditLogManifestRequest,
   PersistedRecoveryPaxosData,
@@ -115,7 +115,7 @@ export function soleFinalizedAt(
 export function describeOverlap(txid: number): string {
   return (
     `More than one segment file holds txid ${txid}, and this JournalNode does not choose between` +
-    ' them. Run baton journal verify on its host'
+    ` them. ${sentAdvice('overlap')}`
   )
 }
 

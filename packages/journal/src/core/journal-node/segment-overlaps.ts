@@ -6,6 +6,7 @@
  * Hadoop's, this journal uses each file as its name says. If several files begin at one txid, it
  * refuses the calls that would have to choose, until the writer or a peer delivers that segment.
  */
+import { sentAdvice } from '@baton/hadoop'
 import type { Segment } from './inputs-and-effects.ts'
 import type { JournalContext } from './journal-context.ts'
 import type { Plan } from './journal-plan.ts'
@@ -46,7 +47,7 @@ export function clearWay(j: JournalContext, start: { txid: number; epoch: number
   const text =
     `Segment ${start.txid} would write over the finalized segment ${file.firstTxid}-${file.lastTxid}` +
     ` in ${j.directory}/current. If that file does not belong to this log, move it away. Otherwise` +
-    ' correct what baton journal verify reports, and start the NameNode again'
+    ` ${sentAdvice('overwrite')}`
   j.log('warn', text)
   throw j.error('illegalState', text)
 }

@@ -8,7 +8,7 @@
  * starts only after the writer's timeouts have passed and such an answer can no longer count toward
  * a majority (`answers-before-loss.ts`).
  */
-import { INVALID_TXID } from '@baton/hadoop'
+import { INVALID_TXID, sentAdvice } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
 import { formatAddress, maxOf, messageOf } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
@@ -187,6 +187,6 @@ function noNewSegment(lastTxid: number): string {
   return (
     'it is blank and must be restored from the other JournalNodes once the active NameNode has begun a new' +
     ` segment after txid ${lastTxid}: until then it may still count answers given before` +
-    ' the disk was lost. NameNodes roll the log every two minutes; "hdfs dfsadmin -rollEdits" does it now'
+    ` the disk was lost. ${sentAdvice('roll')}`
   )
 }

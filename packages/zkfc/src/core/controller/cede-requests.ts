@@ -1,4 +1,5 @@
 import { assert } from '@baton/runtime'
+import { sentAdvice } from '@baton/hadoop'
 import type { Election } from '../election/election.ts'
 import type { Pauses } from '../election/pauses.ts'
 import type { ServiceRequest } from '../inputs-and-effects.ts'
@@ -92,7 +93,7 @@ export class CedeRequests {
     assert(cede !== undefined, 'a call for cedeActive must name its period')
     // Without the lock, Hadoop's controller would fence our NameNode for this refusal.
     if (!outcome.ok && outcome.isManual && nameNode.isActive) {
-      const message = `${this.#settings.localName} cannot step down, because automatic failover is off in its running process. Run baton status`
+      const message = `${this.#settings.localName} cannot step down, because ${sentAdvice('manualFailover')}`
       context.event({ kind: 'decision', text: `keeps the lock: ${message}` })
       const error = { className: SERVICE_FAILED, message }
       if (cede.request !== undefined) context.emit({ kind: 'answer', request: cede.request, error })

@@ -1,5 +1,6 @@
 import { assert, enterPhase } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
+import { sentAdvice } from '@baton/hadoop'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
 import { reasonToKill } from '../kill-decision.ts'
 import type { KillFacts } from '../kill-decision.ts'
@@ -261,9 +262,7 @@ export class Freezer {
   #fail(cause: string): FreezerNews | undefined {
     if (this.hasFailed) return undefined
     this.state.effect = 'failed'
-    const problem =
-      `the NameNode (process ${this.identity?.pid}) could not be frozen, because ${cause}. If ` +
-      'another NameNode is active, stop this one now. Run `baton check` on this host to find the cause'
+    const problem = `the NameNode (process ${this.identity?.pid}) could not be frozen, because ${cause}. ${sentAdvice('unfrozen')}`
     return { kind: 'failed', problem }
   }
 

@@ -1,4 +1,4 @@
-import type { ProgressSample } from '@baton/hadoop'
+import { sentAdvice, type ProgressSample } from '@baton/hadoop'
 import { minOf } from '@baton/runtime'
 import { HANG_PROOFS } from '../events.ts'
 import type { EventDetails } from '../events.ts'
@@ -134,7 +134,7 @@ const WORKING_CPU_SHARE = 0.1
 
 const WAITS_FOR_KDC =
   'the NameNode waits for a KDC that does not answer, so the controller goes on waiting for it to ' +
-  'become active. kdc_timeout and max_retries in krb5.conf shorten this: see baton check'
+  `become active. ${sentAdvice('silentKdc')}`
 
 const nothingOutstanding = () => ({
   outstanding: { health: Infinity, namespace: Infinity, disk: Infinity },

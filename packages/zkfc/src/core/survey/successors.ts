@@ -1,4 +1,4 @@
-import type { TailerSample } from '@baton/hadoop'
+import { sentAdvice, type TailerSample } from '@baton/hadoop'
 import { fail, succeed } from '@baton/runtime'
 import { provesExit } from '../name-node/active-process.ts'
 import { findObstacle, knownContact, NO_FACTS } from '../readiness/readiness.ts'
@@ -71,7 +71,7 @@ export class Successors {
     const wasStuck = this.#tailing?.isStuck
     this.#tailing = updateTailing(this.#tailing, sample, atMs)
     if (wasStuck || !this.#tailing.isStuck) return
-    const text = `its NameNode cannot load the edits after txid ${sample.txid}, so it cannot take over. Run baton status on this host`
+    const text = `its NameNode cannot load the edits after txid ${sample.txid}, ${sentAdvice('stuckTailer')}`
     this.#context.emit({ kind: 'warn', text })
   }
 

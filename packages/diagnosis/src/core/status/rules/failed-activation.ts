@@ -48,7 +48,7 @@ export function adviseOnFailure(view: View, failing: Failing): string {
 /** A NameNode that answers the waiting controller steps down, and then needs no fencing. */
 function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
   const old = view.nameNodes.find(({ id }) => id === failure.unfenced)
-  if (old === undefined) return FAILURE_ADVICE.unfenced
+  if (old === undefined) return markQuoted(FAILURE_ADVICE.unfenced)
   const { id, address, status } = old
   if (status.kind !== 'silent') {
     return `${id} answers this host, so try again: ${cmd`baton retry`}. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
