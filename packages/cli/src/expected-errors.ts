@@ -3,27 +3,15 @@
  * key. This file imports most packages, so it is loaded only after a command has failed.
  */
 import { ZooKeeperError } from '@baton/client'
-import { SocketTableError } from '@baton/client-agent'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, PersistenceError } from '@baton/server'
 import { GIVE_CONF, missingConfigurationHint } from './shared/cluster/load-configuration.ts'
-import { ArgumentError, CommandError } from './shared/zookeeper/errors.ts'
-import { NoServerError } from './shared/zookeeper/session.ts'
 import { EXIT } from './shared/command-line/exit-codes.ts'
 import type { Context, FailedCommand } from './shared/command-line/baton-command.ts'
 import type { Failure } from './shared/command-line/json-failure.ts'
 
-const FAILURES = [
-  PersistenceError,
-  DiskError,
-  NetworkError,
-  ZooKeeperError,
-  NoServerError,
-  ArgumentError,
-  CommandError,
-  SocketTableError,
-]
+const FAILURES = [PersistenceError, DiskError, NetworkError, ZooKeeperError]
 
 /** Throws the error again if it is not expected. */
 export async function describeExpectedError(

@@ -1,8 +1,8 @@
 /** Declares `baton` itself, and runs a command line. */
 import { BUILD, cmd, nearest, unmarked } from '@baton/runtime'
+import { UsageError } from '@baton/runtime/command-errors'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'
-import { UsageError } from './shared/command-line/errors.ts'
 import {
   parseGenericOptions,
   refuseScriptOption,

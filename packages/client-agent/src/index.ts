@@ -1,2 +1,2 @@
 export { startClientAgent, type AgentOptions } from './client-agent.ts'
-export { SocketTableError, openSocketTable, testKernel } from './node/socket-table.ts'
+export { openSocketTable, testKernel } from './node/socket-table.ts'

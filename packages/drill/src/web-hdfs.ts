@@ -1,6 +1,7 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
-import { askHttp, HttpError, within, RunFailure, type GetWebTicket } from '@baton/runtime'
+import { askHttp, HttpError, within, type GetWebTicket } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Namespace } from './node/writer.ts'
 
 /** While a write waits, the drill asks this often whether the NameNode is only busy. */
@@ -81,7 +82,7 @@ export class WebHdfs implements Namespace {
     const answer = await this.#ask(nameNode, { method: 'GET', ...question })
     const statuses = answer.body['FileStatuses'] as FileStatuses | undefined
     if (statuses === undefined) {
-      throw new RunFailure(
+      throw new CommandFailure(
         `${nameNode} cannot list ${path}, so the drill cannot check for lost writes`,
       )
     }

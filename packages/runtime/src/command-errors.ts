@@ -18,3 +18,8 @@ export class InputError extends CommandFailure {
 
 /** An `InputError` for which the command exits with 1. */
 export class UnusableArgument extends InputError {}
+
+/** The command line is wrong. The message is followed by a pointer to `--help`. */
+export class UsageError extends CommandFailure {
+  override readonly code = 'usage'
+}

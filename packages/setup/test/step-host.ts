@@ -1,7 +1,7 @@
 /** A fake host with links, rights, and the shell commands that the steps of `baton init` run. */
 import { dirname } from 'node:path'
 import type { Account, Ran, RunOptions } from '@baton/host/access/host-reader'
-import { requireNone } from '@baton/host/access/setup-error'
+import { requireNone } from '@baton/host/access/obstacle'
 import { writeProblem } from '../src/operations/account-files.ts'
 import { FakeHost } from './fake-host.ts'
 

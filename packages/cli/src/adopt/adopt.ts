@@ -10,12 +10,11 @@ import {
   RISKS,
   surveyHost,
 } from '@baton/setup'
-import { SetupError } from '@baton/host/access/setup-error'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
 import { holdHost } from '@baton/setup/node/host-lock'
 import { cmd } from '@baton/runtime'
+import { CommandFailure, UsageError } from '@baton/runtime/command-errors'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
-import { CommandFailure, UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { WAYS_OUT } from '../shared/io/cli-io.ts'
@@ -122,7 +121,7 @@ async function carryOutToTheEnd(
     )
     return undefined
   } catch (error) {
-    if (error instanceof SetupError) return error.message
+    if (error instanceof CommandFailure) return error.message
     if (error instanceof Error && 'syscall' in error) {
       return `${error.message}. Correct that, and run the same command again.`
     }

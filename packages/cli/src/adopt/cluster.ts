@@ -3,9 +3,9 @@ import { ZooKeeperError } from '@baton/client'
 import { findLogin } from '@baton/host/access/accounts'
 import type { Cluster, Failed, Host, Identity, Lock } from '@baton/setup'
 import { openDialog, type Dialog } from '@baton/host/node/programs'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { CommandError } from '../shared/zookeeper/errors.ts'
-import { NoServerError, ZkSession } from '../shared/zookeeper/session.ts'
+import { ZkSession } from '../shared/zookeeper/session.ts'
 
 /** The znode is ephemeral, so it disappears with the command, or half a minute after a kill. */
 const LOCK = '/baton-adopt'
@@ -77,9 +77,7 @@ export function openCluster(io: CliIo, host: Host): Cluster & { close(): Promise
           throw error
         })
         .catch((error: unknown) => {
-          const isExpected = [ZooKeeperError, NoServerError, CommandError].some(
-            type => error instanceof type,
-          )
+          const isExpected = [ZooKeeperError, CommandFailure].some(type => error instanceof type)
           if (isExpected) return { failure: (error as Error).message }
           throw error
         }),

@@ -1,9 +1,9 @@
 /** Answers the questions of `baton adopt`, in a process with the account and settings of a daemon. */
 import { isPart } from '@baton/setup'
 import { viewEnsemble } from '@baton/setup/probes/server'
+import { UsageError } from '@baton/runtime/command-errors'
 import { daemonLogin } from '../shared/cluster/command-login.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { readServerConfig, rollEdits, viewHdfs } from './probe-view.ts'

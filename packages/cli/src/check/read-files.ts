@@ -7,13 +7,13 @@ import { listServerHosts, listSiteHosts, toFound } from '@baton/diagnosis/check'
 import type { Files, Found, Refusal, Server, ServerStart, Site } from '@baton/diagnosis/check'
 import { resolveHosts } from '@baton/host/resources/resolve-hosts'
 import { locate } from '@baton/host/resources/this-host'
+import { InputError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import {
   loadConfiguration,
   findConfiguration,
   type Named,
 } from '../shared/cluster/load-configuration.ts'
-import { InputError } from '../shared/command-line/errors.ts'
 import { listProblems, SERVER } from '../shared/daemons/try-daemons.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']

@@ -3,12 +3,8 @@ import { IpcClient } from '@baton/hadoop'
 import { RepeatedWarnings } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
-import {
-  startClientAgent,
-  openSocketTable,
-  SocketTableError,
-  testKernel,
-} from '@baton/client-agent'
+import { startClientAgent, openSocketTable, testKernel } from '@baton/client-agent'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { withLogLevelKey } from '../shared/command-line/generic-options.ts'
@@ -37,7 +33,7 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
     // This must follow the login, which can configure koffi only while it has loaded no library.
     const sockets = await openSocketTable()
     await testKernel(sockets, runtime.network).catch((error: unknown) => {
-      if (!isDryRun || !(error instanceof SocketTableError)) throw error
+      if (!isDryRun || !(error instanceof CommandFailure)) throw error
       logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
     })
     const settings = { nameservices, daemonPorts, isDryRun }

@@ -1,7 +1,7 @@
 import { Argument } from 'commander'
 import { markQuoted } from '@baton/runtime'
+import { InputError } from '@baton/runtime/command-errors'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
-import { InputError } from '../shared/command-line/errors.ts'
 import { manualPage } from './manual-page.ts'
 import { bashScript, zshScript } from './scripts.ts'
 import { programWords } from './words.ts'

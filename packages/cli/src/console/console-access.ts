@@ -11,7 +11,6 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { textOfFile } from '@baton/security'
-import { InputError } from '../shared/command-line/errors.ts'
 import {
   cmd,
   DiskError,
@@ -20,6 +19,7 @@ import {
   type Runtime,
   type TlsSource,
 } from '@baton/runtime'
+import { InputError } from '@baton/runtime/command-errors'
 
 const HTTP_TYPE = 'hadoop.http.authentication.type'
 const PASSWORDS_BYTES_MAX = 1024 * 1024

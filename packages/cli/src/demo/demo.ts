@@ -1,8 +1,8 @@
-import { cmd, RunFailure } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import type { TourResult } from '@baton/drill'
 import { playDemo, TOUR, Narrator, type TourStep } from '@baton/demo'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import {
@@ -59,10 +59,6 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   const { tour, keep = false, json = false, summary } = options
   const onResult = (result: TourResult): void => void printResult(io, result, json, summary)
   const plan = { runtime: await io.runtime(), program: io.program, tour, keep, narrator, onResult }
-  try {
-    const result = await playDemo(plan, over)
-    return result === undefined ? EXIT.interrupted : exitCodeOf(result)
-  } catch (error) {
-    throw error instanceof RunFailure ? new CommandFailure(error.message) : error
-  }
+  const result = await playDemo(plan, over)
+  return result === undefined ? EXIT.interrupted : exitCodeOf(result)
 }

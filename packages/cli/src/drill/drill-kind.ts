@@ -1,5 +1,5 @@
 import type { DrillKind } from '@baton/drill'
-import { UsageError } from '../shared/command-line/errors.ts'
+import { UsageError } from '@baton/runtime/command-errors'
 
 export const DRILL_KINDS: readonly DrillKind[] = [
   'kill',

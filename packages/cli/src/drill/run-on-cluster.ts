@@ -2,14 +2,14 @@
 import { drillCluster, Refusal, type DrillTools } from '@baton/drill/cluster'
 import type { ClusterDrillKind } from '@baton/drill'
 import { confirm } from '@baton/hadoop'
-import { cmd, RunFailure } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
 import { runPreflight, type Overrides } from '../shared/switchover/run-preflight.ts'
 import { renderPreflight } from '../shared/switchover/render-preflight.ts'
 import { moveRole } from '../shared/switchover/move-role.ts'
 import { fetchAllEvents, type Tools } from '../shared/switchover/tools.ts'
-import { CommandFailure } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { detectPage } from '../shared/io/text-page.ts'
 import { formatDrillResult } from './card.ts'
@@ -26,7 +26,7 @@ export async function runOnCluster(
       ? EXIT.interrupted
       : printResult(io, result, json, formatDrillResult)
   } catch (error) {
-    if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
+    if (!(error instanceof CommandFailure) || error.code !== 'failed') throw error
     const isBefore = error instanceof Refusal
     throw new CommandFailure(
       tools.completeCommands(`${isBefore ? 'Nothing was done: ' : ''}${error.message}.`),

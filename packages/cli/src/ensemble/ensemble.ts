@@ -16,9 +16,9 @@ import {
   servingIds,
 } from '@baton/diagnosis/ensemble/members'
 import type { Ensemble, Member, QuorumState, ServerAccess } from '@baton/diagnosis/ensemble/members'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { CommandFailure, UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { withSession } from '../shared/zookeeper/client-session.ts'

@@ -3,7 +3,7 @@ import { cmd, INT32_MS_MAX, NetworkError, type Network } from '@baton/runtime'
 import { readAgent, type Agent } from '@baton/zkfc/node/fence-agent/agent-file'
 import { runAgent, type AgentResult } from '@baton/zkfc/node/fence-agent/agent-process'
 import { findTarget, type AgentTarget } from '@baton/zkfc/node/fence-agent/agent-target'
-import { CommandFailure, InputError } from '../shared/command-line/errors.ts'
+import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 

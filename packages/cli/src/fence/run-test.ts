@@ -1,9 +1,9 @@
 /** `baton fence test`: rehearses the fencing methods from this host. It needs no running cluster. */
 import { CREATE_KEY_FOR_HADOOP, EXIT_CODES, judgeForHadoop } from '@baton/diagnosis/status'
 import { fencesNothing, needsHost, type MethodTrial } from '@baton/zkfc'
+import { UsageError } from '@baton/runtime/command-errors'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'

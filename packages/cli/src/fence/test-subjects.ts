@@ -19,7 +19,7 @@ import type { FenceTarget, HaServiceTarget, MethodTrial } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { read } from '@baton/host/access/readable-files'
 import { readControllerEnvironment } from '@baton/host/daemons/controller-environment'
-import { InputError, UsageError } from '../shared/command-line/errors.ts'
+import { InputError, UsageError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 
 export interface TestSite {

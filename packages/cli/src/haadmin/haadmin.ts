@@ -15,8 +15,8 @@ import {
   requireOffered,
 } from '@baton/hadoop'
 import { HaCalls } from '@baton/zkfc/manual-failover/ha-calls'
+import { UsageError } from '@baton/runtime/command-errors'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
   GIVE_CONF,

@@ -1,10 +1,10 @@
+import { UsageError } from '@baton/runtime/command-errors'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import {
   countParser,
   jsonOption,
   nameserviceOption,
 } from '../shared/command-line/common-options.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import { parseDuration, parseTime } from '../shared/command-line/moments.ts'
 
 export function historyCommand(): BatonCommand {

@@ -1,8 +1,8 @@
 import { majorityOf } from '@baton/journal'
 import { type Plan, planRecovery } from '@baton/journal/inspection/plan-recovery'
+import { InputError } from '@baton/runtime/command-errors'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError } from '../shared/command-line/errors.ts'
 import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

@@ -16,10 +16,10 @@ import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } f
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { askAll } from '@baton/journal/inspection/ask-all'
+import { InputError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openLogin, openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
-import { InputError } from '../shared/command-line/errors.ts'
 
 export interface JournalOptions {
   readonly ns?: string

@@ -4,10 +4,10 @@ import { readEditsDirectories, verifyJournal } from '@baton/journal'
 import type { VerifiedJournal } from '@baton/journal'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import { nameserviceOfJournal } from '../shared/cluster/journal-nameservice.ts'
 import { printJson } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { UnusableArgument } from '../shared/command-line/errors.ts'
 import type { LocalRun } from './journal-run.ts'
 
 /** `baton journal verify`: checks the files of a JournalNode on this machine. */

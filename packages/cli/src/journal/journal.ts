@@ -2,8 +2,8 @@
 import { ConfigurationError } from '@baton/hadoop'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
 import { DiskError } from '@baton/runtime'
+import { InputError, UnusableArgument } from '@baton/runtime/command-errors'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
-import { InputError, UnusableArgument } from '../shared/command-line/errors.ts'
 import type { Handler } from '../shared/command-line/invocation.ts'
 import {
   GIVE_CONF,

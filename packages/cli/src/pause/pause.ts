@@ -10,8 +10,8 @@ import {
   type Pause,
 } from '@baton/zkfc'
 import { SERVICE_FAILED } from '@baton/zkfc/manual-failover/ha-calls'
+import { UsageError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'

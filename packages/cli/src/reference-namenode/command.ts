@@ -1,7 +1,7 @@
 import { Option } from 'commander'
+import { UsageError } from '@baton/runtime/command-errors'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { nameserviceOption } from '../shared/command-line/common-options.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 
 interface Options {
   readonly conf?: string

@@ -1,7 +1,7 @@
 /** Checks which of its two forms a command line of `baton server` has. */
 import { cmd, type Disk } from '@baton/runtime'
 import type { LogLevel } from '@baton/runtime/node'
-import { UsageError } from '../shared/command-line/errors.ts'
+import { UsageError } from '@baton/runtime/command-errors'
 
 /**
  * The most voters that `baton server --ensemble` starts. This is enough for tests on one machine,

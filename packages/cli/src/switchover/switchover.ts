@@ -14,9 +14,9 @@ import {
   type ExpectedOutage,
 } from '@baton/diagnosis/expected-outage'
 import { listCauses } from '@baton/diagnosis/findings'
+import { UsageError } from '@baton/runtime/command-errors'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import { parseCommand, splitLine } from './arguments.ts'
 
 const TABLE = { s: '', R: '', json: '', v: ['version', ''] }
@@ -31,9 +31,9 @@ test.each([
 })
 
 test.each([[['-sx']], [['-x']], [['-s=1']], [['-v']], [['--jso']]])(
-  'the zkcli parser throws ArgumentError for the invalid option %j',
+  'the zkcli parser throws UnusableArgument for the invalid option %j',
   argv => {
-    expect(() => parseCommand(argv, TABLE)).toThrow(ArgumentError)
+    expect(() => parseCommand(argv, TABLE)).toThrow(UnusableArgument)
   },
 )
 

@@ -1,4 +1,4 @@
-import { ArgumentError } from '../shared/zookeeper/errors.ts'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 
 /** Maps an option's name to its help text, or to `[value name, help text]` if it takes a value. */
 export type OptionTable = Readonly<Record<string, string | readonly [value: string, help: string]>>
@@ -18,7 +18,7 @@ export function splitLine(line: string): readonly string[] {
   return argv
 }
 
-/** Parses a command's arguments. Options may be anywhere before `--`. Throws `ArgumentError`. */
+/** Parses a command's arguments. Options may be anywhere before `--`. Throws `UnusableArgument`. */
 export function parseCommand(argv: readonly string[], table: OptionTable): ParsedCommand {
   const flags = new Set<string>()
   const values = new Map<string, string>()
@@ -40,7 +40,7 @@ export function parseCommand(argv: readonly string[], table: OptionTable): Parse
 }
 
 function missing(arg: string): never {
-  throw new ArgumentError(`Missing value for option ${arg}`)
+  throw new UnusableArgument(`Missing value for option ${arg}`)
 }
 
 type Option = readonly [name: string, value: string | undefined]
@@ -60,12 +60,12 @@ function readOptions(arg: string, table: OptionTable): readonly Option[] {
     options.push([letter, undefined])
   }
   if (options.length === name.length && value === undefined) return options
-  throw new ArgumentError(`Unrecognized option: ${arg}`)
+  throw new UnusableArgument(`Unrecognized option: ${arg}`)
 }
 
-/** Parses the value of `option` as an integer of at least `min`. Throws `ArgumentError`. */
+/** Parses the value of `option` as an integer of at least `min`. Throws `UnusableArgument`. */
 export function parseNumber(text: string, option: string, min: number): number {
   const value = /^-?[0-9]{1,15}$/.test(text) ? Number(text) : Number.NaN
   if (Number.isInteger(value) && value >= min) return value
-  throw new ArgumentError(`${option} ${text}: expected a whole number of at least ${min}`)
+  throw new UnusableArgument(`${option} ${text}: expected a whole number of at least ${min}`)
 }

@@ -1,7 +1,7 @@
 /** Parses the options that precede a zkcli command, such as `-server`. */
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import { parseDuration } from '../shared/command-line/moments.ts'
 import type { SessionOptions } from '../shared/zookeeper/session.ts'
-import { ArgumentError } from '../shared/zookeeper/errors.ts'
 import { parseNumber } from './arguments.ts'
 
 const SERVER_DEFAULT = '127.0.0.1:2181'
@@ -33,7 +33,7 @@ export interface Front extends SessionOptions {
   readonly propertiesFile: string | undefined
 }
 
-/** Splits the arguments into connection options and the command. Throws `ArgumentError`. */
+/** Splits the arguments into connection options and the command. Throws `UnusableArgument`. */
 export function readFront(argv: readonly string[]): Front {
   const values = new Map<string, string>()
   let at = 0
@@ -41,12 +41,12 @@ export function readFront(argv: readonly string[]): Front {
     const arg = argv[at] ?? ''
     const hasValue = FRONT.get(arg.replace(/^--?/, ''))
     if (hasValue === undefined)
-      throw new ArgumentError(
+      throw new UnusableArgument(
         `${arg}: unknown option; the options before a command are ${FRONT_USAGE}`,
       )
     if (hasValue) at++
     const value = hasValue ? argv[at] : ''
-    if (value === undefined) throw new ArgumentError(`${arg} needs a value`)
+    if (value === undefined) throw new UnusableArgument(`${arg} needs a value`)
     values.set(arg.replace(/^--?/, ''), value)
   }
   const timeout = values.get('timeout')

@@ -1,6 +1,6 @@
 /** The types that define a zkcli command. */
 import { pathProblem, type Watch, type ZooKeeper } from '@baton/client'
-import { CommandError } from '../shared/zookeeper/errors.ts'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { OptionTable, ParsedCommand } from './arguments.ts'
 
 export interface CommandRow {
@@ -26,7 +26,7 @@ export interface Answer {
 
 /** The services that the shell provides to a command. */
 export interface CommandContext {
-  /** The current client. Throws `CommandError` if there is no session. */
+  /** The current client. Throws `CommandFailure` if there is no session. */
   readonly zk: ZooKeeper
   /** Aborts when the user presses Ctrl-C. */
   readonly signal: AbortSignal
@@ -57,19 +57,19 @@ export interface CommandContext {
 
 /**
  * Returns the first argument as a path, without the trailing slash that completion adds. Throws
- * `CommandError` if the path is invalid.
+ * `CommandFailure` if the path is invalid.
  */
 export function pathArgument({ args: [path = ''] }: ParsedCommand): string {
   return checkedPath(path.replace(/(?<=[^/])\/$/, ''))
 }
 
 /**
- * Returns `path` if it is a valid znode path, and throws `CommandError` otherwise. When a
+ * Returns `path` if it is a valid znode path, and throws `CommandFailure` otherwise. When a
  * sequential znode is created, the server appends a number to the path. The caller then passes an
  * example of that number as `end`, so that the complete path is validated.
  */
 export function checkedPath(path: string, end = ''): string {
   const problem = pathProblem(path + end)
   if (problem === undefined) return path
-  throw new CommandError(`Path "${path}" ${problem}`)
+  throw new CommandFailure(`Path "${path}" ${problem}`)
 }

@@ -7,10 +7,10 @@ import {
   type ZooKeeper,
 } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { asksForJson, codeOfExit, printJsonFailure } from '../shared/command-line/json-failure.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { BACKLOG_BYTES_MAX } from '../shared/io/output.ts'
-import { ArgumentError, CommandError } from '../shared/zookeeper/errors.ts'
 import type { CommandContext } from './shell-command.ts'
 import { LOCAL_COMMANDS, readCommand } from './commands/index.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
@@ -115,10 +115,10 @@ export class ZkShell implements CommandContext {
     const line = this.history[index]
     // Refuse to redo the last history entry, because that entry is this `redo` command itself.
     if (line === undefined || index === this.history.length - 1) {
-      throw new CommandError('Command index out of range')
+      throw new CommandFailure('Command index out of range')
     }
     const argv = splitLine(line)
-    if (argv[0] === 'redo') throw new CommandError('No redoing redos')
+    if (argv[0] === 'redo') throw new CommandFailure('No redoing redos')
     this.history[this.history.length - 1] = line
     await this.#execute(argv)
   }
@@ -168,10 +168,10 @@ export class ZkShell implements CommandContext {
 }
 
 const EXIT_CODES = [
-  [ArgumentError, ZKCLI_EXIT.usage],
+  [UnusableArgument, ZKCLI_EXIT.usage],
   [NoServerError, ZKCLI_EXIT.noServer],
   [Interrupted, ZKCLI_EXIT.interrupted],
-  [CommandError, ZKCLI_EXIT.failed],
+  [CommandFailure, ZKCLI_EXIT.failed],
   [ZooKeeperError, ZKCLI_EXIT.failed],
   [RangeError, ZKCLI_EXIT.failed],
 ] as const

@@ -3,6 +3,7 @@
  * is none. If standard input is not a terminal, the shell reads one command per line. A failed
  * command does not end the shell, but sets the exit code.
  */
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { clientSetup } from '../shared/zookeeper/client-session.ts'
@@ -11,7 +12,6 @@ import { complete } from './complete.ts'
 import { FRONT_FLAGS, FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
 import { NoServerError } from '../shared/zookeeper/session.ts'
 import { ZKCLI_EXIT, ZkShell } from './shell.ts'
-import { ArgumentError, CommandError } from '../shared/zookeeper/errors.ts'
 import { splitLine } from './arguments.ts'
 
 const DEFAULT_WAS_ASKED =
@@ -28,13 +28,10 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
       ? runShell(io, makeShell)
       : runOne(makeShell, command, argv))
   } catch (error) {
-    const isExpected = [ArgumentError, CommandError, NoServerError].some(
-      kind => error instanceof kind,
-    )
-    if (!isExpected) throw error
-    io.stderr(`${(error as Error).message}\n`)
-    if (error instanceof CommandError) return ZKCLI_EXIT.failed
-    if (error instanceof ArgumentError) return ZKCLI_EXIT.usage
+    if (!(error instanceof CommandFailure)) throw error
+    io.stderr(`${error.message}\n`, { remedy: error.remedy })
+    if (error instanceof UnusableArgument) return ZKCLI_EXIT.usage
+    if (!(error instanceof NoServerError)) return ZKCLI_EXIT.failed
     if (!generic.rest.some(arg => /^--?server$/.test(arg))) io.stderr(`${DEFAULT_WAS_ASKED}\n`)
     return ZKCLI_EXIT.noServer
   }
@@ -70,8 +67,8 @@ function readOne(line: readonly string[]): Command {
   try {
     return readCommand(line)
   } catch (error) {
-    if (!(error instanceof ArgumentError) || !line.some(isFrontOption)) throw error
-    throw new ArgumentError(
+    if (!(error instanceof UnusableArgument) || !line.some(isFrontOption)) throw error
+    throw new UnusableArgument(
       `${error.message}\nthese options must come before the command: ${FRONT_USAGE}`,
     )
   }

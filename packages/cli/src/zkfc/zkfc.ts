@@ -5,8 +5,8 @@ import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
 import { createJvmCounterReader, createProcLocalProcesses } from '@baton/zkfc/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
+import { UsageError } from '@baton/runtime/command-errors'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
-import { UsageError } from '../shared/command-line/errors.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
   missingConfigurationHint,

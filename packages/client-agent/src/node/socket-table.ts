@@ -9,12 +9,8 @@ import { readdirSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 import { getSystemErrorName } from 'node:util'
 import { messageOf, type Address, type Network } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { ClientSocket } from '../core/reset-decision.ts'
-
-/** The sockets cannot be listed or destroyed on this host. The message says why. */
-export class SocketTableError extends Error {
-  override readonly name = 'SocketTableError'
-}
 
 export interface ListedSocket extends ClientSocket {
   /** The start of the kernel's `inet_diag_msg`, which has the family and the `inet_diag_sockid`. */
@@ -60,7 +56,7 @@ const OTHER_REMEDY =
 /** Sends a request, and passes each message of the response to `read`. Returns 0 or an errno. */
 type Exchange = (request: Buffer, read: (message: Buffer) => void) => number
 
-/** Opens the table for the rest of the process. It and its methods throw `SocketTableError`. */
+/** Opens the table for the rest of the process. It and its methods throw `CommandFailure`. */
 export async function openSocketTable(): Promise<SocketTable> {
   const exchange = await openNetlink()
   const list = (request: Buffer, read: (message: Buffer) => void): void => {
@@ -113,16 +109,16 @@ export async function openSocketTable(): Promise<SocketTable> {
   }
 }
 
-function failure(action: 'list' | 'destroy', errno: number): SocketTableError {
+function failure(action: 'list' | 'destroy', errno: number): CommandFailure {
   const name = getSystemErrorName(-errno)
   const remedy = REMEDIES[name] ?? OTHER_REMEDY
-  return new SocketTableError(`the kernel refuses to ${action} sockets (${name}). ${remedy}`)
+  return new CommandFailure(`the kernel refuses to ${action} sockets (${name}). ${remedy}`)
 }
 
 async function openNetlink(): Promise<Exchange> {
-  if (process.platform !== 'linux') throw new SocketTableError('the agent runs only on Linux')
+  if (process.platform !== 'linux') throw new CommandFailure('the agent runs only on Linux')
   const { default: ffi } = await import('koffi').catch((cause: unknown) => {
-    throw new SocketTableError(`the native module koffi does not load: ${messageOf(cause)}`)
+    throw new CommandFailure(`the native module koffi does not load: ${messageOf(cause)}`)
   })
   const libc = ffi.load(null)
   const socket = libc.func('int socket(int, int, int)')
@@ -217,7 +213,7 @@ function parseReceived(message: Buffer): Received {
       }
     }
   }
-  throw new SocketTableError(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)
+  throw new CommandFailure(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)
 }
 
 /** Returns what the descriptors of this process refer to, such as `socket:[4711]`. */
@@ -234,14 +230,14 @@ function openFiles(): ReadonlySet<string> {
   return new Set(targets)
 }
 
-/** Destroys a connection of the agent to itself. Throws `SocketTableError` if the kernel refuses. */
+/** Destroys a connection of the agent to itself. Throws `CommandFailure` if the kernel refuses. */
 export async function testKernel(sockets: SocketTable, network: Network): Promise<void> {
   const listener = await network.listen({ host: '127.0.0.1', port: 0 }, () => {})
   const link = await network.connect(listener.address, { timeoutMs: 10_000 })
   try {
     const own = sockets.connectedTo([listener.address.port]).find(({ isOwn }) => isOwn)
     if (own !== undefined && sockets.destroy(own)) return
-    throw new SocketTableError("the kernel does not find the agent's own test connection")
+    throw new CommandFailure("the kernel does not find the agent's own test connection")
   } finally {
     link.destroy()
     await listener.close()

@@ -4,12 +4,8 @@ import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { ConfigError, parseZooCfg } from '@baton/server'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import {
-  EnsembleError,
-  prepareEnsemble,
-  type EnsembleAsked,
-  type Member,
-} from './ensemble-files.ts'
+import { InputError } from '@baton/runtime/command-errors'
+import { prepareEnsemble, type EnsembleAsked, type Member } from './ensemble-files.ts'
 
 const { disk } = createNodeRuntime()
 let directory = ''
@@ -89,7 +85,7 @@ test.each([
     await prepare()
     const failed = prepare(asked)
     await expect(failed).rejects.toThrow(reason)
-    await expect(failed).rejects.toBeInstanceOf(EnsembleError)
+    await expect(failed).rejects.toBeInstanceOf(InputError)
   },
 )
 

@@ -4,6 +4,7 @@
  */
 import { formatAddress, readFile, replaceFile, type Address, type Disk } from '@baton/runtime'
 import { parseMyId, readZooCfg, type ServerConfig } from '@baton/server'
+import { InputError } from '@baton/runtime/command-errors'
 
 export interface Member {
   readonly id: number
@@ -32,14 +33,6 @@ export interface EnsembleAsked {
   readonly clientPort: number | undefined
 }
 
-/**
- * Thrown if the files in an ensemble's directory do not match the command-line arguments. The
- * message says what to do.
- */
-export class EnsembleError extends Error {
-  override readonly name = 'EnsembleError'
-}
-
 const HOST = '127.0.0.1'
 const CLIENT_PORT = 2181
 const MYID_BYTES_MAX = 1024
@@ -52,7 +45,7 @@ const ELECTION_PORT_OFFSET = 1707
 
 /**
  * Writes the zoo.cfg and myid files that the ensemble's servers do not have yet. Throws
- * `EnsembleError`, or `ConfigError` for an invalid zoo.cfg.
+ * `InputError`, or `ConfigError` for an invalid zoo.cfg.
  */
 export async function prepareEnsemble(
   disk: Disk,
@@ -75,7 +68,7 @@ export async function prepareEnsemble(
 function planMembers(asked: EnsembleAsked, clientPort: number): readonly PlannedMember[] {
   const { votersCount, observersCount, directory } = asked
   if (clientPort + ELECTION_PORT_OFFSET + votersCount + observersCount > 65_536) {
-    throw new EnsembleError(
+    throw new InputError(
       `client port ${clientPort} leaves no room for the peer ports above it; choose one below 60000`,
     )
   }
@@ -161,7 +154,7 @@ async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Pr
   const names = await disk.list(asked.directory)
   const beyond = names.filter(name => Number(/^server(\d+)$/.exec(name)?.[1] ?? 0) > count)
   if (beyond.length === 0) return
-  throw new EnsembleError(
+  throw new InputError(
     `${asked.directory} holds ${beyond.join(', ')} of a bigger ensemble than the ${count} servers` +
       ' requested; request the existing number of servers, or choose another directory',
   )
@@ -174,7 +167,7 @@ async function checkMyId(disk: Disk, { id, file }: Member): Promise<void> {
   const bytes = await readFile(disk, path, MYID_BYTES_MAX)
   // Reading zoo.cfg for a start reports a missing file.
   const found = bytes === undefined ? id : parseMyId(bytes, path, config)
-  if (found !== id) throw new EnsembleError(`${path} says ${found}, expected ${id}`)
+  if (found !== id) throw new InputError(`${path} says ${found}, expected ${id}`)
 }
 
 function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked): void {
@@ -182,7 +175,7 @@ function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked
   const voters = quorum?.verifier.voters.size ?? 0
   const observers = (quorum?.verifier.servers.size ?? 0) - voters
   if (voters !== asked.votersCount || observers !== asked.observersCount) {
-    throw new EnsembleError(
+    throw new InputError(
       `${planned.file} belongs to an ensemble of ${voters} servers and ${observers} observers,` +
         ` but ${asked.votersCount} and ${asked.observersCount} were requested; request the existing` +
         ' numbers, or choose another directory',
@@ -191,7 +184,7 @@ function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked
   const { clientPort } = asked
   if (planned.id !== 1 || clientPort === undefined) return
   if (config.clientAddress.port === clientPort) return
-  throw new EnsembleError(
+  throw new InputError(
     `${planned.file} serves clients on ${formatAddress(config.clientAddress)}, but port` +
       ` ${clientPort} was requested; omit --client-port, or choose another directory`,
   )

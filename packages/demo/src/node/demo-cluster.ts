@@ -21,10 +21,11 @@ import { ControlClient, readEventFiles } from '@baton/zkfc'
 import type { ControllerEvent, ControllerReport } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { STATE_DIRECTORY, ZKFC_KEYS } from '@baton/zkfc/settings'
-import { formatAddress, RunFailure, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { clusterVariablesIn, HOST_ROOT } from '@baton/runtime/node/host-root'
 import { OwnProcesses, signalProcess, type OwnProcess } from '@baton/runtime/node/own-processes'
 import { freePorts } from '@baton/runtime/node/free-ports'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { writeMissing } from '../ensemble/ensemble-files.ts'
 import { logFields } from '../ensemble/log-line.ts'
 import { serverMode } from '../ensemble/server-mode.ts'
@@ -403,12 +404,12 @@ export class DemoCluster {
   }
 
   /** Builds an error that includes the last lines of the process's log as plain text. */
-  #failure(name: string, what = 'did not start'): RunFailure {
+  #failure(name: string, what = 'did not start'): CommandFailure {
     const lines = readFileSync(this.#logPathOf(name), 'utf8')
       .trimEnd()
       .split('\n')
       .slice(-LAST_LINES)
-    return new RunFailure([`${name} ${what}:`, ...lines.map(logLineText)].join('\n  '))
+    return new CommandFailure([`${name} ${what}:`, ...lines.map(logLineText)].join('\n  '))
   }
 
   async writeFiles(): Promise<void> {

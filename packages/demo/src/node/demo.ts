@@ -1,5 +1,5 @@
 import { IpcClient } from '@baton/hadoop'
-import { messageOf, RunFailure, type Address, type Runtime } from '@baton/runtime'
+import { messageOf, type Address, type Runtime } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
 import { until, type Condition } from '@baton/runtime/node/until'
 import {
@@ -11,6 +11,7 @@ import {
   type TourResult,
   type Fault,
 } from '@baton/drill'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import {
   DemoCluster,
   JOURNALNODES,
@@ -58,7 +59,7 @@ const DAY_MS = 86_400_000
 
 /**
  * Returns the result of the tour, or undefined if the caller has interrupted the demo by aborting
- * `over`. Rejects with `RunFailure` if a step cannot be completed.
+ * `over`. Rejects with `CommandFailure` if a step cannot be completed.
  */
 export async function playDemo(
   plan: DemoPlan,
@@ -231,7 +232,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
     await actions.untilSettled()
     reply({ result: await takeTour(narrator, actions, [step]) })
   } catch (error) {
-    if (!(error instanceof RunFailure) && !over.aborted) throw error
+    if (!(error instanceof CommandFailure) && !over.aborted) throw error
     if (!over.aborted) cluster.reconnect()
     reply({ refused: messageOf(error) })
   } finally {

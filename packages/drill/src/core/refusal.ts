@@ -1,10 +1,9 @@
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { Preflight } from '@baton/diagnosis/switchover'
+import { CommandFailure } from '@baton/runtime/command-errors'
 
 /** The error that aborts a drill before the drill has changed anything. */
-export class Refusal extends Error {
-  override readonly name = 'Refusal'
-}
+export class Refusal extends CommandFailure {}
 
 /** Throws `Refusal` unless the cluster would survive the drill unharmed. */
 export function requireReadiness(status: NameserviceStatus, plan: Preflight): void {

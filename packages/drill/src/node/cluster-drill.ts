@@ -13,9 +13,10 @@ import {
   zkfcAddress,
 } from '@baton/hadoop'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { cmd, RunFailure } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { signalProcess } from '@baton/runtime/node/own-processes'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { ClusterDrillKind } from '../core/drill-kinds.ts'
 import { stamped } from '../time-text.ts'
 import type { TourResult } from '../core/tour-result.ts'
@@ -46,7 +47,7 @@ interface Scene {
 
 /**
  * Returns undefined if the drill was interrupted. Rejects with `Refusal` before it has changed
- * anything, and with `RunFailure` afterwards.
+ * anything, and with `CommandFailure` afterwards.
  */
 export async function drillCluster(
   tools: DrillTools,
@@ -196,7 +197,7 @@ async function prepareFault(
       if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
       if (kind !== 'switchover') return
       const { error } = await tools.moveRole({ from, to: next })
-      if (error !== undefined) throw new RunFailure(`the switchover failed: ${error}`)
+      if (error !== undefined) throw new CommandFailure(`the switchover failed: ${error}`)
     },
     end: () => freeze?.thaw(),
     settleMs: SETTLE_MS,

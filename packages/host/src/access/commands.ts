@@ -1,10 +1,10 @@
 /** Runs commands on a host, and waits for its states. */
-import { SetupError } from './setup-error.ts'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { HostReader, RunOptions } from './host-reader.ts'
 
 const POLL_MS = 200
 
-/** Returns the standard output of a command. Throws `SetupError` if the command fails. */
+/** Returns the standard output of a command. Throws `CommandFailure` if the command fails. */
 export async function must(
   host: HostReader,
   command: readonly string[],
@@ -13,10 +13,10 @@ export async function must(
   const { code, stdout, stderr } = await host.run(command, options)
   if (code === 0) return stdout
   const said = (stderr.trim() || stdout.trim()).split('\n').slice(-3).join('\n')
-  throw new SetupError('failure', `"${command.join(' ')}" has exited with ${code}: ${said}`)
+  throw new CommandFailure(`"${command.join(' ')}" has exited with ${code}: ${said}`)
 }
 
-/** Returns the first result of `test` that is truthy. Throws `SetupError` with `message` at the limit. */
+/** Returns the first result of `test` that is truthy. Throws `CommandFailure` with `message` at the limit. */
 export async function waitFor<T>(
   host: HostReader,
   limitMs: number,
@@ -27,7 +27,7 @@ export async function waitFor<T>(
   for (;;) {
     const result = await test()
     if (result) return result
-    if (host.now() >= untilMs) throw new SetupError('failure', message)
+    if (host.now() >= untilMs) throw new CommandFailure(message)
     await host.sleep(POLL_MS)
   }
 }

@@ -5,9 +5,9 @@
 import { join } from 'node:path'
 import { BOOT_DAEMONS, type BootDaemon, type BootFacts } from '@baton/diagnosis/check'
 import type { Disk } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { hasSystemd } from '../units/systemd.ts'
 import { RECORD_DIRECTORY } from '../daemons/adoption-records.ts'
-import { SetupError } from '../access/setup-error.ts'
 import { unitsFor } from '../daemons/starter.ts'
 import { findDaemons, type Daemon } from '../daemons/daemons.ts'
 import type { HostIo } from '../access/host-io.ts'
@@ -55,7 +55,7 @@ async function orUnknown(
   try {
     return await examine()
   } catch (error) {
-    if (!(error instanceof CannotFollow || error instanceof SetupError)) throw error
+    if (!(error instanceof CannotFollow || error instanceof CommandFailure)) throw error
     return [{ ...subject, failures: [], unknowns: [error.message] }]
   }
 }

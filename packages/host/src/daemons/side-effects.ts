@@ -8,7 +8,7 @@ import type { DependencyName, UnitProperties } from '@baton/runtime/unit-propert
 import { cmd } from '@baton/runtime'
 import { maskedUnit } from '../units/masked-unit.ts'
 import type { HostReader, HostProcess } from '../access/host-reader.ts'
-import type { Obstacle } from '../access/setup-error.ts'
+import type { Obstacle } from '../access/obstacle.ts'
 import { hasSystemd, propertiesOf } from '../units/systemd.ts'
 import { must } from '../access/commands.ts'
 import { processesOf, recognize, type Daemon } from './daemons.ts'

@@ -1,6 +1,6 @@
 /** Reads the attributes of a process from /proc. */
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Account, Attributes, Limit } from '../access/host-reader.ts'
-import { SetupError } from '../access/setup-error.ts'
 import { read } from './files.ts'
 import { openDialog, run } from './programs.ts'
 
@@ -45,7 +45,7 @@ export async function tryAttributes(as: Account, attributes: Attributes): Promis
   try {
     const pid = await dialog.ask('')
     if (pid.ok) return await readAttributes(Number(pid.value))
-    throw new SetupError('failure', `No process can be started as user ${as.uid}: ${pid.reason}`)
+    throw new CommandFailure(`No process can be started as user ${as.uid}: ${pid.reason}`)
   } finally {
     dialog.close()
   }

@@ -3,9 +3,9 @@ import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { ForeignEntry } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { findLogin } from '../access/accounts.ts'
 import { hasSystemd, propertiesOf } from '../units/systemd.ts'
-import { SetupError } from '../access/setup-error.ts'
 import { unitsFor } from '../daemons/starter.ts'
 import type { HostReader } from '../access/host-reader.ts'
 
@@ -55,7 +55,7 @@ export async function findUnitUserIds(
     return logins.flatMap(login => login?.uid || [])
   } catch (error) {
     // The forecast of the next boot reports that systemd does not answer.
-    if (!(error instanceof SetupError)) throw error
+    if (!(error instanceof CommandFailure)) throw error
     return []
   }
 }

@@ -1,6 +1,6 @@
 /** The refusal for a unit that the operator has masked. */
 import { cmd } from '@baton/runtime'
-import type { Obstacle } from '../access/setup-error.ts'
+import type { Obstacle } from '../access/obstacle.ts'
 
 export function maskedUnit(unit: string): Obstacle {
   return {

@@ -58,7 +58,7 @@ export function hasSystemd(host: HostReader): Promise<boolean> {
   return host.stat('/run/systemd/system').then(Boolean)
 }
 
-/** Asks systemd for properties of a unit. Throws `SetupError` if systemd does not answer. */
+/** Asks systemd for properties of a unit. Throws `CommandFailure` if systemd does not answer. */
 export function propertiesOf<Name extends PropertyName>(
   host: HostReader,
   unit: string,

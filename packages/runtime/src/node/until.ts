@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunFailure } from '../run-failure.ts'
+import { CommandFailure } from '../command-errors.ts'
 
 const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000
@@ -12,7 +12,7 @@ export type Condition<T> = () => Promise<T | undefined | false> | T | undefined 
 
 /**
  * Polls until `check` returns a value, and returns that value. If `withinMs` passes first, rejects
- * with a `RunFailure` whose message includes `what`. Also rejects as soon as the signal aborts.
+ * with a `CommandFailure` whose message includes `what`. Also rejects as soon as the signal aborts.
  */
 export async function until<T>(
   what: string,
@@ -26,7 +26,7 @@ export async function until<T>(
     signal.throwIfAborted()
     if (found !== undefined && found !== false) return found
     if (performance.now() > deadline)
-      throw new RunFailure(`timed out after ${withinMs / 1_000} s while waiting until ${what}`)
+      throw new CommandFailure(`timed out after ${withinMs / 1_000} s while waiting until ${what}`)
     await sleep(POLL_INTERVAL_MS, undefined, { signal: signal })
   }
 }

@@ -7,8 +7,8 @@ import { cmd, messageOf } from '@baton/runtime'
 import { waitFor } from '@baton/host/access/commands'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
-import { SetupError } from '@baton/host/access/setup-error'
 import { propertiesOf } from '@baton/host/units/systemd'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { systemctl } from '../operations/systemctl.ts'
 import { compareProcesses, type Compared } from '../operations/attributes.ts'
 import type { Host } from '../operations/host.ts'
@@ -58,7 +58,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
     await awaitConsent(run, plan, adoption)
     if (!(await processesOf(host, part)).some(({ process }) => process.pid === old.process.pid)) {
       const text = `The ${NOUNS[part]} has exited since the plan was made.`
-      throw new SetupError('failure', `${text} ${CONTINUE}`)
+      throw new CommandFailure(`${text} ${CONTINUE}`)
     }
   }
   const attributes = old && (await host.attributes(old.process.pid))
@@ -80,7 +80,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
     const view = await run.cluster.view(await askerOf(host, adoption.identity))
     const canStop = part !== 'namenode' && reasonsToKeep(part, view, true).length === 0
     if (canStop) return fallBack(run, step, text)
-    throw new SetupError('failure', `${text} Stop no other daemon now. ${CONTINUE}`)
+    throw new CommandFailure(`${text} Stop no other daemon now. ${CONTINUE}`)
   }
   await writeRecord(host, { ...adoption, isFinished: true })
   say(`The ${NOUNS[part]} is adopted.`)
@@ -162,7 +162,7 @@ async function renew(run: Run, plan: Plan, step: Step): Promise<void> {
   const [refusal] = next.refusals
   if (refusal !== undefined) {
     const text = "The NameNode is back in the site's unit, but nothing restarts it yet."
-    throw new SetupError('failure', `${text} ${refusal.text} ${refusal.remedy} ${CONTINUE}`)
+    throw new CommandFailure(`${text} ${refusal.text} ${refusal.remedy} ${CONTINUE}`)
   }
   for (const warning of next.warnings) run.say(`WARNING ${warning}`)
   await carryOut(run, next)
@@ -181,7 +181,7 @@ async function fallBack(run: Run, { adoption, outside }: Step, failure: string):
         ? 'was started again.'
         : `has not come back either: ${messageOf(error)} Stop no other daemon until it runs.`,
   )
-  throw new SetupError('failure', `${failure} The previous ${noun} ${outcome}`)
+  throw new CommandFailure(`${failure} The previous ${noun} ${outcome}`)
 }
 
 async function restore(run: Run, adoption: Adoption): Promise<string | undefined> {
@@ -243,7 +243,7 @@ async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise
   }
   const late = `The Java ${noun} runs, but is not ready after ${waitMs / 1000} s: ${why}.`
   if (why !== undefined && daemon !== undefined) {
-    throw new SetupError('failure', `${late} Stop no other daemon now. ${CONTINUE}`)
+    throw new CommandFailure(`${late} Stop no other daemon now. ${CONTINUE}`)
   }
   await forget(host, adoption)
   say(why === undefined ? `The Java ${noun} runs as before.` : late)
@@ -257,7 +257,7 @@ async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise
 async function releaseRetired(host: Host, adoption: Adoption): Promise<void> {
   if (!isRetired(await readDisabled(host, adoption))) {
     const text = `The ${NOUNS[adoption.part]} was started or enabled since the plan was made.`
-    throw new SetupError('failure', `${text} ${CONTINUE}`)
+    throw new CommandFailure(`${text} ${CONTINUE}`)
   }
   for (const unit of oldUnitsOf(adoption)) await stopAlone(host, unit)
 }
@@ -287,7 +287,7 @@ async function returnToUnit(run: Run, adoption: Adoption, failure: string): Prom
   }
   await writeRecord(host, adoption)
   const advice = adviseStartByHand(adoption) ?? ''
-  throw new SetupError('failure', `${failure} ${unit} runs again. ${advice}`.trimEnd())
+  throw new CommandFailure(`${failure} ${unit} runs again. ${advice}`.trimEnd())
 }
 
 /** Since the plan, a failover or another failure may have made the running daemon indispensable. */
@@ -298,7 +298,7 @@ async function requireDispensable(
 ): Promise<void> {
   if (!mayBeNeeded(part, await cluster.view(await askerOf(host, identity)))) return
   const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see ${cmd`baton status`}.`
-  throw new SetupError('failure', `${failure} ${text} ${CONTINUE}`)
+  throw new CommandFailure(`${failure} ${text} ${CONTINUE}`)
 }
 
 interface Exchange {

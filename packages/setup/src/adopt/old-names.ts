@@ -4,7 +4,7 @@
  * starts exactly one of the two daemons.
  */
 import { basename, dirname } from 'node:path'
-import type { Obstacle } from '@baton/host/access/setup-error'
+import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf, type SideEffect } from '@baton/host/daemons/side-effects'
 import { unitOf, propertiesOf } from '@baton/host/units/systemd'
 import { cmd } from '@baton/runtime'

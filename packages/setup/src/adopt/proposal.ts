@@ -1,7 +1,7 @@
 /** Works out the adoption of one running daemon, and what speaks against it. It changes nothing. */
 import { dirname } from 'node:path'
 import { lockedBy, openFilesOf, type Daemon } from '@baton/host/daemons/daemons'
-import type { Obstacle } from '@baton/host/access/setup-error'
+import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import { unitsFor } from '@baton/host/daemons/starter'
 import { unitOf } from '@baton/host/units/systemd'

@@ -1,6 +1,6 @@
 /** The record of an adopted part. It is written before the first change, and removed after the last. */
-import { SetupError } from '@baton/host/access/setup-error'
 import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host, HostFile } from '../operations/host.ts'
 import type { StartRecord } from '../operations/start-record.ts'
 import type { Identity } from './cluster.ts'
@@ -54,7 +54,7 @@ function parseRecord(path: string, text: string): Adoption {
     if (!(error instanceof SyntaxError)) throw error
   }
   const remedy = 'Install the release that wrote it, or restore the file from a backup.'
-  throw new SetupError('failure', `${path} is damaged, or of a newer release of Baton.`, remedy)
+  throw new CommandFailure(`${path} is damaged, or of a newer release of Baton.`, remedy)
 }
 
 export function writeRecord(host: Host, record: Adoption): Promise<void> {

@@ -1,9 +1,10 @@
 /** Collects what a plan needs to know. Nothing here changes the host. */
 import { dirname } from 'node:path'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
-import { SetupError, type Obstacle } from '@baton/host/access/setup-error'
+import type { Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import { hasSystemd } from '@baton/host/units/systemd'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { followLinks, writeProblem } from '../operations/account-files.ts'
 import { scriptProblems } from '../operations/hadoop-script.ts'
 import type { Host } from '../operations/host.ts'
@@ -81,8 +82,7 @@ export function isAdopted(
 export async function surveyHost(around: Surroundings, request: Request): Promise<Survey> {
   const { host, cluster } = around
   if (!(await hasSystemd(host))) {
-    throw new SetupError(
-      'failure',
+    throw new CommandFailure(
       'baton adopt needs systemd.',
       'See deploy/migrate.md for the steps by hand.',
     )

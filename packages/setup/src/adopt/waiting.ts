@@ -1,8 +1,8 @@
 /** The two waits of a step: until the cluster can do without a daemon, and until a daemon counts. */
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
-import { SetupError } from '@baton/host/access/setup-error'
 import { unitOf } from '@baton/host/units/systemd'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
 import type { Surroundings, View } from './cluster.ts'
 import { NOUNS, type Refusal, type Risk } from './parts.ts'
@@ -30,9 +30,9 @@ const APPEAR_MS = 60_000
 export const CONTINUE = 'Run the same command again to continue.'
 
 /** The operator has interrupted the command at a moment when a daemon runs. */
-export class Interruption extends SetupError {
+export class Interruption extends CommandFailure {
   constructor() {
-    super('failure', `Interrupted. ${CONTINUE}`)
+    super('Interrupted.', CONTINUE)
   }
 }
 
@@ -66,8 +66,7 @@ export async function awaitConsent(
       continue
     }
     if (host.now() >= untilMs) {
-      throw new SetupError(
-        'failure',
+      throw new CommandFailure(
         `The ${NOUNS[part]} was not stopped. ${reason.text} ${reason.remedy}`,
       )
     }
@@ -104,7 +103,7 @@ export async function awaitCounting(
       isLate ||
       (now && (!now.isActive || now.restarts > restarts))
     ) {
-      throw new SetupError('failure', `The ${NOUNS[part]} has exited after its start.`)
+      throw new CommandFailure(`The ${NOUNS[part]} has exited after its start.`)
     }
     if (why === undefined && pid !== undefined) return undefined
     if (run.isInterrupted()) throw new Interruption()

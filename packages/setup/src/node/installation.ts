@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findLogin } from '@baton/host/access/accounts'
 import { hadoopProcessesOf } from '@baton/host/daemons/daemons'
-import { SetupError } from '@baton/host/access/setup-error'
+import { InputError } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
 import type { Installation, Machine, RunningNameNode, Variables } from '../init/plan/machine.ts'
 
@@ -26,8 +26,7 @@ export async function findInstallation(
 ): Promise<Installation> {
   const named = hints.conf ?? (hints.env['HADOOP_CONF_DIR'] || undefined)
   if (named !== undefined && (await runtime.disk.stat(named))?.isDirectory !== true) {
-    throw new SetupError(
-      'input',
+    throw new InputError(
       `${named} is not a directory:`,
       'name that of the site files with --conf DIR',
     )
@@ -48,8 +47,7 @@ export async function findInstallation(
   const user = hints.user ?? running?.uid ?? 'hdfs'
   const odd = [confDirectory, hdfs, user].find(word => !PLAIN_WORD.test(word))
   if (odd !== undefined) {
-    throw new SetupError(
-      'input',
+    throw new InputError(
       `"${odd}" cannot be written into a systemd unit:`,
       'use a path or name without spaces, and with only letters, digits and . _ - /',
     )

@@ -1,7 +1,6 @@
 import { chmod, lchown, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { SetupError } from '@baton/host/access/setup-error'
-import { UnusableArgument } from '@baton/runtime/command-errors'
+import { InputError, UnusableArgument } from '@baton/runtime/command-errors'
 import type { Files } from '../init/plan/site.ts'
 
 export interface Owner {
@@ -40,8 +39,7 @@ export async function writeDirectory(
     const { code, syscall } = error as NodeJS.ErrnoException
     if (code === undefined) throw error
     if (syscall === 'rename') {
-      throw new SetupError(
-        'input',
+      throw new InputError(
         `${directory} exists, and was left as it is.`,
         'If its steps have changed a host, follow its steps.txt. Otherwise move it away, or name a new directory with --out',
       )

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import { requireNone } from '@baton/host/access/setup-error'
+import { requireNone } from '@baton/host/access/obstacle'
 import { encodeText } from '@baton/host/node/raw-text'
 import { unlessUnreadable, linkOwner } from '@baton/host/node/files'
 import { followLinks, writeProblem } from '../operations/account-files.ts'

@@ -23,7 +23,7 @@ export type Files = ReadonlyMap<string, FileContent>
 
 export interface Host extends HostReader {
   /**
-   * Replaces a file atomically and durably, and creates its directory. Throws `SetupError` if there
+   * Replaces a file atomically and durably, and creates its directory. Throws `CommandFailure` if there
    * is a `writeProblem`.
    */
   write(file: WrittenFile): Promise<void>

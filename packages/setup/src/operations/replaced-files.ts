@@ -1,7 +1,7 @@
 /** Replaces an operator's files so that they can be restored, and deletes nothing. */
 import { dirname } from 'node:path'
 import { must } from '@baton/host/access/commands'
-import { requireNone } from '@baton/host/access/setup-error'
+import { requireNone } from '@baton/host/access/obstacle'
 import { followLinks, writeProblem } from './account-files.ts'
 import type { Host, WrittenFile } from './host.ts'
 

@@ -11,7 +11,7 @@ import {
 import type { Daemon, DaemonKind } from '@baton/host/daemons/daemons'
 import { FLAG_VARIABLES } from '@baton/host/daemons/flags'
 import type { Account, Attributes, HostProcess, Variables } from '@baton/host/access/host-reader'
-import { requireNone } from '@baton/host/access/setup-error'
+import { requireNone } from '@baton/host/access/obstacle'
 import { sideEffectsOf, type NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
 import { systemctl } from './systemctl.ts'

@@ -1,7 +1,7 @@
 import { waitFor } from '@baton/host/access/commands'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
-import { requireNone } from '@baton/host/access/setup-error'
+import { requireNone } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import type { Host } from './host.ts'
 import { ALONE } from './unit-writing.ts'
@@ -10,7 +10,7 @@ const STOP_WITHIN_MS = 120_000
 
 /**
  * Stops a daemon through its unit or with SIGTERM, and waits until its process is gone. It sends
- * SIGKILL only if `killAfterMs` is given. Throws `SetupError` before it acts if anything else
+ * SIGKILL only if `killAfterMs` is given. Throws `CommandFailure` before it acts if anything else
  * might stop too. With `isAlone`, the services that require the unit keep running.
  */
 export async function stopDaemon(

@@ -1,4 +1,4 @@
-/** Tells systemd to change something. Throws `SetupError` if that fails. */
+/** Tells systemd to change something. Throws `CommandFailure` if that fails. */
 import { must } from '@baton/host/access/commands'
 import type { Host } from './host.ts'
 

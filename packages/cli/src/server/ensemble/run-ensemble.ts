@@ -3,17 +3,12 @@
  * a real process with its own files. A server that exits is not restarted, so that users can kill
  * one and watch how the ensemble reacts.
  */
-import { cmd, DiskError, formatAddress, RunFailure } from '@baton/runtime'
+import { cmd, DiskError, formatAddress } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
 import { until } from '@baton/runtime/node/until'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '@baton/runtime/node/own-processes'
-import {
-  EnsembleError,
-  prepareEnsemble,
-  describeLogLine,
-  serverMode,
-  type Member,
-} from '@baton/demo/ensemble'
+import { prepareEnsemble, describeLogLine, serverMode, type Member } from '@baton/demo/ensemble'
+import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 import { INTERRUPTS, type CliIo } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import type { EnsembleArguments } from '../server-arguments.ts'
@@ -58,7 +53,7 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
  * for any other error, which indicates a bug.
  */
 function failureText({ directory }: EnsembleArguments, error: unknown): string | undefined {
-  if (error instanceof EnsembleError || error instanceof ConfigError) return error.message
+  if (error instanceof InputError || error instanceof ConfigError) return error.message
   if (!(error instanceof DiskError)) return undefined
   const cause = error.code === 'ELOCKED' ? 'another baton server --ensemble uses it' : error.message
   return `--dir ${directory} cannot be used: ${cause}`
@@ -105,7 +100,7 @@ async function serve(
       const { id, directory } = member
       const serves = (): Promise<string | undefined> => {
         if (failed === undefined) return serverMode(runtime, member.clientAddress)
-        throw new RunFailure(`server ${failed} could not start: see its log lines above.`)
+        throw new CommandFailure(`server ${failed} could not start: see its log lines above.`)
       }
       const mode = await until(`server ${id} serves`, serves, stopping.signal, SERVE_WITHIN_MS)
       const clientAddress = formatAddress(member.clientAddress)
@@ -117,7 +112,7 @@ async function serve(
     const isAborted = new Promise(resolve => stopping.signal.addEventListener('abort', resolve))
     await Promise.race([isAborted, processes.whenEnded()])
   } catch (error) {
-    if (error instanceof RunFailure) io.stderr(`${error.message}\n`)
+    if (error instanceof CommandFailure) io.stderr(`${error.message}\n`)
     else if (!stopping.signal.aborted) throw error
   } finally {
     isInterrupted = stopping.signal.aborted

@@ -10,9 +10,9 @@
  */
 import { Command, CommanderError, Option } from 'commander'
 import type { ErrorOptions, ParseOptionsResult } from 'commander'
+import { CommandFailure, UnusableArgument, UsageError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../io/cli-io.ts'
 import { wrappingIo } from '../io/wrapping-io.ts'
-import { CommandFailure, UnusableArgument, UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { formatDocumentation, generateUsage, HELP_FORMAT, joinLines } from './help-format.ts'

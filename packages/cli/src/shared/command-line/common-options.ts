@@ -1,6 +1,6 @@
 /** Options that many commands have. */
 import { Option } from 'commander'
-import { UsageError } from './errors.ts'
+import { UsageError } from '@baton/runtime/command-errors'
 import { parseDuration } from './moments.ts'
 
 const COUNT = /^[1-9]\d{0,8}$/

@@ -7,7 +7,7 @@
  */
 import type { LogLevel } from '@baton/runtime/node'
 import { cmd } from '@baton/runtime'
-import { UsageError } from './errors.ts'
+import { UsageError } from '@baton/runtime/command-errors'
 
 export interface GenericOptions {
   /**

@@ -1,7 +1,7 @@
 /** Makes sure that a command with `--json` prints JSON also if it fails or refuses. */
 import { cmd } from '@baton/runtime'
+import { UsageError } from '@baton/runtime/command-errors'
 import type { CliIo, ErrorFields } from '../io/cli-io.ts'
-import { UsageError } from './errors.ts'
 import { EXIT } from './exit-codes.ts'
 
 /** The codes, on which scripts rely, and the remedy for an error that has none. */

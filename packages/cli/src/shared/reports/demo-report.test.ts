@@ -31,7 +31,7 @@ test("the demo's result table has a row for each fault, with a dash for a failov
     falseFailoverCount: 0,
     kept: true,
   }
-  expect(formatTable([row]).split('\n')[2]).toMatch(/^e +nn1 keeps it +14 ms +- +- +2\.50 s$/)
+  expect(formatTable([row]).split('\n')[1]).toMatch(/^e +nn1 keeps it +14 ms +- +- +2\.50 s$/)
 })
 
 const noTimes = { detectionMs: undefined, fencingMs: undefined, activationMs: undefined }

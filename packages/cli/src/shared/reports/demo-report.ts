@@ -1,4 +1,3 @@
-import { maxOf } from '@baton/runtime'
 import { time, type TourResult, type TourRow } from '@baton/drill'
 import type { CliIo } from '../io/cli-io.ts'
 import { printJson } from '../io/print.ts'
@@ -48,15 +47,7 @@ export function formatTable(rows: readonly TourRow[], page?: Page): string {
     moveText(row),
     ...[row.detectionMs, row.fencingMs, row.activationMs, row.writeOutageMs].map(time),
   ])
-  if (page?.columns !== undefined) return tableLines([HEADINGS, ...cells], page).join('\n')
-  const widths = HEADINGS.map((heading, column) =>
-    Math.max(heading.length, maxOf(cells.map(row => row[column]?.length ?? 0))),
-  )
-  // Durations are right-aligned.
-  const aligned = [HEADINGS, widths.map(width => '-'.repeat(width)), ...cells].map(row =>
-    row.map((cell, column) => (column < 2 ? cell : cell.padStart(widths[column] ?? 0))),
-  )
-  return tableLines(aligned).join('\n')
+  return tableLines([HEADINGS, ...cells], page).join('\n')
 }
 
 export function moveText({ from, to }: TourRow): string {

@@ -6,7 +6,7 @@ import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
-import { UnusableArgument } from '../command-line/errors.ts'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import type { Invocation } from '../command-line/invocation.ts'
 
 type Source =

@@ -4,7 +4,7 @@
  */
 import { parseProperties, readFile, type Runtime, type TlsSource } from '@baton/runtime'
 import { KeyStoreError, readZooKeeperTls, textOfFile, TlsStores } from '@baton/security'
-import { ArgumentError } from './errors.ts'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 
 type Variables = Readonly<Record<string, string | undefined>>
 export type ClientProperties = ReadonlyMap<string, string>
@@ -13,7 +13,7 @@ const BYTES_MAX = 16 * 1024 * 1024
 
 /**
  * Reads ZooKeeper's client properties from the JVM flags in the environment and from `file`.
- * Rejects with `ArgumentError` if the file cannot be read.
+ * Rejects with `UnusableArgument` if the file cannot be read.
  */
 export async function readClientProperties(
   environment: Variables,
@@ -32,18 +32,18 @@ export async function readClientProperties(
   if (file === undefined) return found
   const bytes = await readFile(disk, file, BYTES_MAX).catch((error: Error) => error)
   if (!(bytes instanceof Uint8Array)) {
-    throw new ArgumentError(`-client-configuration ${file}: ${bytes?.message ?? 'no such file'}`)
+    throw new UnusableArgument(`-client-configuration ${file}: ${bytes?.message ?? 'no such file'}`)
   }
   try {
     for (const { key, value } of parseProperties(textOfFile(bytes))) put(key, value)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new ArgumentError(`-client-configuration ${file}: ${error.message}`)
+    throw new UnusableArgument(`-client-configuration ${file}: ${error.message}`)
   }
   return found
 }
 
-/** Opens the key stores, or returns undefined if TLS is off. Rejects with `ArgumentError`. */
+/** Opens the key stores, or returns undefined if TLS is off. Rejects with `UnusableArgument`. */
 export async function openClientTls(
   properties: ClientProperties,
   { disk, clock, logger }: Pick<Runtime, 'disk' | 'clock' | 'logger'>,
@@ -51,12 +51,12 @@ export async function openClientTls(
   if (properties.get('client.secure')?.toLowerCase() !== 'true') return undefined
   const { settings, problems } = readZooKeeperTls('clients', properties)
   const texts = [...problems].map(([key, text]) => `zookeeper.${key}: ${text}`)
-  if (texts.length > 0) throw new ArgumentError(texts.join('\n'))
+  if (texts.length > 0) throw new UnusableArgument(texts.join('\n'))
   try {
     const read = (path: string) => readFile(disk, path, BYTES_MAX)
     return (await TlsStores.open(settings, { read, clock, logger })).current
   } catch (error) {
-    if (error instanceof KeyStoreError) throw new ArgumentError(`zookeeper.${error.message}`)
+    if (error instanceof KeyStoreError) throw new UnusableArgument(`zookeeper.${error.message}`)
     throw error
   }
 }

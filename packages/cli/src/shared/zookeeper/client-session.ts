@@ -1,9 +1,9 @@
 /** Opens sessions with the coordination service for commands other than the zkcli shell. */
 import { withTls, type BeginSaslLogin, type ZooKeeper } from '@baton/client'
 import { readFile, type Disk, type Runtime } from '@baton/runtime'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import type { CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
-import { UnusableArgument } from '../command-line/errors.ts'
 import { openClientTls, readClientProperties } from './client-properties.ts'
 import { readSaslLogin } from './sasl-login.ts'
 import { ZkSession } from './session.ts'

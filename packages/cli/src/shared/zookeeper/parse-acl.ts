@@ -1,5 +1,5 @@
 import { Perms, type ACL } from '@baton/jute'
-import { ArgumentError } from './errors.ts'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 
 /** The permission letters, in the order in which zkCli.sh prints them. */
 const LETTERS: Readonly<Record<string, number>> = {
@@ -16,13 +16,13 @@ export function permsText(perms: number): string {
   return given.map(([letter]) => letter).join('')
 }
 
-/** Parses `scheme:id:perms,...`, where an id may contain colons. Throws `ArgumentError`. */
+/** Parses `scheme:id:perms,...`, where an id may contain colons. Throws `UnusableArgument`. */
 export function parseAcl(text: string): readonly ACL[] {
   return text.split(',').map(entry => {
     const first = entry.indexOf(':')
     const last = entry.lastIndexOf(':')
     if (first < 1 || last === first)
-      throw new ArgumentError(`${entry} does not have the form scheme:id:perm`)
+      throw new UnusableArgument(`${entry} does not have the form scheme:id:perm`)
     const id = { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) }
     return { perms: parsePerms(entry.slice(last + 1), entry), id }
   })
@@ -32,7 +32,7 @@ function parsePerms(text: string, entry: string): number {
   let perms = 0
   for (const letter of text) {
     const bit = LETTERS[letter]
-    if (bit === undefined) throw new ArgumentError(`${entry}: unknown permission "${letter}"`)
+    if (bit === undefined) throw new UnusableArgument(`${entry}: unknown permission "${letter}"`)
     perms |= bit
   }
   return perms

@@ -2,7 +2,7 @@
 import { parseConnectString, ZooKeeper } from '@baton/client'
 import type { BeginSaslLogin, SessionState } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
-import { ArgumentError, CommandError } from './errors.ts'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { explainServers } from './explain-servers.ts'
 
 /**
@@ -42,9 +42,7 @@ export interface SessionOptions {
  * Thrown if no server granted a session before the timeout. The message gives the reason for each
  * server.
  */
-export class NoServerError extends Error {
-  override readonly name = 'NoServerError'
-}
+export class NoServerError extends CommandFailure {}
 
 const LOGIN_REMEDY =
   'Check the section Client of the JAAS file that -Djava.security.auth.login.config names in CLIENT_JVMFLAGS.'
@@ -75,10 +73,10 @@ export class ZkSession {
     this.#connectString = options.server
   }
 
-  /** The current client. Throws `CommandError` if there is no session. */
+  /** The current client. Throws `CommandFailure` if there is no session. */
   get zk(): ZooKeeper {
     if (this.#zk === undefined || isOver(this.#zk.state)) {
-      throw new CommandError('Not connected (try: connect)')
+      throw new CommandFailure('Not connected (try: connect)')
     }
     return this.#zk
   }
@@ -101,13 +99,13 @@ export class ZkSession {
 
   /**
    * Closes the current session and opens a new one, by default with the same servers. Rejects with
-   * `ArgumentError`, `NoServerError`, or `CommandError` if the login fails.
+   * `UnusableArgument`, `NoServerError`, or `CommandFailure` if the login fails.
    */
   async open(connectString = this.#connectString, signal?: AbortSignal): Promise<void> {
     try {
       parseConnectString(connectString)
     } catch (error) {
-      if (error instanceof RangeError) throw new ArgumentError(error.message)
+      if (error instanceof RangeError) throw new UnusableArgument(error.message)
       throw error
     }
     await this.close()
@@ -168,11 +166,11 @@ export class ZkSession {
     signal?.throwIfAborted()
     if (state === 'connected') return
     if (state === 'authFailed') {
-      throw new CommandError(
+      throw new CommandFailure(
         `Authentication to ${this.#connectString} failed: ${zk.stateReason}\n${LOGIN_REMEDY}`,
       )
     }
-    if (state !== undefined) throw new CommandError(`The session is ${state}: ${zk.stateReason}`)
+    if (state !== undefined) throw new CommandFailure(`The session is ${state}: ${zk.stateReason}`)
     const { servers } = parseConnectString(this.#connectString)
     const lines = await explainServers(this.#runtime, servers, this.#options.readOnly)
     const head = `${failure} in ${limitMs} ms (-server ${this.#connectString}):`

@@ -1,6 +1,6 @@
 /** The zkcli commands for ACLs and authentication. */
 import { ZooKeeperError, type ACL } from '@baton/client'
-import { CommandError } from '../../shared/zookeeper/errors.ts'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { pathArgument, type CommandContext, type CommandTable } from '../shell-command.ts'
 import { formatStat, statRecord } from '../../shared/zookeeper/format-stat.ts'
 import { parseAcl, permsText } from '../../shared/zookeeper/parse-acl.ts'
@@ -61,7 +61,7 @@ export const ACCESS_COMMANDS: CommandTable = {
 
 /**
  * Sets the ACL of every znode in a subtree, and returns the number of znodes. If that fails for
- * some znodes, it still changes the others and then rejects with `CommandError`.
+ * some znodes, it still changes the others and then rejects with `CommandFailure`.
  */
 async function setAllAcls(
   { zk, signal, note }: CommandContext,
@@ -82,5 +82,5 @@ async function setAllAcls(
     }
   }
   if (refused === 0) return paths.length
-  throw new CommandError(`The ACL of ${refused} of ${paths.length} znodes could not be changed`)
+  throw new CommandFailure(`The ACL of ${refused} of ${paths.length} znodes could not be changed`)
 }

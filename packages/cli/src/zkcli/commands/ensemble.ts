@@ -1,8 +1,8 @@
 /** The zkcli commands that show and change the ensemble's membership. */
 import { readFile } from 'node:fs/promises'
 import type { Reconfiguration } from '@baton/client'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import type { CommandTable } from '../shell-command.ts'
-import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
 import { formatStat, statRecord } from '../../shared/zookeeper/format-stat.ts'
 import type { ParsedCommand } from '../arguments.ts'
 
@@ -54,11 +54,11 @@ async function parseReconfiguration({ values }: ParsedCommand): Promise<Reconfig
   const { v, add, remove, members, file } = Object.fromEntries(values)
   const kinds = [add ?? remove, members, file].filter(kind => kind !== undefined)
   if (kinds.length === 0)
-    throw new ArgumentError('One of -add, -remove, -members and -file is needed')
+    throw new UnusableArgument('One of -add, -remove, -members and -file is needed')
   if (kinds.length > 1)
-    throw new ArgumentError('Use only one of: -add and -remove, -members, or -file')
+    throw new UnusableArgument('Use only one of: -add and -remove, -members, or -file')
   if (v !== undefined && !/^[0-9a-fA-F]{1,16}$/.test(v)) {
-    throw new ArgumentError(`-v ${v}: expected a version as config shows it, in hexadecimal`)
+    throw new UnusableArgument(`-v ${v}: expected a version as config shows it, in hexadecimal`)
   }
   const fromConfig = v === undefined ? {} : { fromConfig: Number.parseInt(v, 16) }
   const whole = file === undefined ? members?.split(',') : await readMembers(file)
@@ -73,12 +73,12 @@ async function parseReconfiguration({ values }: ParsedCommand): Promise<Reconfig
 /** Reads the `server`, `group` and `weight` lines of a zoo.cfg or a dynamic configuration file. */
 async function readMembers(file: string): Promise<readonly string[]> {
   const text = await readFile(file, 'utf8').catch((error: Error) => {
-    throw new CommandError(`-file ${file}: ${error.message}`)
+    throw new CommandFailure(`-file ${file}: ${error.message}`)
   })
   const lines = text.split(/\r?\n/).map(line => line.trim())
   const members = lines.filter(line => /^(server|group|weight)\.\d+\s*=/.test(line))
   if (members.length > 0) return members
-  throw new CommandError(`-file ${file}: the file has no server.N= line`)
+  throw new CommandFailure(`-file ${file}: the file has no server.N= line`)
 }
 
 /**

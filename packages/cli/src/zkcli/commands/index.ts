@@ -1,7 +1,7 @@
 /** The table of zkcli commands. Names, options and output match zkCli.sh in ZooKeeper 3.9. */
 import { maxOf, nearest } from '@baton/runtime'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import type { CommandRow, CommandTable } from '../shell-command.ts'
-import { ArgumentError } from '../../shared/zookeeper/errors.ts'
 import { parseCommand, type OptionTable, type ParsedCommand } from '../arguments.ts'
 import { ACCESS_COMMANDS } from './access.ts'
 import { ENSEMBLE_COMMANDS } from './ensemble.ts'
@@ -46,7 +46,7 @@ export interface Command {
 }
 
 /**
- * Parses a zkcli command line. Throws `ArgumentError` if it is invalid. If the command name is
+ * Parses a zkcli command line. Throws `UnusableArgument` if it is invalid. If the command name is
  * known, the error includes that command's usage.
  */
 export function readCommand([name = '', ...rest]: readonly string[]): Command {
@@ -57,11 +57,11 @@ export function readCommand([name = '', ...rest]: readonly string[]): Command {
     const needed = parameters.filter(parameter => !parameter.startsWith('['))
     const { length } = parsed.args
     if (length < needed.length || length > parameters.length)
-      throw new ArgumentError('Wrong arguments')
+      throw new UnusableArgument('Wrong arguments')
     return { name, row, parsed }
   } catch (error) {
-    if (!(error instanceof ArgumentError)) throw error
-    throw new ArgumentError(`${error.message}\nusage: ${usageLine(name, row)}`)
+    if (!(error instanceof UnusableArgument)) throw error
+    throw new UnusableArgument(`${error.message}\nusage: ${usageLine(name, row)}`)
   }
 }
 
@@ -77,7 +77,7 @@ function findCommand(name: string): CommandRow {
   const names = Object.keys(COMMANDS)
   const meant =
     REPLACED.get(name) ?? names.find(known => known.startsWith(name)) ?? nearest(name, names)
-  throw new ArgumentError(`Command not found: ${name} (try: ${meant ?? 'help'})`)
+  throw new UnusableArgument(`Command not found: ${name} (try: ${meant ?? 'help'})`)
 }
 
 function usageLine(name: string, { options = {}, usage }: CommandRow): string {

@@ -12,7 +12,7 @@ import {
   type MultiOp,
   type ZooKeeper,
 } from '@baton/client'
-import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { pathArgument, type CommandContext, type CommandTable } from '../shell-command.ts'
 import { parseNumber, type ParsedCommand } from '../arguments.ts'
 import { pathsBelow } from './znodes.ts'
@@ -60,7 +60,7 @@ export const QUOTA_COMMANDS: CommandTable = {
       if (limits === undefined) {
         const other = await nestedQuota(context.zk, path)
         const hint = other === undefined ? '' : ` Its ${other.relation} ${other.path} has one.`
-        throw new CommandError(`quota for ${path} does not exist.${hint}`)
+        throw new CommandFailure(`quota for ${path} does not exist.${hint}`)
       }
       const stats = (await readLimits(context.zk, path, STATS)) ?? {}
       return {
@@ -79,7 +79,7 @@ export const QUOTA_COMMANDS: CommandTable = {
       const { zk } = context
       const path = quotaPath(context, parsed)
       const limits = await readLimits(zk, path, LIMITS)
-      if (limits === undefined) throw new CommandError(`Quota does not exist for ${path}`)
+      if (limits === undefined) throw new CommandFailure(`Quota does not exist for ${path}`)
       const letters = LETTERS.filter(letter => parsed.flags.has(letter))
       const left = { ...limits }
       for (const letter of letters) left[KINDS[letter].key] = NO_LIMIT
@@ -101,9 +101,9 @@ async function setQuota(context: CommandContext, parsed: ParsedCommand): Promise
     const { key, least } = KINDS[letter]
     return text === undefined ? [] : [[key, parseNumber(text, `-${letter}`, least)] as const]
   })
-  if (wanted.length === 0) throw new ArgumentError('One of -n, -b, -N and -B is needed')
+  if (wanted.length === 0) throw new UnusableArgument('One of -n, -b, -N and -B is needed')
   const path = quotaPath(context, parsed)
-  if ((await zk.exists(path)) === undefined) throw new CommandError(`${path} does not exist.`)
+  if ((await zk.exists(path)) === undefined) throw new CommandFailure(`${path} does not exist.`)
   await refuseNested(zk, path)
   const before = await readLimits(zk, path, LIMITS)
   const limits: Limits = {
@@ -128,12 +128,12 @@ async function setQuota(context: CommandContext, parsed: ParsedCommand): Promise
 function quotaPath({ chroot }: CommandContext, parsed: ParsedCommand): string {
   const path = pathArgument(parsed)
   if (chroot !== '') {
-    throw new CommandError(
+    throw new CommandFailure(
       `Quotas are stored outside the chroot ${chroot}: connect without it, and use full paths`,
     )
   }
   if (path !== '/' && !`${path}/`.startsWith('/zookeeper/')) return path
-  throw new CommandError(`${path} cannot have a quota`)
+  throw new CommandFailure(`${path} cannot have a quota`)
 }
 
 async function readLimits(zk: ZooKeeper, path: string, name: string): Promise<Limits | undefined> {
@@ -165,7 +165,7 @@ function limitsText({ count = NO_LIMIT, bytes = NO_LIMIT, ...hard }: Limits): st
 async function refuseNested(zk: ZooKeeper, path: string): Promise<void> {
   const other = await nestedQuota(zk, path)
   if (other === undefined) return
-  throw new CommandError(`${path} has a ${other.relation} ${other.path} which has a quota`)
+  throw new CommandFailure(`${path} has a ${other.relation} ${other.path} which has a quota`)
 }
 
 /** Finds a quota on an ancestor or a descendant of the znode. */

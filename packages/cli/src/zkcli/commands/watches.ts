@@ -1,7 +1,7 @@
 /** The zkcli commands that add and remove watches. */
 import type { WatcherTypeName, WatchMode } from '@baton/client'
+import { UnusableArgument } from '@baton/runtime/command-errors'
 import { pathArgument, type CommandTable } from '../shell-command.ts'
-import { ArgumentError } from '../../shared/zookeeper/errors.ts'
 
 const MODES: Readonly<Record<string, WatchMode>> = {
   PERSISTENT: 'persistent',
@@ -26,7 +26,7 @@ export const WATCH_COMMANDS: CommandTable = {
       const { m = 'PERSISTENT_RECURSIVE' } = Object.fromEntries(parsed.values)
       const mode = MODES[m.toUpperCase()]
       if (mode === undefined) {
-        throw new ArgumentError(`-m ${m}: expected ${Object.keys(MODES).join(' or ')}`)
+        throw new UnusableArgument(`-m ${m}: expected ${Object.keys(MODES).join(' or ')}`)
       }
       return zk.addWatch(pathArgument(parsed), mode, watch, { signal })
     },

@@ -1,6 +1,6 @@
 /** Commands that read and change znodes. */
 import { CreateMode, orAbsent, type ReadOptions, type ZooKeeper } from '@baton/client'
-import { ArgumentError, CommandError } from '../../shared/zookeeper/errors.ts'
+import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import {
   checkedPath,
   pathArgument,
@@ -59,7 +59,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     async run(context, parsed) {
       const path = pathArgument(parsed)
       const stat = await context.zk.exists(path, readOptions(context, parsed))
-      if (stat === undefined) throw new CommandError(`Node does not exist: ${path}`)
+      if (stat === undefined) throw new CommandFailure(`Node does not exist: ${path}`)
       return { text: formatStat(stat), data: { path, ...statRecord(stat) } }
     },
   },
@@ -268,15 +268,15 @@ function createMode(flags: ReadonlySet<string>, hasTtl: boolean): CreateMode {
   const key = [...'sec'].filter(flag => flags.has(flag)).join('') + (hasTtl ? 't' : '')
   const mode = MODES[key]
   if (mode !== undefined) return mode
-  if (flags.has('c')) throw new ArgumentError('-c cannot be combined with -s, -e or -t')
-  throw new ArgumentError('-t cannot be combined with -e')
+  if (flags.has('c')) throw new UnusableArgument('-c cannot be combined with -s, -e or -t')
+  throw new UnusableArgument('-t cannot be combined with -e')
 }
 
 function dataArgument(parsed: ParsedCommand): Buffer {
   const [, text = ''] = parsed.args
   if (!parsed.flags.has('b')) return Buffer.from(text, 'utf8')
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return Buffer.from(text, 'base64')
-  throw new ArgumentError('-b: the data is not base64')
+  throw new UnusableArgument('-b: the data is not base64')
 }
 
 export function versionOption(parsed: ParsedCommand): number {

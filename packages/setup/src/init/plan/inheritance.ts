@@ -4,7 +4,7 @@ import { secretKeys } from '@baton/hadoop'
 import { DiskError, readFile, unlessMissing } from '@baton/runtime'
 import { findLogin } from '@baton/host/access/accounts'
 import type { Account } from '@baton/host/access/host-reader'
-import { SetupError } from '@baton/host/access/setup-error'
+import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 import { readEnvironment, type Environment } from './environment.ts'
 import type { Machine } from './machine.ts'
 import { isPublic, keysOf, ownValue, textFile } from './site.ts'
@@ -98,8 +98,7 @@ export async function requireReadable({ machine, installation, files }: Site): P
   for (const [name, file] of files) {
     const path = join(installation.confDirectory, name)
     if (await isReadBy(machine, account, path, file)) continue
-    throw new SetupError(
-      'input',
+    throw new InputError(
       `${account.name} cannot read ${path}, which its NameNode needs:`,
       'make the file readable, or name the right account with --user',
     )
@@ -121,8 +120,8 @@ export async function readInheritance(machine: Machine, folder: string): Promise
   }
 }
 
-export function incompleteFolder(path: string): SetupError {
-  return new SetupError('input', `${path} is missing or unreadable:`, 'copy the whole folder again')
+export function incompleteFolder(path: string): CommandFailure {
+  return new InputError(`${path} is missing or unreadable:`, 'copy the whole folder again')
 }
 
 /** Returns undefined for a directory, and for a file that is missing, large or unreadable. */

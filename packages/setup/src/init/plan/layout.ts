@@ -1,6 +1,6 @@
 /** Decides which host runs which daemon. */
 import { isLoopbackOrAny } from '@baton/hadoop'
-import { SetupError } from '@baton/host/access/setup-error'
+import { CommandFailure, UsageError } from '@baton/runtime/command-errors'
 
 export const CLIENT_PORT = 2181
 
@@ -38,8 +38,7 @@ export function assignRoles(
   const [first, second, ...further] = named
   if (first === undefined || second === undefined || hasDuplicate(named)) throw wrongHosts()
   if (hasZooKeeper && options.servers !== undefined) {
-    throw new SetupError(
-      'usage',
+    throw new UsageError(
       'leave out --servers, because --zookeeper or ha.zookeeper.quorum names an existing ZooKeeper',
     )
   }
@@ -48,7 +47,7 @@ export function assignRoles(
     const list = options[option] === undefined ? usual : parseHosts(options[option])
     if ([3, 5].includes(list.length) && !hasDuplicate(list)) return list
     if (list === usual) throw wrongHosts()
-    throw new SetupError('usage', `--${option} needs three or five different hosts`)
+    throw new UsageError(`--${option} needs three or five different hosts`)
   }
   const journalNodes = quorum('journalnodes')
   const servers = hasZooKeeper ? [] : quorum('servers')
@@ -59,9 +58,8 @@ export function assignRoles(
   return { nameNodes: [first, second], journalNodes, servers, hosts, workers }
 }
 
-function wrongHosts(): SetupError {
-  return new SetupError(
-    'usage',
+function wrongHosts(): CommandFailure {
+  return new UsageError(
     "name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers. Name further hosts with --workers",
   )
 }
@@ -74,8 +72,7 @@ function parseHosts(list: string): readonly string[] {
   const hosts = list.toLowerCase().match(/[^\s,]+/g) ?? []
   const odd = hosts.find(host => !isUsableName(host))
   if (odd === undefined) return hosts
-  throw new SetupError(
-    'usage',
+  throw new UsageError(
     `"${odd}" is not a host name that other hosts can use: write only letters, digits, "." and "-", without a port`,
   )
 }

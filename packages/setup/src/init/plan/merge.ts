@@ -6,7 +6,7 @@
 import { join, relative, resolve } from 'node:path'
 import { isSecretKey, onlyNameServiceId } from '@baton/hadoop'
 import { applyAssignments } from '@baton/server'
-import { SetupError } from '@baton/host/access/setup-error'
+import { InputError } from '@baton/runtime/command-errors'
 import { carryEnvironment, PRIVATE_FILE } from './environment.ts'
 import {
   incompleteFolder,
@@ -41,10 +41,7 @@ export async function mergeInto(found: Site, folder: string): Promise<Merged> {
   applyAssignments(await found.machine.readText(join(folder, 'plan.sh')), plan, [])
   const { ROLE: role } = plan
   if (role === undefined)
-    throw new SetupError(
-      'input',
-      `${folder} is not a host's folder from baton init: it has no plan.sh`,
-    )
+    throw new InputError(`${folder} is not a host's folder from baton init: it has no plan.sh`)
   const javaHome = [plan['JAVA'], found.installation.javaHome].find(
     path => path && found.machine.exists(path),
   )

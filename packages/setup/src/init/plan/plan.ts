@@ -12,7 +12,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
-import { SetupError } from '@baton/host/access/setup-error'
+import { InputError, UsageError } from '@baton/runtime/command-errors'
 import { addressKeys, oldAddressKey } from './addresses.ts'
 import { requireReadable } from './inheritance.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
@@ -126,8 +126,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
 async function requireNoZooKeeper({ machine }: Site, { servers }: Layout): Promise<void> {
   const found = await findZooKeepers(machine.runtime, servers)
   if (found.length === 0) return
-  throw new SetupError(
-    'input',
+  throw new InputError(
     `a ZooKeeper server already runs at ${connectString(found)}.`,
     'Name all servers of its ensemble with --zookeeper, or choose other hosts with --servers. If the steps of an earlier baton init have started it, finish or undo those',
   )
@@ -140,15 +139,10 @@ function connectString(hosts: readonly string[]): string {
 function chooseName(oldName: string, { ns }: PlanOptions, hosts: readonly string[]): string {
   const name = ns ?? (oldName || 'mycluster')
   if (oldName !== '' && name !== oldName) {
-    throw new SetupError(
-      'input',
-      `dfs.nameservices already names this cluster ${oldName}:`,
-      'leave out -ns',
-    )
+    throw new InputError(`dfs.nameservices already names this cluster ${oldName}:`, 'leave out -ns')
   }
   if (/^[a-z](?:[a-z\d-]*[a-z\d])?$/i.test(name) && !hosts.includes(name.toLowerCase())) return name
-  throw new SetupError(
-    'usage',
+  throw new UsageError(
     `"${name}" cannot be the nameservice:`,
     'use letters, digits and "-", and not the name of a host',
   )
@@ -210,8 +204,7 @@ export function hasData({ machine }: Site, directory: string): boolean {
 function requireNoData(old: Site, { name, data }: Storage): void {
   const used = [...name, ...data].find(path => hasData(old, path))
   if (used === undefined) return
-  throw new SetupError(
-    'input',
+  throw new InputError(
     `${used} has data of HDFS, so this is not a new cluster.`,
     'To convert it, leave out --new, and give its site files with --conf DIR',
   )
@@ -220,8 +213,7 @@ function requireNoData(old: Site, { name, data }: Storage): void {
 function requireSameStorage(before: Storage, after: Storage): void {
   for (const kind of ['name', 'data'] as const) {
     if (before[kind].join() === after[kind].join()) continue
-    throw new SetupError(
-      'input',
+    throw new InputError(
       `the new keys would move the ${kind} directories from ${before[kind].join()} to ${after[kind].join()}:`,
       'remove the key or the -D option that has the second path',
     )

@@ -1,5 +1,5 @@
 import { ConfigurationError } from '@baton/hadoop'
-import { SetupError } from '@baton/host/access/setup-error'
+import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 
 /** Collects the reasons to refuse, so that the operator gets them in one list. */
 export class Problems {
@@ -14,7 +14,7 @@ export class Problems {
     try {
       return await work()
     } catch (error) {
-      if (!(error instanceof ConfigurationError || error instanceof SetupError)) throw error
+      if (!(error instanceof ConfigurationError || error instanceof CommandFailure)) throw error
       this.add(error)
       return undefined
     }
@@ -27,8 +27,8 @@ export class Problems {
     const texts = [...problems.#byText.keys()]
     if (result !== undefined && texts.length === 0) return result
     const [first] = problems.#byText.values()
-    if (texts.length === 1 && first instanceof SetupError && first.code === 'input') throw first
+    if (texts.length === 1 && first instanceof InputError) throw first
     const head = texts.length > 1 ? [`correct these ${texts.length} problems first:`] : []
-    throw new SetupError('input', [...head, ...texts].join('\n- '))
+    throw new InputError([...head, ...texts].join('\n- '))
   }
 }

@@ -2,8 +2,9 @@
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { cmd, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Variables } from '../plan/machine.ts'
-import { failure, LOG, MERGED, type Result, type Step } from './step.ts'
+import { LOG, MERGED, type Result, type Step } from './step.ts'
 
 /** `baton status` allows a standby 15 s to hear the DataNodes. */
 const COMPARABLE_AFTER_MS = 20_000
@@ -226,7 +227,7 @@ export async function awaitEqualStandby(step: Step): Promise<void> {
   const serious = findings.filter(({ rule }) => rule === 'standby-differs')
   if (serious.length === 0) return
   for (const { why, remedy } of serious) step.given.print(`${why}\n  ${remedy}\n`, 'stderr')
-  throw failure(
+  throw new CommandFailure(
     `nn2 would not serve the same HDFS as nn1, so its controller was not started. A DataNode that it lacks needs "step prepare". To accept the difference, run: ${cmd`systemctl start baton-zkfc`}`,
   )
 }
@@ -239,7 +240,8 @@ export async function awaitBlocks(
   await step.say(`Waiting until the DataNodes have reported their blocks to ${address}`)
   const { host, port } = parseAddress(address)
   await step.until(1800, `${address} is still in safe mode. ${remedy}`, async () => {
-    if (!(await step.runs('namenode'))) throw failure('The NameNode has exited. See its log.')
+    if (!(await step.runs('namenode')))
+      throw new CommandFailure('The NameNode has exited. See its log.')
     if (!(await step.listens(host, port))) return false
     const wait = [hdfsOf(step), 'dfsadmin', '-fs', `hdfs://${address}`, '-safemode', 'wait']
     const { code } = await step.asSuperuser(['timeout', '60', ...wait])

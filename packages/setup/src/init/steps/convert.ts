@@ -1,5 +1,6 @@
 /** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
 import { cmd } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'
 import { hasBeenActive, leaveSafeMode, mayFormatAgain, nameNodeTool } from './cluster.ts'
@@ -7,7 +8,7 @@ import { installAll, restoreFiles, uninstall } from './install.ts'
 import { nameNodeUnitOf, startController, startNameNode } from './name-node.ts'
 import { finishStop, remember, restartDataNode, retireSecondary } from './restarts.ts'
 import { rememberSecondary, startAsBefore, startWithUnit, stop } from './restarts.ts'
-import { failure, STATE, type Step } from './step.ts'
+import { STATE, type Step } from './step.ts'
 
 export async function convert(step: Step): Promise<void> {
   await recoverFromKilledRun(step)
@@ -74,7 +75,7 @@ async function hasGoneOnByHand(step: Step): Promise<boolean> {
   if (await step.listens(step.plan.controllerHost1, step.plan.controllerPort)) return true
   const wasActive = await hasBeenActive(step)
   if (wasActive !== undefined) return wasActive
-  throw failure(
+  throw new CommandFailure(
     `No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "${cmd`baton journal ls`}" reports.`,
   )
 }

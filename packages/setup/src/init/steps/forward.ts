@@ -2,6 +2,7 @@
 import { maskedUnit } from '@baton/host/units/masked-unit'
 import { maskedUnitsFor, unitsFor } from '@baton/host/daemons/starter'
 import { cmd } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { launcherOf } from '../../operations/hadoop-script.ts'
 import { UNIT_PATH } from '../plan/environment.ts'
 import { checkEmptyNameDirectories, checkHost } from './checks.ts'
@@ -12,7 +13,7 @@ import { checkDirectories, createDirectories, installAll, uninstall } from './in
 import { setNameDirectoriesAside, startController, startNameNode } from './name-node.ts'
 import { finishStop, holds, recall, restartDataNode, retireSecondary } from './restarts.ts'
 import { checkUnit, rememberSecondary, startWithUnit, stop } from './restarts.ts'
-import { failure, type Step } from './step.ts'
+import type { Step } from './step.ts'
 
 /** An exit code of Hadoop's `BootstrapStandby`. It follows a manual activation without the copied edits. */
 const LOGS_UNAVAILABLE = 6
@@ -22,7 +23,7 @@ export async function check(step: Step): Promise<void> {
   if ((await step.isDone('prepare')) || (await step.isDone('edits-shared')))
     return step.say('This host was set up before')
   if (await step.isDone('converting'))
-    throw failure('"step convert" has not reached its end on this host. Repeat it.')
+    throw new CommandFailure('"step convert" has not reached its end on this host. Repeat it.')
   await checkHost(step)
   step.endChecks()
   await step.say('Nothing on this host stands in the way')
@@ -55,14 +56,15 @@ async function returnToEarlierFiles(step: Step): Promise<void> {
 }
 
 async function requirePrepared(step: Step): Promise<void> {
-  if (!(await step.isDone('prepare'))) throw failure('Run "step prepare" on this host first.')
+  if (!(await step.isDone('prepare')))
+    throw new CommandFailure('Run "step prepare" on this host first.')
 }
 
 /** Starts nn1 of a new cluster. */
 export async function start(step: Step): Promise<void> {
   await requirePrepared(step)
   if (!(await step.exists(`${(await step.directories('name'))[0]}/current/VERSION`))) {
-    throw failure(
+    throw new CommandFailure(
       `The NameNode is not formatted yet. The command is in ${step.plan.directory}/steps.txt.`,
     )
   }
@@ -77,7 +79,7 @@ export async function standby(step: Step): Promise<void> {
   const { host1, host2, rpcPort } = step.plan
   await requirePrepared(step)
   if (!(await isNn1Active(step)))
-    throw failure(`nn1 is not active. Finish the steps on ${host1} first.`)
+    throw new CommandFailure(`nn1 is not active. Finish the steps on ${host1} first.`)
   await step.once('bootstrapped', async () => {
     await abandonCopy(step)
     await checkEmptyNameDirectories(step)
@@ -122,7 +124,7 @@ export async function datanode(step: Step): Promise<void> {
   const { host, plan } = step
   await requirePrepared(step)
   if (!(await step.listens(plan.host1, plan.rpcPort)))
-    throw failure(`nn1 does not run. Finish the steps on ${plan.host1} first.`)
+    throw new CommandFailure(`nn1 does not run. Finish the steps on ${plan.host1} first.`)
   const [unit] = await unitsFor(host, 'datanode')
   if (unit) await checkUnit(step, 'datanode', unit.name)
   else if (!(await step.runs('datanode')))

@@ -5,6 +5,7 @@ import { must } from '@baton/host/access/commands'
 import type { NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
 import { cmd } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { createDirectoryFor, creatorOf, directoryObstacle } from '../../operations/account-files.ts'
 import { writeProblem } from '../../operations/account-files.ts'
 import { unitWord } from '../../operations/unit-writing.ts'
@@ -12,7 +13,7 @@ import { incompleteFolder } from '../plan/inheritance.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
 import { dropInOf, installNameNodeUnits, nameNodeFiles, putDropIn } from './name-node.ts'
 import { installSiteFiles, mergedFiles } from './site-files.ts'
-import { failure, STATE, type Step, type StorageKind } from './step.ts'
+import { STATE, type Step, type StorageKind } from './step.ts'
 
 export const SERVER_DATA = '/var/lib/baton-server'
 const FENCING_KEY = '/etc/baton/fencing/id_ecdsa'
@@ -88,7 +89,7 @@ export async function installAll(step: Step): Promise<void> {
   await step.systemctl('daemon-reload')
   await step.say('Checking the configuration')
   const { code, text } = await step.asAccount(['baton', 'check', '--offline'])
-  if (code !== 0 && code !== 1) throw failure(`${cmd`baton check`} says:\n${text}`)
+  if (code !== 0 && code !== 1) throw new CommandFailure(`${cmd`baton check`} says:\n${text}`)
   if (plan.hasServer) await startUnit(step, 'baton-server', CLIENT_PORT)
   if (plan.hasJournal) await startUnit(step, 'baton-journalnode', plan.journalPort)
 }
@@ -125,7 +126,7 @@ async function installServerFiles(step: Step): Promise<void> {
   }
   const owner = await findLogin(host, 'baton')
   if (owner === undefined)
-    throw failure("This host has no user baton. Install Baton's package again.")
+    throw new CommandFailure("This host has no user baton. Install Baton's package again.")
   await files.put({
     path: `${SERVER_DATA}/myid`,
     text: await ofFolder(step, 'myid'),

@@ -5,6 +5,7 @@ import { allFlags, compareFlags, FLAG_VARIABLES, type Jvm } from '@baton/host/da
 import { tryScript } from '@baton/host/daemons/try-script'
 import { unitsFor } from '@baton/host/daemons/starter'
 import { unitOf, propertiesOf } from '@baton/host/units/systemd'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import {
   isDerivedFlag,
   PRIVATE_FILE,
@@ -30,7 +31,7 @@ import { hdfsOf, nameNodeTool } from './cluster.ts'
 import { mergedFiles } from './site-files.ts'
 import { checkUnit, compareWithRecord, disableUnit, find, scriptOf } from './restarts.ts'
 import { startWithUnit, stop } from './restarts.ts'
-import { failure, MERGED, STATE, type Step } from './step.ts'
+import { MERGED, STATE, type Step } from './step.ts'
 
 const TEMPORARY_FILES = '/etc/tmpfiles.d/baton-init.conf'
 const NEW_UNIT_FILE = `${UNIT_DIRECTORY}/${NAME_NODE_UNIT}`
@@ -270,7 +271,9 @@ export async function startNameNode(step: Step): Promise<void> {
     async () => {
       const now = await unitOf(host, unit)
       if (!(await step.runs('namenode')) || !now.isActive || now.restarts !== restarts) {
-        throw failure(`${role} has exited. See ${cmd`journalctl -u ${unit}`}, and its log.`)
+        throw new CommandFailure(
+          `${role} has exited. See ${cmd`journalctl -u ${unit}`}, and its log.`,
+        )
       }
       return step.listens(plan.folder, plan.rpcPort)
     },

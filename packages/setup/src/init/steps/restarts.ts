@@ -10,6 +10,7 @@ import type { Attributes } from '@baton/host/access/host-reader'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
 import { cmd } from '@baton/runtime'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import { systemctl } from '../../operations/systemctl.ts'
 import { compareProcesses, lostAtRestart } from '../../operations/attributes.ts'
 import { scriptFor, scriptProblems, type Script } from '../../operations/hadoop-script.ts'
@@ -23,7 +24,7 @@ import {
 } from '../../operations/start-record.ts'
 import { stopDaemon } from '../../operations/stop.ts'
 import { UNIT_DIRECTORY } from '../../operations/unit-writing.ts'
-import { failure, STATE, type Step } from './step.ts'
+import { STATE, type Step } from './step.ts'
 
 /** This is stored as JSON, and later releases must read it. */
 interface Remembered {
@@ -97,7 +98,9 @@ export async function remember(step: Step, kind: DaemonKind): Promise<void> {
   if (daemon === undefined) return
   const script = daemon.starter.by === 'unit' ? undefined : await scriptOf(step, daemon)
   if (script && !script.jvm)
-    throw failure(`The ${kind} could not be started again: ${script.differences.join(', ')}.`)
+    throw new CommandFailure(
+      `The ${kind} could not be started again: ${script.differences.join(', ')}.`,
+    )
   const text = `${JSON.stringify(await describe(step, daemon, script), undefined, 2)}\n`
   await step.host.write({ path: recordPath(kind), text, mode: 0o600 })
 }
@@ -247,7 +250,7 @@ export async function restartDataNode(step: Step): Promise<void> {
   const message = `The DataNode has not opened ${locked.join(' ')} again. See its log.`
   await step.until(300, message, async () => {
     if (locked.length === 0) return true
-    if (!(await step.runs(kind))) throw failure('The DataNode has exited. See its log.')
+    if (!(await step.runs(kind))) throw new CommandFailure('The DataNode has exited. See its log.')
     return holds(step, kind, locked)
   })
   await step.host.remove(recordPath(kind))

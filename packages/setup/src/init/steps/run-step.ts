@@ -6,12 +6,12 @@
 import { cmd, DiskError, javaDate, NetworkError, unmarked, withFile } from '@baton/runtime'
 import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
-import { SetupError } from '@baton/host/access/setup-error'
+import { CommandFailure, InputError, UsageError } from '@baton/runtime/command-errors'
 import { realPath } from '../../operations/replaced-files.ts'
 import { convert } from './convert.ts'
 import { check, datanode, prepare, standby, start } from './forward.ts'
 import { readStepPlan, type StepPlan } from './step-plan.ts'
-import { failure, LOG, refusal, STATE, Step, type Surroundings } from './step.ts'
+import { LOG, refusal, STATE, Step, type Surroundings } from './step.ts'
 import { undo } from './undo.ts'
 
 /** A host remembers that one of these steps is done, and skips it when it is repeated. */
@@ -29,36 +29,31 @@ interface Request {
   readonly allowsDifferences: boolean
 }
 
-/** Returns false if the step has failed, and has said why. Throws `SetupError` if it cannot begin. */
+/** Returns false if the step has failed, and has said why. Throws `CommandFailure` if it cannot begin. */
 export async function runStep(around: Surroundings, request: Request): Promise<boolean> {
   const { host, runtime, print } = around
   const { name, allowsDifferences } = request
   const directory = await realPath(host, request.directory)
   // These scripts keep their records in a format of their own.
   if (await host.stat(`${directory}/state.sh`)) {
-    throw new SetupError(
-      'input',
+    throw new InputError(
       `${directory} is from an earlier release, and has its own scripts. Run: ${cmd`${directory}/step ${name}`}`,
     )
   }
   const plan = await readStepPlan(host, directory)
   if (!plan.next.has(name)) {
-    throw new SetupError(
-      'usage',
+    throw new UsageError(
       `this host has no step "${name}". Its steps are ${plan.stepNames}. See ${directory}/steps.txt`,
     )
   }
   if (allowsDifferences && name !== 'undo') {
-    throw new SetupError(
-      'usage',
-      `only the step undo has an option. Run: ${cmd`${directory}/step ${name}`}`,
-    )
+    throw new UsageError(`only the step undo has an option. Run: ${cmd`${directory}/step ${name}`}`)
   }
   const found = await requireRightHost(around, plan)
   await must(host, ['sh', '-ec', 'umask 077; mkdir -p "$0/done"; touch "$1"', STATE, LOG])
   const lock = await runtime.disk.lock(`${STATE}/lock`).catch((error: unknown) => {
     throw error instanceof DiskError && error.code === 'ELOCKED'
-      ? failure('Another step is running on this host.')
+      ? new CommandFailure('Another step is running on this host.')
       : error
   })
   const scratch = (await must(host, ['mktemp', '-d', '-p', '/tmp'])).trim()
@@ -94,14 +89,14 @@ async function perform(step: Step, { name, allowsDifferences }: Request): Promis
     (await step.hasReplacedFiles()) &&
     (await step.host.read(`${STATE}/plan`))?.trim() !== step.plan.id
   ) {
-    throw failure(
+    throw new CommandFailure(
       `This host was set up by another run of ${cmd`baton init`}. Use its steps, also to undo them: ${STATE}/folder/step`,
     )
   }
   const work = LASTING_STEPS[name]
   if (work === undefined) return name === 'undo' ? undo(step, allowsDifferences) : check(step)
   if (await step.isDone('retired'))
-    throw failure('"step undo" has begun on this host. Finish it first.')
+    throw new CommandFailure('"step undo" has begun on this host. Finish it first.')
   if (await step.isDone(name)) return step.say('This step was done before')
   await step.once(name, work)
 }
@@ -109,7 +104,7 @@ async function perform(step: Step, { name, allowsDifferences }: Request): Promis
 /** The clean-up runs after any error, even after a mistake in this program, because HDFS may be down. */
 async function cleanUp(step: Step, cause: unknown): Promise<void> {
   const report = async (error: unknown): Promise<void> => {
-    const text = `step: ${error instanceof SetupError ? error.message : error instanceof Error ? error.stack : error}`
+    const text = `step: ${error instanceof CommandFailure ? error.message : error instanceof Error ? error.stack : error}`
     step.given.print(`${text}\n`, 'stderr')
     await step.given.log(text)
   }

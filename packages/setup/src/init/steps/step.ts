@@ -4,7 +4,8 @@ import type { Login } from '@baton/host/access/accounts'
 import { must, waitFor } from '@baton/host/access/commands'
 import { processesOf, type Daemon, type DaemonKind } from '@baton/host/daemons/daemons'
 import type { Ran } from '@baton/host/access/host-reader'
-import { SetupError, type Obstacle } from '@baton/host/access/setup-error'
+import type { Obstacle } from '@baton/host/access/obstacle'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../../operations/host.ts'
 import { realPath, ReplacedFiles } from '../../operations/replaced-files.ts'
 import type { Variables } from '../plan/machine.ts'
@@ -37,12 +38,8 @@ interface Given extends Surroundings {
   readonly log: (text: string) => Promise<void>
 }
 
-export function failure(message: string): SetupError {
-  return new SetupError('failure', message)
-}
-
-export function refusal(obstacles: readonly string[]): SetupError {
-  return failure(['Correct the following first:', ...obstacles].join('\n* '))
+export function refusal(obstacles: readonly string[]): CommandFailure {
+  return new CommandFailure(['Correct the following first:', ...obstacles].join('\n* '))
 }
 
 export class Step {
@@ -79,7 +76,7 @@ export class Step {
 
   #requireNoInterrupt(): void {
     if (this.given.interrupted.aborted && !this.defersInterrupt)
-      throw failure('It was interrupted.')
+      throw new CommandFailure('It was interrupted.')
   }
 
   /** Notes a reason not to begin. `endChecks` fails with all of them. */
@@ -122,7 +119,7 @@ export class Step {
     if (code === 0) return stdout
     const lines = text.split('\n').filter(line => !/^\tat\s/.test(line))
     for (const line of lines.slice(-20)) this.given.print(`${line.slice(0, 400)}\n`, 'stderr')
-    throw failure(
+    throw new CommandFailure(
       `This command failed: ${command.join(' ')}. Its whole output is in ${LOG}. ${remedy}`.trim(),
     )
   }
