@@ -22,7 +22,7 @@ export async function describeExpectedError(
   if (error instanceof ConfigurationError || error instanceof GssError) {
     const hint = await missingConfigurationHint(io, generic)
     const text = `${error.message}\n${hint}`
-    const remedy = hint === '' ? undefined : GIVE_CONF
+    const remedy = hint === '' ? error.remedy : GIVE_CONF
     return { code: 'input', message: text, remedy, text, exitCode: usageExitCode }
   }
   const isWrongZooCfg = error instanceof ConfigError
@@ -31,7 +31,8 @@ export async function describeExpectedError(
   const remedy = ofDisk === 'EACCES' ? 'Run this as the user of the server' : undefined
   const message = remedy === undefined ? error.message : `${error.message}. ${remedy}`
   const text = `${name}: ${message}\n`
-  if (isWrongZooCfg) return { code: 'input', message, text, exitCode: usageExitCode }
+  if (isWrongZooCfg)
+    return { code: 'input', message, remedy: error.remedy, text, exitCode: usageExitCode }
   const code = ['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes(ofDisk) ? 'input' : 'failed'
   return { code, message, remedy, text, exitCode: EXIT.problem }
 }

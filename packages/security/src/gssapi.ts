@@ -117,6 +117,7 @@ export class GssError extends Error {
   /** True if there is neither a valid ticket nor a key with which to get a ticket. */
   readonly lacksCredential: boolean
   readonly isKdcSilent: boolean
+  readonly remedy: string | undefined
   constructor(message: string, lacksCredential: boolean, isKdcSilent = false) {
     super(message)
     this.lacksCredential = lacksCredential
@@ -127,10 +128,13 @@ export class GssError extends Error {
 /** The KDC has another key for the principal. It may count the attempt toward a lockout. */
 export class WrongKeyError extends GssError {}
 
+const CHECK_LOOKUP = 'check krb5.conf and the name servers'
+
 /** No address of a KDC was found. The library cannot tell whether the name servers are down. */
 export class UnresolvedKdcError extends GssError {
+  override readonly remedy = CHECK_LOOKUP
   constructor(detail: string, lacksCredential: boolean) {
     const what = 'Cannot contact any KDC, because no address was found'
-    super(`${what} (${detail}); check krb5.conf and the name servers`, lacksCredential, true)
+    super(`${what} (${detail}); ${CHECK_LOOKUP}`, lacksCredential, true)
   }
 }

@@ -95,7 +95,7 @@ export async function runCheck({
   // The host of an adopted coordination server may have no other files than those of its unit.
   if (isEmpty(files) && !(atBoot.length > 0 && atBoot.every(({ unit }) => unit === SERVER_UNIT))) {
     const hint = await missingConfigurationHint(io, own)
-    throw Object.assign(new InputError(hint.trim()), { remedy: GIVE_CONF })
+    throw new InputError(hint.trim()).advising(GIVE_CONF)
   }
   const identity = client ? [] : await checkIdentity(io, files)
   // A daemon with the id of another host would only advise a way to start under that id.

@@ -27,10 +27,11 @@ export async function runOnCluster(
       : printResult(io, result, json, formatDrillResult)
   } catch (error) {
     if (!(error instanceof CommandFailure) || error.code !== 'failed') throw error
-    const isBefore = error instanceof Refusal
+    const start = error instanceof Refusal ? 'Nothing was done: ' : ''
+    const see = `See ${cmd`baton status`}`
     throw new CommandFailure(
-      tools.completeCommands(`${isBefore ? 'Nothing was done: ' : ''}${error.message}.`),
-      tools.completeCommands(`See ${cmd`baton status`}`),
+      tools.completeCommands(start + error.problem + (error.remedy ? '' : '.')),
+      tools.completeCommands(error.remedy ? `${error.remedy}. ${see}` : see),
     )
   }
 }

@@ -4,6 +4,7 @@ import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
 import { cmd, type Runtime } from '@baton/runtime'
 import { END_STATE, type HaCalls, type Transition } from '@baton/zkfc/manual-failover/ha-calls'
 import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
+import { CommandFailure } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'
 
@@ -13,9 +14,7 @@ export const EXIT_FAILED = 255
  * An error that ends a haadmin command with exit code 255. If no configuration was found, a hint
  * about that is printed after the error message.
  */
-export class HaAdminError extends Error {
-  override readonly name = 'HaAdminError'
-}
+export class HaAdminError extends CommandFailure {}
 
 /**
  * An error that ends a haadmin command. Its message is printed unchanged on standard error, so the
@@ -114,6 +113,7 @@ export async function confirmState(
   const text = await targetText(target, run.runtime.network)
   throw new HaAdminError(
     `Operation failed: ${text} accepted the change and then said that it is ${state}, ` +
-      `expected ${expected}. Something else is changing its state; check its log`,
+      `expected ${expected}. Something else is changing its state;`,
+    'check its log',
   )
 }

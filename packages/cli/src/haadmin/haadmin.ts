@@ -44,9 +44,9 @@ export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<nu
       io.stderr(error.message)
       return error.exitCode
     }
-    io.stderr(`${failureText(error)}\n`)
     const isConfigurationError =
       error instanceof ConfigurationError || error instanceof HaAdminError
+    io.stderr(`${failureText(error)}\n`, isConfigurationError ? { remedy: error.remedy } : {})
     if (isConfigurationError)
       io.stderr(await missingConfigurationHint(io, generic), { remedy: GIVE_CONF })
     return EXIT_FAILED

@@ -30,7 +30,8 @@ export async function runInit(given: Invocation<Options>): Promise<number> {
     return await (given.options.step === undefined ? init(given) : step(given))
   } catch (error) {
     // The usual report would add that no files were found, because init looks in more places.
-    throw error instanceof ConfigurationError ? new InputError(error.message) : error
+    if (!(error instanceof ConfigurationError)) throw error
+    throw new InputError(error.message).advising(error.remedy)
   }
 }
 

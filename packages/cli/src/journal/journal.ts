@@ -23,7 +23,6 @@ const SUBCOMMANDS = { ls, verify, compare, tail, recover }
 export type SubcommandName = keyof typeof SUBCOMMANDS
 
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
-const CONFIGURATION_ERRORS = [ConfigurationError, InputError]
 
 /** Returns the handler of a subcommand, which loads the configuration and reports errors. */
 export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
@@ -32,7 +31,7 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       const conf = await loadConfiguration(io, generic)
       const unknown = problemOfNameservice(conf, options.ns)
       if (unknown !== undefined) {
-        io.stderr(`${unknown.message}\n`, { code: 'input' })
+        io.stderr(`${unknown.message}\n`, { code: 'input', remedy: unknown.remedy })
         return EXIT.usage
       }
       const run = { io, conf, options, runtime }
@@ -40,14 +39,12 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       const command = `journal ${repeatCommand(name, undefined, options)}`
       return await SUBCOMMANDS[name](await logInToJournal(run, command))
     } catch (error) {
-      const isConfigurationError = CONFIGURATION_ERRORS.some(kind => error instanceof kind)
+      const isConfigurationError =
+        error instanceof ConfigurationError || error instanceof InputError
       const isExpected = isConfigurationError || EXPECTED.some(kind => error instanceof kind)
       if (!isExpected || !(error instanceof Error)) throw error
       const code = error instanceof UnusableArgument ? error.code : 'failed'
-      io.stderr(
-        `${error.message}\n`,
-        error instanceof InputError ? { code, remedy: error.remedy } : {},
-      )
+      io.stderr(`${error.message}\n`, isConfigurationError ? { code, remedy: error.remedy } : {})
       if (isConfigurationError)
         io.stderr(await missingConfigurationHint(io, generic), { remedy: GIVE_CONF })
       return EXIT.problem

@@ -52,9 +52,8 @@ async function carryOut(
 ): Promise<number> {
   const untilMs = act === 'pause' ? computePauseEnd(options, runtime.clock.wallTime()) : 0
   if (act === 'pause' && (options.reason ?? '').trim() === '') {
-    throw new UsageError(
-      'give a reason, so that others know why it is paused: --reason "new disks"',
-    )
+    const remedy = 'give a reason, so that others know why it is paused: --reason "new disks"'
+    throw new UsageError(remedy).advising(remedy)
   }
   const conf = await loadNearest(io, generic)
   requireOffered(conf, ['rpc'])

@@ -219,7 +219,7 @@ export class NameserviceWatch {
       const misspelt = misspeltNameService(conf, nameservice)
       throw new ConfigurationError([
         misspelt ??
-          conf.explain(key, `there is no failover without two NameNodes; ${ADVICE_WITHOUT_HA}`),
+          conf.explain(key, 'there is no failover without two NameNodes;', `${ADVICE_WITHOUT_HA}`),
       ])
     }
     const targets = await Promise.all(

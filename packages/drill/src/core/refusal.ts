@@ -21,7 +21,8 @@ export function requireReadiness(status: NameserviceStatus, plan: Preflight): vo
   }
   if (state !== 'standby' || isHealthy !== true) {
     throw new Refusal(
-      `${id} does not report that it is a healthy standby; run this as the NameNodes' user`,
+      `${id} does not report that it is a healthy standby;`,
+      "run this as the NameNodes' user",
     )
   }
 }

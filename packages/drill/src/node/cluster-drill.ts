@@ -85,7 +85,7 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
   const ips = await runtime.network.resolve(nameNode.host).catch(() => [])
   const local = tools.localAddresses()
   const isHere = hasLocalAddress(ips, local)
-  if (!isHere) throw new Refusal(`${id} is active: run this on its host, ${nameNode.host}`)
+  if (!isHere) throw new Refusal(`${id} is active:`, `run this on its host, ${nameNode.host}`)
   const wanted = [
     { port: nameNode.port, what: `the NameNode ${id}` },
     { port: zkfcAddress(conf, nameservice, id).port, what: `the controller of ${id}` },
@@ -95,7 +95,8 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
       const found = await findVictim(port, what)
       if (found !== undefined) return found
       throw new Refusal(
-        `${what} cannot be signalled: run this as the user of that process, or as root`,
+        `${what} cannot be signalled:`,
+        'run this as the user of that process, or as root',
       )
     }),
   )

@@ -1,3 +1,5 @@
+import { remedyOfSettings } from '@baton/runtime/command-errors'
+
 /** One mistake in the configuration. The fields beside `text` are present if they are known. */
 export interface ConfigurationProblem {
   /** The whole message. */
@@ -6,6 +8,7 @@ export interface ConfigurationProblem {
   readonly file?: string
   /** The message without the key and the file. */
   readonly why?: string
+  readonly remedy?: string
   /** The error code of a file that could not be read, such as `EACCES`. */
   readonly code?: string
 }
@@ -27,12 +30,14 @@ export class ConfigurationError extends Error {
   readonly problems: readonly string[]
   /** The same problems as typed values. */
   readonly details: readonly ConfigurationProblem[]
+  readonly remedy: string | undefined
   constructor(problems: readonly (ConfigurationProblem | string)[]) {
     const details = problems.map(toProblem)
     const texts = details.map(({ text }) => text)
     super(texts.join('\n'))
     this.problems = texts
     this.details = details
+    this.remedy = remedyOfSettings(details)
   }
 }
 

@@ -196,7 +196,8 @@ export class Configuration {
   }
 
   /** Like `describe`, but returns the parts of the message too. */
-  explain(key: string, problem: string): ConfigurationProblem {
+  explain(key: string, problem: string, remedy?: string): ConfigurationProblem {
+    if (remedy !== undefined) return { ...this.explain(key, `${problem} ${remedy}`), remedy }
     const value = this.getRaw(key)
     if (value === undefined)
       return { text: `${key} (not set): ${problem}`, key, why: `is not set: ${problem}` }
@@ -217,8 +218,8 @@ export class Configuration {
     this.#surroundings.warn(problem.text, problem)
   }
 
-  problem(key: string, problem: string): ConfigurationError {
-    return new ConfigurationError([this.explain(key, problem)])
+  problem(key: string, problem: string, remedy?: string): ConfigurationError {
+    return new ConfigurationError([this.explain(key, problem, remedy)])
   }
 
   /**

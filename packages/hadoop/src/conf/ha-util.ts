@@ -119,7 +119,11 @@ function localNameServiceId(conf: Configuration, local: readonly Identity[]): st
   }
   const [first] = ids
   if (first === undefined) {
-    throw conf.problem(NAMESERVICES, 'no nameservice is configured; set this key in hdfs-site.xml')
+    throw conf.problem(
+      NAMESERVICES,
+      'no nameservice is configured;',
+      'set this key in hdfs-site.xml',
+    )
   }
   if (ids.length === 1) return first
   const namenodeId = conf.getTrimmed('dfs.ha.namenode.id')

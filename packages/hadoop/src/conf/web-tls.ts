@@ -163,7 +163,8 @@ function readTlsVersions(conf: Configuration): readonly TlsVersion[] | undefined
   if (found.length > 0) return found
   throw conf.problem(
     PROTOCOLS,
-    `older TLS versions are not supported: use ${TLS_VERSIONS.join(' or ')}`,
+    'older TLS versions are not supported:',
+    `use ${TLS_VERSIONS.join(' or ')}`,
   )
 }
 

@@ -137,7 +137,7 @@ export async function runFlagFiles(
 
 function refusal({ file, line }: Position, reason: string): ConfigError {
   const remedy = 'JVM flags may be missing, so correct the script or use only NAME=value lines'
-  return new ConfigError(file, [`line ${line}: ${reason}. ${remedy}`])
+  return new ConfigError(file, [{ text: `line ${line}: ${reason}. ${remedy}`, remedy }])
 }
 
 /** Parses the lines in which the bash program reports its progress and the variables. */

@@ -11,7 +11,8 @@ export function problemOfNameservice(
   named: string | undefined,
 ): ConfigurationError | undefined {
   if (named === undefined || getNameServiceIds(conf).includes(named)) return undefined
-  return conf.problem('dfs.nameservices', `does not name ${named} (-ns)`)
+  const problem = conf.explain('dfs.nameservices', `does not name ${named} (-ns)`)
+  return new ConfigurationError([{ ...problem, remedy: 'Give -ns a name in dfs.nameservices.' }])
 }
 
 /**
@@ -29,7 +30,7 @@ export function oneNameservice(conf: Configuration, named: string | undefined): 
   const found = named ?? (known.includes(own) ? own : only)
   if (found !== undefined) return found
   if (known.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])
-  throw new ConfigurationError([
-    `there are several nameservices (${known.join(', ')}): choose one with -ns`,
-  ])
+  const remedy = 'choose one with -ns'
+  const text = `there are several nameservices (${known.join(', ')}): ${remedy}`
+  throw new ConfigurationError([{ text, remedy }])
 }

@@ -110,8 +110,9 @@ function selectNameservices(conf: Configuration, named: string | undefined): rea
   if (all.length === 0) {
     // Without any setting, the files have not been found, and the cluster may well have a standby.
     const isEmpty = [...conf.keys()].every(key => conf.sourceOf(key) === 'default')
-    const advice = isEmpty ? '' : `; ${ADVICE_WITHOUT_HA}`
-    throw new ConfigurationError([`dfs.nameservices names no nameservice${advice}`])
+    const text = 'dfs.nameservices names no nameservice'
+    const remedy = ADVICE_WITHOUT_HA
+    throw new ConfigurationError([isEmpty ? text : { text: `${text}; ${remedy}`, remedy }])
   }
   const withStandby = all.filter(id => getNameNodeIds(conf, id).length > 0)
   return withStandby.length === 0 ? all : withStandby

@@ -168,7 +168,7 @@ export class ZkSession {
     if (state === 'authFailed') {
       throw new CommandFailure(
         `Authentication to ${this.#connectString} failed: ${zk.stateReason}\n${LOGIN_REMEDY}`,
-      )
+      ).advising(LOGIN_REMEDY)
     }
     if (state !== undefined) throw new CommandFailure(`The session is ${state}: ${zk.stateReason}`)
     const { servers } = parseConnectString(this.#connectString)

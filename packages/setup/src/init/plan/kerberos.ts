@@ -47,18 +47,20 @@ export function kerberosKeys(
   { hosts, servers }: Roles,
   problems: Problems,
 ): Keys {
-  const refuse = (key: string, why: string): void => problems.add(conf.problem(key, why))
+  const refuse = (key: string, why: string, remedy?: string): void =>
+    problems.add(conf.problem(key, why, remedy))
   const literal = hosts.find(host => isIpLiteral(host))
   if (literal !== undefined) problems.add(`Kerberos needs the full name of the host ${literal}`)
   const [, service] = /^([^/@]+)\/_HOST@[^/@]+$/.exec(ownValue(conf, PRINCIPAL)) ?? []
   if (service === undefined)
-    refuse(PRINCIPAL, 'must fit both NameNodes: write it as NAME/_HOST@REALM')
+    refuse(PRINCIPAL, 'must fit both NameNodes:', 'write it as NAME/_HOST@REALM')
   if (!ownValue(conf, KEYTAB).startsWith('/'))
     refuse(KEYTAB, "set it to the absolute path of the NameNode's keytab")
   if (servers.length === 0 && ownValue(conf, ACL) === '') {
     refuse(
       ACL,
-      `everybody could take the lock. Give an ACL that your ZooKeeper understands, such as -D ${ACL}=sasl:${service ?? 'NAME'}:rwcda`,
+      'everybody could take the lock.',
+      `Give an ACL that your ZooKeeper understands, such as -D ${ACL}=sasl:${service ?? 'NAME'}:rwcda`,
     )
   }
   return new Map([
@@ -84,7 +86,8 @@ export async function withOpenPolicy(old: Site, site: Site): Promise<Site> {
   if (limit !== undefined) {
     throw conf.problem(
       limit,
-      `has no effect today, and could lock users out. Set ${AUTHORIZATION} in core-site.xml yourself: true protects the JournalNodes`,
+      'has no effect today, and could lock users out.',
+      `Set ${AUTHORIZATION} in core-site.xml yourself: true protects the JournalNodes`,
     )
   }
   if (files.has(POLICY_FILE)) return site

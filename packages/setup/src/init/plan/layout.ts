@@ -59,9 +59,9 @@ export function assignRoles(
 }
 
 function wrongHosts(): CommandFailure {
-  return new UsageError(
-    "name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers. Name further hosts with --workers",
-  )
+  const remedy =
+    "name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers. Name further hosts with --workers"
+  return new UsageError(remedy).advising(remedy)
 }
 
 function hasDuplicate(hosts: readonly string[]): boolean {
@@ -73,7 +73,8 @@ function parseHosts(list: string): readonly string[] {
   const odd = hosts.find(host => !isUsableName(host))
   if (odd === undefined) return hosts
   throw new UsageError(
-    `"${odd}" is not a host name that other hosts can use: write only letters, digits, "." and "-", without a port`,
+    `"${odd}" is not a host name that other hosts can use:`,
+    `write only letters, digits, "." and "-", without a port`,
   )
 }
 

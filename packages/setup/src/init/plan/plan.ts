@@ -226,6 +226,9 @@ export function requireValid({ conf, installation }: Site): void {
   const errors = applyRules(SITE_RULES, site).filter(({ severity }) => severity === 'error')
   if (errors.length === 0) return
   throw new ConfigurationError(
-    errors.map(({ key, files, why, remedy }) => `${key} (${files.join(', ')}): ${why}; ${remedy}`),
+    errors.map(({ key, files, why, remedy }) => ({
+      text: `${key} (${files.join(', ')}): ${why}; ${remedy}`,
+      remedy,
+    })),
   )
 }

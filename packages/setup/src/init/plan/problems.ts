@@ -3,10 +3,11 @@ import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 
 /** Collects the reasons to refuse, so that the operator gets them in one list. */
 export class Problems {
-  readonly #byText = new Map<string, string | Error>()
+  readonly #remedies = new Map<string, string | undefined>()
 
-  add(problem: string | Error): void {
-    this.#byText.set(typeof problem === 'string' ? problem : problem.message, problem)
+  add(problem: string | CommandFailure | ConfigurationError): void {
+    if (typeof problem === 'string') this.#remedies.set(problem, undefined)
+    else this.#remedies.set(problem.message, problem.remedy)
   }
 
   /** Returns the result of `work`, or undefined after adding the problem that it throws. */
@@ -24,11 +25,10 @@ export class Problems {
   static async collect<T extends object>(work: (problems: Problems) => Promise<T>): Promise<T> {
     const problems = new Problems()
     const result = await problems.attempt(() => work(problems))
-    const texts = [...problems.#byText.keys()]
+    const texts = [...problems.#remedies.keys()]
     if (result !== undefined && texts.length === 0) return result
-    const [first] = problems.#byText.values()
-    if (texts.length === 1 && first instanceof InputError) throw first
+    const remedy = [...problems.#remedies.values()].filter(Boolean).join('\n')
     const head = texts.length > 1 ? [`correct these ${texts.length} problems first:`] : []
-    throw new InputError([...head, ...texts].join('\n- '))
+    throw new InputError([...head, ...texts].join('\n- ')).advising(remedy || undefined)
   }
 }

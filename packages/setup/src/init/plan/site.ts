@@ -125,7 +125,8 @@ export async function withKeys(site: Site, keys: Keys): Promise<Site> {
     if (result.conf.getRaw(key) === value) continue
     throw result.conf.problem(
       key,
-      `must change, but is final or is read later. baton init edits no included file: move the key to ${homeOf(key)}`,
+      'must change, but is final or is read later. baton init edits no included file:',
+      `move the key to ${homeOf(key)}`,
     )
   }
   return result

@@ -31,7 +31,8 @@ export function directoriesOf(given: Configuration, key: string): readonly strin
     if (path.startsWith('/')) return resolve(path)
     throw conf.problem(
       key,
-      `${location} depends on how the daemon is started, so a restart could move it. Write the absolute path that is in use`,
+      `${location} depends on how the daemon is started, so a restart could move it.`,
+      'Write the absolute path that is in use',
     )
   })
 }
