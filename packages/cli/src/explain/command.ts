@@ -20,7 +20,7 @@ export function explainCommand(): BatonCommand {
     .addOption(jsonOption())
     .examples(
       ['baton explain', 'the last change of the active NameNode'],
-      ['baton explain 3', 'the change that baton history lists as number 3'],
+      ['baton explain 3', `the change that ${cmd`baton history`} lists as number 3`],
       ['baton explain --why-not', 'why there is no failover now, and what to do'],
     )
     .notes(`

@@ -37,7 +37,10 @@ export function switchoverCommand(): BatonCommand {
     .examples(
       ['baton switchover --dry-run', 'would it work, and how long would writes wait?'],
       ['baton switchover', 'to the standby that is most up to date'],
-      ['baton switchover nn2 --reason "new disks in nn1"', 'baton history shows the reason'],
+      [
+        'baton switchover nn2 --reason "new disks in nn1"',
+        `${cmd`baton history`} shows the reason`,
+      ],
       ['baton switchover --at 03:00', 'waits until that time (or "2026-12-21 03:00", in UTC)'],
     )
     .notes(`
