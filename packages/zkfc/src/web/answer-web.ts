@@ -3,7 +3,6 @@ import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer } from '@baton/runtime'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
-import { QUERY_MS, type Facts, type Wanted } from '../core/survey/facts.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import type { MetricSources } from './controller-metrics.ts'
 import { isActive, readiness } from './health.ts'
@@ -13,7 +12,7 @@ const PATHS = '/metrics, /health/live, /health/ready and /health/active'
 interface WebSources extends MetricSources {
   readonly judgeTakeover: () => Promise<TakeoverVerdict>
   readonly others: () => readonly ServingFacts[]
-  readonly survey: (wanted: Wanted) => Promise<Facts>
+  readonly readOtherStates: () => Promise<MetricSources['otherStates']>
 }
 
 /** Answers a GET request. `target` is its path and query. */
@@ -23,8 +22,8 @@ export async function answerWeb(target: string, sources: WebSources): Promise<Ht
   switch (target.replace(/[?#].*/, '')) {
     case '/metrics': {
       // The other controllers may be Hadoop's, which give no metrics about their NameNodes.
-      const wanted = isActive(report) ? {} : { otherStates: QUERY_MS }
-      const [takeover, { otherStates }] = await Promise.all([judge(), sources.survey(wanted)])
+      const asked = isActive(report) ? undefined : sources.readOtherStates()
+      const [takeover, otherStates] = await Promise.all([judge(), asked])
       const metrics = controllerMetrics({ ...sources, otherStates }, takeover)
       return textAnswer(200, metrics, PROMETHEUS_TYPE)
     }
