@@ -480,20 +480,20 @@ function refutedCause(said: string): string {
   )
 }
 
-const NEW_HOST_KEY = 'Warning: Permanently added'
-const QUOTE_LENGTH_MAX = 200
+/** Maps what a login prints to a cause. Causes reach notifications, so they quote no script. */
+const ACCOUNT_CAUSES: readonly (readonly [RegExp, string])[] = [
+  [/password has expired|Password change required/i, "the account's password has expired"],
+  [/account has expired/i, 'the account has expired'],
+  [/account is currently not available/, 'the account has no login shell'],
+  [/^\s*$/, 'it printed nothing'],
+]
 
 function noVerdictCause({ exitCode, stdout, stderr }: ExecResult, target: FenceTarget): string {
   if (exitCode === 127) return 'exit code 127: ssh is not installed here, or sh is missing there'
   if (exitCode === 137) return `the commands on ${target.host} did not end in time and were killed`
-  // sshd reports an expired password in two lines, and `nologin` prints on standard output.
-  const lines = `${stderr}\n${stdout}`.split('\n').map(line => line.trim())
-  const last = lines.filter(line => line !== '' && !line.startsWith(NEW_HOST_KEY)).slice(-2)
-  const output =
-    last.length === 0
-      ? 'it printed nothing'
-      : `it printed "${last.join(' ').slice(-QUOTE_LENGTH_MAX)}"`
-  return `${target.host} ended with exit code ${exitCode} and did not run the fencing commands: ${output}`
+  const known = ACCOUNT_CAUSES.find(([pattern]) => pattern.test(stderr + stdout))
+  const why = known?.[1] ?? 'the login printed something else'
+  return `${target.host} ended with exit code ${exitCode} and did not run the fencing commands: ${why}`
 }
 
 /**

@@ -215,7 +215,7 @@ test.each([
     { exitCode: 1, stderr: 'Banner\nWARNING: Your password has expired.\r\nNo TTY available.\n' },
     'open',
     'failed',
-    'it printed "WARNING: Your password has expired. No TTY available."',
+    "the account's password has expired",
   ],
 ])('a rehearsal that %s says so', async (_, result, code, outcome, text) => {
   const { rehearse } = setUp([result], { port: [code], entries: { [REHEARSAL]: 'commands' } })
