@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { cmd, unmarked } from '@baton/runtime'
 import { advisingLogger } from './advising-logger.ts'
 import { nameserviceOfJournal } from './journal-nameservice.ts'
 
@@ -10,9 +11,9 @@ test("a JournalNode's advice names the nameservice of the journal, and never gue
     ['dfs.namenode.shared.edits.dir.b', 'qjournal://localhost:8485/second'],
   ])
   const lines = []
-  const sink = { warn: (_, message) => lines.push(message), child: () => sink }
+  const sink = { warn: (_, message) => lines.push(unmarked(message)), child: () => sink }
   const logger = advisingLogger(sink, conf, ({ journal }) => nameserviceOfJournal(conf, journal))
   for (const journal of ['second', 'third'])
-    logger.child({ journal }).warn({}, 'run baton switchover')
+    logger.child({ journal }).warn({}, `run ${cmd`baton switchover`}`)
   expect(lines).toEqual(['run baton switchover -ns b', 'run baton switchover -ns NAMESERVICE'])
 })
