@@ -86,6 +86,7 @@ const MISSING_PROGRAM = 127
 const NOT_CONNECTED = [1, MISSING_PROGRAM]
 /** Matches an absolute path without characters that ssh would expand. */
 const LITERAL_PATH = /^\/[^%$~]*$/
+const QUOTE_LENGTH_MAX = 200
 const OPEN_KEY = 'other users can read: it is still used, but they can log in with it too'
 const NO_KEY = 'is not a private key that ssh can read'
 /** Maps the error output of ssh-keygen to a description of the key file's problem. */
@@ -469,7 +470,9 @@ function loginCause(result: ExecResult, target: FenceTarget): string {
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
   if (exitCode === MISSING_PROGRAM) return 'ssh is not installed here'
   if (exitCode === SSH_OWN_EXIT_CODE) return sshCause(result, target)
-  return noVerdictCause(result, target)
+  // The result of a dry run is in no notification, and has no field for the output.
+  const last = `${result.stderr}\n${result.stdout}`.trim().split('\n').at(-1)
+  return noVerdictCause(result, target) + (last ? ` ("${last.slice(-QUOTE_LENGTH_MAX)}")` : '')
 }
 
 function refutedCause(said: string): string {
