@@ -24,6 +24,7 @@ import {
   type ValuesOf,
 } from '@baton/runtime/settings'
 import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
+import { InputError } from '@baton/runtime/command-errors'
 import { FOUR_LETTER_WORDS } from '../core/clients/first-bytes.ts'
 import { buildAuthConfig, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
@@ -162,11 +163,11 @@ interface Given extends Property {
 }
 type AllGiven = Map<string, Given>
 
-class Problem extends Error {
+class Problem extends InputError {
   readonly line: number
   readonly key: string | undefined
-  constructor(line: number, text: string, key: string | undefined) {
-    super(text)
+  constructor(line: number, text: string, key: string | undefined, remedy?: string) {
+    super(text, remedy)
     this.line = line
     this.key = key
   }
@@ -221,8 +222,9 @@ export function parseZooCfg(text: string, file: string, others: OtherSettings = 
   draft.problems.sort((a, b) => a.line - b.line)
   throw new ConfigError(
     file,
-    draft.problems.map(({ line, message, key }) => ({
+    draft.problems.map(({ line, message, key, remedy }) => ({
       key,
+      remedy,
       text: line === 0 ? message : `line ${line}: ${message}`,
     })),
   )
@@ -526,7 +528,8 @@ function warnAboutMaxBuffer(draft: Checked): void {
 }
 
 function reporter({ problems, keys }: Draft): Report {
-  return (line, text, key = keys.get(line)) => void problems.push(new Problem(line, text, key))
+  return (line, text, key = keys.get(line), remedy) =>
+    void problems.push(new Problem(line, text, key, remedy))
 }
 
 function problem(draft: Draft, key: string, text: string): void {

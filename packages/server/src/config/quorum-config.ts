@@ -121,12 +121,17 @@ function isEnsemble({ lines, values, report }: QuorumDraft, voters: number, all:
   if (voters === 0 && all > 0)
     report(0, 'every server.N is an observer: at least one server must vote')
   else if (voters === 0 && !values.standaloneEnabled) {
-    report(0, 'standaloneEnabled=false needs an ensemble: add server.N lines', 'standaloneEnabled')
+    report(
+      0,
+      'standaloneEnabled=false needs an ensemble:',
+      'standaloneEnabled',
+      'add server.N lines',
+    )
   } else if (voters === 0 && lines.groups !== undefined) {
     report(0, 'group.N and weight.N need server.N lines')
   } else if (voters === 1 && all > 1 && values.standaloneEnabled) {
     const remedy = 'add two more voters, or set standaloneEnabled=false'
-    report(0, `a single voter runs standalone and cannot have observers; ${remedy}`)
+    report(0, 'a single voter runs standalone and cannot have observers;', undefined, remedy)
   } else return voters > 1 || (voters === 1 && !values.standaloneEnabled)
   return false
 }

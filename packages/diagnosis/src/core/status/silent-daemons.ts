@@ -83,7 +83,7 @@ export function explainUnresolved(
 }
 
 function adviseOnName(host: string): string {
-  return `check the spelling of ${host} in the configuration. If it is right, correct /etc/hosts or the DNS until getent hosts ${host} works on this host`
+  return `check the spelling of ${host} in the configuration. If it is right, correct /etc/hosts or the DNS until ${cmd`getent hosts ${host}`} works on this host`
 }
 
 function adviseOnConnection(

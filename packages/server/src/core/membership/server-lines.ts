@@ -15,7 +15,7 @@ const WEIGHT_MAX = 1_000_000
 
 /** Reports a problem in the file. `line` is 0 if the problem belongs to no single line. */
 /** Reports an error. `key` is needed only if `line` is 0, which means that the line is unknown. */
-export type Report = (line: number, text: string, key?: string) => void
+export type Report = (line: number, text: string, key?: string, remedy?: string) => void
 
 export interface ServerLines {
   /** The servers, by id. */

@@ -4,7 +4,7 @@ import { secretKeys } from '@baton/hadoop'
 import { DiskError, readFile, unlessMissing } from '@baton/runtime'
 import { findLogin } from '@baton/host/access/accounts'
 import type { Account } from '@baton/host/access/host-reader'
-import { CommandFailure, InputError } from '@baton/runtime/command-errors'
+import { InputError } from '@baton/runtime/command-errors'
 import { readEnvironment, type Environment } from './environment.ts'
 import type { Machine } from './machine.ts'
 import { isPublic, keysOf, ownValue, textFile } from './site.ts'
@@ -120,7 +120,7 @@ export async function readInheritance(machine: Machine, folder: string): Promise
   }
 }
 
-export function incompleteFolder(path: string): CommandFailure {
+export function incompleteFolder(path: string): InputError {
   return new InputError(`${path} is missing or unreadable:`, 'copy the whole folder again')
 }
 

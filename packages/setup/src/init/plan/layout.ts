@@ -1,6 +1,6 @@
 /** Decides which host runs which daemon. */
 import { isLoopbackOrAny } from '@baton/hadoop'
-import { CommandFailure, UsageError } from '@baton/runtime/command-errors'
+import { UsageError } from '@baton/runtime/command-errors'
 
 export const CLIENT_PORT = 2181
 
@@ -58,7 +58,7 @@ export function assignRoles(
   return { nameNodes: [first, second], journalNodes, servers, hosts, workers }
 }
 
-function wrongHosts(): CommandFailure {
+function wrongHosts(): UsageError {
   const remedy =
     "name at least three different hosts: the NameNode's, the standby's, and then one, three or five for the JournalNodes and coordination servers. Name further hosts with --workers"
   return new UsageError(remedy).advising(remedy)
