@@ -81,11 +81,11 @@ export function onlyNameServiceId(conf: Configuration): string {
   const [only] = ids
   if (only !== undefined && ids.length === 1) return only
   if (only === undefined) throw new ConfigurationError(['Unable to determine the name service ID.'])
-  throw new ConfigurationError([
+  const remedy = 'Please re-run with the -ns option.'
+  const text =
     'Unable to determine the name service ID. This is an HA configuration with multiple name' +
-      ` services configured. ${NAMESERVICES} is set to [${ids.join(', ')}].` +
-      ' Please re-run with the -ns option.',
-  ])
+    ` services configured. ${NAMESERVICES} is set to [${ids.join(', ')}]. ${remedy}`
+  throw new ConfigurationError([{ text, remedy }])
 }
 
 /**

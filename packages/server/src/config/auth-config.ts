@@ -74,10 +74,9 @@ export function buildAuthConfig({
   for (const scheme of enforcedSchemes) {
     if (schemes.has(scheme) && scheme !== 'world') continue
     const key = values.requireClientSasl ? 'sessionRequireClientSASLAuth' : 'enforce.auth.schemes'
-    report(
-      0,
-      `${key}: the scheme ${scheme} is not available${scheme === 'sasl' ? SASL_REMEDY : ''}`,
-    )
+    const text = `${key}: the scheme ${scheme} is not available`
+    if (scheme === 'sasl') report(0, `${text};`, undefined, SASL_REMEDY)
+    else report(0, text)
   }
   if (values.enforceAuth && enforcedSchemes.size === 0) {
     report(
@@ -112,7 +111,7 @@ export function buildAuthConfig({
 }
 
 const SASL_REMEDY =
-  '; add authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
+  'add authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 
 function enforced(values: AuthValues): ReadonlySet<string> {
   if (values.requireClientSasl) return new Set(['sasl'])
