@@ -4,8 +4,10 @@ import type { FileFacts, HostReader } from './host-reader.ts'
 
 /** Also stands for writers who cannot be listed. */
 export const EVERYBODY = Symbol('everybody')
+/** The members of a group that a directory service does not list. */
+export const UNLISTED = Symbol('unlisted members')
 /** A user's name or number. */
-export type Writer = string | typeof EVERYBODY
+export type Writer = string | typeof EVERYBODY | typeof UNLISTED
 
 const WRITABLE_FOR_ALL = 0o002
 /** The kernel follows no more links than this. */
@@ -30,14 +32,10 @@ export async function listRoute(host: HostReader, file: string): Promise<readonl
   return route
 }
 
-/**
- * Lists who may write a file whose mode permits that to more users than its owner. A directory
- * service may hide the members of a group, so `likelyMember` counts as a member of every group.
- */
+/** Lists who may write a file whose mode permits that to more users than its owner. */
 export async function listOtherWriters(
   host: HostReader,
   { path, mode, gid }: FileFacts & { readonly path: string },
-  likelyMember: string,
 ): Promise<readonly Writer[]> {
   if (mode & WRITABLE_FOR_ALL) return [EVERYBODY]
   const [listing, group, accounts] = await Promise.all([
@@ -53,5 +51,5 @@ export async function listOtherWriters(
     const [name = '', , , primaryGid] = line.split(':')
     return primaryGid === String(gid) ? [name] : []
   })
-  return [...listed, ...byPrimaryGroup, likelyMember]
+  return [...listed, ...byPrimaryGroup, UNLISTED]
 }

@@ -50,6 +50,11 @@ test.each([
   expect((await open(files, readers)).ok).toBe(true)
 })
 
+test("a refusal does not blame the daemon's account for a group that does not list it", async () => {
+  const { reason } = await open({ [SITE]: { gid: 20, mode: 0o664 } }, ['yarn'])
+  expect(reason).toContain(`a group may change ${SITE}, and may have unlisted members who cannot`)
+})
+
 test('a keytab of the user nobody is not one that everybody can read', async () => {
   expect((await open({ [CONF]: { mode: 0o1777 } }, ['nobody'])).ok).toBe(false)
 })
