@@ -38,7 +38,15 @@ export class LeaseCore {
     const { context, observed, breadcrumb } = this
     const znode = new OfferedLease(settings.leaseMs, context, this.session)
     this.znode = znode
-    this.keeper = new LeaseKeeper(settings, { context, observed, znode, process, breadcrumb })
+    const health = { isRejecting: false }
+    this.keeper = new LeaseKeeper(settings, {
+      context,
+      observed,
+      health,
+      znode,
+      process,
+      breadcrumb,
+    })
   }
 
   get wakeAt(): number {

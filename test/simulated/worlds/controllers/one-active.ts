@@ -228,7 +228,8 @@ export class OneActiveChecker {
     for (const process of this.#active.values()) {
       // As with Hadoop, a controller that wins the lock does not send its own NameNode to standby.
       const canLearn = cluster.isInContact(process.node) && this.#attempt.by !== process.node
-      if (!canLearn) process.outOfContactMs = cluster.sim.now
+      // A NameNode that takes no calls cannot be asked to step down.
+      if (!canLearn || !cluster.isAnswering(process.node)) process.outOfContactMs = cluster.sim.now
     }
     const newest = [...this.#active.values()].findLast(({ pid }) => !this.#frozen.has(pid))
     if (newest !== undefined) this.#judge(newest.node, 'stays active')

@@ -92,6 +92,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const lease = new LeaseKeeper(settings, {
       context,
       observed,
+      health,
       process,
       breadcrumb,
       znode: leaseZnode,

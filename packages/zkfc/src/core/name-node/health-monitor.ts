@@ -207,6 +207,10 @@ export class HealthMonitor implements TransitionListener {
     return health === 'initializing' && (connection !== 0 || isInTime) && !isFrozen
   }
 
+  get isRejecting(): boolean {
+    return this.state.isRejecting
+  }
+
   get isHealthy(): boolean {
     return this.state.health === 'healthy'
   }
