@@ -281,8 +281,8 @@ function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
   return new Promise((resolve, reject) => {
     const asked = s.others.map(async target => {
       const peer = await askPeer(s, target, limitMs)
-      const takeover = takeoverOf(peer)
-      if (takeover?.isPossible && takeover.canFence && !takeover.isBusy) resolve([peer])
+      const { isPossible, canFence, isBusy, unfenceableIds } = takeoverOf(peer) ?? {}
+      if (isPossible && canFence && !isBusy && unfenceableIds === undefined) resolve([peer])
       return peer
     })
     Promise.all(asked).then(resolve, reject)

@@ -1,4 +1,4 @@
-import { canTakeHandover } from '@baton/zkfc'
+import { canTakeHandover, considerRivals } from '@baton/zkfc'
 import { sampleKinds } from '../inject-faults.ts'
 import { CONTROLLER_FAULTS } from './controller-faults.ts'
 import { RISKS } from './risks.ts'
@@ -87,13 +87,14 @@ function needsBrokenMethod(cluster, hindered) {
   return isBroken && hindered.includes(cluster.znodes.crumb) && cluster.excuse(RISKS.brokenMethod)
 }
 
+/** Combines the answers of the controllers, as `baton status` does. */
 async function findStandbys(cluster, standbys, isGood) {
-  const found = []
-  for (const id of standbys) {
-    const answer = await cluster.askTakeover(id)
-    if (answer !== undefined && isGood(answer)) found.push(id)
-  }
-  return found
+  const answers = new Map()
+  for (const id of standbys) answers.set(id, await cluster.askTakeover(id))
+  const failingIds = standbys.filter(id => answers.get(id)?.mayFailWithLock)
+  return standbys.filter(
+    id => answers.get(id) && isGood(considerRivals(id, answers.get(id), failingIds)),
+  )
 }
 
 /** `whyExpected` is called if no write succeeds, and returns false if none had to. */

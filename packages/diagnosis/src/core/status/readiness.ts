@@ -1,6 +1,7 @@
 /** Reads from the controllers whether the standbys can take over, and finds out whether they should. */
 import { succeed } from '@baton/runtime'
 import {
+  considerRivals,
   findObstacle,
   findReasonToHandOver,
   findSafeModeRisk,
@@ -11,7 +12,7 @@ import {
   mayLackDataNodesOf,
 } from '@baton/zkfc'
 import type { Obstacle, SafeModeRisk, ServingFacts, TakeoverVerdict } from '@baton/zkfc'
-import { hostOf, isBusy, isUnresolved, reportOf, valueOf } from './answers.ts'
+import { hostOf, isBusy, isLate, isUnresolved, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 
 type Cluster = Pick<NameserviceFacts, 'nameNodes' | 'election' | 'journalNodes'>
@@ -35,7 +36,9 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
   const { status, health, controller } = node
   const { nameNodes, election, journalNodes = [] } = cluster
   if (valueOf(status)?.state !== 'standby') return undefined
-  if (controller?.takeover !== undefined) return controller.takeover
+  const failingIds = nameNodes.filter(mayFailWithLock).map(({ id }) => id)
+  if (controller?.takeover !== undefined)
+    return considerRivals(node.id, controller.takeover, failingIds)
   const named = election && valueOf(election)?.breadcrumb
   const isSilent = controller !== undefined && controller.answer.kind !== 'answered'
   const facts = {
@@ -50,6 +53,12 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
     isHealthy: (valueOf(health) ?? '') === '',
   }
   return judgeTakeover(facts, false)
+}
+
+/** The controller of a NameNode that hangs is not asked about a takeover, so its report decides. */
+function mayFailWithLock({ status, controller }: NameNodeFacts): boolean {
+  if (isLate(status)) return reportOf(controller)?.role === 'standby'
+  return controller?.takeover?.mayFailWithLock === true
 }
 
 /** Returns what is wrong with a NameNode or its host, if it reports its state and something is. */

@@ -1742,6 +1742,23 @@ test.each([
   },
 )
 
+test.each([
+  [
+    'would exit',
+    {},
+    { isPossible: false, obstacles: [{ kind: 'disk', text: 'why' }], mayFailWithLock: true },
+  ],
+  ['hangs', { status: { kind: 'silent', cause: 'late', why: 'no answer' } }, undefined],
+])('status limits its promise if a third NameNode %s and cannot be fenced', (_, more, ofThird) => {
+  const takeover = { isPossible: true, isConfirmed: true, obstacles: [], unfenceableIds: ['nn3'] }
+  const standby = { ...nn2, controller: { ...nn2.controller, takeover } }
+  const controller = { ...told('nn3', { role: 'standby' }).controller, takeover: ofThird }
+  const third = nameNode('nn3', 'standby', { ...more, controller })
+  const { verdict, nameNodes } = buildStatus({ ...well, nameNodes: [nn1, standby, third] })
+  expect(nameNodes[1]?.takeover?.isPossible).toBe(false)
+  expect(verdict.survival).toContain('but nn3 may get the lock first and fail')
+})
+
 const older = (...ids: string[]) => {
   const places = ids.map(namenodeId => ({ namenodeId }))
   return told('nn2', { ...MEETS, health: { state: 'healthy' }, places })

@@ -106,7 +106,10 @@ export function decideVerdict(
       unknownSurvival(candidate.id, mostSevere),
     )
   }
-  const caveat = takeoverBy(candidate, view)?.isConfirmed ? '' : ' (unconfirmed by its controller)'
+  const { isConfirmed, obstacles = [] } = takeoverBy(candidate, view) ?? {}
+  const unfenced = obstacles.find(({ kind }) => kind === 'fencing')
+  const risk = unfenced === undefined ? '' : `, but ${unfenced.text}`
+  const caveat = isConfirmed ? risk : ' (unconfirmed by its controller)'
   const how = view.election === undefined ? ', by hand' : caveat
   // An error that is left means that the active NameNode cannot serve, though a failover would work.
   const outcome = severity === 'error' ? 'notReady' : 'ready'

@@ -7,6 +7,7 @@ import { updateTailing } from '../readiness/tailing.ts'
 import type { Tailing } from '../readiness/tailing.ts'
 import {
   canTakeHandover,
+  considerRivals,
   judgeTakeover,
   manualFailoverIn,
   TAKEOVER_CHECK_MS,
@@ -16,6 +17,7 @@ import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { RefusalWatch } from './refusal-watch.ts'
 import type { Standing } from './standing.ts'
+import { takeoverOf } from './facts.ts'
 import type { Facts, Peer, Wanted } from './facts.ts'
 
 /** How long a check waits for the web ports before it uses their last answer. */
@@ -95,7 +97,7 @@ export class Successors {
   judgeOwn(facts: Facts, controller: Standing): TakeoverVerdict {
     const { status, breadcrumb = fail(LATE), unresolved = [], fencing = {}, hungPath } = facts
     const { journalMajority: journal = fail(`no majority of the JournalNodes: ${LATE}`) } = facts
-    const { local } = this.#settings
+    const { local, others } = this.#settings
     // A standby reports its safe mode with its state.
     const nameNode = {
       ...NO_FACTS,
@@ -113,6 +115,8 @@ export class Successors {
       blockingDisks: facts.blockingDisks,
       fencing,
       mustFence: !provesExit(this.#settings),
+      racesForLock:
+        others.length > 1 && controller.role === 'standby' && !this.#context.isOutranked,
     }
     return judgeTakeover({ nameNode, others: this.others, controller, breadcrumb, ...ofHost }, true)
   }
@@ -133,8 +137,12 @@ export class Successors {
 
   /** True if another NameNode can take over from ours now. The reason is logged. */
   isAnyReady(facts: Facts, purpose: 'kill' | 'stop'): boolean {
-    const judged = (facts.firstPeers ?? []).map(peer => {
-      const takeover = this.judgePeer(peer, facts)
+    const { firstPeers = [] } = facts
+    const failingIds = firstPeers
+      .filter(one => takeoverOf(one)?.mayFailWithLock)
+      .map(({ id }) => id)
+    const judged = firstPeers.map(peer => {
+      const takeover = considerRivals(peer.id, this.judgePeer(peer, facts), failingIds)
       return {
         id: peer.id,
         ...takeover,
