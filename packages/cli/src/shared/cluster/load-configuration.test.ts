@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { commandCompleter } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
 import type { CliIo } from '../../index.ts'
 import { run } from '../../../test/test-io.ts'
-import { loadConfiguration } from './load-configuration.ts'
+import { FOR_OTHER_SHELLS, loadConfiguration } from './load-configuration.ts'
 
 const HINT =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
@@ -24,6 +26,13 @@ test('a value that baton adopt has hidden in a variable is the raw value of its 
   const overrides = Object.entries({ hidden: '${env.BATON_VALUE_1}', own: '${env.OWN}' })
   const conf = await loadConfiguration(io, { conf: directory, overrides })
   expect([conf.getRaw('hidden'), conf.getRaw('own')]).toEqual(['pdu1', '${env.OWN}'])
+})
+
+test('advice that a notification passes on names the directory of HADOOP_CONF_DIR', async () => {
+  const env = { HADOOP_CONF_DIR: directory, [FOR_OTHER_SHELLS]: '1' }
+  const io = { env, runtime: async () => createNodeRuntime() }
+  const complete = commandCompleter(await loadConfiguration(io, { overrides: [] }), undefined)
+  expect(complete(cmd`baton resume`)).toBe(cmd`baton --conf ${directory} resume`)
 })
 
 test('haadmin adds a hint to its error if no configuration was found', async () => {
