@@ -14,7 +14,7 @@ import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch, membersIn } from './election-watch.ts'
 import { EnsembleComparison } from './ensemble-comparison.ts'
 import type { LastAnswers } from './last-answers.ts'
-import { collectServerLists, mayHaveList, ServerSessions } from './server-sessions.ts'
+import { collectServerLists, mayHaveList, type ServerSessions } from './server-sessions.ts'
 
 interface CoordinationOptions {
   readonly runtime: Runtime
@@ -22,6 +22,7 @@ interface CoordinationOptions {
   readonly nameservice: string
   readonly logIn?: LogIn | undefined
   readonly credential?: InitiatorCredential
+  readonly sessions: ServerSessions
 }
 
 type CoordinationFacts = Pick<
@@ -39,14 +40,14 @@ export interface Coordination {
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
   readonly ensemble?: EnsembleComparison
-  readonly sessions?: ServerSessions
+  readonly sessions?: Pick<ServerSessions, 'ask' | 'forget'>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
   close(): Promise<void>
 }
 
 export async function openCoordination(
-  { conf, nameservice, runtime, logIn, credential = 'ticketCache' }: CoordinationOptions,
+  { conf, nameservice, runtime, logIn, sessions, credential = 'ticketCache' }: CoordinationOptions,
   targets: readonly HaServiceTarget[],
 ): Promise<Coordination> {
   const own = targets[0]?.conf ?? conf
@@ -54,7 +55,6 @@ export async function openCoordination(
     const config = await readElectionConfig(own, nameservice, runtime)
     const withLogin = logIn === undefined ? config : withTicketLogin(config, credential)
     const election = new ElectionWatch(runtime, withLogin, targets)
-    const sessions = new ServerSessions(runtime, withLogin)
     const findPrincipals = async (): Promise<readonly ServiceNames[]> => {
       const login = withLogin.sasl?.kerberos
       if (login === undefined || (login.credential ?? 'ticketCache') !== credential) return []
@@ -77,10 +77,11 @@ export async function openCoordination(
       ensemble: new EnsembleComparison(runtime, withLogin),
       askElection: () => election.ask(),
       askMembers: () => election.askMembers(),
-      sessions,
-      close: async () => {
-        await Promise.all([election.close(), sessions.close()])
+      sessions: {
+        ask: address => sessions.ask(address, withLogin),
+        forget: address => sessions.forget(address),
       },
+      close: () => election.close(),
     }
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error

@@ -63,6 +63,7 @@ import { PartyLists } from './party-lists.ts'
 import { withPlacement } from './placement.ts'
 import { isSuperuserAt, needsObserver, RemoteStalls } from './remote-stalls.ts'
 import { reuseInConsole } from './reused-beans.ts'
+import type { ServerSessions } from './server-sessions.ts'
 import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
@@ -87,6 +88,8 @@ export interface NameserviceWatchOptions {
   readonly runtime: Runtime
   readonly conf: Configuration
   readonly nameservice: string
+  /** Shared by the watches of a command, which closes them. */
+  readonly sessions: ServerSessions
   /** The user name that the servers see. */
   readonly user: string
   /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */

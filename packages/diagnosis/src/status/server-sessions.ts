@@ -11,6 +11,7 @@ import {
   configOf,
   findVoter,
   guessClientAddress,
+  isSameServer,
   listServerLists,
   votersIn,
 } from '../core/spare/server-lists.ts'
@@ -26,30 +27,38 @@ const CLOSE_WITHIN_MS = 500
 const READ_WITHIN_MS = 2 * ANSWER_WITHIN_MS
 const NO_SESSION = silent('it has accepted no session in time', 'late')
 
-/** Repeated polls keep the sessions, because opening one is a write. */
+/**
+ * Repeated polls keep the sessions, because opening one is a write. All nameservices of a command
+ * share them, because a server limits the connections of each host (`maxClientCnxns`).
+ */
 export class ServerSessions {
-  readonly #open: (address: string) => ZooKeeper
+  readonly #runtime: Runtime
   readonly #sessions = new Map<string, ZooKeeper>()
   #isClosed = false
 
-  constructor(runtime: Runtime, access?: ZooKeeperAccess) {
-    this.#open = address =>
-      new ZooKeeper({
-        runtime,
-        ...(access && zooKeeperAccess(access)),
-        connectString: address,
-        renewSession: true,
-        closeTimeoutMs: CLOSE_WITHIN_MS,
-      })
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime
   }
 
-  async ask(address: string): Promise<Answer<OwnConfig>> {
+  /** `access` is used only if the server has no session yet. */
+  async ask(address: string, access?: ZooKeeperAccess): Promise<Answer<OwnConfig>> {
     if (this.#isClosed) return NO_SESSION
-    const zookeeper = this.#sessions.get(address) ?? this.#open(address)
+    const zookeeper = this.#sessions.get(address) ?? this.#open(address, access)
     this.#sessions.set(address, zookeeper)
     const answer = await toAnswer(readConfig(zookeeper))
-    if (answer.kind !== 'answered') await this.forget(address)
+    if (answer.kind !== 'answered' && this.#sessions.get(address) === zookeeper)
+      await this.forget(address)
     return answer.kind === 'silent' ? NO_SESSION : answer
+  }
+
+  #open(address: string, access: ZooKeeperAccess | undefined): ZooKeeper {
+    return new ZooKeeper({
+      runtime: this.#runtime,
+      ...(access && zooKeeperAccess(access)),
+      connectString: address,
+      renewSession: true,
+      closeTimeoutMs: CLOSE_WITHIN_MS,
+    })
   }
 
   /** Ends the attempts to reach a server. */
@@ -109,10 +118,15 @@ export async function collectServerLists(
     )
   const distinct = new Map(missing.map(one => [formatAddress(one), one]))
   // Silence at a guessed address proves nothing.
-  const further = (await Promise.all([...distinct.values()].map(ask)))
-    .filter(server => configOf(server))
+  const found = (await Promise.all([...distinct.values()].map(ask))).filter(one => configOf(one))
+  const further = found
+    .filter(server => !named.some(one => isSameServer(one, server)))
     .map(server => ({ ...server, isUnlisted: true }))
-  const all = named.length === 0 ? [...further, ...asked] : [...asked, ...further]
+  const withAliases = named.map(server => ({
+    ...server,
+    aliases: found.filter(one => isSameServer(one, server)).map(({ address }) => address),
+  }))
+  const all = named.length === 0 ? [...further, ...asked] : [...withAliases, ...further]
   const known = further.length === 0 ? places : (await survey(all)).places
   return { further, lists: listServerLists(all, assumed, known) }
 }

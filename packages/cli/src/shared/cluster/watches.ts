@@ -1,6 +1,7 @@
 import {
   ADVICE_WITHOUT_HA,
   NameserviceWatch,
+  ServerSessions,
   type LocalPort,
   type NameserviceStatus,
   type StallQuery,
@@ -52,6 +53,7 @@ export async function withWatches<T>(
   const tickets = { conf, runtime, credential: login.credential }
   const logIn = await openKerberosLogIn(tickets)
   const webTicket = await openWebTickets(tickets)
+  const sessions = new ServerSessions(runtime)
   const common = {
     ...login,
     command,
@@ -59,6 +61,7 @@ export async function withWatches<T>(
     conf,
     logIn,
     webTicket,
+    sessions,
     user: userName(io),
     environment: io.env,
   }
@@ -75,7 +78,7 @@ export async function withWatches<T>(
   try {
     return await task(watches, login)
   } finally {
-    await Promise.all(watches.map(watch => watch.close()))
+    await Promise.all([sessions, ...watches].map(one => one.close()))
   }
 }
 

@@ -21,6 +21,7 @@ const GROUPED = lines('h1 h2 h3 h4 h5', 'group.1=1\ngroup.2=2\ngroup.3=3:4:5')
 const REORDERED = lines('p1 p2 p3', 'group.1=3:2:1\nweight.3=1\nweight.1=1')
 const EQUAL = lines('p1 p2 p3', 'group.1=1:2:3\nweight.1=1\nweight.3=1')
 const MOVED = lines('h1 h2 old')
+const TRANSLATED = [1, 2, 3].map(id => PRIVATE.replace(`p${id}`, `inner${id}`))
 const HIDDEN = { kind: 'withheld', why: 'the login has failed' }
 
 /** Each server has a list, gives another answer to that question, or is down. The first one leads. */
@@ -53,6 +54,7 @@ test.each([
     ['h1', 'h2', 'h3'].map(own => THREE.replace(own, '0.0.0.0')),
     'h1',
   ],
+  ['each server names itself otherwise than its peers do', TRANSLATED, 'h1'],
   ['the server has no weight', [WEIGHTED, WEIGHTED, WEIGHTED], 'h3'],
   ['the servers print one rule differently', [EQUAL, EQUAL, REORDERED], 'h1'],
   ['two servers are most of the groups', [GROUPED, GROUPED, GROUPED, null, null], 'h3'],
@@ -74,6 +76,8 @@ test.each([
   ],
   [/of 5 in the list of the server h3/, [THREE, THREE, FIVE], 'h2'],
   [/server.3 on old is not seen/, [MOVED, THREE, THREE], 'h2'],
+  [/server.3 on old is not seen/, [MOVED, MOVED, THREE], 'h2'],
+  [/server.3 on old is not seen/, TRANSLATED.with(0, lines('inner1 p2 old')), 'h2'],
   [/h3:2181 does not report/, [PRIVATE, PRIVATE, null], 'h2'],
   [/may elect no leader/, [THREE, FIVE, THREE, FIVE, FIVE], 'h1'],
   [/not judged.*from the server h3/, [THREE, THREE, NO_ANSWER], 'h2'],

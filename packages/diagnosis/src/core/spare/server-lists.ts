@@ -41,22 +41,59 @@ function hasId({ own }: CoordinationServerFacts, { sid }: QuorumServer): boolean
   return (own && valueOf(own)?.sid) === sid % SIDS_IN_SESSIONS
 }
 
+/** True if both addresses lead to one server. After a move, the own lines would differ. */
+export function isSameServer(
+  one: CoordinationServerFacts,
+  other: CoordinationServerFacts,
+): boolean {
+  const address = peerAddressOf(one)
+  return (
+    address !== undefined && address === peerAddressOf(other) && configOf(one) === configOf(other)
+  )
+}
+
+/** Returns the addresses that the other servers have for this one. */
+function listInPeers(server: CoordinationServerFacts, servers: Servers): readonly string[] {
+  return servers
+    .filter(peer => !isSameServer(peer, server))
+    .flatMap(peer => votersIn(configOf(peer)).filter(voter => hasId(server, voter)))
+    .map(({ quorumAddress }) => formatAddress(quorumAddress))
+}
+
+/** Behind NAT or in containers, every server's own line has an address that no peer uses. */
+function isTranslated(servers: Servers, { isSameHost }: Places): boolean {
+  const told = servers.filter(server => configOf(server))
+  return (
+    told.length > 1 &&
+    told.every(server => {
+      const own = peerAddressOf(server)
+      return own !== undefined && !listInPeers(server, told).some(one => isSameHost(one, own))
+    })
+  )
+}
+
 /** The id decides, because zoo.cfg may use the names of another network than clients do. */
 export function findVoter(
   voter: QuorumServer,
   servers: Servers,
-  { isSameHost }: Places,
+  places: Places,
+  candidates = servers,
 ): CoordinationServerFacts | undefined {
+  const { isSameHost } = places
   const inLine = formatAddress(voter.quorumAddress)
-  const isAt = ({ address }: CoordinationServerFacts): boolean => {
-    const guess = guessClientAddress(voter, portOf(address))
-    return guess.port === portOf(address) && isSameHost(formatAddress(guess), address)
-  }
+  const isAt = ({ address: asked, aliases = [] }: CoordinationServerFacts): boolean =>
+    [asked, ...aliases].some(address => {
+      const guess = guessClientAddress(voter, portOf(address))
+      return guess.port === portOf(address) && isSameHost(formatAddress(guess), address)
+    })
   // A server may have moved to another host and kept its id.
   const isUnmoved = (server: CoordinationServerFacts): boolean =>
-    !namesHost(voter.quorumAddress) || isSameHost(peerAddressOf(server) ?? inLine, inLine)
-  const withId = servers.filter(server => hasId(server, voter))
-  const withoutId = servers.filter(server => configOf(server) === undefined)
+    !namesHost(voter.quorumAddress) ||
+    isSameHost(peerAddressOf(server) ?? inLine, inLine) ||
+    (isTranslated(servers, places) &&
+      listInPeers(server, servers).every(one => isSameHost(one, inLine)))
+  const withId = candidates.filter(server => hasId(server, voter))
+  const withoutId = candidates.filter(server => configOf(server) === undefined)
   return withId.find(isAt) ?? withId.find(isUnmoved) ?? withoutId.find(isAt)
 }
 
@@ -93,7 +130,7 @@ function seatVoters(
   if (voters.length === 0) return undefined
   const free = new Set(servers)
   const found = voters.map(voter => {
-    const server = findVoter(voter, [...free], places)
+    const server = findVoter(voter, servers, places, [...free])
     if (server !== undefined) free.delete(server)
     return server
   })

@@ -417,6 +417,8 @@ export interface CoordinationServerFacts {
   readonly answer: Answer<ServingServerFacts | null>
   /** Absent if the server takes no part in an ensemble. */
   readonly own?: Answer<OwnConfig>
+  /** The further client addresses at which it has answered. */
+  readonly aliases?: readonly string[]
   /** True if only the list of another server names it. */
   readonly isUnlisted?: boolean
   /** The ids of the NameNodes that run on the same host. */
