@@ -2,7 +2,7 @@
  * `baton fence test --really`: fences a standby. The methods run in this process, with the rights of
  * its user. No daemon takes part, so nobody can request this over the network.
  */
-import { judgeTestFence } from '@baton/diagnosis/spare'
+import { judgeTestFence, type FenceScope } from '@baton/diagnosis/spare'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
 import { cmd, fail, formatAddress, NetworkError, sleep, type Result } from '@baton/runtime'
@@ -28,9 +28,9 @@ export async function fenceStandby(
 ): Promise<number> {
   const { io, conf } = site
   requireOffered(conf, ['rpc'])
-  const beside = await judge(site, subject)
-  if (!beside.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${beside.reason}`)
-  if (!(await confirm(io, buildQuestion(subject, beside.value)))) {
+  const scope = await judge(site, subject)
+  if (!scope.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${scope.reason}`)
+  if (!(await confirm(io, buildQuestion(subject, scope.value)))) {
     return report.conclude(EXIT.problem, 'Nothing was fenced: you did not agree.')
   }
   const exitCode = await unlessInterrupted(io, signal => runMethods(site, subject, report, signal))
@@ -38,12 +38,13 @@ export async function fenceStandby(
   return exitCode ?? report.conclude(EXIT.interrupted, text)
 }
 
-function buildQuestion({ target, trials }: Subject, beside: readonly string[]): string {
+function buildQuestion({ target, trials }: Subject, { beside, assumptions }: FenceScope): string {
   const { namenodeId: id, nameserviceId, host } = target
   const others = [...beside, 'anything else there'].join(', ')
   return [
     `This really fences ${id}, a standby of ${nameserviceId}, with ${trials.map(one => one.method).join(', then ')}.`,
     `A method may switch off the host ${host}, and so stop ${others}.`,
+    ...assumptions,
     'Make sure that each method addresses that host, and that you can switch it on again.',
     `${id} cannot take over until it has been started again.`,
     `Fence ${id}?`,
@@ -90,7 +91,7 @@ async function runMethods(
   )
 }
 
-async function judge(site: TestSite, subject: Subject): Promise<Result<readonly string[]>> {
+async function judge(site: TestSite, subject: Subject): Promise<Result<FenceScope>> {
   const { target, from, address } = subject
   const options = { conf: site.conf, beside: formatAddress(address) }
   let cluster = await viewCluster(site.io, options)

@@ -27,7 +27,9 @@ export async function inspectEnsemble(
     if (server.answer === CLOSED) return { ...server, answer: NOT_ADMITTED, own: NOT_ADMITTED }
     if (!mayHaveList(server)) return server
     const told = await sessions.ask(server.address)
-    return { ...server, own: told.kind === 'answered' ? told : NOT_ADMITTED }
+    // A port that has answered `srvr` needs no TLS, and would say that it requires a login.
+    const mayNeedTls = told.kind === 'silent' && server.answer.kind === 'withheld'
+    return { ...server, own: mayNeedTls ? NOT_ADMITTED : told }
   }
   try {
     const answers = await Promise.all(addresses.map(ask))

@@ -9,7 +9,7 @@ import { coupledUnitOf } from './old-names.ts'
 import { restartsInUpdate } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
-import { reasonsToKeep } from './quorum.ts'
+import { assumptionsOf, reasonsToKeep } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
 import { describeStopped, isRetired } from './retirement.ts'
 import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
@@ -237,6 +237,7 @@ function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
     part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
   return [
     ...(view === undefined ? [] : reasonsToKeep(part, view, isUndo)),
+    ...(view === undefined ? [] : assumptionsOf(part, view, isUndo)),
     ...(isSingle
       ? ['This is the only coordination server, so no failover is possible while it restarts.']
       : []),

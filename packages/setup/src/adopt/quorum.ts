@@ -1,5 +1,5 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it counts again. */
-import { findObstacles } from '@baton/diagnosis/spare'
+import { findObstacles, listAssumptions, type ClusterView } from '@baton/diagnosis/spare'
 import { cmd } from '@baton/runtime'
 import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
@@ -27,9 +27,18 @@ export function reasonsToKeep(
       },
     ]
   }
-  // Going back may be the remedy for an outage, so only the stop itself must be harmless.
-  const needsService = !isUndo || part === 'journalnode' || part === 'namenode'
-  return findRefusals(part, view, needsService ? 'restart' : 'rescue')
+  return findRefusals(part, view, purposeOf(part, isUndo))
+}
+
+/** Returns the sentences that name what was assumed, if there is no reason against the stop. */
+export function assumptionsOf(part: Part, view: View | Failed, isUndo: boolean): readonly string[] {
+  if ('failure' in view || reasonsToKeep(part, view, isUndo).length > 0) return []
+  return listAssumptions(toCluster(part, view), { purpose: purposeOf(part, isUndo), parts: [part] })
+}
+
+/** Going back may be the remedy for an outage, so only the stop itself must be harmless. */
+function purposeOf(part: Part, isUndo: boolean): 'restart' | 'rescue' {
+  return !isUndo || part === 'journalnode' || part === 'namenode' ? 'restart' : 'rescue'
 }
 
 /**
@@ -64,14 +73,18 @@ function ownGroups(part: Part, { groups }: View): readonly Group[] {
   )
 }
 
-function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
+function toCluster(part: Part, view: View): ClusterView {
   const nameservices = ownGroups(part, view).map(({ nameNodes, members, lists }) => ({
     name: '',
     lists,
     nameNodes,
     ...(part === 'server' ? { server: members } : { journalnode: members }),
   }))
-  const cluster = { nameservices, otherJournals: view.otherJournals ?? [] }
+  return { nameservices, otherJournals: view.otherJournals ?? [] }
+}
+
+function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
+  const cluster = toCluster(part, view)
   return findObstacles(cluster, { purpose, parts: [part] }).map(({ kind, text, remedy, risk }) => ({
     text,
     remedy,

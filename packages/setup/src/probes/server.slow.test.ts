@@ -1,7 +1,7 @@
 import { readZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { reasonsToKeep } from '../adopt/quorum.ts'
+import { assumptionsOf, reasonsToKeep } from '../adopt/quorum.ts'
 import { viewEnsemble } from './server.ts'
 
 const IDS = [1, 2, 3]
@@ -11,6 +11,34 @@ const COMMON = [
   ...['tickTime=1000', 'initLimit=10', 'syncLimit=3', ...IDS.map(line)],
 ]
 
+/** The servers run with the further lines `running`, which /zoo.cfg lacks. */
+function startEnsemble(running) {
+  const sim = new Simulation({ seed: 1 })
+  for (const id of IDS) {
+    const host = sim.host(`h${id}`)
+    host.disk.put('/zk/myid', Buffer.from(String(id)))
+    host.disk.put('/zoo.cfg', Buffer.from(COMMON.join('\n')))
+    host.disk.put('/running.cfg', Buffer.from([...COMMON, ...running].join('\n')))
+    host.spawn('server', async runtime => {
+      const config = await readZooCfg(runtime.disk, '/running.cfg')
+      const server = await startServer({ runtime, config })
+      await server.whenEnded
+    })
+  }
+  return sim
+}
+
+async function viewOn(sim, host, change = runtime => runtime) {
+  await sim.runFor(20_000)
+  const views = []
+  sim.host(host).spawn('adopt', async runtime => {
+    views.push(await viewEnsemble(change(runtime), await readZooCfg(runtime.disk, '/zoo.cfg')))
+  })
+  await sim.runUntil(() => views.length > 0)
+  // A view reaches the command as JSON.
+  return JSON.parse(JSON.stringify(views[0]))
+}
+
 test.each([
   ['nothing else', [], 2, true],
   ['no weight for another server', ['group.1=1:2:3', 'weight.3=0'], 2, false],
@@ -19,36 +47,41 @@ test.each([
 ])(
   'adopt knows whether the ensemble survives if it runs with %s, whatever zoo.cfg says now',
   async (_, running, id, survives) => {
-    const sim = new Simulation({ seed: 1 })
-    for (const one of IDS) {
-      const host = sim.host(`h${one}`)
-      host.disk.put('/zk/myid', Buffer.from(String(one)))
-      host.disk.put('/zoo.cfg', Buffer.from(COMMON.join('\n')))
-      host.disk.put('/running.cfg', Buffer.from([...COMMON, ...running].join('\n')))
-      host.spawn('server', async runtime => {
-        const server = await startServer({
-          runtime,
-          config: await readZooCfg(runtime.disk, '/running.cfg'),
-        })
-        await server.whenEnded
-      })
-    }
-    const viewOn = async host => {
-      await sim.runFor(20_000)
-      const views = []
-      sim.host(host).spawn('adopt', async runtime => {
-        views.push(await viewEnsemble(runtime, await readZooCfg(runtime.disk, '/zoo.cfg')))
-      })
-      await sim.runUntil(() => views.length > 0)
-      // A view reaches the command as JSON.
-      return JSON.parse(JSON.stringify(views[0]))
-    }
-    const view = await viewOn(`h${id}`)
+    const sim = startEnsemble(running)
+    const view = await viewOn(sim, `h${id}`)
     expect(view.servers.flatMap(({ fault }) => fault ?? [])).toEqual([])
     expect(reasonsToKeep('server', view, false)).toMatchObject(
       survives ? [] : [{ kind: 'majority' }],
     )
     sim.host(`h${id}`).crash()
-    expect((await viewOn('h1')).servers.some(({ isLeader }) => isLeader)).toBe(survives)
+    expect((await viewOn(sim, 'h1')).servers.some(({ isLeader }) => isLeader)).toBe(survives)
   },
 )
+
+/** Only the first connection to each server, which carries `srvr`, reaches its port. */
+function withoutSessions(runtime) {
+  const asked = new Set()
+  const connect = (address, options) => {
+    const port = asked.has(address.host) ? 1 : address.port
+    asked.add(address.host)
+    return runtime.network.connect({ ...address, port }, options)
+  }
+  const get = (network, key) => (key === 'connect' ? connect : network[key]?.bind(network))
+  return { ...runtime, network: new Proxy(runtime.network, { get }) }
+}
+
+test('adopt does not rely on zoo.cfg if the servers accept no session in time', async () => {
+  const sim = startEnsemble([line(4), line(5)])
+  expect(reasonsToKeep('server', await viewOn(sim, 'h2', withoutSessions), false)).toMatchObject([
+    { risk: 'unverified', text: expect.stringContaining('no session in time') },
+  ])
+})
+
+test('adopt relies on zoo.cfg if the servers require a login, and says so', async () => {
+  const sim = startEnsemble(['enforce.auth.enabled=true', 'enforce.auth.schemes=digest'])
+  const view = await viewOn(sim, 'h2')
+  expect(reasonsToKeep('server', view, false)).toEqual([])
+  expect(assumptionsOf('server', view, false)).toEqual([
+    expect.stringContaining('the configured list was judged'),
+  ])
+})

@@ -1,16 +1,29 @@
 /** Decides whether an operator may fence a NameNode as a test. Any method may switch its host off. */
 import type { Identity } from '@baton/hadoop'
 import { fail, succeed, type Result } from '@baton/runtime'
-import { NOUNS, PARTS, SEE_STATUS, type ClusterView, type NameNodeView } from './cluster.ts'
+import {
+  NOUNS,
+  PARTS,
+  SEE_STATUS,
+  type ClusterView,
+  type Loss,
+  type NameNodeView,
+} from './cluster.ts'
 import { adviseDetour } from './observers.ts'
-import { findObstacles } from './obstacles.ts'
+import { findObstacles, listAssumptions } from './obstacles.ts'
 import { ADVICE_ON_RIGHTS } from './roles.ts'
 
-/** Returns the other daemons that are known to run on the target's host, or the sentences against it. */
+export interface FenceScope {
+  /** The other daemons that are known to run on the target's host. */
+  readonly beside: readonly string[]
+  readonly assumptions: readonly string[]
+}
+
+/** Fails with the sentences against the test. */
 export function judgeTestFence(
   cluster: ClusterView,
   { nameserviceId, namenodeId: id }: Identity,
-): Result<readonly string[]> {
+): Result<FenceScope> {
   const nodes = cluster.nameservices.find(({ name }) => name === nameserviceId)?.nameNodes ?? []
   const target = nodes.find(node => node.id === id)
   if (target?.state === 'active') return fail(`${id} is the active NameNode. Name a standby.`)
@@ -27,13 +40,17 @@ export function judgeTestFence(
   // The state of a busy NameNode may be that of an unfinished transition.
   const busy = nodes.find(({ isBusy }) => isBusy)
   if (busy !== undefined) return fail(`${busy.id} is busy. Try again later.`)
-  const [obstacle] = findObstacles(cluster, {
+  const loss: Loss = {
     purpose: 'fence',
     parts: PARTS,
     isWholeHost: true,
     isNodeUnknown: cluster.isInPods,
-  })
-  if (obstacle === undefined) return succeed(listBeside(cluster, target))
+  }
+  const [obstacle] = findObstacles(cluster, loss)
+  if (obstacle === undefined) {
+    const assumptions = listAssumptions(cluster, loss)
+    return succeed({ beside: listBeside(cluster, target), assumptions })
+  }
   const { nameservice = 'HDFS', text, remedy } = obstacle
   return fail(`${nameservice} may need the host of ${id}. ${text} ${remedy}`)
 }

@@ -178,7 +178,10 @@ test('JournalNodes are paired with channels by address, and only the rest by pos
 test.each([{}, { jn2: DOWN }])(
   'a standby may be fenced if the other hosts keep both majorities: %j',
   changes => {
-    expect(fence(changes).value).toEqual(['the coordination server h2:1', 'the JournalNode h2:1'])
+    expect(fence(changes).value.beside).toEqual([
+      'the coordination server h2:1',
+      'the JournalNode h2:1',
+    ])
   },
 )
 
@@ -231,4 +234,10 @@ test('the only NameNode of a nameservice must stay, but the other parts of its h
   expect(ask()).toMatchObject([{ nameservice: 'solo' }])
   expect(ask('journalnode', 'server', 'zkfc')).toEqual([])
   expect(judgeTestFence(view, { nameserviceId: 'a', namenodeId: 'nn2' }).reason).toMatch(/^solo/)
+})
+
+test('a permitted test fence names its assumptions', () => {
+  const view = { ...cluster({}), isInPods: true }
+  const { value } = judgeTestFence(view, { nameserviceId: 'a', namenodeId: 'nn2' })
+  expect(value.assumptions).toEqual([expect.stringContaining('nodes of the pods are unknown')])
 })
