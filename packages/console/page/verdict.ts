@@ -44,7 +44,16 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
   const tone = isOutage ? 'alarm' : isCalm ? 'calm' : 'wary'
   const more = survival === '' ? undefined : sentence(survival)
   const active = nameNodes.find(({ state }) => state === 'active')?.id
-  const lost = hostLoss === null ? undefined : `if the host of ${active} is gone, ${hostLoss.text}`
+  const lost =
+    hostLoss === null
+      ? undefined
+      : [
+          sentence(`if the host of ${active} is gone, ${hostLoss.text}`),
+          hostLoss.remedy ?? [],
+          hostLoss.assumptions ?? [],
+        ]
+          .flat()
+          .join(' ')
   return { name, tone, says: serving, more, hostLoss: lost }
 }
 
@@ -105,6 +114,6 @@ function header({ name, tone, says, more, hostLoss }: Summary): Element {
     [reason && sentence(reason), more].map(
       text => text && element('p', { class: 'more' }, withCode(text)),
     ),
-    hostLoss && element('p', { class: 'host' }, withCode(sentence(hostLoss))),
+    hostLoss && element('p', { class: 'host' }, withCode(hostLoss)),
   )
 }

@@ -65,3 +65,14 @@ test.each([
     count,
   )
 })
+
+test('the short form keeps the remedy and the assumptions of a forecast', () => {
+  const status = {
+    ...{ nameservice: 'c', verdict: { text: 'the verdict' }, findings: [DOWN], actions: [] },
+    ...{ journalNodes: [], coordinationServers: [], nameNodes: [] },
+    hostLoss: { text: 'the forecast', remedy: 'The step.', assumptions: ['The scope.'] },
+  }
+  expect(renderBrief([status], { columns: 100 }).join('\n')).toContain(
+    'the forecast\n  -> The step.\nThe scope.',
+  )
+})

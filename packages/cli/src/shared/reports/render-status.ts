@@ -207,13 +207,18 @@ export function renderServices(status: NameserviceStatus): readonly string[] {
     const count = `${answering.length + blankCount + deniedCount} of ${journalNodes.length}`
     lines.push(`JournalNodes: ${count} answer${denied}${blank}${usable}${held}`)
   }
-  return [...lines, ...renderForecast(status), ...(status.hostLoss?.assumptions ?? [])]
+  return [...lines, ...renderForecast(status)]
 }
 
 export function renderForecast({ hostLoss, nameNodes }: NameserviceStatus): readonly string[] {
   if (!hostLoss) return []
   const active = nameNodes.find(({ state }) => state === 'active')?.id
-  return [`if the host of ${active} loses power or network: ${hostLoss.text}`]
+  const { text, remedy, assumptions = [] } = hostLoss
+  return [
+    `if the host of ${active} loses power or network: ${text}`,
+    ...(remedy === undefined ? [] : [`  -> ${remedy}`]),
+    ...assumptions,
+  ]
 }
 
 type Member = readonly [name: string, software: Software]

@@ -90,10 +90,14 @@ function explain(
       : `Without ${lost}, the others would be no majority of ${voterCount}${scope}`
   if (!holds(() => true)) {
     const weights = weightsIn(list).length > 0 ? ', or change weight.N and group.N in zoo.cfg,' : ''
+    const outside =
+      isOneHidden && loss.isNodeUnknown
+        ? ' If they run outside Kubernetes, use their full host names.'
+        : ''
     const remedy =
       isOneHidden && loss.purpose === 'stop'
         ? `If no ${noun} of this cluster stops, name only the other parts.`
-        : `Add or move ${noun}s${weights} until a majority of them runs on other hosts.`
+        : `Add or move ${noun}s${weights} until a majority of them runs on other hosts.${outside}`
     return { text: `${head}.${hidden}`, remedy }
   }
   const text = `${head}: ${listReasons(out)}.${hidden}`

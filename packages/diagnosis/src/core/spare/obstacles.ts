@@ -24,6 +24,7 @@ import {
   requireOneActive,
   requireService,
 } from './roles.ts'
+import { isExternal } from './tally.ts'
 
 interface Need {
   readonly of: readonly Loss['purpose'][]
@@ -96,7 +97,11 @@ export function listAssumptions({ nameservices }: ClusterView, loss: Loss): read
       needs.flatMap(need => selectLists(need, one, loss)).flatMap(list => list ?? []),
     ),
   )
-  return [...new Set(assumed), ...(loss.isNodeUnknown ? [ONE_PER_NODE] : [])]
+  if (!loss.isNodeUnknown) return [...new Set(assumed)]
+  const external = QUORUMS.filter(part => nameservices.some(one => isExternal(one[part]))).map(
+    part => `By its host name, each ${NOUNS[part]} was taken to run outside Kubernetes.`,
+  )
+  return [...new Set(assumed), ONE_PER_NODE, ...external]
 }
 
 function listNeeds({ purpose }: Loss): readonly Need[] {

@@ -68,12 +68,17 @@ export function keepQuorum(
   })
 }
 
+const IF_UNREAD: Readonly<Record<QuorumPart, string>> = {
+  server: "see in that server's log why it refuses a session, as with maxClientCnxns",
+  journalnode: "let this host reach that NameNode's web port",
+}
+
 function describeUnread(list: MemberList, isInChange: boolean): Obstacle {
   const { part, unknown } = list
   const doubt = `the list of ${NOUNS[part]}s could not be read from ${nameParty(list)} (${unknown?.why})`
   const remedy = isInChange
     ? COMPLETE_CHANGE
-    : "Run this command again. If that lasts, see in that server's log why it refuses a session, as with maxClientCnxns."
+    : `Run this command again. If that lasts, ${IF_UNREAD[part]}.`
   const text = `The majority was not judged, because ${doubt}.`
   return { kind: 'majority', part, text, remedy, doubt, risk: 'unverified' }
 }

@@ -1,4 +1,6 @@
 /** Says what remains of one party's list of members without the members of a host. */
+import { hostOf } from '../status/answers.ts'
+import { isOutsideKubernetes } from '../status/pods.ts'
 import type { Loss, Member, MemberList, QuorumPart } from './cluster.ts'
 import { isQuorum } from './lists.ts'
 
@@ -35,8 +37,10 @@ export function tally(quorum: Quorum, loss: Loss): Tally {
   // A member may run on the host under a translated address. A fence cannot read that host's
   // process table, so it assumes this of every quorum that already lacks a member.
   const mayRunHere = purpose === 'fence' ? out.length > 0 : running.includes(part)
+  // Likewise, an external host may be a node after all.
+  const mayShareNode = isNodeUnknown && (out.length > 0 || !isExternal(members))
   const isOneHidden =
-    (isNodeUnknown || (isStopping && mayRunHere)) && !members.some(({ isHere }) => isHere)
+    (mayShareNode || (isStopping && mayRunHere)) && !members.some(({ isHere }) => isHere)
   const lostCount = isOneHidden ? 1 : voters.length - others.length
   const holds: Tally['holds'] = isBack => {
     const counts = voters.map(
@@ -47,6 +51,11 @@ export function tally(quorum: Quorum, loss: Loss): Tally {
   }
   const leftCount = voters.length - lostCount - out.length
   return { voterCount: voters.length, lostCount, isOneHidden, out, leftCount, holds }
+}
+
+/** True if all members have the names of hosts outside Kubernetes. */
+export function isExternal(members: readonly Member[] = []): boolean {
+  return members.length > 0 && members.every(({ address }) => isOutsideKubernetes(hostOf(address)))
 }
 
 function listVoters({ part, members, list }: Quorum): readonly Member[] {

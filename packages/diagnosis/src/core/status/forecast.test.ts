@@ -105,6 +105,34 @@ test('in Kubernetes, a takeover is promised only while each quorum can spare any
   }
 })
 
+test.each([
+  ['zk.example.com', 'covered'],
+  ['zk-1.dc.example.com', 'covered'],
+  ['zookeeper', 'perhaps'],
+  ['zookeeper.infra', 'perhaps'],
+  ['zookeeper.infra.svc.cluster.local', 'perhaps'],
+  ['zk-0.headless.infra', 'perhaps'],
+  ['10.96.0.7', 'perhaps'],
+])('for pods whose only coordination server is %s, the forecast is %s', (host, outcome) => {
+  const coordinationServers = [{ address: `${host}:2181`, answer: WORKING.zk }]
+  const { hostLoss } = status({ ...IN_PODS, coordinationServers })
+  expect(hostLoss.outcome).toBe(outcome)
+  expect(hostLoss.remedy ?? hostLoss.assumptions.join()).toContain('outside Kubernetes')
+})
+
+test('pods get no promise from a damaged quorum, whose hosts may be nodes', () => {
+  const journalNodes = members('jn', '++-', true).map((one, at) => ({
+    ...one,
+    address: `node${at}.example.com:1`,
+  }))
+  expect(outcomes(status({ ...IN_PODS, journalNodes }))).toBe('ready/perhaps')
+})
+
+test('a bad forecast has a remedy, unless a finding has it', () => {
+  expect(status({ zk: '++' }).hostLoss.remedy).toMatch(/^Add or move coordination servers/)
+  expect(status({ zk: '++-' }).hostLoss.remedy).toBeUndefined()
+})
+
 /** The files name the JournalNodes 1 to 3. Those with the numbers 4 and 5 have been stopped. */
 const list = (name, numbers, more = {}) => ({
   ...{ part: 'journalnode', party: 'namenode', name },

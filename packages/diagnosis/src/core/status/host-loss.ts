@@ -13,6 +13,8 @@ import { fail, succeed } from '@baton/runtime'
 import type { Result } from '@baton/runtime'
 import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
 import type { FencingProof } from '@baton/zkfc'
+import { SEE_STATUS, type Obstacle } from '../spare/cluster.ts'
+import { COMPLETE_CHANGE } from '../spare/majority.ts'
 import { collectProofs, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { findLeaseFault } from './lease-faults.ts'
@@ -25,6 +27,8 @@ export interface HostLoss {
   readonly text: string
   /** Present with `perhaps` if an unknown fact is the reason. Since 0.10. */
   readonly isUnjudged?: true
+  /** The step that would let the quorums survive the loss, unless a finding has it. Since 0.10. */
+  readonly remedy?: string
   /** What was assumed in the place of facts that the daemons do not tell. Since 0.10. */
   readonly assumptions?: readonly string[]
 }
@@ -59,18 +63,33 @@ export function predictWithQuorums(
   standby: NameNodeFacts,
 ): HostLoss {
   const { obstacles, assumptions } = judgeHostLoss(facts, active, standby)
+  const advice = adviseOn(obstacles)
   const left = obstacles.flatMap(one => one.left ?? [])
   const why =
     left.length > 0
       ? `without that host, only ${left.join(' and ')} are available, which is no majority`
       : obstacles.find(({ doubt }) => doubt === undefined)?.text
-  if (why !== undefined) return { outcome: 'nobody', text: `no standby takes over: ${why}` }
+  if (why !== undefined)
+    return { outcome: 'nobody', text: `no standby takes over: ${why}`, ...advice }
   const byFencing = predictTakeover(facts, active, standby)
   if (byFencing.outcome === 'nobody') return byFencing
   const doubt = obstacles[0]?.doubt
   if (doubt !== undefined)
-    return { outcome: 'perhaps', text: `no takeover is promised: ${doubt}`, isUnjudged: true }
+    return {
+      outcome: 'perhaps',
+      text: `no takeover is promised: ${doubt}`,
+      isUnjudged: true,
+      ...advice,
+    }
   return { ...byFencing, ...(assumptions.length > 0 && { assumptions }) }
+}
+
+/** Leaves out the advice to read the status, of which the forecast is a part. */
+function adviseOn(obstacles: readonly Obstacle[]): Pick<HostLoss, 'remedy'> {
+  const steps = obstacles
+    .map(({ remedy }) => remedy.replace(COMPLETE_CHANGE, '').trim())
+    .filter(remedy => remedy !== SEE_STATUS && remedy !== '')
+  return steps.length === 0 ? {} : { remedy: [...new Set(steps)].join(' ') }
 }
 
 function predictTakeover(

@@ -5,7 +5,7 @@
  * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
-import { cmd } from '@baton/runtime'
+import { cmd, isIpLiteral } from '@baton/runtime'
 import { isRefused } from './answers.ts'
 import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
 
@@ -42,6 +42,14 @@ export function podOf(
   const found = POD_NAMES.map(pattern => pattern.exec(host)?.groups).find(Boolean)
   const { name, namespace = kubernetes.namespace } = found ?? {}
   return name === undefined ? undefined : { name, namespace }
+}
+
+/** The forms of the names of Services and pods, also as the search path of a pod completes them. */
+const CLUSTER_NAME = /^(?:[^.]+-\d+\.)?[^.]+(?:\.[^.]+)?$|\.(?:svc|pod)(?:\.|$)/
+
+/** True if the name of a host shows that it is neither a pod nor a Service. */
+export function isOutsideKubernetes(host: string): boolean {
+  return !isIpLiteral(host) && !CLUSTER_NAME.test(host)
 }
 
 /** True if the NameNodes run in pods. */

@@ -1337,7 +1337,7 @@ test.each([
     'there is a single server',
     spread(serving.slice(0, 1)),
     journalNodes,
-    minority('0 of 1 coordination servers'),
+    { ...minority('0 of 1 coordination servers'), remedy: expect.stringMatching(/^Add or move/) },
   ],
 ])(
   'the prediction for a host loss counts the majorities if %s',
