@@ -18,6 +18,12 @@ const HOW_TO_SHOW: Readonly<Record<QuorumPart, string>> = {
   journalnode: 'let this caller read /jmx of the NameNodes and the JournalNodes',
   server: 'allow srvr in 4lw.commands.whitelist',
 }
+const HOW_TO_USE: Readonly<Record<QuorumPart, string>> = {
+  journalnode:
+    'restart the NameNodes and controllers with the full list, as in "Move a JournalNode" in deploy/maintenance.md',
+  server:
+    'remove :observer, as in "Change the list of coordination servers" in deploy/maintenance.md',
+}
 
 /** `isInChange` says that other parties have another list. */
 export function requireMajority(
@@ -71,12 +77,13 @@ function summarize(quorum: Quorum, loss: Loss, scope: string): Pick<Obstacle, 'l
 }
 
 function explain(
-  { part, list }: Quorum,
+  quorum: Quorum,
   loss: Loss,
   counted: Tally,
   scope: string,
 ): Pick<Obstacle, 'text' | 'remedy' | 'risk'> {
   const { voterCount, lostCount, isOneHidden, out, holds } = counted
+  const { part } = quorum
   const noun = NOUNS[part]
   const whyHidden = loss.isNodeUnknown
     ? SHARED_NODE
@@ -88,18 +95,8 @@ function explain(
     lostCount === 0
       ? `The ${noun}s have no majority of ${voterCount}${scope}`
       : `Without ${lost}, the others would be no majority of ${voterCount}${scope}`
-  if (!holds(() => true)) {
-    const weights = weightsIn(list).length > 0 ? ', or change weight.N and group.N in zoo.cfg,' : ''
-    const outside =
-      isOneHidden && loss.isNodeUnknown
-        ? ' If they run outside Kubernetes, use their full host names.'
-        : ''
-    const remedy =
-      isOneHidden && loss.purpose === 'stop'
-        ? `If no ${noun} of this cluster stops, name only the other parts.`
-        : `Add or move ${noun}s${weights} until a majority of them runs on other hosts.${outside}`
-    return { text: `${head}.${hidden}`, remedy }
-  }
+  if (!holds(() => true))
+    return { text: `${head}.${hidden}`, remedy: adviseOnLayout(quorum, loss, counted) }
   const text = `${head}: ${listReasons(out)}.${hidden}`
   if (holds(({ isJoining }) => isJoining)) {
     const wait = INSTEAD_OF_WAITING[loss.purpose] ?? ''
@@ -125,6 +122,27 @@ function explain(
       ? 'Name all servers of the ensemble and no others, with -D ha.zookeeper.quorum=HOST:PORT,... If one of them is down, start it.'
       : SEE_STATUS
   return { text, remedy }
+}
+
+/** Advises on a list that would have no quorum even if all its other members worked. */
+function adviseOnLayout(
+  { part, members, list }: Quorum,
+  loss: Loss,
+  { isOneHidden }: Tally,
+): string {
+  const noun = NOUNS[part]
+  if (isOneHidden && loss.purpose === 'stop')
+    return `If no ${noun} of this cluster stops, name only the other parts.`
+  const weights = weightsIn(list).length > 0 ? ', or change weight.N and group.N in zoo.cfg,' : ''
+  const unused = members.filter(one => !one.isVoter && !one.isHere).map(({ address }) => address)
+  const sentences = [
+    `Add or move ${noun}s${weights} until a majority of them runs on other hosts.`,
+    unused.length > 0 && `To make ${unused.join(' and ')} count, ${HOW_TO_USE[part]}.`,
+    isOneHidden &&
+      loss.isNodeUnknown &&
+      'If they run outside Kubernetes, use their full host names.',
+  ]
+  return sentences.filter(Boolean).join(' ')
 }
 
 /** Members with the same reason share one clause, so that a denial appears only once. */

@@ -241,3 +241,12 @@ test('a permitted test fence names its assumptions', () => {
   const { value } = judgeTestFence(view, { nameserviceId: 'a', namenodeId: 'nn2' })
   expect(value.assumptions).toEqual([expect.stringContaining('nodes of the pods are unknown')])
 })
+
+test.each([
+  ['journalnode', 'restart the NameNodes'],
+  ['server', 'remove :observer'],
+])('a refusal says how a running %s without a vote would count', (part, step) => {
+  const members = nameservice({})[part].map((one, at) => ({ ...one, isVoter: at < 2 }))
+  const [{ remedy }] = stop({ all: { [part]: members } }).obstacles
+  expect(remedy).toContain(`To make h3:1 count, ${step}`)
+})

@@ -187,3 +187,10 @@ test("a standby is lost with the active NameNode's host, except in a playground"
   expect(outcomes(status({ nameNodes }))).toBe('ready/nobody')
   expect(outcomes(status({ nameNodes, isOneMachine: true }))).toBe('ready/covered')
 })
+
+test('controllers whose leases name different JournalNodes are advised to restart', () => {
+  const nameNodes = [1, 2].map(nameNode)
+  nameNodes[1].controller.answer.value.lease.quorum = 'other'
+  const { remedy } = status({ nameNodes }).findings.find(({ rule }) => rule === 'host-loss')
+  expect(remedy).toMatch(/^restart the controllers with the same/)
+})

@@ -132,7 +132,7 @@ export const FENCING_RULES = defineRules([
     check: METHOD_FAILS,
     stopsSwitchover: false,
     logs: 'none',
-    find: ({ hostLoss, active }) =>
+    find: ({ hostLoss, active, candidates }) =>
       hostLoss?.outcome !== 'nobody'
         ? []
         : active.map(node => {
@@ -143,10 +143,16 @@ export const FENCING_RULES = defineRules([
               const remedy = `wait: a controller that has just started takes its lease once ${id} answers`
               return { about: id, why, remedy }
             }
+            const isListDisputed = candidates.some(one => {
+              const other = reportOf(one.controller)?.lease
+              return lease && other && other.quorum !== lease.quorum
+            })
             const forLease =
               reportOf(controller)?.lease?.freezeProblem?.remedy ??
               findLeaseFault(node)?.remedy ??
-              "run Baton's controller with a lease beside each NameNode"
+              (isListDisputed
+                ? 'restart the controllers with the same dfs.namenode.shared.edits.dir'
+                : "run Baton's controller with a lease beside each NameNode")
             return {
               about: id,
               why,
