@@ -30,7 +30,11 @@ interface Need {
   readonly of: readonly Loss['purpose'][]
   /** A quorum in the list of each such party that remains. */
   readonly quorum?: QuorumNeed
-  readonly inNameservice?: (nameservice: Nameservice, loss: Loss) => readonly Obstacle[]
+  readonly inNameservice?: (
+    nameservice: Nameservice,
+    loss: Loss,
+    cluster: ClusterView,
+  ) => readonly Obstacle[]
   readonly inCluster?: (cluster: ClusterView, loss: Loss) => readonly Obstacle[]
 }
 
@@ -84,7 +88,7 @@ const ONE_PER_NODE =
 
 export function findObstacles(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
   return [
-    ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss)),
+    ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss, cluster)),
     ...listNeeds(loss).flatMap(({ inCluster }) => inCluster?.(cluster, loss) ?? []),
   ]
 }
@@ -108,9 +112,15 @@ function listNeeds({ purpose }: Loss): readonly Need[] {
   return Object.values(NEEDS).filter(({ of }) => of.includes(purpose))
 }
 
-function judgeNameservice(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
+function judgeNameservice(
+  nameservice: Nameservice,
+  loss: Loss,
+  cluster: ClusterView,
+): readonly Obstacle[] {
   const found = listNeeds(loss).flatMap(({ quorum, inNameservice }) =>
-    quorum ? keepQuorum(quorum, nameservice, loss) : (inNameservice?.(nameservice, loss) ?? []),
+    quorum
+      ? keepQuorum(quorum, nameservice, loss)
+      : (inNameservice?.(nameservice, loss, cluster) ?? []),
   )
   // Without an active NameNode, `requireOneActive` names the cause of an unchecked majority.
   const isExplained =

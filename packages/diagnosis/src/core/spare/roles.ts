@@ -51,18 +51,26 @@ export function requireFinalized({ nameNodes }: Nameservice): readonly Obstacle[
   return nameNodes.some(({ isUpgrading }) => isUpgrading) ? [UPGRADING] : []
 }
 
-export function keepActive(nameservice: Nameservice, loss: Loss): readonly Obstacle[] {
+export function keepActive(
+  nameservice: Nameservice,
+  loss: Loss,
+  cluster: ClusterView,
+): readonly Obstacle[] {
   if (!stopsRole(loss)) return []
   return nameservice.nameNodes
     .filter(node => node.isHere && hasRole(node))
     .map(({ id }) => ({
       kind: 'active',
       text: `${id} on ${loss.purpose === 'fence' ? 'the same' : 'this'} host is the active NameNode.`,
-      remedy: adviseOnRole(nameservice, loss),
+      remedy: adviseOnRole(nameservice, loss, cluster),
     }))
 }
 
-function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
+function adviseOnRole(
+  { nameNodes }: Nameservice,
+  { purpose }: Loss,
+  { isInPods }: ClusterView,
+): string {
   if (purpose === 'restart' || purpose === 'rescue')
     return `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`
   const others = nameNodes.filter(node => !node.isHere)
@@ -73,9 +81,11 @@ function adviseOnRole({ nameNodes }: Nameservice, { purpose }: Loss): string {
   if (!others.some(canTakeOver)) {
     return `No NameNode on another host is seen to be ready. When ${cmd`baton status`} shows one, run ${cmd`baton switchover`}.`
   }
-  return others.some(({ controller }) => controller)
-    ? `First run ${cmd`sudo -u hdfs baton switchover`}.`
-    : `First make another NameNode active with ${cmd`baton haadmin -failover`}.`
+  if (!others.some(({ controller }) => controller))
+    return `First make another NameNode active with ${cmd`baton haadmin -failover`}.`
+  return isInPods
+    ? `First run ${cmd`baton switchover`} in a controller's container.`
+    : `First run ${cmd`sudo -u hdfs baton switchover`}.`
 }
 
 /** A NameNode must be known to restart in the state that it has now. */

@@ -250,3 +250,9 @@ test.each([
   const [{ remedy }] = stop({ all: { [part]: members } }).obstacles
   expect(remedy).toContain(`To make h3:1 count, ${step}`)
 })
+
+test('in a pod, which has no sudo, the advice is a plain switchover', () => {
+  const view = { ...cluster(SWAPPED), isInPods: true }
+  const [{ remedy }] = asPiped(judgeStop(view, { named: ['namenode'], running: [] })).obstacles
+  expect(remedy).toBe("First run baton switchover in a controller's container.")
+})
