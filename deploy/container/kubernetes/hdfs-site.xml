@@ -106,6 +106,7 @@
     <name>baton.zkfc.http-address</name>
     <value>9872</value>
   </property>
-  <!-- This file exists only with the component kerberos. -->
+  <!-- These files exist only with the components fencing and kerberos. -->
+  <xi:include href="/etc/fencing/hdfs-site.xml"><xi:fallback/></xi:include>
   <xi:include href="/etc/kerberos/hdfs-site.xml"><xi:fallback/></xi:include>
 </configuration>
