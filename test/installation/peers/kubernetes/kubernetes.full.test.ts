@@ -283,11 +283,11 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
       )
     await moveTo('Observer')
     // A restarted container is not ready until its probe succeeds. The NameNode keeps its state.
-    const count = 'initContainerStatuses[0].restartCount'
+    const count = 'initContainerStatuses[1].restartCount'
     const before = await hdfs.kubectl('get', 'pod', standby, `--output=jsonpath={.status.${count}}`)
     await hdfs.exec(standby, 'sh', '-c', 'kill $(pidof tini)')
     await waitFor(count, String(Number(before) + 1))
-    await waitFor('initContainerStatuses[0].ready', 'true')
+    await waitFor('initContainerStatuses[1].ready', 'true')
     await hdfs.kubectl('wait', `pod/${standby}`, '--for=condition=Ready', '--timeout=5m')
     expect(await inController(standby, 'curl', '-fs', 'localhost:9872/health/ready')).toBe(
       'observer\n',
