@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameNodeProbe } from './name-node-probe.ts'
 
-/** A file is created, closed, renamed and deleted. */
-const EDITS_PER_FILE = 4
+/** Each file gets this many new parent directories, because two cores cannot serve one call per edit. */
+const DEPTH = 21
+/** The file itself is created, closed, renamed, and deleted with its parents. */
+const EDITS_PER_FILE = DEPTH + 4
 /** A NameNode syncs the edits of concurrent calls together, so a high rate needs many writers. */
-const EDITS_PER_WRITER = 50
+const EDITS_PER_WRITER = 100
 /** The checker samples one kept file and one deleted file out of this many files. */
 const SAMPLE_EVERY = 100
 const REQUEST_TIMEOUT_MS = 5_000
@@ -45,22 +47,23 @@ export class FileChurn {
     return missing
   }
 
-  /** A writer that is late does not make up for it, so no burst follows an outage. */
+  /** The writers keep in step. One that is late does not make up for it, so no burst follows an outage. */
   async #write(directory: string, everyMs: number): Promise<void> {
     for (let target = 0; this.#isRunning;) {
-      const startMs = performance.now()
+      const nextMs = (Math.round(performance.now() / everyMs) + 1) * everyMs
       const isDone = await this.#changeFile(this.#ids[target], directory)
       if (!isDone) target = (target + 1) % this.#ids.length
-      await sleep(isDone ? Math.max(0, startMs + everyMs - performance.now()) : RETRY_MS)
+      await sleep(isDone ? Math.max(0, nextMs - performance.now()) : RETRY_MS)
     }
   }
 
   async #changeFile(id: string, directory: string): Promise<boolean> {
     const number = this.#fileCount++
-    const [path, exists] = [`${directory}/${number}`, number % SAMPLE_EVERY === 0]
+    const top = `${directory}/${number}`
+    const [path, exists] = [top + '/a'.repeat(DEPTH), number % SAMPLE_EVERY === 0]
     const isDone =
       (await this.#probe.createAndRename(id, path, REQUEST_TIMEOUT_MS)) &&
-      (exists || (await this.#probe.delete(id, path, REQUEST_TIMEOUT_MS)))
+      (exists || (await this.#probe.delete(id, top, REQUEST_TIMEOUT_MS)))
     if (isDone && number % SAMPLE_EVERY <= 1) this.acknowledged.push({ path, exists })
     return isDone
   }

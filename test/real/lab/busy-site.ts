@@ -19,6 +19,9 @@ const QUIET_LOGGERS = ['StateChange', 'server.namenode.FSNamesystem.audit']
   .map(name => `log4j.logger.org.apache.hadoop.hdfs.${name}=WARN\n`)
   .join('')
 
+/** In a virtual machine, the first use of each small page would cost more than the edits do. */
+const HEAP_FLAGS = ['-Xms1500m', '-Xmx1500m', '-Xmn200m', '-XX:+UseTransparentHugePages']
+
 export function withBusySite(special: Special, { edits, tailing }: Setup): Special {
   const hdfs = { ...TAILINGS[tailing].hdfs, ...special.hdfs }
   if (edits === 0) return { ...special, hdfs }
@@ -26,7 +29,7 @@ export function withBusySite(special: Special, { edits, tailing }: Setup): Speci
     ...special,
     // The retry cache holds the calls of ten minutes. Its table is sized for much larger heaps.
     hdfs: { ...hdfs, 'dfs.namenode.retrycache.heap.percent': '2' },
-    javaFlags: ['-Xms1500m', '-Xmx1500m', '-Xmn200m', ...(special.javaFlags ?? [])],
+    javaFlags: [...HEAP_FLAGS, ...(special.javaFlags ?? [])],
     files: { 'log4j.properties': LOG4J + QUIET_LOGGERS, ...special.files },
   }
 }
