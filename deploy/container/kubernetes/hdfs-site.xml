@@ -59,18 +59,6 @@
     <name>dfs.datanode.data.dir</name>
     <value>file:///var/lib/hadoop/data</value>
   </property>
-  <!--
-    The standby follows each edit, so a busy cluster fails over quickly. Leave both keys out before
-    Hadoop 3.4, where they can make the standby exit: see "A busy cluster" in operation.md.
-  -->
-  <property>
-    <name>dfs.ha.tail-edits.in-progress</name>
-    <value>true</value>
-  </property>
-  <property>
-    <name>dfs.ha.tail-edits.period</name>
-    <value>100ms</value>
-  </property>
   <property>
     <name>dfs.client.failover.proxy.provider.mycluster</name>
     <value>org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider</value>

@@ -27,6 +27,5 @@ images:
   - name: baton-ha
     newName: registry.example.com/baton-ha
     newTag: 0.9.0
-  # For a release before 3.4, remove the keys dfs.ha.tail-edits.* from hdfs-site.xml.
   - name: apache/hadoop
     newTag: 3.4.3
