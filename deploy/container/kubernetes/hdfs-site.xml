@@ -94,7 +94,6 @@
     <name>baton.zkfc.http-address</name>
     <value>9872</value>
   </property>
-  <!-- These files exist only with the components fencing and kerberos. -->
-  <xi:include href="/etc/fencing/hdfs-site.xml"><xi:fallback/></xi:include>
+  <!-- This file exists only with the component kerberos. -->
   <xi:include href="/etc/kerberos/hdfs-site.xml"><xi:fallback/></xi:include>
 </configuration>

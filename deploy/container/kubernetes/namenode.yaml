@@ -19,7 +19,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: namenode
-  labels: { baton-ha/guards-rollouts: 'true' }
 spec:
   maxUnavailable: 1
   selector:
@@ -34,7 +33,6 @@ spec:
   replicas: 2
   # If the node of namenode-0 is gone, namenode-1 starts all the same.
   podManagementPolicy: Parallel
-  minReadySeconds: 3 # See rollout-policy.yaml.
   selector:
     matchLabels: { app: namenode }
   template:
@@ -47,12 +45,6 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: namenode }
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector:
-                  matchLabels: { app: namenode }
       terminationGracePeriodSeconds: 90
       # The controller must see its NameNode's process, to prove that it has exited and to freeze it
       # if the pod is cut off. Otherwise every such failover would wait for a person.
@@ -67,47 +59,6 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # Copies the addresses of the hosts in the site files from the DNS into the /etc/hosts of the
-        # controller and the NameNode, and keeps an address while its lookup fails. A NameNode must
-        # resolve every JournalNode to become active, but after the loss of a node with a DNS pod,
-        # lookups fail for about a minute. This sidecar creates the file, so it must be the first.
-        - name: hosts
-          restartPolicy: Always
-          image: baton-ha
-          command: [bash, -c]
-          args:
-            - |
-              cd /var/lib/hosts && mkdir -p found || exit
-              shopt -s nullglob
-              names=$(grep -ohP '[\w.-]+(?=:\d+)' /etc/hadoop/conf/*-site.xml | sort -u)
-              while true; do
-                # The file is mounted, so it must be changed in place.
-                if cat /etc/hosts found/* >next && ! cmp -s next hosts; then
-                  cat next 1<>hosts && truncate --reference=next hosts && cat hosts
-                fi
-                sleep 5
-                for name in $names; do
-                  getent -s files ahosts "$name" >/dev/null && continue
-                  answer=$(getent ahosts "$name") || continue
-                  read -r _ _ full_name <<<"$answer"
-                  sed -n "s/ *STREAM.*/ $full_name $name/p" <<<"$answer" | sort >"found/$name"
-                done
-              done
-          startupProbe:
-            exec: { command: [test, -s, /var/lib/hosts/hosts] }
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 60
-          resources:
-            requests: { cpu: 10m, memory: 16Mi }
-            limits: { memory: 64Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: hosts, mountPath: /var/lib/hosts }
-            - { name: configuration, mountPath: /etc/hadoop/conf }
         # A sidecar: it starts before the NameNode, and ends after it.
         - name: controller
           restartPolicy: Always
@@ -155,7 +106,6 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/hadoop }
             - { name: configuration, mountPath: /etc/hadoop/conf }
-            - { name: hosts, mountPath: /etc/hosts, subPath: hosts }
         # Copies the other NameNode's image. If that fails, namenode-0 formats a new file system,
         # which Hadoop refuses if the JournalNodes have one. Only an image shows that this is done,
         # because a failed copy leaves the file VERSION behind. Only such remains are removed.
@@ -237,10 +187,7 @@ spec:
             - name: configuration
               mountPath: /opt/hadoop/etc/hadoop/hdfs-site.xml
               subPath: hdfs-site.xml
-            - { name: hosts, mountPath: /etc/hosts, subPath: hosts }
       volumes:
-        - name: hosts
-          emptyDir: { medium: Memory }
         - name: configuration
           configMap: { name: hadoop }
   volumeClaimTemplates:

@@ -1,6 +1,6 @@
 /*
  * Follows deploy/container/README.md on a real Kubernetes, while a client writes. It takes about
- * 50 minutes. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
+ * 40 minutes. With BATON_KUBERNETES=FOLDER, it uses a cluster of `npm run kubernetes -- up FOLDER`,
  * and leaves its last installation running.
  */
 import { cpSync, mkdirSync, readFileSync } from 'node:fs'
@@ -18,11 +18,9 @@ import { enforcePolicies } from './network-policies.ts'
 import { findObstacle } from './programs.ts'
 
 const NODES = ['node1', 'node2', 'node3']
-const ROLLOUT_POLICY = join(ROOT, 'deploy/container/kubernetes/rollout-policy.yaml')
 const LIMIT_MS = 1_800_000
 /** The controllers' sessions expire if the coordination service has no quorum for this long. */
 const SESSION_TIMEOUT_MS = 10_000
-const PROMISE = /loses power or network: .* takes over in about/
 
 const obstacle = findObstacle()
 const teardown = new Teardown()
@@ -59,7 +57,7 @@ let isPushed = false
 async function copyManifests(name: string): Promise<Installation> {
   if (!isPushed) {
     const packages = join(scratch, 'packages')
-    cpSync(await buildDeb(join(scratch, 'built')), join(packages, 'baton-ha_this_amd64.deb'))
+    await buildDeb(packages)
     await pushBaton(cluster, {
       dockerfile: join(ROOT, 'deploy/container/Dockerfile'),
       packages,
@@ -123,7 +121,6 @@ const asClient = (line: string) =>
 async function installAndStoreFile(): Promise<void> {
   const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
   await hdfs.kubectl('label', 'namespace', NAMESPACE, ...levels)
-  await hdfs.kubectl('apply', '--filename', ROLLOUT_POLICY)
   await hdfs.kubectl('apply', '--kustomize', hdfs.folder, '--warnings-as-errors')
   await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
   await inNameNode('namenode-0', 'hdfs dfs -put /etc/hostname /first-file')
@@ -230,8 +227,6 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     if (obstacle !== undefined) return
     hdfs = await copyManifests('new')
     await emptyNamespace()
-    await hdfs.kubectl('label', 'node', 'node1', 'node2', 'topology.kubernetes.io/zone=a')
-    await hdfs.kubectl('label', 'node', 'node3', 'topology.kubernetes.io/zone=b')
     const beganMs = performance.now()
     hdfs.enable('datanodes', 'network-policy', 'monitoring')
     await installAndStoreFile()
@@ -244,20 +239,6 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     process.stdout.write(`the first file took ${Math.round(firstFileMs / 1000)} s\n`)
     expect(firstFileMs).toBeLessThan(600_000)
     expect(await asClient('hdfs dfs -cat /first-file')).toBe('namenode-0\n')
-  })
-
-  test('the NameNodes run in different zones', async () => {
-    expect(await Promise.all(NAMENODES.map(pod => hdfs.nodeOf(pod)))).toContain('node3')
-  })
-
-  test('baton status promises a takeover after the loss of a node', async () => {
-    expect(await inController('namenode-0', 'baton', 'status')).toMatch(PROMISE)
-  })
-
-  test('baton bug-report writes its archive in a pod', async () => {
-    await inController('namenode-0', 'baton', 'bug-report')
-    const list = 'tar -tf /dev/shm/baton-report-*.tar.gz'
-    expect(await inController('namenode-0', 'sh', '-c', list)).toContain('hdfs-site.xml')
   })
 
   test('Prometheus reaches every part, and has the alert rules', async () => {
@@ -283,11 +264,11 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
       )
     await moveTo('Observer')
     // A restarted container is not ready until its probe succeeds. The NameNode keeps its state.
-    const count = 'initContainerStatuses[1].restartCount'
+    const count = 'initContainerStatuses[0].restartCount'
     const before = await hdfs.kubectl('get', 'pod', standby, `--output=jsonpath={.status.${count}}`)
     await hdfs.exec(standby, 'sh', '-c', 'kill $(pidof tini)')
     await waitFor(count, String(Number(before) + 1))
-    await waitFor('initContainerStatuses[1].ready', 'true')
+    await waitFor('initContainerStatuses[0].ready', 'true')
     await hdfs.kubectl('wait', `pod/${standby}`, '--for=condition=Ready', '--timeout=5m')
     expect(await inController(standby, 'curl', '-fs', 'localhost:9872/health/ready')).toBe(
       'observer\n',
@@ -348,16 +329,6 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   test('a rolling restart of all StatefulSets at once', () =>
     expectRoutine(() => hdfs.kubectl('rollout', 'restart', 'statefulset')))
 
-  test('a second rollout does not stop the only running NameNode', () =>
-    expectRoutine(async () => {
-      await hdfs.kubectl('delete', 'pod', 'namenode-0')
-      await hdfs.kubectl('rollout', 'restart', 'statefulset/namenode')
-      const format = '--output=jsonpath={.metadata.deletionTimestamp}'
-      const isStopping = async () => (await hdfs.kubectl('get', 'pod/namenode-1', format)) !== ''
-      await until('namenode-1 stops', isStopping, { ...PATIENCE, everyMs: 500 })
-      await hdfs.kubectl('wait', 'pod/namenode-0', '--for=condition=Ready', '--timeout=0')
-    }))
-
   // No budget keeps a JournalNode running while a NameNode starts, and that NameNode may exit. The
   // likely cause is that it asks only a majority for their segments, so a segment can have one source.
   test('draining each node in turn, as fast as the disruption budgets allow', () =>
@@ -378,7 +349,6 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     const pending = await hdfs.kubectl('get', 'pods', '--field-selector=status.phase=Pending')
     expect(pending).toContain('baton-journalnode')
     const { text } = await hdfs.exec(standby, 'baton', 'status')
-    expect.soft(text).not.toMatch(PROMISE)
     expect.soft(text).toContain('kubectl')
     expect.soft(text).not.toMatch(/hdfs --daemon|systemctl/)
 
@@ -407,27 +377,6 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await until('Hadoop has begun to copy', hasVersion, PATIENCE)
     await hdfs.kubectl('delete', 'pod', standby)
     await expectRoutine(() => host.run('nft delete table ip test'))
-  })
-
-  test('a JournalNode refills a new volume', async () => {
-    const pod = 'baton-journalnode-1'
-    await expectRoutine(() => hdfs.kubectl('delete', `pvc/data-${pod}`, `pod/${pod}`))
-    const journal = '/var/lib/hadoop/journal/mycluster/current'
-    expect(await hdfs.kubectl('exec', pod, '--', 'ls', journal)).toMatch(/^edits_/m)
-  })
-
-  test('the NameNodes find a Service that has a new address', async () => {
-    const name = 'baton-journalnode-2'
-    await hdfs.kubectl('delete', 'service', name)
-    await hdfs.apply()
-    const ip = await hdfs.kubectl('get', 'service', name, '--output=jsonpath={.spec.clusterIP}')
-    for (const pod of NAMENODES) {
-      const isFound = async () =>
-        (await inNameNode(pod, `getent ahosts ${name}`)).startsWith(`${ip} `)
-      await until(`${pod} finds ${ip}`, isFound, PATIENCE)
-    }
-    await hdfs.settle()
-    await expectNothingLost()
   })
 
   test('the standby takes over from a node that is cut off', async () => {

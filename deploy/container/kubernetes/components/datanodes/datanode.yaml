@@ -16,7 +16,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: datanode
-  labels: { baton-ha/guards-rollouts: 'true' }
 spec:
   maxUnavailable: 1
   selector:
@@ -30,7 +29,6 @@ spec:
   serviceName: datanode
   replicas: 3
   podManagementPolicy: Parallel
-  minReadySeconds: 3 # See rollout-policy.yaml.
   selector:
     matchLabels: { app: datanode }
   template:
@@ -43,12 +41,6 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: datanode }
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector:
-                  matchLabels: { app: datanode }
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

@@ -5,9 +5,8 @@ metadata:
 spec:
   template:
     spec:
-      # Kustomize puts the containers into the order of this list, so it names all of them.
+      # Kustomize puts the containers into the order of this list, and the controller must be first.
       initContainers:
-        - name: hosts
         - name: controller
           # The web port has only metrics and probes, and Prometheus has no ticket.
           args: [zkfc, -D, hadoop.http.authentication.type=simple]
