@@ -129,7 +129,9 @@ export class Stage {
 
   async readStatus(): Promise<Shown> {
     const { exitCode, text } = await this.operatorHost.baton('status')
-    const advice = [...text.matchAll(/^ {2}-> (.*)$/gm)].map(([, line = '']) => line)
+    // The remedy of the forecast belongs to no finding.
+    const findings = text.replace(/(loses power or network: .*)\n {2}-> .*/g, '$1')
+    const advice = [...findings.matchAll(/^ {2}-> (.*)$/gm)].map(([, line = '']) => line)
     return { exitCode, text, advice, isHealthy: exitCode === 0 && advice.length === 0 }
   }
 

@@ -4,8 +4,8 @@
  *
  * - `covered`: the lease is enough. Both controllers use it, with the same JournalNodes.
  * - `unfenced`: a standby takes over because of a method that succeeds without fencing.
- * - `perhaps`: a standby takes over only if the operator's script can fence the lost host, or a
- *   fact on which the takeover depends is unknown.
+ * - `perhaps`: a standby takes over only if the operator's script can fence the lost host, a third
+ *   NameNode may block it, or a fact on which the takeover depends is unknown.
  * - `nobody`: no standby takes over, because only `sshfence` is left, a person must decide, or no
  *   majority of the coordination servers or JournalNodes is left.
  */
@@ -18,6 +18,7 @@ import { COMPLETE_CHANGE } from '../spare/majority.ts'
 import { collectProofs, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { findLeaseFault } from './lease-faults.ts'
+import { findRival } from './readiness.ts'
 import { judgeHostLoss } from './takeover-quorums.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 
@@ -81,6 +82,11 @@ export function predictWithQuorums(
       isUnjudged: true,
       ...advice,
     }
+  const rival = findRival(standby, facts)
+  if (rival !== undefined) {
+    const text = `no takeover is promised: ${rival.id} may get the lock first and fail, and ${standby.id} cannot fence it`
+    return { outcome: 'perhaps', text }
+  }
   return { ...byFencing, ...(assumptions.length > 0 && { assumptions }) }
 }
 

@@ -55,6 +55,12 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
   return judgeTakeover(facts, false)
 }
 
+/** Finds a third NameNode that may win the lock and fail, and that `node` could not fence then. */
+export function findRival(node: NameNodeFacts, { nameNodes }: Cluster): NameNodeFacts | undefined {
+  const unfenceableIds = node.controller?.takeover?.unfenceableIds ?? []
+  return nameNodes.find(one => unfenceableIds.includes(one.id) && mayFailWithLock(one))
+}
+
 /** The controller of a NameNode that hangs is not asked about a takeover, so its report decides. */
 function mayFailWithLock({ status, controller }: NameNodeFacts): boolean {
   if (isLate(status)) return reportOf(controller)?.role === 'standby'

@@ -1754,9 +1754,11 @@ test.each([
   const standby = { ...nn2, controller: { ...nn2.controller, takeover } }
   const controller = { ...told('nn3', { role: 'standby' }).controller, takeover: ofThird }
   const third = nameNode('nn3', 'standby', { ...more, controller })
-  const { verdict, nameNodes } = buildStatus({ ...well, nameNodes: [nn1, standby, third] })
+  const facts = { ...well, nameNodes: [nn1, standby, third] }
+  const { verdict, nameNodes, hostLoss } = buildStatus(facts)
   expect(nameNodes[1]?.takeover?.isPossible).toBe(false)
   expect(verdict.survival).toContain('but nn3 may get the lock first and fail')
+  expect(hostLoss?.text).toContain('no takeover is promised: nn3')
 })
 
 const older = (...ids: string[]) => {
