@@ -1,7 +1,9 @@
 import { Configuration } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
+import { cmd } from '@baton/runtime'
 import { beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
+import { asPiped } from '../../../runtime/test/as-piped.ts'
 import { runOn } from '../../test/simulated-site.ts'
 import { describeWait } from './ok-to-stop.ts'
 
@@ -12,8 +14,12 @@ beforeAll(async () => {
 
 test('a waiting ok-to-stop gives a complete command for the active role, and no other remedy', () => {
   const conf = Configuration.fromEntries([['dfs.nameservices', 'a,b']])
-  const active = { text: 'nn1 is active.', remedy: 'First run baton switchover', nameservice: 'b' }
-  expect(describeWait(conf, { ...active, kind: 'active' })).toMatch(
+  const active = {
+    text: 'nn1 is active.',
+    remedy: `First run ${cmd`baton switchover`}`,
+    nameservice: 'b',
+  }
+  expect(asPiped(describeWait(conf, { ...active, kind: 'active' }))).toMatch(
     /^Waiting: nn1 is active\. First run baton .*switchover.* b\n$/,
   )
   const behind = { text: 'A JournalNode lags behind.', remedy: 'Wait.' }
