@@ -35,9 +35,9 @@ const ended = (rc, state, pattern) => ({ rc, state, text: expect.stringMatching(
 
 test.each([
   ['a script', [], false, {}],
-  ['a terminal', [], true, TERMINAL],
+  ['a terminal', [], false, TERMINAL],
   ['a terminal', ['--no-catch-up'], false, TERMINAL],
-  ['a terminal', ['--json'], false, TERMINAL],
+  ['a terminal', ['--catch-up'], true, TERMINAL],
   ['a script', ['--catch-up', '--allow-fencing'], false, {}],
 ])('whether a switchover in %s with %j waits: %s', async (_, flags, waits, io) => {
   const { rc, state, text } = await (await startLaggingSite()).switchover(flags, io)

@@ -122,7 +122,7 @@ class Switchover {
       io.stderr(linesText([...text, last]))
       if (!(await unlessInterrupted(io, over => this.#waitUntil(atMs, over)))) return this.#cancel()
     }
-    const { json, allowFencing, catchUp = io.columns() !== undefined && !json } = this.#options
+    const { allowFencing, catchUp } = this.#options
     return catchUp && !allowFencing ? this.#catchUpAndMove() : this.#move(await this.#check(to))
   }
 
