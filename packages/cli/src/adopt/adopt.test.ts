@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { FakeCluster } from '../../../setup/test/fake-cluster.ts'
+import { FakeCluster, siteUnitOf } from '../../../setup/test/fake-cluster.ts'
 import { run } from '../../test/test-io.ts'
 import * as hostLock from '../../../setup/src/node/host-lock.ts'
 import * as clusters from './cluster.ts'
@@ -73,3 +73,26 @@ test('no flag lets baton adopt --undo stop a JournalNode that the cluster needs'
   cluster.changes.jn3 = { fault: 'is down' }
   expect(await adopt(`journalnode --undo --yes --accept ${NAMES}`)).toEqual(REFUSED)
 })
+
+test.each([
+  ['journalnode', 'journalnode', false],
+  ['zkfc namenode', 'zkfc namenode', false],
+  ['journalnode', 'journalnode server', true],
+] as const)(
+  'with %s retired, whether the undo of %s advises a further step is %s',
+  async (retired, undone, isAdvised) => {
+    cluster = new FakeCluster('units')
+    vi.mocked(clusters.openCluster).mockReturnValue(Object.assign(cluster, { close() {} }))
+    await cluster.adopt()
+    for (const unit of retired.split(' ').flatMap(one => [`baton-${one}.service`, siteUnitOf(one)]))
+      for (const verb of ['disable', 'stop']) cluster.host.systemctl(verb, unit)
+    const count = cluster.daemons().length
+    const io = { processUser: 'root', host: async () => cluster.host }
+    const { rc, stdout } = await run(['adopt', ...undone.split(' '), '--undo', '--yes'], { io })
+    expect([rc, stdout.includes('Next:'), cluster.daemons().length], stdout).toEqual([
+      0,
+      isAdvised,
+      count,
+    ])
+  },
+)

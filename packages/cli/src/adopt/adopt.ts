@@ -96,7 +96,10 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
       io.stderr(`${failure}\n`)
       return end('failed', failure)
     }
-    if (!options.json) say(`\nNext: ${(await makeOverview(host, cluster, true, { isUndo })).next}`)
+    // A retirement is complete here, and is no step of the cluster's return to Java.
+    const isRetirement = plan.steps.every(({ staysOff }) => staysOff)
+    if (!options.json && !isRetirement)
+      say(`\nNext: ${(await makeOverview(host, cluster, true, { isUndo })).next}`)
     return end('done')
   } finally {
     release?.()

@@ -220,7 +220,7 @@ async function leaveUnit(
 async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise<void> {
   const { host, say } = run
   const noun = NOUNS[adoption.part]
-  if (staysOff) await releaseRetired(host, adoption)
+  if (staysOff && !keepsUnit(adoption)) await releaseRetired(host, adoption)
   if (staysOff || keepsUnit(adoption)) {
     await forget(host, adoption)
     return say(`The files for the ${noun} are removed.`)

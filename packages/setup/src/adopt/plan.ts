@@ -335,6 +335,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
       {
         action: 'undo',
         adoption,
+        staysOff: isRetired(facts.disabled),
         text: `Remove the files that were added for the ${noun}. It needs no restart.`,
       },
       ...protectCluster(facts, true),
