@@ -148,7 +148,7 @@ function adviseOnLayout(
     unused.length > 0 && `To make ${unused.join(' and ')} count, ${HOW_TO_USE[part]}.`,
     isOneHidden &&
       loss.isNodeUnknown &&
-      'If they run outside Kubernetes, use their full host names.',
+      `If they run outside Kubernetes, no change is needed, but only a full host name like ${part === 'server' ? 'zk1' : 'jn1'}.example.com shows that.`,
   ]
   return sentences.filter(Boolean).join(' ')
 }

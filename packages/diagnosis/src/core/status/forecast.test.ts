@@ -109,6 +109,11 @@ test.each([
   ['zk.example.com', 'covered'],
   ['zk-1.example.com', 'covered'],
   ['zk-1.dc.example.com', 'covered'],
+  ['zookeeper01.example.com', 'covered'],
+  ['node1.example.com', 'perhaps'],
+  ['worker-2.k8s.example.com', 'perhaps'],
+  ['ip-10-0-1-5.ec2.internal', 'perhaps'],
+  ['zk-pool-7f3a.c.project.internal', 'perhaps'],
   ['zookeeper', 'perhaps'],
   ['zookeeper.infra', 'perhaps'],
   ['zookeeper.infra.svc.cluster.local', 'perhaps'],
@@ -121,10 +126,18 @@ test.each([
   expect(hostLoss.remedy ?? hostLoss.assumptions.join()).toContain('outside Kubernetes')
 })
 
+test('pods keep their promise with three coordination servers whose hosts may be nodes', () => {
+  const coordinationServers = [1, 2, 3].map(at => ({
+    address: `node${at}.example.com:2181`,
+    answer: WORKING.zk,
+  }))
+  expect(outcomes(status({ ...IN_PODS, coordinationServers }))).toBe('ready/covered')
+})
+
 test('pods get no promise from a damaged quorum, whose hosts may be nodes', () => {
   const journalNodes = members('jn', '++-', true).map((one, at) => ({
     ...one,
-    address: `node${at}.example.com:1`,
+    address: `jn${at}.example.com:1`,
   }))
   expect(outcomes(status({ ...IN_PODS, journalNodes }))).toBe('ready/perhaps')
 })

@@ -5,7 +5,7 @@
  * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
-import { cmd, isIpLiteral } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import { isRefused } from './answers.ts'
 import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
 
@@ -48,10 +48,12 @@ export function podOf(
 const CLUSTER_NAME = /^(?:[^.]+-\d+\.)?[^.]+(?:\.[^.]+)?$|\.(?:svc|pod)(?:\.|$)/
 /** `zk-1.example.com` has the form POD.SERVICE.NAMESPACE, but these are no likely namespaces. */
 const PUBLIC_DOMAIN = /^[^.]+\.[^.]+\.(?:com|org|edu|gov)$/
+/** A host that is named after its daemon. Any other name may be that of a node, with `hostNetwork`. */
+const DEDICATED_HOST = /^(?:zk|zoo|zookeeper|jn|journal|journalnode)-?\d*\./i
 
-/** True if the name of a host shows that it is neither a pod nor a Service. */
+/** True if the name of a host shows that it is no pod, no Service and no node. */
 export function isOutsideKubernetes(host: string): boolean {
-  return !isIpLiteral(host) && (PUBLIC_DOMAIN.test(host) || !CLUSTER_NAME.test(host))
+  return DEDICATED_HOST.test(host) && (PUBLIC_DOMAIN.test(host) || !CLUSTER_NAME.test(host))
 }
 
 /** True if the NameNodes run in pods. */
