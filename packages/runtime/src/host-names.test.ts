@@ -21,6 +21,8 @@ test('after the answer "no such name", only a strict request fails, and a new ad
   expect(names.slowLookups()).toMatchObject([{ isWithdrawn: true }, { isWithdrawn: true }])
   expect(warnings).toEqual([expect.stringContaining('host no longer resolves')])
   zone = { host: ['192.0.2.2'] }
+  // A JVM would still remember that the name did not exist.
+  expect(await ask()).toBe('ENOTFOUND,192.0.2.2,host')
   expect(await ask()).toBe('192.0.2.2,192.0.2.2,host')
 })
 

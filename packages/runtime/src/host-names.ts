@@ -36,7 +36,9 @@ export interface LookupResult {
 interface Entry {
   /** The last answer that was not empty, if any. It is undefined until the first lookup has ended. */
   found?: readonly string[]
-  last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number }
+  last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number; readonly isEmpty: boolean }
+  /** Until this time, a JVM on this host may remember that its own lookup has found nothing. */
+  missedUntilMs?: number
   running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
 }
 
@@ -48,6 +50,10 @@ const STRICT_ANSWER_MS = 1_500
 const SLOW_LOOKUP_MS = 3_000
 /** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
 const FAILED_LOOKUP_MS = 6_000
+/** A JVM repeats no failed lookup for this long (`networkaddress.cache.negative.ttl`). */
+const JAVA_REMEMBERS_MS = 10_000
+/** glibc waits this long for one answer, so a lookup can still fail after a name server is back. */
+const GLIBC_ATTEMPT_MS = 5_000
 /** An answer is used for this long without a new lookup. Each Kerberos login needs three. */
 const PAUSE_MS = 2_000
 /** Names that nobody requests are looked up again after this time, one in each `PAUSE_MS`. */
@@ -83,7 +89,8 @@ export class HostNames {
     const entry = await this.#request(host, Infinity, isStrict ? STRICT_ANSWER_MS : FRESH_ANSWER_MS)
     const hasFallenSilent = entry.running !== undefined && paceOf(entry) === 'quick'
     if (isStrict && hasFallenSilent) throw unresolved(host, true)
-    if (isStrict && entry.last?.isWithdrawn === true) throw unresolved(host, false)
+    const mayBeMissed = this.#clock.now() < (entry.missedUntilMs ?? -Infinity)
+    if (isStrict && (entry.last?.isWithdrawn === true || mayBeMissed)) throw unresolved(host, false)
     return addressesIn(host, entry)
   }
 
@@ -150,7 +157,12 @@ export class HostNames {
       entry.found = chooseAnswer(name, entry.found ?? [], result)
       const isWithdrawn = !hasFailed && found.length < entry.found.length
       if (isWithdrawn && entry.last?.isWithdrawn !== true) this.#warnOfWithdrawal(name, entry.found)
-      entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn }
+      const isEmpty = found.length === 0
+      if (entry.last?.isEmpty === true && !isEmpty) {
+        const lateMs = Math.min(entry.last.tookMs, GLIBC_ATTEMPT_MS)
+        entry.missedUntilMs = endedMs + lateMs + JAVA_REMEMBERS_MS
+      }
+      entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn, isEmpty }
       this.#warnIfSlow(name, entry)
     })
     entry.running = { startedMs, ended }
