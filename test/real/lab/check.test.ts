@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { check, COSTLY_FAILURES, TOTAL_OUTAGE } from './check.ts'
+import { check, COSTLY_FAILURES, LOST_NAME_SERVER, TOTAL_OUTAGE } from './check.ts'
 import type { History } from './history.ts'
 import { formatPrices, formatTable, formatViolations } from './results.ts'
 import { parseSchedule } from './schedule.ts'
@@ -315,8 +315,22 @@ test('the table counts ended NameNodes by cause, apart for idle and busy cluster
 })
 
 test('the checker excuses a wait or the end of a NameNode only in cases that the manual names', () => {
-  const page = readFileSync(new URL('../../../deploy/failover.md', import.meta.url), 'utf8')
+  const page = name => readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), 'utf8')
+  const failover = page('failover.md')
   expect(
-    [...COSTLY_FAILURES, TOTAL_OUTAGE].filter(({ sentence }) => !page.includes(sentence)),
+    [...COSTLY_FAILURES, TOTAL_OUTAGE].filter(({ sentence }) => !failover.includes(sentence)),
   ).toEqual([])
+  expect(page('install.md')).toContain(LOST_NAME_SERVER.sentence)
+})
+
+test.for([
+  ['host1', 40, []],
+  ['host1', 50, ['brokenPromise']],
+  ['apart', 40, ['brokenPromise']],
+])('the lookups of an activation count with dns=%s and a takeover at %i s', ([dns, at, kinds]) => {
+  const lostHost = history({
+    strikes: [strike(0, 30, 'power-off host1', 0)],
+    periods: [active('nn1', -4, 0), active('nn2', at, 60)],
+  })
+  expect(check(parseSchedule(`setup dns=${dns}`), lostHost).map(({ kind }) => kind)).toEqual(kinds)
 })

@@ -67,6 +67,12 @@ export const TOTAL_OUTAGE = {
   ofBoth: /^(cut|drop) (servers (all|namenodes)|(all|namenodes) servers|all all)$/,
 }
 
+/**
+ * If the first name server is lost with the host, the new active NameNode waits 5 s for the name of
+ * each JournalNode, under Hadoop's controller too. `sentence` quotes `deploy/install.md`.
+ */
+export const LOST_NAME_SERVER = { sentence: 'one dead name server can', laterMs: 15_000 }
+
 export interface Violation {
   readonly kind: keyof typeof RULES | keyof typeof COMPARISONS | keyof typeof CRITERIA
   readonly text: string
@@ -117,9 +123,10 @@ const RULES = {
     return waitedMs > SERVES_WITHIN_MS ? [`HDFS served ${seconds(waitedMs)} after the repair`] : []
   },
 
-  brokenPromise: history =>
+  brokenPromise: (history, setup) =>
     history.strikes
-      .filter(strike => wasPromised(strike, history) && !hasSuccessor('nn1', strike, history))
+      .filter(strike => wasPromised(strike, history))
+      .filter(strike => !hasSuccessor('nn1', timeForTakeover(strike, setup), history))
       .map(({ step, status }) => `no takeover followed "${failureOf(step)}": ${status?.text}`),
 
   silentlyOff: ({ before, strikes, after }) =>
@@ -263,6 +270,11 @@ function wasPromised({ step, status, from }: Strike, history: History): boolean 
   const steps = history.strikes.map(strike => strike.step)
   const last = activeIn(history).findLast(period => period.from < from)
   return status?.exitCode === 0 && last?.nameNode === 'nn1' && testsPromise(step, steps)
+}
+
+function timeForTakeover({ step, from, to }: Strike, { dns }: Setup): Interval {
+  const losesNameServer = dns === 'host1' && step.args[0] === 'host1'
+  return { from, to: losesNameServer ? to + LOST_NAME_SERVER.laterMs : to }
 }
 
 function hasSuccessor(nameNode: string, { from, to }: Interval, history: History): boolean {
