@@ -101,14 +101,17 @@ function explainSilentHost(
   const [name = ''] = host.names
   const lost = view.nameNodes.filter(({ id }) => components.some(({ about }) => about === id))
   const wait = findWaitForTakeover(view, lost, findings)
-  const { state, check } = describeSilence(view, host)
+  const { state, check: usual } = describeSilence(view, host)
+  const { why, remedy: check } = explainUnresolved(view, components) ?? {
+    why: `none of its ${components.length} daemons answers (${listNames(components)}): ${state}`,
+    remedy: usual,
+  }
   const silent: Finding = {
     rule: 'host-silent',
     severity: first.severity,
     about: name,
-    why: `none of its ${components.length} daemons answers (${listNames(components)}): ${state}`,
+    why,
     remedy: wait === undefined ? check : `${adviseWhileHostIsLost(view, wait)}. Then ${check}`,
-    ...explainUnresolved(view, components),
   }
   const remedy = `first bring ${name} back`
   return findings.flatMap(one => {

@@ -81,7 +81,8 @@ export function explainUnresolved(
   const [first] = names
   if (first === undefined || !members.every(({ answer }) => isUnresolved(answer))) return undefined
   const why = `this host cannot resolve ${names.join(', ')}, so no daemon there was asked`
-  return { why, remedy: adviseOnName(first) }
+  const remedy = `check that ${first} runs, because a stopped machine or container may lose its name. If it runs, ${adviseOnName(first)}`
+  return { why, remedy }
 }
 
 function adviseOnName(host: string): string {

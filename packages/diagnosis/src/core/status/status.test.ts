@@ -1475,6 +1475,21 @@ test('the finding about the dead host of the active NameNode reports the outage,
   expect(shown[0]?.never).toMatch(FORCE)
 })
 
+test('the advice on the outage stays if the dead host of the active NameNode has lost its name', () => {
+  const answer = { ...REFUSED, cause: 'unreachable', isUnknownHost: true }
+  const { shown } = seenFromFirstHost([2], answer, {
+    nameNodes: [
+      nameNode('nn1', 'standby'),
+      { ...nn2, status: answer, controller: { ...nn2.controller, answer } },
+    ],
+    election: tell({ ...election, breadcrumb: 'nn2' }),
+  })
+  expect(shown[0]).toMatchObject({ rule: 'host-silent', severity: 'critical' })
+  expect(shown[0]?.remedy).toMatch(
+    /^nn1 holds the lock and takes over.*Then check that nn2.example.com runs.*\/etc\/hosts/,
+  )
+})
+
 test.each([[[2]], [[2, 3]]])(
   'the running method is shown although the hosts %j are silent',
   lost => {
