@@ -725,7 +725,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'ready',
     says: SERVES,
     finding: 'warning wrong-coordination coordination service',
-    advice: /^a server closes new connections .*maxClientCnxns/,
+    advice: /^a server closes new connections .*maxClientCnxns.*Otherwise .*ha.zookeeper.quorum/,
   },
   'this host has a wrong parent znode': {
     differs: {
@@ -1763,6 +1763,20 @@ test.each([
   expect(findings.map(({ severity, rule, about }) => `${severity} ${rule} ${about}`)).toEqual(
     expected,
   )
+})
+
+test.each([
+  ['standby', 'in-progress to false'],
+  ['observer', 'in-progress to true'],
+])('beside a third NameNode in the state %s, a lag on Hadoop 3.4 sets %s', (state, change) => {
+  const software = { implementation: 'java', version: '3.4.3' }
+  const nameNodes = [
+    nameNode('nn1', 'active', { software, lastTxid: tell(500_000) }),
+    nameNode('nn2', 'standby', { software }),
+    nameNode('nn3', state, { software, lastTxid: tell(500_000) }),
+  ]
+  const { findings } = buildStatus({ ...well, nameNodes })
+  expect(findings.find(({ rule }) => rule === 'standby-lags')?.remedy).toContain(change)
 })
 
 test.each([
