@@ -79,6 +79,14 @@ restart_services() {
   done
 }
 
+# Such a unit stays enabled after a forced removal. The way back would take a disabled unit for that
+# of a retired daemon, and would not start the Java daemon.
+replaces_java() { # $1 is one of Baton's units
+  part=${1#baton-}
+  [ -e "/var/lib/baton-adopt/${part%.service}.json" ] ||
+    [ -e "/etc/systemd/system/$1.d/from-java.conf" ]
+}
+
 stop_services() {
   has_systemd || return 0
   # In reverse order of their names, the controller comes first. It needs the other services to
@@ -89,6 +97,7 @@ stop_services() {
   done
   for unit in "$program"/deploy/systemd/*.service; do
     unit=${unit##*/}
+    ! replaces_java "$unit" || continue
     [ -e "/etc/systemd/system/$unit" ] || systemctl disable "$unit" ||
       say "$unit could not be disabled" >&2
   done
