@@ -102,6 +102,7 @@ test.each([
       '--json',
     ])
     expect(stdout).toContain(`set ${keys} for`)
+    expect(stdout).toContain('read their risks')
   },
 )
 
