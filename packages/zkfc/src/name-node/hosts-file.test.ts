@@ -48,6 +48,18 @@ test('a new address replaces the whole old entry', async () => {
   expect(await read()).toBe(`${OWN}\n${next.ip} next service`)
 })
 
+test('an address without a full name stays out of the file', async () => {
+  const { sim, next, ask, read } = await start()
+  const find = sim.network.find.bind(sim.network)
+  sim.network.find = name => (name === next.ip ? undefined : find(name))
+  sim.network.alias('service', next)
+  await sim.runFor(6_000)
+  expect(await read()).toBe(OWN)
+  sim.network.lookupMs = Infinity
+  await sim.runFor(60_000)
+  expect(await ask()).toEqual({ unresolved: ['service', 'unknown'] })
+})
+
 test('if the file cannot be written, the controller warns once, and a takeover needs the name servers', async () => {
   const { sim, warnings, ask } = await start('/missing/hosts')
   expect(warnings).toEqual([expect.stringContaining('Check BATON_NAMENODE_HOSTS_FILE')])
