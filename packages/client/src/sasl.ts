@@ -1,6 +1,6 @@
 /** The two SASL mechanisms that ZooKeeper supports: DIGEST-MD5 and Kerberos. */
-import { preferredIp } from '@baton/runtime'
-import type { Address, Network, Runtime } from '@baton/runtime'
+import { preferredIp, within } from '@baton/runtime'
+import type { Address, Clock, Network, Runtime } from '@baton/runtime'
 import {
   DigestMd5Login,
   GssapiLogin,
@@ -19,9 +19,12 @@ import type {
   ServiceNames,
 } from '@baton/security'
 
+/** How long a login waits for the domain of a short name. That suffices to leave one name server. */
+const DOMAIN_MS = 1_500
+
 /** Starts a login at a server. It is called for every new connection. */
 export interface BeginSaslLogin {
-  (server: Address, runtime: Pick<Runtime, 'network' | 'random'>): SaslLogin
+  (server: Address, runtime: Pick<Runtime, 'clock' | 'network' | 'random'>): SaslLogin
   /**
    * The options of a Kerberos login, or undefined for other mechanisms. They are exposed so that a
    * caller can fetch the Kerberos tickets before it connects.
@@ -59,20 +62,24 @@ export interface KerberosLoginOptions {
 }
 
 export function kerberosLogin(options: KerberosLoginOptions = {}): BeginSaslLogin {
-  const begin: BeginSaslLogin = (server, { network }) => new KerberosLogin(server, network, options)
+  const begin: BeginSaslLogin = (server, runtime) => new KerberosLogin(server, runtime, options)
   return Object.assign(begin, { kerberos: options })
 }
 
 class KerberosLogin implements SaslLogin {
   readonly #server: Address
-  readonly #network: Network
+  readonly #runtime: Pick<Runtime, 'clock' | 'network'>
   readonly #options: KerberosLoginOptions
   #login: GssapiLogin | undefined
   #isReleased = false
 
-  constructor(server: Address, network: Network, options: KerberosLoginOptions) {
+  constructor(
+    server: Address,
+    runtime: Pick<Runtime, 'clock' | 'network'>,
+    options: KerberosLoginOptions,
+  ) {
     this.#server = server
-    this.#network = network
+    this.#runtime = runtime
     this.#options = options
   }
 
@@ -88,7 +95,8 @@ class KerberosLogin implements SaslLogin {
   /** Starts the GSSAPI login. Returns undefined if the login was released in the meantime. */
   async #begin(): Promise<GssapiLogin | undefined> {
     const { gssapi = await LibGssapi.load(), credential = 'ticketCache' } = this.#options
-    const principal = await saslServerPrincipal(this.#server, this.#network, this.#options)
+    const { clock, network } = this.#runtime
+    const principal = await saslServerPrincipal(this.#server, network, this.#options, clock)
     if (this.#isReleased) return undefined
     return new GssapiLogin(gssapi.initiate(principal, credential))
   }
@@ -99,11 +107,15 @@ class KerberosLogin implements SaslLogin {
   }
 }
 
-/** Returns the Kerberos principal of a server, for which the client requests a ticket. */
+/**
+ * Returns the Kerberos principal of a server, for which the client requests a ticket. With `clock`,
+ * a lookup that `canonicalizeHostName` does not ask for has a time limit.
+ */
 export async function saslServerPrincipal(
   { host }: Address,
   network: Network,
   options: KerberosLoginOptions,
+  clock?: Clock,
 ): Promise<ServiceNames> {
   const { serverPrincipal, serviceName = 'zookeeper', canonicalizeHostName = true } = options
   const { gssapi = await LibGssapi.load(), credential = 'ticketCache' } = options
@@ -117,8 +129,11 @@ export async function saslServerPrincipal(
   if (canonicalizeHostName) return complete(`${serviceName}/${await canonicalName(host, network)}`)
   // Java adds the domain to a short name in spite of that option.
   const isComplete = /[.:]/.test(host) || !completesHostNames(gssapi)
-  const fullName = isComplete ? host : await canonicalName(host, network)
-  return complete(`${serviceName}/${host}`, fullName)
+  if (isComplete) return complete(`${serviceName}/${host}`)
+  // A site may have set the option because its reverse lookups get no answer.
+  const asked = canonicalName(host, network)
+  const ended = clock === undefined || (await within(clock, DOMAIN_MS, Promise.allSettled([asked])))
+  return complete(`${serviceName}/${host}`, ended ? await asked : host)
 }
 
 /**

@@ -40,7 +40,7 @@ export function withTicketLogin(
 export async function whyNoLogin(
   config: ZkfcConfig,
   kerberos: KerberosService | undefined,
-  runtime: Pick<Runtime, 'network' | 'random'>,
+  runtime: Pick<Runtime, 'clock' | 'network' | 'random'>,
 ): Promise<string | undefined> {
   const [server] = parseConnectString(config.quorum).servers
   if (config.sasl === undefined) return asksForLogin(config) ? kerberos?.whyLockedOut() : undefined
@@ -130,16 +130,17 @@ export async function keepTickets(
   const login = chooseLogin(config, kerberos)?.kerberos
   const credential = login?.credential ?? 'ticketCache'
   if (login === undefined || credential === 'ticketCache') return undefined
-  const services: ServiceNames[] = []
-  for (const server of parseConnectString(config.quorum).servers) {
+  const asked = parseConnectString(config.quorum).servers.map(async server => {
     try {
-      services.push(await saslServerPrincipal(server, runtime.network, login))
+      return [await saslServerPrincipal(server, runtime.network, login, runtime.clock)]
     } catch (error) {
       // Skip a ZooKeeper server whose host name does not resolve. The controller can start without
       // it.
       if (!(error instanceof NetworkError)) throw error
+      return []
     }
-  }
+  })
+  const services: readonly ServiceNames[] = (await Promise.all(asked)).flatMap(found => found)
   const isSame =
     credential.principal === kerberos?.credential.principal &&
     credential.keytab === kerberos.credential.keytab
