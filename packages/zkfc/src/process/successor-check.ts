@@ -27,9 +27,12 @@ export class SuccessorCheck {
     this.#survey = survey
   }
 
-  /** Begins a check unless one is running, and waits for it up to `limitMs`. */
+  /** Begins a check unless one is running, and waits for it up to `limitMs` if no result is ready. */
   async run(limitMs: number): Promise<void> {
-    await within(this.#clock, limitMs, this.#ask(this.#peers, { firstPeers: TAKEOVER_ANSWER_MS }))
+    const asked = this.#ask(this.#peers, { firstPeers: TAKEOVER_ANSWER_MS })
+    // The result of a slow check would expire during the wait, and so would each later one.
+    if (this.#recent(this.#peers, PEERS_AGE_MS_MAX) !== undefined) return
+    await within(this.#clock, limitMs, asked)
   }
 
   /** Returns the result of a check that has just ended, once. */

@@ -42,3 +42,11 @@ test('a NameNode that hangs is killed only after a standby without JournalNodes 
   await sim.runFor(12_000)
   expect([cluster.killed.size, cluster.activeNameNodes()]).toEqual([1, ['nn2']])
 })
+
+test('a third controller that does not answer lets a NameNode that hangs be killed', async () => {
+  const sim = await start('controllerHangs', 45_000)
+  await sim.runFor(11_000)
+  FAILURES.hangs(cluster, 'nn1')
+  await sim.runFor(10_000)
+  expect([cluster.killed.size, cluster.activeNameNodes()]).toEqual([1, ['nn2']])
+})
