@@ -60,7 +60,7 @@ export async function openCoordination(
       if (login === undefined || (login.credential ?? 'ticketCache') !== credential) return []
       const { servers } = parseConnectString(config.quorum)
       const found = await Promise.allSettled(
-        servers.map(server => saslServerPrincipal(server, runtime.network, login)),
+        servers.map(server => saslServerPrincipal(server, runtime.network, login, runtime.clock)),
       )
       // The queries report a name that does not resolve.
       return found.flatMap(one => (one.status === 'fulfilled' ? [one.value] : []))
