@@ -135,7 +135,7 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
   [
     'exit code 0 without a verdict from the remote script',
     { exitCode: 0, stdout: 'Welcome\n' },
-    /did not run the fencing commands: the login printed something else$/,
+    /did not run the fencing commands: is the account or its key restricted to another command\?$/,
   ],
   [
     'a verdict of success with a non-zero exit code',

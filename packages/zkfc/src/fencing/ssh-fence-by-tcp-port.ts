@@ -489,14 +489,13 @@ const ACCOUNT_CAUSES: readonly (readonly [RegExp, string])[] = [
   [/password has expired|Password change required/i, "the account's password has expired"],
   [/account has expired/i, 'the account has expired'],
   [/account is currently not available/, 'the account has no login shell'],
-  [/^\s*$/, 'it printed nothing'],
 ]
 
 function noVerdictCause({ exitCode, stdout, stderr }: ExecResult, target: FenceTarget): string {
   if (exitCode === 127) return 'exit code 127: ssh is not installed here, or sh is missing there'
   if (exitCode === 137) return `the commands on ${target.host} did not end in time and were killed`
   const known = ACCOUNT_CAUSES.find(([pattern]) => pattern.test(stderr + stdout))
-  const why = known?.[1] ?? 'the login printed something else'
+  const why = known?.[1] ?? 'is the account or its key restricted to another command?'
   return `${target.host} ended with exit code ${exitCode} and did not run the fencing commands: ${why}`
 }
 

@@ -209,7 +209,7 @@ test.each([
   ['may kill the process', says('able', 0), 'open', 'proven', 'may kill'],
   ['gets no answer', { timedOut: true }, 'open', 'failed', 'no answer from host1'],
   ['lacks ssh', RESTRICTED, 'open', 'failed', /^ssh is not installed/],
-  ['meets a forced command', OK, 'open', 'failed', 'fencing commands: it printed nothing'],
+  ['meets a forced command', OK, 'open', 'failed', 'restricted to another command?'],
   [
     'meets an expired password',
     { exitCode: 1, stderr: 'Banner\nWARNING: Your password has expired.\r\nNo TTY available.\n' },
