@@ -36,7 +36,9 @@ export interface LookupResult {
 interface Entry {
   /** The last answer that was not empty, if any. It is undefined until the first lookup has ended. */
   found?: readonly string[]
-  last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number; readonly isEmpty: boolean }
+  last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number }
+  /** The start of the first of the latest lookups, if they have all found nothing. */
+  emptySinceMs?: number | undefined
   /** Until this time, a JVM on this host may remember that its own lookup has found nothing. */
   missedUntilMs?: number
   running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
@@ -52,8 +54,6 @@ const SLOW_LOOKUP_MS = 3_000
 const FAILED_LOOKUP_MS = 6_000
 /** A JVM repeats no failed lookup for this long (`networkaddress.cache.negative.ttl`). */
 const JAVA_REMEMBERS_MS = 10_000
-/** glibc waits this long for one answer, so a lookup can still fail after a name server is back. */
-const GLIBC_ATTEMPT_MS = 5_000
 /** An answer is used for this long without a new lookup. Each Kerberos login needs three. */
 const PAUSE_MS = 2_000
 /** Names that nobody requests are looked up again after this time, one in each `PAUSE_MS`. */
@@ -157,12 +157,9 @@ export class HostNames {
       entry.found = chooseAnswer(name, entry.found ?? [], result)
       const isWithdrawn = !hasFailed && found.length < entry.found.length
       if (isWithdrawn && entry.last?.isWithdrawn !== true) this.#warnOfWithdrawal(name, entry.found)
-      const isEmpty = found.length === 0
-      if (entry.last?.isEmpty === true && !isEmpty) {
-        const lateMs = Math.min(entry.last.tookMs, GLIBC_ATTEMPT_MS)
-        entry.missedUntilMs = endedMs + lateMs + JAVA_REMEMBERS_MS
-      }
-      entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn, isEmpty }
+      if (found.length === 0) entry.emptySinceMs ??= startedMs
+      else endOutage(entry, startedMs, tookMs)
+      entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn }
       this.#warnIfSlow(name, entry)
     })
     entry.running = { startedMs, ended }
@@ -220,6 +217,17 @@ function chooseAnswer(
   if (found.length === 0) return known
   if (!isOwnName || known.length === 0) return found
   return isIpLiteral(name) || known.every(ip => found.includes(ip)) ? known : found
+}
+
+/**
+ * Notes how long a JVM may still fail after a lookup has succeeded again. Nobody is kept waiting for a
+ * mere guess: a single quick failure is no outage, and neither is the time in which we asked nothing.
+ */
+function endOutage(entry: Entry, startedMs: number, tookMs: number): void {
+  const { last, emptySinceMs = Infinity } = entry
+  entry.emptySinceMs = undefined
+  if (last === undefined || last.endedMs - emptySinceMs < PAUSE_MS) return
+  entry.missedUntilMs = Math.min(startedMs, last.endedMs + PAUSE_MS) + tookMs + JAVA_REMEMBERS_MS
 }
 
 function paceOf({ last }: Entry): 'none' | 'quick' | 'slow' {

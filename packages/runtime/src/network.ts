@@ -48,7 +48,7 @@ export interface ResolveOptions {
   /**
    * If the name servers have just stopped answering, the request waits 1.5 s for them and then
    * rejects, instead of using the previous answer. It also rejects if the name no longer exists,
-   * and for 10 to 15 s after the name has returned, because a JVM remembers a failed lookup.
+   * and for about 10 s after an outage of the name, because a JVM remembers a failed lookup.
    */
   readonly isStrict?: boolean
 }

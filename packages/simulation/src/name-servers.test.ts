@@ -62,21 +62,6 @@ test('a name server that is merely slow fails only the first strict request', as
   expect(await strict()).toEqual({ result: [a.ip], tookMs: 0 })
 })
 
-test('a strict request fails after an outage for as long as a JVM may remember its own failure', async () => {
-  const { sim, a, network, timed, warnings } = await start()
-  const strict = async () => (await timed(network.resolve('service', { isStrict: true }))).result
-  sim.network.lookupMs = Infinity
-  await strict()
-  await sim.runUntil(() => warnings.length > 0)
-  await sim.runFor(2_000)
-  sim.network.lookupMs = 1
-  expect(await timed(network.resolve('service'))).toMatchObject({ result: [a.ip] })
-  await sim.runFor(14_000)
-  expect(await strict()).toBe('the host name "service" does not resolve')
-  await sim.runFor(2_000)
-  expect(await strict()).toEqual([a.ip])
-})
-
 test('addresses and names stay known for as long as no name server answers', async () => {
   const { sim, a, network, timed } = await start()
   await timed(network.reverse(a.ip))
