@@ -22,9 +22,11 @@ import type {
 /** How long a login waits for the domain of a short name. That suffices to leave one name server. */
 const DOMAIN_MS = 1_500
 
+type LoginRuntime = Pick<Runtime, 'network' | 'random'> & Partial<Pick<Runtime, 'clock'>>
+
 /** Starts a login at a server. It is called for every new connection. */
 export interface BeginSaslLogin {
-  (server: Address, runtime: Pick<Runtime, 'clock' | 'network' | 'random'>): SaslLogin
+  (server: Address, runtime: LoginRuntime): SaslLogin
   /**
    * The options of a Kerberos login, or undefined for other mechanisms. They are exposed so that a
    * caller can fetch the Kerberos tickets before it connects.
@@ -68,16 +70,12 @@ export function kerberosLogin(options: KerberosLoginOptions = {}): BeginSaslLogi
 
 class KerberosLogin implements SaslLogin {
   readonly #server: Address
-  readonly #runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly #runtime: LoginRuntime
   readonly #options: KerberosLoginOptions
   #login: GssapiLogin | undefined
   #isReleased = false
 
-  constructor(
-    server: Address,
-    runtime: Pick<Runtime, 'clock' | 'network'>,
-    options: KerberosLoginOptions,
-  ) {
+  constructor(server: Address, runtime: LoginRuntime, options: KerberosLoginOptions) {
     this.#server = server
     this.#runtime = runtime
     this.#options = options
