@@ -102,7 +102,7 @@ test.each([
       '--json',
     ])
     expect(stdout).toContain(`set ${keys} for`)
-    expect(stdout).toContain('read their risks')
+    expect(stdout).toContain('read the risks')
   },
 )
 

@@ -15,9 +15,10 @@ export function adviseTailing(view: View, node: NameNodeFacts): string {
   const isChosen =
     view.tailsInProgress || view.nameNodes.some(node => valueOf(node.status)?.state === 'observer')
   const isInProgress = isChosen || (versions.length > 0 && versions.every(isInProgressTailingSafe))
-  const change = isInProgress
+  const keys = isInProgress
     ? `set ${keysText(IN_PROGRESS_TAILING)} for the NameNodes and JournalNodes`
     : `if this cluster writes all the time, set ${keysText(FREQUENT_ROLLS)} for the NameNodes`
+  const change = `read the risks under "A busy cluster" in deploy/operation.md, and ${keys}`
   if (runsInPods(view))
     return `${change}, and run ${cmd`kubectl apply -k`}, which restarts the pods`
   const first = isInProgress ? `${change}, and ${RESTART_JOURNAL_NODES}` : change

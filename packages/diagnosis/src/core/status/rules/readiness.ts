@@ -86,7 +86,7 @@ export const READINESS_RULES = defineRules([
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
             (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
-            `${adviseTailing(view, node)}. If these keys are set already, check the log of ${node.id} instead. Before you change them, read their risks under "A busy cluster" in deploy/operation.md`,
+            `${adviseTailing(view, node)}. If these keys are set already, check the log of ${node.id} instead`,
         })),
     ],
   },
