@@ -1,18 +1,23 @@
-/** On the secured site, the commands of 0.8.0 see the JournalNodes only with a NameNode's ticket. */
+/** Upgrades the secured site from the releases that have adopted it, and goes back. */
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot } from '../../systemd/host.ts'
-import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
+import { buildDeb, debOfCommit, PREVIOUS_RELEASE } from '../../systemd/packages.ts'
 import { NEEDRESTART_EXEMPTION } from '../../systemd/upgrade.ts'
 import { activeOf, JavaPair } from './java-pair.ts'
 import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
 import { keytabOf, REALM } from './secured-site.ts'
 
-const RELEASE_080 = '7ac761ac'
+const RELEASES = [
+  // Its commands see the JournalNodes only with a NameNode's ticket, so its `ok-to-stop` never agrees
+  // on the host without a NameNode.
+  { release: 'release 0.8.0', commit: '7ac761ac', needsNewCommand: true },
+  { release: 'the previous release', commit: PREVIOUS_RELEASE, needsNewCommand: false },
+]
 const ZKCLI = 'baton zkcli -server localhost:2181'
 
 /** Adopts all hosts, which makes nn2 active. */
-async function adoptWith080(pair: JavaPair): Promise<void> {
+async function adoptAllHosts(pair: JavaPair): Promise<void> {
   const [first, second, third] = pair.hosts
   await second.mustRun('baton adopt all --yes')
   await third.mustRun('baton adopt all --yes --accept unverified')
@@ -40,12 +45,12 @@ async function expectNoUndoWithoutKeytab(pair: JavaPair): Promise<void> {
   expect(await first.property('baton-zkfc', 'MainPID'), ended.text).toBe(before)
 }
 
-test.runIf(canBoot)(
-  'secured hosts that release 0.8.0 has adopted are upgraded without a failover, and go back with their data',
-  async () => {
+test.runIf(canBoot).each(RELEASES)(
+  'secured hosts that $release has adopted are upgraded without a failover, and go back with their data',
+  async ({ commit, needsNewCommand }) => {
     const made = temporaryDirectory('deb')
     onTestFinished(() => made.remove())
-    const [old, deb] = await Promise.all([debOfCommit(RELEASE_080), buildDeb(made.path)])
+    const [old, deb] = await Promise.all([debOfCommit(commit), buildDeb(made.path)])
     const pair = await JavaPair.start(old, 'units', { isSecured: true, defaultRealm: REALM })
     const [first, second] = pair.hosts
     const firstHost = async () => ({
@@ -53,19 +58,21 @@ test.runIf(canBoot)(
       files: (await pair.files())[0],
     })
     const withJava = await firstHost()
-    await adoptWith080(pair)
-    await first.mustRun(`test ! -e ${NEEDRESTART_EXEMPTION}; ${ZKCLI} create /previous old`)
+    await adoptAllHosts(pair)
+    await first.mustRun(`${ZKCLI} create /previous old`)
+    const oldVersion = await first.mustRun('baton --version')
 
     const thereAndBack = async () => {
-      // The `ok-to-stop` of 0.8.0 never agrees on the host without a NameNode.
-      await expectSmoothInstall(pair, deb, await unpackEverywhere(pair, deb))
+      const baton = needsNewCommand ? await unpackEverywhere(pair, deb) : 'baton'
+      await expectSmoothInstall(pair, deb, baton)
+      expect(await first.mustRun('baton --version')).not.toBe(oldVersion)
       for (const host of pair.hosts) {
         expect(await host.mustRun(`cat ${NEEDRESTART_EXEMPTION}`)).toContain('^baton-')
         expect(await host.mustRun('baton adopt')).not.toContain('outdated')
       }
       await expectNoUndoWithoutKeytab(pair)
 
-      // This release undoes two records of 0.8.0, and writes its own records, events and znodes.
+      // This release undoes two old records, and writes its own records, events and znodes.
       await first.mustRun('baton adopt server zkfc --undo --yes')
       await first.mustRun('baton adopt server zkfc --yes')
       await activeOf(pair)
@@ -77,7 +84,7 @@ test.runIf(canBoot)(
 
       await expectSmoothInstall(pair, old)
       for (const host of pair.hosts) {
-        expect(await host.mustRun('baton --version')).toContain('0.8.0 (')
+        expect(await host.mustRun('baton --version')).toBe(oldVersion)
         expect(await host.mustRun(`${ZKCLI} get /previous; ${ZKCLI} get /current`)).toBe('old\nnew')
       }
       expect(await servedCopies(pair)).toEqual(expect.arrayContaining(copies))
