@@ -529,6 +529,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     expect(switches.log).toBe(`ForceOff ${node}\n`)
     await cluster.switchOn(node)
     await hdfs.settle()
+    await client.rollLog()
     await expectNothingLost()
   })
 
