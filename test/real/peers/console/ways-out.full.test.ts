@@ -14,6 +14,8 @@ import { DataNodes, follow, recoverJournals, stopHdfs } from '../../situations/h
 
 const IDS = ['nn1', 'nn2']
 const WAIT = { timeout: 90_000, interval: 500 }
+/** A finding's facts stand between its first line and its advice. */
+const URGENT_ADVICE = /^(?:CRITICAL|ERROR) .*\n(?: {2}\* .*\n)* {2}-> (.*)/gm
 const teardown = new Teardown()
 const written = []
 let cluster, dataNodes, folder
@@ -61,7 +63,7 @@ async function readStatus() {
 function untilAdvised(pattern) {
   return vi.waitFor(async () => {
     const { text } = await cluster.baton('status', [])
-    const urgent = [...text.matchAll(/^(?:CRITICAL|ERROR) .*\n {2}-> (.*)/gm)].map(one => one[1])
+    const urgent = [...text.matchAll(URGENT_ADVICE)].map(one => one[1])
     const advice = urgent.find(one => pattern.test(one))
     expect(advice, text).toBeDefined()
     return advice
