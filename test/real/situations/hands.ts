@@ -1,5 +1,6 @@
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { until } from '../../support/child.ts'
 import type { Host, Hosts } from './hosts.ts'
 import { freeSpace, moveJournalAway } from './troubles.ts'
 
@@ -26,7 +27,7 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/systemctl start ([\w-]+)/, (host, [daemon]) => host.startAndWait(host.daemon(daemon))],
   [/systemctl restart ([\w-]+)/, (host, [daemon]) => host.restart(host.daemon(daemon))],
   [/hdfs --daemon start namenode/, host => host.startNameNode()],
-  [/kill -9 (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGKILL')],
+  [/kill -9 (\d+)/, (_, [pid]) => killAndWait(Number(pid))],
   [/kill -CONT (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGCONT')],
   [/kill its process \(kill -9\)/, host => host.running('namenode').kill()],
   [/stop the NameNode process of \w+/, host => host.running('namenode').stop()],
@@ -87,6 +88,12 @@ export function actionsFor(
     ...correctionsIn(text, hosts, operatorHost),
     ...commandsIn(text, hosts, operatorHost),
   ]
+}
+
+/** The next command may start the daemon again, which does nothing while the old process exists. */
+async function killAndWait(pid: number): Promise<void> {
+  process.kill(pid, 'SIGKILL')
+  await until(`process ${pid} has ended`, () => !existsSync(`/proc/${pid}`))
 }
 
 function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
