@@ -1212,6 +1212,14 @@ test.each([
   },
 )
 
+test('a lease that lacks the process of its NameNode is a finding only while that NameNode runs', () => {
+  const searching = told('nn1', withProblem('unknownProcess', 'no process was found', PENDING))
+  const rulesWith = (node: NameNodeFacts) =>
+    buildStatus({ ...well, nameNodes: [node, nn2] }).findings.map(({ rule }) => rule)
+  expect(rulesWith(nameNode('nn1', 'active', searching))).toContain('no-lease')
+  expect(rulesWith({ ...nn1, ...searching, status: silent })).not.toContain('no-lease')
+})
+
 test('a standby whose controller the JournalNodes refuse is not said to take over', () => {
   const { controller } = told('nn2', withProblem('journalRefusal', 'j1 refuses', PENDING))
   const obstacles = [{ kind: 'journalNodes', text: 'the host of nn2 reaches no majority' }]

@@ -111,9 +111,10 @@ export const CONTROLLER_RULES = defineRules([
     find: ({ nameNodes, isNewWriterRefused }) =>
       nameNodes.flatMap(node => {
         const fault = findLeaseFault(node)
-        // Other rules report JournalNodes that are down.
-        if (fault === undefined || (fault.kind === 'journalSilence' && isNewWriterRefused))
-          return []
+        if (fault === undefined) return []
+        // Other rules report JournalNodes and NameNodes that are down.
+        if (fault.kind === 'journalSilence' && isNewWriterRefused) return []
+        if (fault.kind === 'unknownProcess' && isDown(node.status)) return []
         return [{ about: controllerName(node.id), why: fault.why, remedy: fault.remedy }]
       }),
   },
