@@ -200,8 +200,14 @@ const AGAIN = [3_000, 11_000].map(at => ({ nameNode: 'nn2', kind: 'activating', 
 const KILLED = { endings: [ended('nn1', 9, true)] }
 const waited = (...pairs) =>
   limited(waits(...pairs), { to: 130_000, pausesMs: { default: 60_000 } })
+const withTwoActive = forSeconds => ({
+  ...waited(),
+  periods: [active('nn1', -4, 12 + forSeconds), FAILOVER[1]],
+})
 
 test.for([
+  ['failover=allowed', '', waited([0, 120]), withTwoActive(44)],
+  ['failover=allowed', 'waited 120.0 s in total', waited([0, 120]), withTwoActive(1)],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 60], [61, 121]), waited([0, 66])],
   ['failover=allowed', '', waited([0, 60], [61, 80], [130, 200]), waited([0, 60])],
   ['failover=allowed', '', waited([0, 120]), limited(waits([0, 10]))],

@@ -78,7 +78,8 @@ export const CRITERIA = {
 
   /** The longest step hides it if an application waits twice, as through two collections. */
   totalWait(limits, baton, hadoop) {
-    if (hadoop === undefined) return []
+    // An application that a replaced NameNode answers does not wait, but it is not served either.
+    if (hadoop === undefined || coveredMs(twoActive(hadoop)) > PAUSE_NOISE_MS) return []
     // An application that is still waiting has no total yet.
     const names = Object.keys(baton.measurement.pausesMs).filter(name =>
       [baton, hadoop].every(({ measurement }) => measurement.pausesMs[name] !== null),
