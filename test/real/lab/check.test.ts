@@ -206,7 +206,8 @@ const withTwoActive = forSeconds => ({
 })
 
 test.for([
-  ['failover=allowed', '', waited([0, 120]), withTwoActive(44)],
+  ['failover=allowed', '', waited([0, 83]), withTwoActive(44)],
+  ['failover=allowed', 'waited 120.0 s in total', waited([0, 120]), withTwoActive(44)],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 120]), withTwoActive(1)],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 60], [61, 121]), waited([0, 66])],
   ['failover=allowed', '', waited([0, 60], [61, 80], [130, 200]), waited([0, 60])],

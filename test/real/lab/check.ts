@@ -57,8 +57,8 @@ export const COSTLY_FAILURES = [
 ]
 
 /**
- * The only wait that the checker excuses: a NameNode stays frozen while all JournalNodes and all
- * coordination servers are unreachable. `sentence` quotes `deploy/failover.md`.
+ * The only wait that is excused in a random schedule: a NameNode stays frozen while all JournalNodes
+ * and all coordination servers are unreachable. `sentence` quotes `deploy/failover.md`.
  */
 export const TOTAL_OUTAGE = {
   sentence: 'While no majority of the JournalNodes and no majority of the coordination servers',

@@ -1,5 +1,13 @@
 /* The criteria of a schedule with limits. `test/bench/README.md` summarizes them. */
-import { activeIn, coveredMs, endedNameNodes, seconds, twoActive, waitMs } from './history.ts'
+import {
+  activeIn,
+  coveredMs,
+  endedNameNodes,
+  overlaps,
+  seconds,
+  twoActive,
+  waitMs,
+} from './history.ts'
 import type { Ending, History, Transition } from './history.ts'
 import { failureOf } from './schedule.ts'
 import type { Limits } from './schedule.ts'
@@ -78,14 +86,15 @@ export const CRITERIA = {
 
   /** The longest step hides it if an application waits twice, as through two collections. */
   totalWait(limits, baton, hadoop) {
-    // An application that a replaced NameNode answers does not wait, but it is not served either.
-    if (hadoop === undefined || coveredMs(twoActive(hadoop)) > PAUSE_NOISE_MS) return []
+    if (hadoop === undefined) return []
     // An application that is still waiting has no total yet.
     const names = Object.keys(baton.measurement.pausesMs).filter(name =>
       [baton, hadoop].every(({ measurement }) => measurement.pausesMs[name] !== null),
     )
     const [ours, theirs] = [measuredWaitMs(baton, names), measuredWaitMs(hadoop, names)]
-    const limitMs = Math.max(theirs + allowedExtraMs(limits, baton) + CLIENT_SLEEP_MS, theirs * 1.5)
+    const usualMs = Math.max(theirs + allowedExtraMs(limits, baton) + CLIENT_SLEEP_MS, theirs * 1.5)
+    // A replaced NameNode may answer with old data, so that time counts as a wait on Hadoop's side.
+    const limitMs = usualMs + coveredMs(overlaps(twoActive(hadoop), [hadoop.measurement]))
     return [
       ours > limitMs &&
         `the mean application waited ${seconds(ours)} in total, and ${seconds(theirs)} with Hadoop's controllers`,
