@@ -57,7 +57,7 @@ export const COSTLY_FAILURES = [
 ]
 
 /**
- * The only wait that is excused in a random schedule: a NameNode stays frozen while all JournalNodes
+ * This wait is excused in a random schedule: a NameNode stays frozen while all JournalNodes
  * and all coordination servers are unreachable. `sentence` quotes `deploy/failover.md`.
  */
 export const TOTAL_OUTAGE = {

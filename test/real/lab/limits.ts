@@ -93,7 +93,7 @@ export const CRITERIA = {
     )
     const [ours, theirs] = [measuredWaitMs(baton, names), measuredWaitMs(hadoop, names)]
     const usualMs = Math.max(theirs + allowedExtraMs(limits, baton) + CLIENT_SLEEP_MS, theirs * 1.5)
-    // A replaced NameNode may answer with old data, so that time counts as a wait on Hadoop's side.
+    // A replaced NameNode may answer with old data, so time with two active NameNodes raises the limit.
     const limitMs = usualMs + coveredMs(overlaps(twoActive(hadoop), [hadoop.measurement]))
     return [
       ours > limitMs &&
