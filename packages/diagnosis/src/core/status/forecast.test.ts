@@ -1,4 +1,6 @@
+import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { judgeRunning } from '../check/running-rules.ts'
 import { preflight } from '../switchover/preflight.ts'
 import { REFUSED } from './facts.ts'
 import { buildStatus } from './status.ts'
@@ -140,6 +142,24 @@ test('pods get no promise from a damaged quorum, whose hosts may be nodes', () =
     address: `jn${at}.example.com:1`,
   }))
   expect(outcomes(status({ ...IN_PODS, journalNodes }))).toBe('ready/perhaps')
+})
+
+test('check says that a takeover depends on a script, also if the quorums are in doubt', () => {
+  const noticesOf = nameNodes => {
+    const statuses = [status({ ...IN_PODS, zk: '++-', nameNodes })]
+    const site = { conf: Configuration.fromEntries([]) }
+    const nothing = { servers: [], zooCfgs: [], clocks: [], unreadableClocks: [], log4j: '' }
+    return judgeRunning({ site, statuses, ...nothing }).filter(({ rule }) => rule === 'host-loss')
+  }
+  const nameNodes = [1, 2].map(nameNode)
+  expect(noticesOf(nameNodes)).toEqual([])
+  for (const { controller, fencing } of nameNodes) {
+    controller.answer.value.lease = null
+    fencing.methods = ['shell(/opt/power-off)']
+  }
+  expect(noticesOf(nameNodes)).toMatchObject([
+    { why: expect.stringMatching(/only if shell\(\/opt\/power-off\) can fence.*which pods share/) },
+  ])
 })
 
 test('a bad forecast has a remedy, unless a finding has it', () => {

@@ -24,7 +24,7 @@ export interface HostLoss {
   readonly outcome: 'covered' | 'unfenced' | 'perhaps' | 'nobody'
   /** The end of the sentence "If the host of nn1 is gone, …". */
   readonly text: string
-  /** Present with `perhaps` if an unknown fact is the reason. Since 0.10. */
+  /** Present with `perhaps` if fencing is not among the reasons. Since 0.10. */
   readonly isUnjudged?: true
   /** The step that would let the quorums survive the loss, unless a finding has it. Since 0.10. */
   readonly remedy?: string
@@ -74,19 +74,21 @@ export function predictWithQuorums(
   const byFencing = predictTakeover(facts, active, standby)
   if (byFencing.outcome === 'nobody') return byFencing
   const doubt = obstacles[0]?.doubt
-  if (doubt !== undefined)
-    return {
-      outcome: 'perhaps',
-      text: `no takeover is promised: ${doubt}`,
-      isUnjudged: true,
-      ...advice,
-    }
+  if (doubt !== undefined) return { ...addDoubt(byFencing, doubt), ...advice }
   const rival = findRival(standby, facts)
   if (rival !== undefined) {
-    const text = `no takeover is promised: ${rival.id} may get the lock first and fail, and ${standby.id} cannot fence it`
-    return { outcome: 'perhaps', text, isUnjudged: true }
+    const risk = `${rival.id} may get the lock first and fail, and ${standby.id} cannot fence it`
+    return addDoubt(byFencing, risk)
   }
   return { ...byFencing, ...(assumptions.length > 0 && { assumptions }) }
+}
+
+/** A doubt withdraws the promise. It must not hide that the takeover also depends on a script. */
+function addDoubt(byFencing: HostLoss, doubt: string): HostLoss {
+  const text = `no takeover is promised: ${doubt}`
+  return byFencing.outcome === 'perhaps'
+    ? { outcome: 'perhaps', text: `${byFencing.text}. Even after fencing, ${text}` }
+    : { outcome: 'perhaps', text, isUnjudged: true }
 }
 
 function predictTakeover(
