@@ -20,12 +20,14 @@ groups:
       - alert: BatonNoActiveNameNode
         # The active NameNode's controller may give no metrics, as Hadoop's does. Controllers before
         # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
+        # During a pause, they say so even after its host is lost.
         expr: >-
           max by (nameservice) (baton_zkfc_namenode_active) == 0
           unless on (nameservice) baton_zkfc_other_namenode{state="active"} == 1
           unless on (nameservice) (
             baton_zkfc_election_role{state="standby"} == 1
             unless on (nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
+            unless on () up{job="baton-zkfc"} == 0
           )
         for: 1m
         labels: { severity: critical }
@@ -48,12 +50,16 @@ groups:
           summary: 'NameNode {{ $labels.target }} of {{ $labels.nameservice }} cannot be fenced, so {{ $labels.namenode }} does not take over'
           description: 'Restart the old active NameNode. If its host is down, see "When every method fails" in deploy/fencing.md.'
       - alert: BatonCoordinationServiceAway
-        # The controller of an Observer or of a failed NameNode needs no session.
+        # The controller of an Observer or of a failed NameNode needs no session. One that has never had
+        # a session stays in the state initializing.
         expr: >-
           max by (nameservice) (
             baton_zkfc_session_connected
             unless baton_zkfc_namenode_observer == 1
-            unless ignoring (state) baton_zkfc_namenode_health{state="healthy"} == 0
+            unless ignoring (state) (
+              baton_zkfc_namenode_health{state="healthy"} == 0
+              unless ignoring (state) baton_zkfc_namenode_health{state="initializing"} == 1
+            )
           ) == 0
         for: 1m
         labels: { severity: critical }

@@ -18,6 +18,8 @@ const UP = { ...DOWN, session_connected: 1, [HEALTHY]: 1 }
 const ACTIVE = { ...UP, namenode_active: 1, lock_held: 1 }
 const STANDBY = { ...UP, can_take_over: 1, [WAITS]: 1 }
 const OBSERVER = { ...UP, session_connected: 0, namenode_observer: 1 }
+const STARTING = { ...DOWN, 'namenode_health state="initializing"': 1 }
+const LOST = { up: 0 }
 const sees = (id, state, value = 1) => ({
   [`other_namenode target="${id}",state="${state}"`]: value,
 })
@@ -65,15 +67,26 @@ const CASES = [
     { nn1: { ...ACTIVE, session_connected: 0 } },
     ['CoordinationServiceAway'],
   ],
+  [
+    'the controllers start while the ensemble is down',
+    { nn1: STARTING, nn2: { ...STARTING, ...SEES_ACTIVE } },
+    ['CoordinationServiceAway', 'NameNodeNotWell', 'NoStandby'],
+  ],
+  [
+    'Baton 0.9 is paused, and the active host is lost',
+    { nn1: LOST, nn2: { ...STANDBY, can_take_over: 0, paused: 1 } },
+    ['NoActiveNameNode', 'ControllerDown'],
+  ],
 ]
 
 function seriesOf([id, metrics]) {
   return Object.entries(metrics).map(([signature, value]) => {
     const [name, labels = ''] = signature.split(' ')
-    return {
-      series: `baton_zkfc_${name}{nameservice="c",namenode="${id}",${labels}}`,
-      values: `${value}x20`,
-    }
+    const series =
+      name === 'up'
+        ? `up{job="baton-zkfc",instance="${id}"}`
+        : `baton_zkfc_${name}{nameservice="c",namenode="${id}",${labels}}`
+    return { series, values: `${value}x20` }
   })
 }
 
