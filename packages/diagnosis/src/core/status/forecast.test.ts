@@ -162,6 +162,18 @@ test('check says that a takeover depends on a script, also if the quorums are in
   ])
 })
 
+test('beside a doubt, the forecast prefers a standby with a lease to one that needs a script', () => {
+  for (const withoutLease of [1, 2]) {
+    const nameNodes = [1, 2, 3].map(nameNode)
+    for (const { fencing } of nameNodes) fencing.methods = ['shell(/opt/power-off)']
+    nameNodes[withoutLease].controller.answer.value.lease = null
+    expect(status({ ...IN_PODS, zk: '++-', nameNodes }).hostLoss).toMatchObject({
+      text: expect.stringMatching(/^no takeover is promised/),
+      isUnjudged: true,
+    })
+  }
+})
+
 test('a bad forecast has a remedy, unless a finding has it', () => {
   expect(status({ zk: '++' }).hostLoss.remedy).toMatch(/^Add or move coordination servers/)
   expect(status({ zk: '++-' }).hostLoss.remedy).toBeUndefined()

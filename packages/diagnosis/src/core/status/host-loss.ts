@@ -52,7 +52,10 @@ export function predictHostLoss(
   if ([active, ...candidates].some(({ controller }) => controller?.denial)) return undefined
   const all = candidates.map(candidate => predict(facts, active, candidate))
   const ranked = BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))
-  return ranked.find(one => !one.isUnjudged && one.outcome !== 'nobody') ?? ranked[0]
+  const needsNoScript = ranked.find(({ isUnjudged }) => isUnjudged)
+  if (needsNoScript === undefined) return ranked[0]
+  const certain = ranked.find(({ outcome }) => outcome === 'covered' || outcome === 'unfenced')
+  return certain ?? needsNoScript
 }
 
 /** Adds to the prediction by fencing whether the quorums that `standby` needs survive the loss. */
