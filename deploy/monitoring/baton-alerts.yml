@@ -20,14 +20,15 @@ groups:
       - alert: BatonNoActiveNameNode
         # The active NameNode's controller may give no metrics, as Hadoop's does. Controllers before
         # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
-        # During a pause, they say so even after its host is lost.
+        # Their role may be out of date without a session, or if a host is lost during a pause.
         expr: >-
           max by (nameservice) (baton_zkfc_namenode_active) == 0
           unless on (nameservice) baton_zkfc_other_namenode{state="active"} == 1
           unless on (nameservice) (
             baton_zkfc_election_role{state="standby"} == 1
             unless on (nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
-            unless on () up{job="baton-zkfc"} == 0
+            unless on (nameservice) (baton_zkfc_paused == 1 and on () up{job="baton-zkfc"} == 0)
+            unless ignoring (state) baton_zkfc_session_connected == 0
           )
         for: 1m
         labels: { severity: critical }

@@ -77,6 +77,16 @@ const CASES = [
     { nn1: LOST, nn2: { ...STANDBY, can_take_over: 0, paused: 1 } },
     ['NoActiveNameNode', 'ControllerDown'],
   ],
+  [
+    'only the standby has Baton 0.9, and a controller elsewhere is down',
+    { nn2: STANDBY, elsewhere: LOST },
+    ['ControllerDown'],
+  ],
+  [
+    'Baton 0.9 has lost the ensemble and the active NameNode',
+    { nn1: DOWN, nn2: { ...STANDBY, session_connected: 0 } },
+    ['NoActiveNameNode', 'CoordinationServiceAway', 'NameNodeNotWell'],
+  ],
 ]
 
 function seriesOf([id, metrics]) {
