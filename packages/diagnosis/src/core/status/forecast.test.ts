@@ -174,6 +174,17 @@ test('beside a doubt, the forecast prefers a standby with a lease to one that ne
   }
 })
 
+test('beside a doubt, the forecast prefers a standby with a script to one that fences nothing', () => {
+  const nameNodes = [1, 2, 3].map(nameNode)
+  const [active, ...standbys] = nameNodes.map(({ controller }) => controller.answer.value)
+  active.lease = null
+  const proof = { namenodeId: 'nn1', verdict: 'unknown', detail: '', atMs: 0, workedAtMs: null }
+  standbys[0].fencingProofs = [{ ...proof, method: 'shell(true)' }]
+  standbys[1].fencingProofs = [{ ...proof, method: 'shell(/opt/power-off)' }]
+  const { hostLoss } = status({ ...IN_PODS, zk: '++-', nameNodes })
+  expect(hostLoss.text).toMatch(/^nn3 takes over only if/)
+})
+
 test('a bad forecast has a remedy, unless a finding has it', () => {
   expect(status({ zk: '++' }).hostLoss.remedy).toMatch(/^Add or move coordination servers/)
   expect(status({ zk: '++-' }).hostLoss.remedy).toBeUndefined()

@@ -52,10 +52,13 @@ export function predictHostLoss(
   if ([active, ...candidates].some(({ controller }) => controller?.denial)) return undefined
   const all = candidates.map(candidate => predict(facts, active, candidate))
   const ranked = BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))
-  const needsNoScript = ranked.find(({ isUnjudged }) => isUnjudged)
-  if (needsNoScript === undefined) return ranked[0]
-  const certain = ranked.find(({ outcome }) => outcome === 'covered' || outcome === 'unfenced')
-  return certain ?? needsNoScript
+  const best = ranked.find(one => !one.isUnjudged && one.outcome !== 'nobody') ?? ranked[0]
+  if (best?.outcome !== 'perhaps') return best
+  // Among doubtful takeovers, the best is one for which the lease is enough.
+  const withLease = candidates
+    .filter(candidate => predictTakeover(facts, active, candidate).outcome === 'covered')
+    .map(candidate => predict(facts, active, candidate))
+  return withLease.find(({ isUnjudged }) => isUnjudged) ?? best
 }
 
 /** Adds to the prediction by fencing whether the quorums that `standby` needs survive the loss. */
