@@ -16,7 +16,7 @@ const DOWN = {
 }
 const UP = { ...DOWN, session_connected: 1, [HEALTHY]: 1 }
 const ACTIVE = { ...UP, namenode_active: 1, lock_held: 1 }
-const STANDBY = { ...UP, can_take_over: 1, [WAITS]: 1 }
+const STANDBY = { ...UP, can_take_over: 1, paused: 0, [WAITS]: 1 }
 const OBSERVER = { ...UP, session_connected: 0, namenode_observer: 1 }
 const STARTING = { ...DOWN, 'namenode_health state="initializing"': 1 }
 const LOST = { up: 0 }
@@ -33,6 +33,11 @@ const CASES = [
   ['only the active has Baton', { nn1: ACTIVE }, []],
   ['only the standby has Baton', { nn2: { ...STANDBY, ...SEES_ACTIVE } }, []],
   ['only the standby has Baton 0.9', { nn2: STANDBY }, []],
+  [
+    'only the standby has Baton 0.9, and it is paused',
+    { nn2: { ...STANDBY, can_take_over: 0, paused: 1 } },
+    [],
+  ],
   ['only the Observer has Baton', { nn3: { ...OBSERVER, ...SEES_ACTIVE } }, []],
   [
     'only the standby lacks Baton',

@@ -200,6 +200,10 @@ const AGAIN = [3_000, 11_000].map(at => ({ nameNode: 'nn2', kind: 'activating', 
 const KILLED = { endings: [ended('nn1', 9, true)] }
 const waited = (...pairs) =>
   limited(waits(...pairs), { to: 130_000, pausesMs: { default: 60_000 } })
+const TWO_ACTIVE_EARLIER = {
+  ...waited(),
+  periods: [active('nn1', -100, 12), active('nn2', -100, -10), FAILOVER[1]],
+}
 const withTwoActive = forSeconds => ({
   ...waited(),
   periods: [active('nn1', -4, 12 + forSeconds), FAILOVER[1]],
@@ -209,6 +213,7 @@ test.for([
   ['failover=allowed', '', waited([0, 83]), withTwoActive(44)],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 120]), withTwoActive(44)],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 120]), withTwoActive(1)],
+  ['failover=allowed', 'waited 83.0 s in total', waited([0, 83]), TWO_ACTIVE_EARLIER],
   ['failover=allowed', 'waited 120.0 s in total', waited([0, 60], [61, 121]), waited([0, 66])],
   ['failover=allowed', '', waited([0, 60], [61, 80], [130, 200]), waited([0, 60])],
   ['failover=allowed', '', waited([0, 120]), limited(waits([0, 10]))],

@@ -185,6 +185,37 @@ test('beside a doubt, the forecast prefers a standby with a script to one that f
   expect(hostLoss.text).toMatch(/^nn3 takes over only if/)
 })
 
+test('a doubt about one standby does not hide the promise of another', () => {
+  const nameNodes = [1, 2, 3].map(nameNode)
+  const addresses = ['jn-1:1', 'jn-2:1', 'jn-3:1']
+  const unknown = { why: 'it did not answer in time', isLasting: false }
+  const lists = [{ part: 'journalnode', party: 'namenode', name: 'nn2', addresses, unknown }]
+  expect(status({ nameNodes, lists }).hostLoss.text).toMatch(/^nn3 takes over in about/)
+})
+
+test('a doubt about a third NameNode does not hide that a takeover depends on a script', () => {
+  const nameNodes = [1, 2, 3].map(nameNode)
+  for (const { fencing } of nameNodes) fencing.methods = ['shell(/opt/power-off)']
+  const [active, standby, rival] = nameNodes.map(({ controller }) => controller)
+  active.answer.value.lease = null
+  standby.takeover.unfenceableIds = ['nn3']
+  const obstacles = [{ kind: 'journal', text: 'it cannot reach the JournalNodes' }]
+  rival.takeover = { isPossible: false, isConfirmed: true, mayFailWithLock: true, obstacles }
+  expect(status({ nameNodes }).hostLoss.text).toMatch(
+    /^nn2 takes over only if.*nn3 may get the lock/,
+  )
+})
+
+test('a standby with a lease is not preferred if it loses its quorum with the active host', () => {
+  const nameNodes = [1, 2, 3].map(nameNode)
+  for (const { fencing } of nameNodes) fencing.methods = ['shell(/opt/power-off)']
+  nameNodes[2].controller.answer.value.lease = null
+  const lists = [
+    { part: 'journalnode', party: 'namenode', name: 'nn2', addresses: ['jn-1:1', 'jn-2:1'] },
+  ]
+  expect(status({ nameNodes, lists }).hostLoss.text).toMatch(/^nn3 takes over only if/)
+})
+
 test('a bad forecast has a remedy, unless a finding has it', () => {
   expect(status({ zk: '++' }).hostLoss.remedy).toMatch(/^Add or move coordination servers/)
   expect(status({ zk: '++-' }).hostLoss.remedy).toBeUndefined()
