@@ -58,7 +58,7 @@ export class NameNodeProcess {
   #connectionCount = 0
   #checkAtMs = -Infinity
   #lastWarning = ''
-  #watched: { readonly key: string; readonly host: NameNodeHost } | undefined
+  #watched: { readonly key: string; readonly pid: number; readonly host: NameNodeHost } | undefined
   #lacksAttachSocket = false
   #socketCheckAtMs = -Infinity
   #isUnsupervised = false
@@ -80,6 +80,11 @@ export class NameNodeProcess {
   /** The process that was found last. After a reconnect, the NameNode may not answer for long. */
   get host(): NameNodeHost | undefined {
     return this.#watched?.host
+  }
+
+  /** The id of the process that was found last. */
+  get pid(): number | undefined {
+    return this.#watched?.pid
   }
 
   /** True if the controller may kill the NameNode, and nothing would restart it. */
@@ -219,7 +224,7 @@ export class NameNodeProcess {
       readUnreadBytes: async port => localProcesses.sampler?.readUnreadBytes(port),
       attach: () => this.#attach(identity),
     }
-    this.#watched = { key, host }
+    this.#watched = { key, pid: identity.pid, host }
     return host
   }
 
