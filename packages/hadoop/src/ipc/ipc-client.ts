@@ -277,12 +277,14 @@ export class IpcClient {
     const result = this.#waitFor(opening, address, options.signal)
     const { requestLimitMs } = this.#limitsOf(options)
     if (this.#options.logIn === undefined || requestLimitMs <= opening.requestLimitMs) return result
-    // The shared login waits for a new ticket only as long as the call that began it can.
+    // The shared login waits for a new ticket, or for the server, only as long as the call that
+    // began it can.
     const { clock } = this.#runtime
     const endMs = clock.now() + requestLimitMs
     return result.catch((error: unknown) => {
       const rpcTimeoutMs = Math.round(endMs - clock.now())
-      if (!(error instanceof RemoteException) || rpcTimeoutMs <= 0) throw error
+      const isLate = error instanceof IpcError && error.code === 'timeout'
+      if (!(error instanceof RemoteException || isLate) || rpcTimeoutMs <= 0) throw error
       return this.#pooled(key, address, protocol, { ...options, rpcTimeoutMs })
     })
   }

@@ -18,7 +18,10 @@ export interface LogInOptions {
   readonly callerContext: string | undefined
   /** The size limit for a response, whether it is plain, signed or encrypted. */
   readonly frameBytesMax: number
-  /** The time limit of the request that needs this connection. It limits the wait for a KDC. */
+  /**
+   * The time limit of the request that needs this connection. It limits the wait for a KDC, and a
+   * command's wait for the server.
+   */
   readonly requestLimitMs?: number
   /** Opens another connection to the server, on which a rejected login can be repeated. */
   readonly reconnect?: (limitMs: number) => Promise<Connection>

@@ -21,11 +21,18 @@ interface Setup {
   readonly gssapi?: PlayedGssapi
   readonly callerContext?: string
   readonly requestLimitMs?: number
+  readonly isForCommand?: boolean
   /** The host name by which the client addresses the server. */
   readonly host?: string
 }
 
-function logIn({ conf = {}, gssapi = new PlayedGssapi(), host, ...setup }: Setup = {}) {
+function logIn({
+  conf = {},
+  gssapi = new PlayedGssapi(),
+  host,
+  isForCommand,
+  ...setup
+}: Setup = {}) {
   const link = new FakeLink()
   if (host !== undefined) Object.assign(link, { remote: { host, port: 8020 } })
   const clock = new ManualClock()
@@ -41,6 +48,7 @@ function logIn({ conf = {}, gssapi = new PlayedGssapi(), host, ...setup }: Setup
     conf: Configuration.fromEntries(Object.entries({ ...PRINCIPALS, ...conf })),
     gssapi,
     credential: 'ticketCache',
+    isForCommand,
   })
   const result = begin(link, {
     protocol: HAServiceProtocol.name,
@@ -306,6 +314,33 @@ describe('failed Kerberos logins', () => {
       expect(await failure).toMatch(text)
     },
   )
+
+  test('a command waits for each answer of the server as long as its request would, and a daemon waits longer', async () => {
+    const command = logIn({ requestLimitMs: 2_000, isForCommand: true })
+    command.clock.advance(1_999)
+    await command.say(frame(CONTROLLER))
+    command.clock.advance(1_999)
+    expect(command.link.closed).toBeUndefined()
+    command.clock.advance(1)
+    await expect(command.result).rejects.toMatchObject({ code: 'timeout' })
+    expect(await command.failure).toMatch(/no answer from the server within 2000 ms/)
+
+    const daemon = logIn({ requestLimitMs: 2_000 })
+    daemon.clock.advance(19_999)
+    expect(daemon.link.closed).toBeUndefined()
+    daemon.clock.advance(1)
+    await expect(daemon.result).rejects.toMatchObject({ code: 'connectTimeout' })
+  })
+
+  test('a command does not blame the server for the time that its own token takes', async () => {
+    const gssapi = new PlayedGssapi()
+    gssapi.firstStep = () => new Promise(() => {})
+    const { clock, say, link } = logIn({ gssapi, requestLimitMs: 500, isForCommand: true })
+    await say(frame(CONTROLLER))
+    clock.advance(5_000)
+    await settled()
+    expect(link.closed).toBeUndefined()
+  })
 
   test('the login fails if it is aborted or the connection closes', async () => {
     const { over, failure, link } = logIn()

@@ -40,11 +40,16 @@ interface KerberosOptions {
   readonly conf: Configuration
   readonly gssapi: Gssapi
   readonly credential: InitiatorCredential
+  /**
+   * True if each answer of the server must come within the limit of the request, as it must without
+   * Kerberos. A daemon waits for the whole `TIMEOUT_MS`, so that its next request finds a connection.
+   */
+  readonly isForCommand?: boolean
 }
 
 /**
- * Returns the login function for RPC clients, or undefined if Kerberos is off. Rejects with a
- * `GssError` if this host cannot use Kerberos, and with a `ConfigurationError` if
+ * Returns the login function for the RPC clients of a command, or undefined if Kerberos is off.
+ * Rejects with a `GssError` if this host cannot use Kerberos, and with a `ConfigurationError` if
  * `hadoop.rpc.protection` is invalid.
  */
 export async function openKerberosLogIn(
@@ -53,7 +58,7 @@ export async function openKerberosLogIn(
   if (!isKerberosOn(options.conf)) return undefined
   const gssapi = await LibGssapi.load()
   if (options.credential === 'ticketCache') gssapi.hurry()
-  return kerberosLogIn({ ...options, gssapi })
+  return kerberosLogIn({ ...options, gssapi, isForCommand: true })
 }
 
 /**
@@ -163,8 +168,9 @@ class KerberosLogIn {
     this.#frames = new FrameCutter(options)
     const { clock } = options.runtime
     const adviceWithoutTicket = options.credential === 'ticketCache' ? '; get one with kinit' : ''
+    const answerMs = (options.isForCommand && options.requestLimitMs) || Infinity
     this.#run = new CoreRunner({
-      core: new SaslClient({ timeoutMs: TIMEOUT_MS, adviceWithoutTicket }),
+      core: new SaslClient({ timeoutMs: TIMEOUT_MS, answerMs, adviceWithoutTicket }),
       clock,
       carryOut: effect => this.#carryOut(effect),
       wake: () => this.#run.step({ kind: 'wake' }),
@@ -299,7 +305,10 @@ class KerberosLogIn {
 
   #toLoginError({ error, isServerSilent }: Extract<SaslEffect, { kind: 'fail' }>): Error {
     if (!(error instanceof SaslError)) return error
-    if (isServerSilent === true) return this.#error('connectTimeout', error.message)
+    if (isServerSilent === true) {
+      // A command gets the same error as without Kerberos, after which it does not connect again.
+      return this.#error(this.#options.isForCommand ? 'timeout' : 'connectTimeout', error.message)
+    }
     const what = `${error.className}: ${error.message}`
     return ipcError('login', this.#link.remote, what, {
       lacksTicket: error instanceof NoTicketError,

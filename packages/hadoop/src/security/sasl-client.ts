@@ -49,9 +49,18 @@ export type SaslEffect =
 const SIMPLE_SERVER =
   'Server asks us to fall back to SIMPLE auth, but this client is configured to only allow secure connections.'
 
+interface SaslClientOptions {
+  /** The limit of the whole login. */
+  readonly timeoutMs: number
+  /** The limit of each wait for the server. */
+  readonly answerMs: number
+  readonly adviceWithoutTicket: string
+}
+
 export class SaslClient implements Core<SaslInput, SaslEffect> {
   readonly #effects = new Effects<SaslEffect>()
   readonly #timeoutMs: number
+  readonly #answerMs: number
   readonly #adviceWithoutTicket: string
   /**
    * The source of the next expected input: the server, the local SASL mechanism, or nobody if no
@@ -62,11 +71,18 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   #offered: readonly RpcSaslAuth[] = []
   #isInitiated = false
   #isComplete = false
-  wakeAt = Number.POSITIVE_INFINITY
+  #logInEndsAt = Number.POSITIVE_INFINITY
+  #answerDueAt = Number.POSITIVE_INFINITY
 
-  constructor(options: { readonly timeoutMs: number; readonly adviceWithoutTicket: string }) {
+  constructor(options: SaslClientOptions) {
     this.#timeoutMs = options.timeoutMs
+    this.#answerMs = options.answerMs
     this.#adviceWithoutTicket = options.adviceWithoutTicket
+  }
+
+  get wakeAt(): number {
+    if (this.#waitsFor !== 'server') return this.#logInEndsAt
+    return Math.min(this.#logInEndsAt, this.#answerDueAt)
   }
 
   step(input: SaslInput, now: number): readonly SaslEffect[] {
@@ -78,12 +94,12 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   #onInput(input: SaslInput, now: number): void {
     switch (input.kind) {
       case 'begin':
-        this.wakeAt = now + this.#timeoutMs
-        return this.#send({ state: SASL_NEGOTIATE })
+        this.#logInEndsAt = now + this.#timeoutMs
+        return this.#send({ state: SASL_NEGOTIATE }, now)
       case 'received':
         return this.#onMessage(input.message)
       case 'evaluated':
-        return this.#onEvaluated(input.token, input.isComplete)
+        return this.#onEvaluated(input.token, input.isComplete, now)
       case 'failed':
         return this.#onFailed(input.error)
       case 'wake':
@@ -144,14 +160,14 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     this.#effects.emit({ kind: 'succeed' })
   }
 
-  #onEvaluated(token: Uint8Array, isComplete: boolean): void {
+  #onEvaluated(token: Uint8Array, isComplete: boolean, now: number): void {
     // The token is computed asynchronously, so it can arrive after the login has ended. Ignore it
     // in that case.
     if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return
     this.#isComplete = isComplete
-    if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token })
+    if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token }, now)
     this.#isInitiated = true
-    this.#send({ state: SASL_INITIATE, token, auths: [this.#auth] })
+    this.#send({ state: SASL_INITIATE, token, auths: [this.#auth] }, now)
   }
 
   #onFailed(error: Error): void {
@@ -166,13 +182,15 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   #timeOut(): void {
     const isServerSilent = this.#waitsFor === 'server'
     const party = isServerSilent ? 'server' : 'KDC (see krb5.conf)'
-    const text = `no answer from the ${party} within ${this.#timeoutMs} ms`
+    const limitMs = this.wakeAt < this.#logInEndsAt ? this.#answerMs : this.#timeoutMs
+    const text = `no answer from the ${party} within ${limitMs} ms`
     this.#end()
     this.#effects.emit({ kind: 'fail', error: new SaslError(CLASS_SASL, text), isServerSilent })
   }
 
-  #send(message: SaslMessage): void {
+  #send(message: SaslMessage, now: number): void {
     this.#waitsFor = 'server'
+    this.#answerDueAt = now + this.#answerMs
     this.#effects.emit({ kind: 'send', message })
   }
 
@@ -187,7 +205,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
 
   #end(): void {
     this.#waitsFor = 'nobody'
-    this.wakeAt = Number.POSITIVE_INFINITY
+    this.#logInEndsAt = Number.POSITIVE_INFINITY
   }
 }
 
