@@ -370,6 +370,45 @@ test('an ssh key for fencing that other users can read is reported', async () =>
   expect(rc).toBe(1)
 })
 
+test.each([
+  ['ecdsa-sha2-nistp256 AAAAE2VjZHNh hdfs@nn1\n', 0o644, ['public-key']],
+  ['---- BEGIN SSH2 PUBLIC KEY ----\r\nAAAA\r\n', 0o600, ['public-key']],
+  ['-----BEGIN PUBLIC KEY-----\nMFkw\n', 0o600, ['public-key']],
+  ['-----BEGIN EC PRIVATE KEY-----\nMHcC\nssh-rsa AAAAB3\n', 0o600, []],
+])('the fencing key %j with mode %i gets the findings %j', async (text, mode, rules) => {
+  const key = join(root, 'id.pub')
+  writeFileSync(key, text)
+  chmodSync(key, mode)
+  edit('nn1/hdfs-site.xml', '/etc/baton/fencing/id_ecdsa', key)
+  const { findings } = await check('--conf', join(root, 'nn1'))
+  expect(findings.map(({ rule }) => rule)).toEqual(rules)
+})
+
+test.each([[[1, 2, 3]], [[3]]])(
+  'it is an error if the servers %j of ha.zookeeper.quorum are standalone',
+  async ids => {
+    for (const id of ids) edit(`zk${id}/zoo.cfg`, /^server\./gm, 'Server.')
+    const { rc, findings } = await check()
+    const names = ids.map(id => `zk${id}`).join(', ')
+    expect(findings.filter(({ severity }) => severity === 'error')).toMatchObject([
+      { rule: 'standalone-in-quorum', why: expect.stringContaining(`zoo.cfg of ${names} conf`) },
+    ])
+    expect(rc).toBe(2)
+  },
+)
+
+test.each([
+  ['is the only one in the list', 'zk1.example.com:2181', ''],
+  ['is listed under two names', 'zk1.example.com:2181,first:2181', ''],
+  ['has another port', 'zk1.example.com:2182,zk2.example.com:2182', ''],
+  ['has another address', '192.0.2.11:2181,192.0.2.12:2181', 'clientPortAddress=192.0.2.99'],
+])('a standalone server is no error if it %s', async (_, list, line) => {
+  for (const id of [2, 3]) rmSync(join(root, `zk${id}`), { recursive: true })
+  writeFileSync(join(root, 'zk1/zoo.cfg'), `dataDir=/data/zk\nclientPort=2181\n${line}\n`)
+  for (const host of ['nn1', 'nn2']) edit(`${host}/core-site.xml`, /zk1\.example[^<]*/, list)
+  expect((await check()).findings.map(({ rule }) => rule)).not.toContain('standalone-in-quorum')
+})
+
 test('baton check reports files with passwords that other users of the host can read', async () => {
   const password = join(root, 'password')
   writeFileSync(password, 'x')

@@ -13,6 +13,7 @@ import {
 } from '@baton/diagnosis/check'
 import { hostPath } from '@baton/runtime/node/host-root'
 import type { HostIo } from '../access/host-io.ts'
+import { notReadable, read } from '../access/readable-files.ts'
 import { mayRunNameNode } from '../daemons/local-name-node.ts'
 
 const KEY_FILES = 'dfs.ha.fencing.ssh.private-key-files'
@@ -29,6 +30,10 @@ const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
  * Redis URL without credentials.
  */
 const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
+
+/** Matches a public key in the formats of OpenSSH, RFC 4716 and PEM. */
+const PUBLIC_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY/
+const KEY_BYTES_MAX = 65_536
 
 type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
 
@@ -58,6 +63,7 @@ export async function findSensitiveFiles(
           () => true,
           () => false,
         ),
+        isPublicKey: one.key === KEY_FILES && (await holdsPublicKey(one.path)),
       })),
   )
   const others = found.filter(({ key, mode }) => mode !== undefined || !NAME_NODE_KEYS.has(key))
@@ -131,6 +137,13 @@ function serverSecrets({ file, tls }: ServerConfig): readonly Named[] {
     }
     return password === '' ? [] : [{ key: key('password'), path: file, what, source: file }]
   })
+}
+
+async function holdsPublicKey(path: string): Promise<boolean> {
+  const file = await stat(hostPath(path)).catch(notReadable)
+  if (!file?.isFile() || file.size > KEY_BYTES_MAX) return false
+  const text = await read(path)
+  return PUBLIC_KEY.test(text) && !text.includes('PRIVATE KEY-----')
 }
 
 async function readFileMode(path: string): Promise<number | undefined> {

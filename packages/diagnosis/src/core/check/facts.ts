@@ -63,6 +63,8 @@ export interface SensitiveFile {
   readonly mode: number | undefined
   /** True if the user who runs `baton check` can read the file. */
   readonly isReadable: boolean
+  /** True if the file should hold a private ssh key, and holds a public one. */
+  readonly isPublicKey: boolean
 }
 
 /** A running coordination server, with its answer to the four-letter command `conf`. */

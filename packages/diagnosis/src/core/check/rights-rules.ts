@@ -23,6 +23,20 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
         }),
   },
   {
+    name: 'public-key',
+    // With the private key in an agent, OpenSSH does log in.
+    severity: 'warning',
+    find: guarded =>
+      guarded
+        .filter(({ isPublicKey }) => isPublicKey)
+        .map(({ key, source, path }) => {
+          const why = `${path} holds a public key, but sshfence needs the private key to log in`
+          const usual = path.endsWith('.pub') ? `, which is usually ${path.slice(0, -4)}` : ''
+          const remedy = `name the file of the private key${usual}. Then run ${cmd`baton fence test`}`
+          return { key, files: isPath(source) ? [source] : [], why, remedy }
+        }),
+  },
+  {
     name: 'not-readable',
     severity: 'notice',
     find: guarded =>
@@ -42,6 +56,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
     severity: 'warning',
     find: guarded =>
       guarded
+        .filter(({ isPublicKey }) => !isPublicKey)
         .filter(
           ({ mode = 0, ...one }) =>
             one.key !== FENCING_METHODS_KEY && (mode & forbiddenBits(one)) !== 0,

@@ -4,7 +4,7 @@
  */
 import { parseConnectString } from '@baton/client'
 import { CONTROLLER_KEYS } from '@baton/hadoop'
-import { formatAddress, type Address } from '@baton/runtime'
+import { formatAddress, isLoopback, type Address } from '@baton/runtime'
 import { formatValuesByHost } from './difference-rules.ts'
 import { configDifference, isWildcard, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
@@ -128,6 +128,23 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       }),
   },
   {
+    name: 'standalone-in-quorum',
+    severity: 'error',
+    find: files =>
+      quorums(files).flatMap(({ found, all }) => {
+        const alone = findStandalone(files, all)
+        if (alone.length === 0) return []
+        const names = alone.map(({ name }) => name).join(', ')
+        const why =
+          `this key names several servers, but the zoo.cfg of ${names} configures a standalone server.` +
+          ' Such a server has a lock of its own, so each controller can get one, and depose the other NameNode'
+        const remedy =
+          'give every zoo.cfg the same lines server.N, in lower case. If the servers have already run, follow "Separate ensembles" in deploy/runbook.md'
+        const paths = alone.map(({ config }) => config.file)
+        return [{ ...found, files: [...found.files, ...paths], why, remedy }]
+      }),
+  },
+  {
     name: 'session-time-out',
     severity: 'warning',
     find: files =>
@@ -233,11 +250,30 @@ function findUnlisted({ servers, addresses }: Files, all: readonly Address[]): r
   return unlisted.length > new Set(nameless.map(({ sid }) => sid)).size ? unlisted : []
 }
 
+/** Returns the standalone servers that `ha.zookeeper.quorum` may name beside another server. */
+function findStandalone({ servers, addresses }: Files, all: readonly Address[]): readonly Server[] {
+  const mayBeSame = (one: Address, other: Address): boolean =>
+    one.port === other.port && mayBeSameHost(addresses, one.host, other.host)
+  const distinct = all.filter((one, at) => !all.slice(0, at).some(other => mayBeSame(one, other)))
+  // If there is a member's file for each address, a further file belongs to another service.
+  if (distinct.length < 2 || members(servers).length >= distinct.length) return []
+  return servers.filter(({ config: { quorum, clientAddress } }) => {
+    // Without an address of its own, the file does not say to which host it belongs.
+    const isAnyHost = isWildcard(clientAddress.host) || isLoopback(clientAddress.host)
+    const isListed = all.some(one =>
+      isAnyHost ? one.port === clientAddress.port : mayBeSame(one, clientAddress),
+    )
+    return quorum === undefined && isListed
+  })
+}
+
 /** Lists the hosts whose addresses `SERVER_RULES` need. */
 export function listServerHosts(files: Pick<Files, 'sites' | 'servers'>): readonly string[] {
-  if (members(files.servers).length === 0) return []
+  if (files.servers.length === 0) return []
+  const standalone = files.servers.filter(({ config }) => config.quorum === undefined)
   const lists = [
     ...members(files.servers).map(one => listEnsembleHosts([one])),
+    ...standalone.map(({ config }) => [config.clientAddress]),
     ...quorums(files).map(({ all }) => all),
   ]
   return unlessAlike(lists.map(list => list.map(({ host }) => host)))
