@@ -33,6 +33,8 @@ export interface Srvr {
   readonly isDiskHung: boolean
   /** True if the server is not serving and has no data. Only Baton's server reports this. */
   readonly isBlank: boolean
+  /** True if the server receives the leader's snapshot. Only Baton's server reports this. */
+  readonly isReceivingSnapshot: boolean
   /** Unknown while the server is not serving, because it then reports no version. */
   readonly software: Software
 }
@@ -46,6 +48,7 @@ export function readSrvr(text: string): Srvr {
     isDiskFull: /^Disk: full$/m.test(text),
     isDiskHung: /^Disk: hung$/m.test(text),
     isBlank: /^Data: none$/m.test(text),
+    isReceivingSnapshot: /^Snapshot: receiving$/m.test(text),
     software: readSoftware(text),
   }
 }

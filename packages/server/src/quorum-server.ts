@@ -142,6 +142,7 @@ export class EnsembleMember {
       diskWatch: parts.diskWatch,
       quorum: () => this.#quorum,
       areTicketsOverdue: () => parts.quorumAuth?.tickets?.whyOverdue() !== undefined,
+      isReceivingSnapshot: () => this.#peer.role?.isReceivingSnapshot === true,
       hostTimeoutMs: () => this.#peer.role?.hostTimeoutMs ?? 0,
       learners: () => {
         const { role } = this.#peer

@@ -23,7 +23,7 @@ import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
 /** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<
   ZooKeeperServerOptions,
-  'diskWatch' | 'quorum' | 'areTicketsOverdue' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
+  'diskWatch' | 'quorum' | 'areTicketsOverdue' | 'isReceivingSnapshot' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
 > {
   readonly recent: CommittedLog
   readonly peerView?: () => PeerView
@@ -58,6 +58,7 @@ export class ServerDriver implements RunningServer {
       diskWatch: kind.diskWatch,
       quorum: kind.quorum,
       areTicketsOverdue: kind.areTicketsOverdue,
+      isReceivingSnapshot: kind.isReceivingSnapshot,
       hostTimeoutMs: kind.hostTimeoutMs,
       learners: kind.learners,
       onTurnEnd: kind.onTurnEnd,

@@ -26,6 +26,8 @@ interface ServerFigures {
   readonly isServing: boolean
   /** True if the server started with an empty data directory and has received no data since. */
   readonly isBlank: boolean
+  /** True while the server receives the leader's snapshot. */
+  readonly isReceivingSnapshot: boolean
   /** True if the disk of `dataDir` or of `dataLogDir` is full. */
   readonly isDiskFull: boolean
   /** True if one of these disks does not answer. */

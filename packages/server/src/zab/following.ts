@@ -197,6 +197,10 @@ export class Following implements PeerRole {
     return this.#watch.timeoutMs
   }
 
+  get isReceivingSnapshot(): boolean {
+    return this.#receiver !== undefined
+  }
+
   get isServing(): boolean {
     return this.#core.state.phase === 'serving'
   }

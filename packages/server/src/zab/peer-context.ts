@@ -95,6 +95,8 @@ export interface PeerRole {
   /** The leader's epoch, or 0 until it is known. */
   readonly epoch: number
   readonly isServing: boolean
+  /** True while a follower or an observer receives the leader's snapshot. */
+  readonly isReceivingSnapshot?: boolean
   /** The host timeout that the leader has chosen, or 0 if only `syncLimit` applies. */
   readonly hostTimeoutMs: number
   onLogSynced(zxid: number): void

@@ -65,7 +65,8 @@ function explain(answer: WordAnswer, readOnly: boolean): string {
 }
 
 function explainText(text: string, readOnly: boolean): string {
-  const { mode, isNotServing, isForbidden } = readSrvr(text)
+  const { mode, isNotServing, isForbidden, isReceivingSnapshot } = readSrvr(text)
+  if (isReceivingSnapshot) return "receives the leader's snapshot, and then serves clients"
   if (isNotServing) {
     return `runs, but has no leader: ${NO_MAJORITY}; its log names the missing servers`
   }
