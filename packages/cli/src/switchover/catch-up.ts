@@ -20,6 +20,7 @@ const ANSWER_MS = 2_000
 const RATE_MS = 1_000
 const SAMPLE_EVERY_MS = 250
 const STATUS_EVERY_MS = 5_000
+const STATUS_IN_DOUBT_EVERY_MS = 1_000
 const PROGRESS_EVERY_MS = 15_000
 
 interface Sample {
@@ -138,7 +139,8 @@ export class CatchUp {
         }
         io.progress(`${id} lacks ${lag.behindTxns} edits. Still to wait: ${describeWait(left)}\n`)
       }
-      if (waitedMs - checkedMs >= STATUS_EVERY_MS) {
+      // A silent web port is the first sign of a NameNode that is gone.
+      if (waitedMs - checkedMs >= (sample ? STATUS_EVERY_MS : STATUS_IN_DOUBT_EVERY_MS)) {
         const status = await watch.poll({ isPatient: false, mayDump: false })
         const objection = whyNotWait(status, this.#ids)
         if (objection !== undefined) return objection

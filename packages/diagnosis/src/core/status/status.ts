@@ -26,6 +26,7 @@ import {
   collectProofs,
   isBusy,
   isLate,
+  isRefused,
   isServing,
   valueOf,
   whyNot,
@@ -95,6 +96,8 @@ export interface NameNodeStatus extends Silence {
   readonly state: ServiceState | null
   /** Present if calls have to wait at its RPC port. `state` may then come from another port. */
   readonly isBusy?: true
+  /** Present if its RPC port refuses connections. Since 0.11. */
+  readonly refusesConnections?: true
   /** Present if it is active, but does not serve its clients. */
   readonly stall?: Stall
   /** Present if it runs as a single NameNode, and therefore has no `state`. */
@@ -277,6 +280,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     software: node.software ?? UNKNOWN_SOFTWARE,
     state: valueOf(status)?.state ?? null,
     ...(isBusy(node) && { isBusy: true }),
+    ...(isRefused(status) && { refusesConnections: true }),
     ...(node.service?.stall && { stall: node.service.stall }),
     ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
     isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),

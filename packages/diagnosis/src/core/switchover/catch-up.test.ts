@@ -42,6 +42,22 @@ test.each([{ stall: {} }, { isHealthy: false }, { state: null }])(
   },
 )
 
+const controllerSees = state => ({ isAlive: true, report: { health: { state } } })
+
+test.each([
+  [{ refusesConnections: true }, 'nn2 refuses connections'],
+  [{ controller: { isAlive: false } }, 'neither nn2 nor its controller answers'],
+  [{ controller: controllerSees('notResponding') }, 'nn2 does not answer its own controller'],
+  [{ controller: controllerSees('healthy') }, undefined],
+  [{ controller: { isAlive: true, report: null } }, undefined],
+])('whether a silent target with %j ends the wait: %s', (facts, why) => {
+  const nameNodes = [
+    { id: 'nn1', state: 'active' },
+    { id: 'nn2', state: null, ...facts },
+  ]
+  expect(whyNotWait({ nameNodes, findings: [] }, { from: 'nn1', to: 'nn2' })).toBe(why)
+})
+
 test('a load that is four times slower than assumed still ends the wait', () => {
   const lag = { behindTxns: 153_107, loadedTxnsPerSecond: undefined, writtenTxnsPerMs: 2.6 }
   expect(hasCaughtUp(lag, 304_906)).toBe(true)

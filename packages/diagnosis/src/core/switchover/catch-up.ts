@@ -9,7 +9,7 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { TailingPeriods } from '../comparison/tailing.ts'
 import { estimateLoadMs } from '../status/edit-loading.ts'
 import { ruleOf } from '../status/rules/index.ts'
-import type { NameserviceStatus } from '../status/status.ts'
+import type { NameNodeStatus, NameserviceStatus } from '../status/status.ts'
 
 const SAVING_MS_MIN = 2_000
 /** The time for noticing the end of the load, and for repeating the checks. */
@@ -90,6 +90,14 @@ export function whyNotWait(
     from.controller?.report?.silence ||
     findings.some(one => one.about === from.id && ruleOf(one).affectsOnlyClients)
   if (isFailing) return `${from.id} fails to serve its clients`
-  // A standby may not answer while it loads. If it is down, the limit ends the wait.
-  return to?.state && to.state !== 'standby' ? `${to.id} is ${to.state}` : undefined
+  return to && whyNotTarget(to)
+}
+
+/** A standby may not answer while it loads. But it then keeps its port, and its controller answers. */
+function whyNotTarget({ id, state, ...node }: NameNodeStatus): string | undefined {
+  if (state !== null) return state === 'standby' ? undefined : `${id} is ${state}`
+  if (node.refusesConnections) return `${id} refuses connections`
+  if (node.controller?.isAlive === false) return `neither ${id} nor its controller answers`
+  const isGivenUp = node.controller?.report?.health.state === 'notResponding'
+  return isGivenUp ? `${id} does not answer its own controller` : undefined
 }
