@@ -10,7 +10,8 @@
  *
  * The bounds limit three kinds of faults:
  *
- *   lost       ZooKeeper or the JournalNodes are cut off, or the NameNode falls silent
+ *   lost       ZooKeeper or the JournalNodes are cut off, the NameNode falls silent, or the lease
+ *              file can no longer be replaced or removed
  *   timeouts   one answer is late: a state, an epoch, or the result of a write of the lease znode
  *   crashes    the controller crashes, stalls or is stopped, its host is suspended, or its clock steps
  *
@@ -24,6 +25,7 @@ import { LeaseWorld, TICK_MS } from './lease-world.ts'
 const isRunning = w => w.controller === 'running'
 const answers = w => w.process === 'running' && !w.isSilent
 const reachesZooKeeper = w => isRunning(w) && w.cut !== 'both' && w.cut !== 'zooKeeper'
+const mayFence = w => (w.successor === 'standby' && w.lock === 'free') || w.successor === 'asking'
 const set = change => world => Object.assign(world.w, change)
 
 /** Each step has its words, a condition, an action, and the kind of fault that it is, if any. */
@@ -71,13 +73,18 @@ const stepsFor = waitTicks => [
 
   // The successor
   [
+    'the successor takes the lock, and waits for a slow step-down',
+    w => w.successor === 'standby' && w.lock === 'free' && w.state === 'active',
+    set({ successor: 'asking', lock: 'theirs' }),
+  ],
+  [
     'the successor takes the lock, and our NameNode steps down',
-    w => w.successor === 'standby' && w.lock === 'free' && w.call === null && answers(w),
+    w => mayFence(w) && w.call === null && answers(w),
     set({ successor: 'fenced', lock: 'theirs', state: 'standby', stepDown: 'new' }),
   ],
   [
     'the successor takes the lock, finds a valid lease, and raises the epoch',
-    w => w.successor === 'standby' && w.lock === 'free' && w.isLeaseValid && w.call === null,
+    w => mayFence(w) && w.isLeaseValid && w.call === null,
     world => set({ successor: 'waiting', lock: 'theirs', epoch: world.w.epoch + 1 })(world),
   ],
   [
@@ -123,6 +130,12 @@ const stepsFor = waitTicks => [
   ['the network is back', w => w.cut !== 'none', set({ cut: 'none' })],
   ['the NameNode falls silent', answers, set({ isSilent: true }), 'lost'],
   ['the NameNode answers again', w => w.isSilent, set({ isSilent: false })],
+  [
+    'the state directory becomes read-only, with a lease file in it',
+    w => !w.isReadOnly,
+    world => world.protectFile(),
+    'lost',
+  ],
   ...['status', 'epochAnswered', 'leaseWritten'].map(kind => [
     `the next answer of the kind ${kind} is late`,
     w => w.late === null && isRunning(w),

@@ -16,8 +16,9 @@ const SETTINGS = {
   journalNodeCount: 1,
 }
 const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
+const READ_ONLY = { cause: 'the lease file cannot be written', remedy: 'Repair its directory' }
 /** The `mzxid` of the breadcrumb, by who has written our NameNode's name into it. */
-const ZXIDS = { ours: 2, foreign: 4 }
+const ZXIDS = { earlier: 1, ours: 2, foreign: 4 }
 /** The record of a step-down is from before or after our last write of the breadcrumb. */
 const STEP_DOWN_ZXIDS = { none: 0, old: 1, new: 3 }
 /** A request or a confirmation of this age has expired, however much older it gets. */
@@ -61,6 +62,9 @@ const INITIAL = {
   knowsOwnEpoch: false,
   /** True if it also got the present epoch when it last wrote the breadcrumb. */
   canCompareEpochs: false,
+  isReadOnly: false,
+  /** True if a tick has passed without a successor, and the controller has had no fault since. */
+  isSettled: false,
 }
 
 export class LeaseWorld {
@@ -184,6 +188,8 @@ export class LeaseWorld {
     this.#inputs.push({ kind: 'tick' })
     if (this.#answers) this.#answer({ kind: 'status', state: w.state, askedMs: 0 })
     this.settle()
+    const isAlone = w.crumb === 'ours' && w.lock !== 'theirs' && w.epoch === w.ownEpoch
+    w.isSettled ||= isAlone && w.state === 'active' && w.call === null && this.#isUndisturbed
     if (w.late?.input === undefined) w.late = null
   }
 
@@ -242,6 +248,12 @@ export class LeaseWorld {
     this.#run(() => this.#core.observed.onActivationEnded({ ok: true }, -TICK_MS))
   }
 
+  /** If there is no lease file, the file is that of an earlier activation of the same process. */
+  protectFile() {
+    this.w.isReadOnly = true
+    this.w.file ??= { epochs: [INITIAL.epoch], breadcrumbZxid: ZXIDS.earlier }
+  }
+
   deliverLate() {
     this.#inputs.push(this.w.late.input)
     this.w.late = null
@@ -259,6 +271,7 @@ export class LeaseWorld {
 
   stepClock() {
     const stepMs = 2 * TICK_MS
+    this.w.isSettled = false
     this.w.mustRunUntilMs =
       this.#core.keeper.state.confirmedMs + (SETTINGS.leaseMs * 7) / 8 - stepMs
     this.#run(() => {}, { wallMs: stepMs })
@@ -288,6 +301,7 @@ export class LeaseWorld {
   /** Lets the controller handle everything that has become possible without the passing of time. */
   settle() {
     const { w } = this
+    w.isSettled &&= this.#isUndisturbed
     while (w.controller === 'running') {
       const isConnected = w.cut !== 'both' && w.cut !== 'zooKeeper'
       if (isConnected && w.lock !== 'ours') Object.assign(w, { holdsRole: false, stage: undefined })
@@ -300,6 +314,11 @@ export class LeaseWorld {
       this.#run(() => this.#dispatch(input ?? { kind: 'tick' }))
       if (input === undefined && this.#inputs.length === 0 && this.#core.wakeAt > 0) return
     }
+  }
+
+  get #isUndisturbed() {
+    const { w } = this
+    return w.controller === 'running' && !w.isStopping && w.cut === 'none' && w.late === null
   }
 
   get #answers() {
@@ -376,6 +395,7 @@ export class LeaseWorld {
     zk: ({ id }) => this.#writeBreadcrumb(id, false),
     recordLease: ({ record }) => {
       const { w } = this
+      if (w.isReadOnly) return record && this.#answer({ kind: 'leaseRecorded', problem: READ_ONLY })
       w.file = record && { epochs: record.epochs, breadcrumbZxid: record.breadcrumbZxid }
       w.knowsOwnEpoch &&= record !== undefined
       if (record !== undefined) this.#answer({ kind: 'leaseRecorded' })
@@ -393,6 +413,9 @@ export class LeaseWorld {
       }
       if (signal === 'stop' && w.process === 'running' && w.mustRunUntilMs > 0) {
         w.wrong = 'a step of the clock costs the lease more than its size'
+      }
+      if (signal === 'stop' && w.process === 'running' && w.isSettled && w.epoch === w.ownEpoch) {
+        w.wrong = 'a NameNode is frozen although the JournalNodes show that it was not replaced'
       }
       if (signal === 'kill' && w.epoch === w.ownEpoch && w.crumb === 'ours') {
         w.wrong = 'a NameNode that was not replaced is killed'

@@ -90,9 +90,13 @@ export class EpochWatch {
 
   /** An epoch above the whole baseline that a majority has promised. */
   get newerEpoch(): number | undefined {
-    const { newest, baseline } = this
-    if (newest === undefined || baseline === null) return undefined
-    if (!hasMajority(baseline.epochs)) return undefined
-    return newerEpochAtMajority(baseline.epochs, newest.epochs)
+    return this.findEpochAbove(this.baseline?.epochs)
+  }
+
+  /** Returns an epoch above all of `earlier` that a majority has promised. */
+  findEpochAbove(earlier: Epochs | undefined): number | undefined {
+    const { newest } = this
+    if (newest === undefined || earlier?.length !== newest.epochs.length) return undefined
+    return hasMajority(earlier) ? newerEpochAtMajority(earlier, newest.epochs) : undefined
   }
 }

@@ -125,17 +125,40 @@ describe('freezing in time', () => {
     expect(leased().until(2000).epochs(5).written(OWN).frozenMs()).toBe(5500)
   })
 
-  test('a new epoch renews the lease only if our own NameNode has raised it', () => {
+  describe('a new epoch', () => {
     const renew = keeper => keeper.until(1500).epochs(6).written(OWN).until(3000).epochs(6)
-    const activated = keeper => keeper.until(1000).activates().isAnswered({ ok: true })
+    const activated = keeper => keeper.activates().isAnswered({ ok: true })
     const raised = keeper => keeper.until(1000).epochs(6)
-    expect(renew(raised(leased())).frozenMs()).toBe(6500)
-    expect(renew(raised(activated(lockless()))).frozenMs()).toBe(6500)
-    expect(renew(raised(lockless())).frozenMs()).toBe(5000)
-    expect(
-      [lockless(), raised(activated(lockless())), raised(lockless())].map(one => one.isEpochLost),
-    ).toEqual([false, false, true])
-    expect(holding().isEpochLost).toBe(false)
+    const knowsOwnEpoch = () => activated(lockless()).epochs(5)
+
+    test('it renews the lease only if our own NameNode has raised it', () => {
+      const afterActivation = () => raised(activated(lockless().until(1000)))
+      expect(renew(raised(leased())).frozenMs()).toBe(6500)
+      expect(renew(afterActivation()).frozenMs()).toBe(6500)
+      expect(renew(raised(knowsOwnEpoch())).frozenMs()).toBe(5000)
+      expect(
+        [knowsOwnEpoch(), afterActivation(), raised(knowsOwnEpoch())].map(one => one.isEpochLost),
+      ).toEqual([false, false, true])
+      expect(holding().isEpochLost).toBe(false)
+    })
+
+    test('after a restart it renews the lease, but is not recorded until the role is won', () => {
+      const keeper = restored().reports('active').written(OWN).epochs(6).written(OWN)
+      keeper.until(3000).epochs(6)
+      expect(keeper.isEpochLost).toBe(true)
+      expect(keeper.last('recordLease').record.epochs).toEqual(RECORD.epochs)
+      expect(keeper.frozenMs()).toBe(6500)
+      expect(keeper.role({ holdsRole: true }).last('recordLease').record.epochs).toEqual([
+        6,
+        6,
+        null,
+      ])
+    })
+
+    test('after a restart it renews nothing while another controller takes over', () => {
+      const keeper = restored().reports('active').written(OWN).epochs(6).written(UNKNOWN)
+      expect(keeper.until(3000).epochs(6).frozenMs()).toBe(3500)
+    })
   })
 
   test('the epochs are probed as soon as the NameNode has become active', () => {
