@@ -154,6 +154,7 @@ test.each([
   [';2181', '', 2181, { secureClientPort: -1, clients: undefined }],
   [';2181;2281', KEY_STORE, 2181, { secureClientPort: 2281, secureClientHost: undefined }],
   [';2181;tls:2281', KEY_STORE, 2181, { secureClientHost: 'tls', isSecureOnly: false }],
+  [';2181;0.0.0.0:2281', `${KEY_STORE}secureClientPortAddress=x`, 2181, { secureClientHost: 'x' }],
   [';;2281', KEY_STORE, 2281, { isSecureOnly: true }],
   [';;2281', `${KEY_STORE}clientPort=2181`, 2181, { secureClientPort: 2281, isSecureOnly: false }],
 ])("only the server's own line decides on its TLS port: %s", async (ports, more, port, tls) => {

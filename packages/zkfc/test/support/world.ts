@@ -1,15 +1,17 @@
 import { Configuration } from '@baton/hadoop'
 import { ReferenceNameNode } from '@baton/reference-namenode'
+import { replaceFile } from '@baton/runtime'
 import type { Runtime, StartHttp } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimProcess } from '@baton/simulation'
-import { parseZooCfg, startServer } from '@baton/server'
+import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
 import { readZkfcConfig } from '../../src/config/config.ts'
 import type { ControllerEvent } from '../../src/core/events.ts'
 import { formatZk } from '../../src/daemon/format-zk.ts'
 import { noLocalProcesses } from './no-local-processes.ts'
 import type { LocalProcesses } from '../../src/process/local-processes.ts'
 import { Zkfc } from '../../src/daemon/zkfc.ts'
+import type { ZkfcOptions } from '../../src/daemon/zkfc-parts.ts'
 import {
   SHARED_EDITS,
   startJournalNodes,
@@ -29,9 +31,19 @@ export interface WorldOptions {
   readonly sim?: Simulation
   /** The host of each NameNode. The default is its id. */
   readonly hosts?: Partial<Record<NodeId, string>>
+  /** Returns further options of a controller. */
+  readonly controller?: (runtime: Runtime) => Partial<ZkfcOptions>
+  /** The weights of an ensemble on `zk1`, `zk2` and so on. The default is one server on `zk`. */
+  readonly weights?: readonly number[]
 }
 
 const NS = 'mycluster'
+
+function describeEnsemble(weights: readonly number[]): string {
+  const ids = weights.map((_, at) => at + 1)
+  const members = ids.map(id => `server.${id}=zk${id}:2888:3888\nweight.${id}=${weights[id - 1]}`)
+  return ['initLimit=10', 'syncLimit=5', `group.1=${ids.join(':')}`, ...members].join('\n')
+}
 
 /** A cluster in virtual time: one coordination server, and NameNodes with their controllers. */
 export class World {
@@ -46,6 +58,9 @@ export class World {
   startHttp: ((id: NodeId) => StartHttp) | undefined
   readonly #hostOf: (id: NodeId) => string
   readonly #entries: readonly (readonly [string, string])[]
+  readonly #controller: WorldOptions['controller']
+  readonly #weights: WorldOptions['weights']
+  readonly #servers: readonly string[]
 
   constructor(options: WorldOptions = {}) {
     const failOnCrash = options.mayCrash !== true
@@ -53,6 +68,9 @@ export class World {
     this.#hostOf = id => options.hosts?.[id] ?? id
     this.nodes = options.nodes ?? ['nn1', 'nn2']
     this.#entries = options.entries ?? []
+    this.#controller = options.controller
+    this.#weights = options.weights
+    this.#servers = options.weights?.map((_, at) => `zk${at + 1}`) ?? ['zk']
     for (const id of this.nodes) {
       const host = this.sim.host(this.#hostOf(id))
       host.onExec((_command, { env }) => {
@@ -75,7 +93,7 @@ export class World {
       ['dfs.ha.automatic-failover.enabled', 'true'],
       ['dfs.ha.fencing.methods', 'shell(fence)'],
       SHARED_EDITS,
-      ['ha.zookeeper.quorum', 'zk:2181'],
+      ['ha.zookeeper.quorum', this.#servers.map(host => `${host}:2181`).join()],
       ['dfs.ha.zkfc.nn.http.timeout.ms', '0'],
       ['dfs.ha.namenode.id', id],
       ...this.#entries,
@@ -83,16 +101,22 @@ export class World {
   }
 
   async startServer(): Promise<void> {
-    let started = false
-    this.sim.host('zk').spawn('server', async runtime => {
-      const config = parseZooCfg(
-        'dataDir=/data\nclientPort=2181\nclientPortAddress=0.0.0.0\n',
-        'zoo.cfg',
-      )
-      await startServer({ runtime, config })
-      started = true
-    })
-    await this.sim.runUntil(() => started)
+    const lines = ['dataDir=/data', 'clientPort=2181', 'clientPortAddress=0.0.0.0']
+    if (this.#weights) lines.push(describeEnsemble(this.#weights))
+    let startedCount = 0
+    for (const [at, host] of this.#servers.entries()) {
+      this.sim.host(host).spawn('server', async runtime => {
+        const { disk } = runtime
+        if (this.#weights) {
+          await disk.makeDirectory('/data')
+          await replaceFile(disk, '/data/myid', Buffer.from(String(at + 1)))
+        }
+        const config = await resolveQuorum(disk, parseZooCfg(lines.join('\n'), 'zoo.cfg'))
+        await startServer({ runtime, config })
+        startedCount += 1
+      })
+    }
+    await this.sim.runUntil(() => startedCount === this.#servers.length)
   }
 
   /** Starts the JournalNodes, and formats the journal and the election's znode. */
@@ -151,6 +175,7 @@ export class World {
           listeners: [event => void this.events.push(event)],
           stateDirectory: '/state',
           user: 'hdfs',
+          ...this.#controller?.(runtime),
           ...(this.startHttp && { startHttp: this.startHttp(id) }),
         })
         entry.zkfc = zkfc
