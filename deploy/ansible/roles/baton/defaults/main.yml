@@ -14,7 +14,7 @@ baton_hdfs_environment: []
 baton_nameservice: ''
 
 # How long each daemon may take until it is safe to go on with the next. A host whose NameNode
-# restarts gets an hour more.
+# restarts gets an hour more. The installation also waits this long for the lock of apt.
 baton_wait_seconds: 300
 # The risks for `baton adopt --accept`. With no-restart, from-java.yml restarts no NameNode.
 baton_accept: []

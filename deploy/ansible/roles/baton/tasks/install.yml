@@ -31,3 +31,19 @@
       vars:
         baton_file: "{{ ('/var/tmp/' ~ baton_package | basename) | quote }}"
       changed_when: true
+
+- name: Compare the installed Baton with baton_package
+  when: baton_found.rc == 0 and baton_package_version != ''
+  block:
+    - name: Read the version of the installed Baton
+      ansible.builtin.command: baton --version
+      register: baton_installed
+      changed_when: false
+      check_mode: false
+
+    - name: Warn that this host keeps an older Baton
+      ansible.builtin.debug:
+        msg: >-
+          This host keeps Baton {{ baton_installed_version }}, although baton_package has {{ baton_package_version }}.
+          The playbooks upgrade nothing. To upgrade, follow deploy/releases.md.
+      when: baton_installed_version != '' and baton_installed_version is version(baton_package_version, '<')

@@ -1,10 +1,13 @@
 # These variables are the same on all hosts. The playbooks set baton_part and baton_to.
 
-# The installation commands of deploy/install.md, by file extension.
+# The installation commands of deploy/install.md, by file extension. dnf waits for its lock by itself.
 baton_install_commands:
-  .deb: apt-get install --yes {{ baton_file }}
+  .deb: apt-get install --yes -o DPkg::Lock::Timeout={{ baton_wait_seconds | int }} {{ baton_file }}
   .rpm: dnf install --assumeyes {{ baton_file }}
   .gz: tar -C /usr/local --strip-components=1 -xzf {{ baton_file }} && /usr/local/lib/baton-ha/setup.sh
+# Empty if the name of the package has no version.
+baton_package_version: "{{ baton_package | basename | regex_findall('[0-9]+[.][0-9]+[.][0-9]+') | first | default('') }}"
+baton_installed_version: "{{ baton_installed.stdout | regex_findall('[0-9]+[.][0-9]+[.][0-9]+') | first | default('') }}"
 
 # Names and commands.
 baton_kind: "{{ 'server' if baton_part == 'zookeeper' else baton_part }}"
