@@ -17,6 +17,7 @@ export function explainCommand(): BatonCommand {
     )
     .addOption(nameserviceOption('only this nameservice'))
     .option('--why-not', 'explain why there is no failover now')
+    .option('--verbose', 'in a terminal, begin with the whole summary, as in a pipe')
     .addOption(jsonOption())
     .examples(
       ['baton explain', 'the last change of the active NameNode'],

@@ -35,8 +35,8 @@ const attemptAt = ms => ({
   output: '\x1b[2Jno answer',
 })
 
-const baton = argv =>
-  run(['-D', 'dfs.nameservices=ns', '-D', `baton.zkfc.state-dir=${directory}`, ...argv])
+const baton = (argv, options = {}) =>
+  run(['-D', 'dfs.nameservices=ns', '-D', `baton.zkfc.state-dir=${directory}`, ...argv], options)
 
 test('baton history prints one row for each change of the active NameNode, as text and as JSON', async () => {
   expect((await baton(['history'])).stdout).toBe(
@@ -62,6 +62,18 @@ test('baton explain shows only the first and last of many failover attempts, and
   expect((await baton(['explain', '--why-not'])).stdout).toBe(
     'nn2, since 2026-12-21 03:01:00 UTC: it is active.\n',
   )
+})
+
+test('in a terminal, baton explain opens with three lines, and the details follow the steps', async () => {
+  const { stdout } = await baton(['explain'], { io: { columns: () => 120 } })
+  expect(stdout.split('\n\n')[0].split('\n')).toEqual([
+    '2026-12-21 03:00:00 UTC: nn2 took over from nn1',
+    expect.stringMatching(/^Cause: the controller of nn1 released the lock/),
+    'Outage: at least 1 min 0 s',
+  ])
+  expect(stdout).toContain('\nnn1 was fenced by shell(off).\nFailed attempts: 3.\n')
+  const verbose = await baton(['explain', '--verbose'], { io: { columns: () => 120 } })
+  expect(verbose.stdout).toContain('No NameNode was active for at least 1 min 0 s')
 })
 
 test('baton history handles more events than JavaScript allows as arguments of one function call', async () => {

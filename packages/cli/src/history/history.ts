@@ -26,6 +26,7 @@ interface Options {
   readonly limit?: number
   readonly json?: true
   readonly whyNot?: true
+  readonly verbose?: true
 }
 
 interface Query {
@@ -35,6 +36,7 @@ interface Query {
   readonly since: number
   readonly limit: number
   readonly isWhyNot: boolean
+  readonly isVerbose: boolean
   /** The change that `baton explain` describes. The newest change has the number 1. */
   readonly number: number
 }
@@ -42,7 +44,8 @@ interface Query {
 function toQuery(options: Options, [number = '1']: readonly string[], nowMs: number): Query {
   const { ns, json = false, limit = Number.POSITIVE_INFINITY, whyNot = false } = options
   const since = options.since?.(nowMs) ?? 0
-  return { ns, json, since, limit, isWhyNot: whyNot, number: Number(number) }
+  const isVerbose = options.verbose === true
+  return { ns, json, since, limit, isWhyNot: whyNot, isVerbose, number: Number(number) }
 }
 
 type EventsAndAnswers = Collected & { readonly asked: readonly Asked[] }
@@ -190,7 +193,9 @@ async function explain(
   const advice = adviseAfter(change, collected.events, unanswered).map(complete)
   const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run ${markQuoted('`baton explain`')} on their hosts`
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
+  const page = detectPage(io)
+  const isBrief = page.columns !== undefined && !given.isVerbose
   if (given.json) printJson(io, { number, ...change, advice })
-  else io.stdout(renderChange(change, { advice, gaps }, detectPage(io), complete))
+  else io.stdout(renderChange(change, { advice, gaps, isBrief }, page, complete))
   return EXIT.ok
 }

@@ -3,7 +3,9 @@ import { durationText } from '@baton/runtime'
 import {
   actionIn,
   describeChange,
+  describeOutcome,
   describePhases,
+  listChangeDetails,
   narrateEvent,
   fencingOutput,
   withoutActiveText,
@@ -16,28 +18,49 @@ import { timeText } from './render-history.ts'
 
 type Row = readonly [time: string, who: string, what: string]
 
-/** `gaps` say whose events may be missing. */
+interface Additions {
+  readonly advice: readonly string[]
+  /** Say whose events may be missing. */
+  readonly gaps: readonly string[]
+  /** If true, three lines open the text, and the details follow the timeline. */
+  readonly isBrief: boolean
+}
+
 export function renderChange(
   change: RoleChange,
-  { advice, gaps }: Readonly<Record<'advice' | 'gaps', readonly string[]>>,
+  { advice, gaps, isBrief }: Additions,
   page: Page,
   complete: CompleteCommands,
 ): string {
   const line = (text: string): string => plain(complete(text))
   const steps = listSteps(change).map(row => row.map(complete))
-  const summary = [describeChange(change), describePhases(change) ?? []].flat()
+  const phases = [describePhases(change) ?? []].flat()
+  const opening = isBrief ? sumUp(change) : describeInFull(change, phases)
+  const details = isBrief ? [...phases, ...listChangeDetails(change)] : []
   return [
-    linesText([
-      `${timeText(change.at)} UTC${describeLength(change)}`,
-      ...summary.map(text => line(`${text}.`)),
-    ]),
+    linesText(opening.map(line)),
     linesText(advice.map(text => line(`-> ${text}`))),
     table([['TIME (UTC)', 'WHO', 'WHAT'], ...steps], page),
+    linesText(details.map(text => line(`${text}.`))),
     linesText(listLaterActions(change).map(line)),
     linesText(gaps.map(text => line(`Note: ${text}.`))),
   ]
     .filter(part => part !== '')
     .join('\n')
+}
+
+function sumUp(change: RoleChange): readonly string[] {
+  const { at, why, withoutActive } = change
+  return [
+    `${timeText(at)} UTC: ${describeOutcome(change)}`,
+    `Cause: ${why}`,
+    ...(withoutActive === undefined ? [] : [`Outage: ${withoutActiveText(withoutActive)}`]),
+  ]
+}
+
+function describeInFull(change: RoleChange, phases: readonly string[]): readonly string[] {
+  const sentences = [describeChange(change), ...phases].map(text => `${text}.`)
+  return [`${timeText(change.at)} UTC${describeLength(change)}`, ...sentences]
 }
 
 /** An outage may have begun long before the first event of its change. */

@@ -19,6 +19,7 @@ export function journalCommand(): BatonCommand {
       .option('--from <txid>', 'tail: begin with this txid', parseTxid)
       .option('-f, --follow', 'tail: keep printing new operations')
       .option('--segments', 'ls: also show which JournalNode has which segment')
+      .option('--verbose', 'compare: in a terminal, also list each equal segment')
       .option('--dry-run', 'recover: required, because the command changes nothing')
       .addOption(jsonOption())
       .addCommand(subcommand('ls', 'show the epochs and txids of each JournalNode'))

@@ -13,6 +13,8 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { selectJournal, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 import { detectPage } from '../shared/io/text-page.ts'
+import { listRows } from './compared-rows.ts'
+
 /**
  * How long to wait before a segment that seems to be missing is checked again. JournalNodes start
  * and finalize a segment at slightly different times, so the difference may be temporary.
@@ -38,9 +40,9 @@ export async function compare(run: JournalRun): Promise<number> {
   })
   if (options.json) printJson(io, { segments, problems })
   else {
-    io.stdout(
-      table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...segments.map(formatRow)], detectPage(io)),
-    )
+    const page = detectPage(io)
+    const isBrief = page.columns !== undefined && !options.verbose
+    io.stdout(table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...listRows(segments, isBrief)], page))
     io.stdout(problems.map(describe).join(''))
   }
   return problems.length === 0 ? EXIT.ok : EXIT.problem
@@ -68,23 +70,4 @@ async function listSegments(
 function describe({ journalNode, segment, problem, advice }: Problem): string {
   const where = segment === undefined ? journalNode : `${journalNode}: segment ${segment}`
   return `PROBLEM: ${where} ${problem}\n  ${advice}\n`
-}
-
-function formatRow({ firstTxid, lastTxid, isInProgress, parts }: Compared): readonly string[] {
-  const nodes = parts.map(({ journalNode }) => journalNode).join(', ')
-  const read = parts.filter(({ digest }) => digest !== undefined)
-  const whole = read.filter(({ problem }) => problem === undefined)
-  const unreadCount = parts.length - read.length
-  const damagedCount = read.length - whole.length
-  const versionCount = new Set(whole.map(({ digest }) => digest)).size
-  const wrong = [
-    ...(unreadCount > 0 ? [`NOT READ from ${unreadCount}`] : []),
-    ...(damagedCount > 0 ? [`DAMAGED on ${damagedCount}`] : []),
-    ...(versionCount > 1 ? [`DIFFERENT (${versionCount} versions)`] : []),
-  ]
-  const verdict = parts.length === 1 ? 'only one copy' : 'the same'
-  const segment = isInProgress
-    ? `${firstTxid}-${lastTxid}, in progress`
-    : `${firstTxid}-${lastTxid}`
-  return [segment, nodes, wrong.length > 0 ? wrong.join(', ') : verdict]
 }

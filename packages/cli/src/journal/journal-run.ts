@@ -28,6 +28,7 @@ export interface JournalOptions {
   readonly from?: number
   readonly json?: true
   readonly segments?: true
+  readonly verbose?: true
   readonly follow?: true
   readonly dryRun?: true
 }

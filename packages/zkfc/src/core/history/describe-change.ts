@@ -8,18 +8,24 @@ import type { RoleChange, WithoutActive } from './role-changes.ts'
 
 /** Says which NameNode is active now, why, and for how long there was no active NameNode. */
 export function describeChange(change: RoleChange): string {
-  const { why, withoutActive, failedCount } = change
-  const fencing = describeFencing(change)
-  const more = [
-    ...(fencing === undefined ? [] : [fencing]),
-    ...(failedCount === 0 ? [] : [`Failed attempts: ${failedCount}`]),
-    ...(withoutActive === undefined
-      ? []
-      : [`No NameNode was active for ${withoutActiveText(withoutActive)}`]),
-    ...explainEstimate(change),
-    ...[describeClientWait(change) ?? []].flat(),
-  ]
-  return [`${describeOutcome(change)}: ${why}`, ...more].join('. ')
+  const { why, withoutActive } = change
+  const outage = withoutActive && `No NameNode was active for ${withoutActiveText(withoutActive)}`
+  const more = [describeEffort(change), outage ?? [], qualifyOutage(change)]
+  return [`${describeOutcome(change)}: ${why}`, more].flat(2).join('. ')
+}
+
+/** Returns the sentences of `describeChange` other than the outcome, its cause and the outage. */
+export function listChangeDetails(change: RoleChange): readonly string[] {
+  return [...describeEffort(change), ...qualifyOutage(change)]
+}
+
+function describeEffort(change: RoleChange): readonly string[] {
+  const failures = change.failedCount === 0 ? [] : `Failed attempts: ${change.failedCount}`
+  return [describeFencing(change) ?? [], failures].flat()
+}
+
+function qualifyOutage(change: RoleChange): readonly string[] {
+  return [explainEstimate(change), describeClientWait(change) ?? []].flat()
 }
 
 /** Returns the sentences that say why the start of an outage is unknown, and how it is estimated. */
@@ -77,7 +83,8 @@ const AROUND_THE_LOCK: ReadonlySet<EventKind> = new Set([
   'electionZnodeMissing',
 ])
 
-function describeOutcome({ from, to, events }: RoleChange): string {
+/** Says which NameNode is active after the change. */
+export function describeOutcome({ from, to, events }: RoleChange): string {
   if (to === undefined) {
     if (from === undefined) return 'no NameNode became active'
     // Losing or taking the lock alone does not change a NameNode's state.
