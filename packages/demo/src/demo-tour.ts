@@ -52,9 +52,11 @@ export const ISOLATE: TourStep = {
     return `Its controller freezes ${active} after ${time(afterMs)}, which makes a failover safe.`
   },
   repair: async (actions, old) => {
+    const isFrozen = actions.cluster.signal(old, 0)
     actions.cluster.reconnect()
     await actions.untilGone(old)
     actions.cluster.start(old)
+    if (!isFrozen) return `The network returns. ${old} has been fenced, and restarts as standby.`
     return `The network returns. The frozen ${old} is killed, and restarts as standby.`
   },
 }

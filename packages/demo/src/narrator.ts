@@ -18,8 +18,17 @@ const QUIET: ReadonlySet<string> = new Set([
 /** Prints what the demo does, and how the cluster reacts. */
 export class Narrator {
   readonly #readers = new Set<Reader>()
-  readonly startedAt = performance.now()
+  #startedAt = performance.now()
   #stepsCount = 0
+
+  /** Starts the clock of the printed times again. */
+  restartClock(): void {
+    this.#startedAt = performance.now()
+  }
+
+  get startedAt(): number {
+    return this.#startedAt
+  }
 
   /** Sends the narration to `reader`, until the returned function is called. */
   listen(reader: Reader): () => void {

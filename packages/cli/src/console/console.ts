@@ -35,6 +35,9 @@ export async function runConsole({ io, options, ...generic }: Invocation<Flags>)
   }
 }
 
+/** A port with a slip of the finger, such as `8080x`, which would pass for a host's name. */
+const MISTYPED_PORT = /^\d{2,5}[^\d.:]{1,2}$/
+
 /** Validates the command-line options. Throws `UsageError`. */
 function validateOptions(given: Flags): Options {
   const { ns: nameservice, http, https, cert: certificate, key, passwordFile } = given
@@ -53,6 +56,9 @@ function validateOptions(given: Flags): Options {
   for (const [isSo, why] of problems) if (isSo) throw new UsageError(why)
   const listenAt = https ?? http ?? HOST
   try {
+    if (MISTYPED_PORT.test(listenAt)) {
+      throw new RangeError(`"${listenAt}" is no port. If it is a host, write ${listenAt}:${PORT}`)
+    }
     const isPort = /^:?\d+$/.test(listenAt)
     const address = parseAddress(isPort ? `${HOST}:${listenAt.replace(':', '')}` : listenAt, PORT)
     return { nameservice, address, isSecured, certificate, key, passwordFile, withoutLogin }

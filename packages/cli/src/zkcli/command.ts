@@ -14,7 +14,7 @@ export function zkcliCommand(): BatonCommand {
       ['baton zkcli help', 'all commands; help <command> shows the options'],
     )
     .notes(`
-The default server is 127.0.0.1:2181. If no server grants a session within 10 s (or within -timeout <ms>,
+The default server is 127.0.0.1:2181, except in the playground. If no server grants a session within 10 s (or within -timeout <ms>,
 if that is less), the command says what is wrong with each of them. With -r, it also accepts a server that
 is read-only because it has no quorum. -waitforconnection and -client-configuration <file> work as in
 zkCli.sh.

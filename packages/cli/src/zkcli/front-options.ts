@@ -4,7 +4,6 @@ import { parseDuration } from '../shared/command-line/moments.ts'
 import type { SessionOptions } from '../shared/zookeeper/session.ts'
 import { parseNumber } from './arguments.ts'
 
-const SERVER_DEFAULT = '127.0.0.1:2181'
 const SESSION_TIMEOUT_MS = 30_000
 
 /** The options that may precede a zkcli command. An entry is true if the option takes a value. */
@@ -26,7 +25,8 @@ export function isFrontOption(arg: string): boolean {
   return arg.startsWith('-') && FRONT.has(arg.replace(/^--?/, ''))
 }
 
-export interface Front extends SessionOptions {
+export interface Front extends Omit<SessionOptions, 'server'> {
+  readonly server: string | undefined
   /** The command and its arguments. */
   readonly argv: readonly string[]
   /** The value of `-client-configuration`. */
@@ -51,7 +51,7 @@ export function readFront(argv: readonly string[]): Front {
   }
   const timeout = values.get('timeout')
   return {
-    server: values.get('server') ?? SERVER_DEFAULT,
+    server: values.get('server'),
     sessionTimeoutMs:
       timeout === undefined
         ? SESSION_TIMEOUT_MS

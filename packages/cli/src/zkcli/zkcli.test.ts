@@ -33,6 +33,17 @@ const STAT = new RegExp(
   ].join('\n'),
 )
 
+test("without -server, the playground's own servers are asked", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'baton-zkcli-'))
+  const property = `<name>ha.zookeeper.quorum</name><value>${server.address}</value>`
+  const site = `<configuration><property>${property}</property></configuration>`
+  writeFileSync(join(directory, 'core-site.xml'), site)
+  const env = { HADOOP_CONF_DIR: directory, BATON_HOST_ROOT: directory }
+  const ran = await run(['zkcli', 'ls', '/zookeeper'], { env })
+  rmSync(directory, { recursive: true })
+  expect(ran).toEqual(ok('[config, quota]\n'))
+})
+
 describe('one command', () => {
   test('a znode can be created, read, changed and deleted', async () => {
     expect(await zkcli(['create', '/a', 'hello world'])).toEqual(ok('Created /a\n'))

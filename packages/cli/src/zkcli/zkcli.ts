@@ -9,21 +9,22 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { clientSetup } from '../shared/zookeeper/client-session.ts'
 import { COMMANDS, LOCAL_COMMANDS, readCommand, type Command } from './commands/index.ts'
 import { complete } from './complete.ts'
+import { adviseOnServer, chooseDefaultServer } from './default-server.ts'
 import { FRONT_FLAGS, FRONT_USAGE, isFrontOption, readFront } from './front-options.ts'
 import { NoServerError } from '../shared/zookeeper/session.ts'
 import { ZKCLI_EXIT, ZkShell } from './shell.ts'
 import { splitLine } from './arguments.ts'
 
-const DEFAULT_WAS_ASKED =
-  'No -server was given, so this host was tried. Pass the servers from ha.zookeeper.quorum in core-site.xml: -server HOST:PORT,…'
-
 export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<number> {
+  let defaultServer: string | undefined
   try {
-    const { argv, propertiesFile, ...options } = readFront(generic.rest)
+    const { argv, propertiesFile, server: named, ...options } = readFront(generic.rest)
     // Validate the command before connecting.
     const command = argv.length === 0 ? undefined : readOne(argv)
     const { runtime, sasl } = await clientSetup(io, generic, propertiesFile)
-    const makeShell = (aside: PrintAside) => new ZkShell(io, runtime, { ...options, sasl }, aside)
+    const server = named ?? (defaultServer = await chooseDefaultServer(io, generic))
+    const makeShell = (aside: PrintAside) =>
+      new ZkShell(io, runtime, { ...options, server, sasl }, aside)
     return await (command === undefined
       ? runShell(io, makeShell)
       : runOne(makeShell, command, argv))
@@ -32,7 +33,8 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
     io.stderr(`${error.message}\n`, { remedy: error.remedy })
     if (error instanceof UnusableArgument) return ZKCLI_EXIT.usage
     if (!(error instanceof NoServerError)) return ZKCLI_EXIT.failed
-    if (!generic.rest.some(arg => /^--?server$/.test(arg))) io.stderr(`${DEFAULT_WAS_ASKED}\n`)
+    const advice = defaultServer && (await adviseOnServer(io, generic, defaultServer))
+    if (advice) io.stderr(`${advice}\n`)
     return ZKCLI_EXIT.noServer
   }
 }

@@ -66,6 +66,10 @@ export class ZooKeeper extends Session {
     // The Java constructor takes the session timeout as its second argument. If a caller passes
     // such a number here, throw an error instead of silently ignoring it.
     checkOptions('ZooKeeper', more, { ...SESSION_OPTIONS, logger: true })
+    if (Array.isArray(connect)) {
+      const remedy = "pass one text with commas, such as 'zk1:2181,zk2:2181'"
+      throw new RangeError(`ZooKeeper: the servers are given as a list; ${remedy}`)
+    }
     const { logger, ...options } =
       typeof connect === 'string'
         ? { renewSession: true, connectString: connect, ...more }

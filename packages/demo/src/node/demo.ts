@@ -216,6 +216,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   const { kind, reply, prefix } = asked
   const step = Object.hasOwn(DEMO_DRILLS, kind) ? DEMO_DRILLS[kind] : undefined
   if (step === undefined) return reply({ refused: `this demo knows no drill "${kind}"` })
+  narrator.restartClock()
   const cancel = narrator.listen({ write: text => reply({ text }), isVerbose: true })
   const writer = startWriter(stage, prefix)
   const actions = new DemoActions(cluster, { watch, writer, over })

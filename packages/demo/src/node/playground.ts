@@ -34,6 +34,6 @@ Then try these commands, or follow deploy/tutorial.md:
   baton drill isolate   # cut the active host off, and measure the outage
   baton explain         # the last failover, step by step
   baton console         # a live page for the browser
-  baton zkcli -server $SERVERS ls -R /hadoop-ha
+  baton zkcli ls -R /hadoop-ha
 `
 }

@@ -41,7 +41,7 @@ export interface FailedCommand {
 export interface Context {
   readonly io: CliIo
   readonly generic: GenericOptions
-  /** Describes an error that is not one of `errors.ts`, or throws it again. */
+  /** Describes an error that is not one of `command-errors.ts`, or throws it again. */
   readonly describeOtherError: (error: Error, command: FailedCommand) => Promise<Failure>
 }
 
@@ -261,10 +261,10 @@ export class BatonCommand extends Command {
     })
   }
 
-  /** A command that replaces a Java program keeps that program's lines. */
+  /** A command that replaces a Java program keeps that program's lines on standard output. */
   #handlerIo({ io, wantsJson, transcript }: Run): CliIo {
-    const printsData = this.#printsData || wantsJson
-    const shown = this.javaWords === undefined ? wrappingIo(io, { printsData }) : io
+    const printsData = this.#printsData || wantsJson || this.javaWords !== undefined
+    const shown = wrappingIo(io, { printsData })
     return wantsJson ? transcript.record(shown) : shown
   }
 

@@ -12,7 +12,7 @@ export interface Invocation<Options = object> extends GenericOptions {
   readonly options: Options
 }
 
-/** Runs a command and resolves with its exit code. It may throw the errors of `errors.ts`. */
+/** Runs a command and resolves with its exit code. It may throw the errors of `command-errors.ts`. */
 export type Handler<Options> = (invocation: Invocation<Options>) => Promise<number>
 
 /** Runs a command that parses `generic.rest` and reports its errors as a Java program does. */

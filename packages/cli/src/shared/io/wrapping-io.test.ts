@@ -9,6 +9,14 @@ const PATH = '/long'.repeat(12)
 
 test.each([
   ['a remedy', `  -> run ${COMMAND} on nn2`, ['  -> run', `     ${COMMAND}`, '     on nn2']],
+  [
+    "a drill's step",
+    `   1.50 s  ${PROSE}`,
+    [
+      '   1.50 s  the standby does not answer, because',
+      '           its host has been down for 10 s',
+    ],
+  ],
   ['a path', `- ${PATH} is full`, [`- ${PATH}`, '  is full']],
   [
     'a question',

@@ -3,8 +3,8 @@ import { unquoted } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 import { shownWidth, wrap } from './text-page.ts'
 
-/** The indentation of a line, with the mark of a list item, a remedy or a quote. */
-const MARGIN = /^ *(?:(?:-|->|\||\d+\.) )?/
+/** The indentation of a line, with the mark of a list item, a remedy or a quote, or a drill's time. */
+const MARGIN = /^ *(?:(?:-|->|\||\d+\.|\d+\.\d\d s ) )?/
 
 /** If `printsData` is true, only the messages on standard error are wrapped. */
 export function wrappingIo(io: CliIo, { printsData = false } = {}): CliIo {
