@@ -41,3 +41,28 @@ test("the answers of nss-myhostname replace neither this host's address nor its 
   expect(await ask(['fe80::1', '172.17.0.1', '192.0.2.1'], 'nn1')).toBe('192.0.2.1,nn1.a.test')
   expect(await ask(['192.0.2.2'], 'nn1.b.test')).toBe('192.0.2.2,nn1.b.test')
 })
+
+test.for([
+  { after: 'a long outage', failureCount: 2, idleMs: 2_000, isRefused: true },
+  { after: 'a single quick failure', failureCount: 1, idleMs: 2_000, isRefused: false },
+  { after: 'an outage that may be long over', failureCount: 2, idleMs: 20_000, isRefused: false },
+])(
+  'a strict request allows for the failures that a JVM remembers, after $after',
+  async ({ failureCount, idleMs, isRefused }) => {
+    let [nowMs, found] = [0, ['192.0.2.1']]
+    const clock = { now: () => nowMs, after: () => () => {}, every: () => () => {} }
+    const lookUp = async () => ({ found, hasFailed: false })
+    const names = new HostNames({ clock, logger: { warn() {} } }, lookUp)
+    const askAfter = ms => {
+      nowMs += ms
+      return names.resolve('host', { isStrict: true }).catch(error => error.code)
+    }
+    await askAfter(0)
+    found = []
+    for (let count = 0; count < failureCount; count++) await askAfter(2_000)
+    found = ['192.0.2.1']
+    expect(await askAfter(idleMs)).toEqual(isRefused ? 'ENOTFOUND' : found)
+    expect(await askAfter(9_000)).toEqual(isRefused ? 'ENOTFOUND' : found)
+    expect(await askAfter(1_000)).toEqual(found)
+  },
+)

@@ -37,6 +37,10 @@ interface Entry {
   /** The last answer that was not empty, if any. It is undefined until the first lookup has ended. */
   found?: readonly string[]
   last?: Omit<SlowLookup, 'name'> & { readonly endedMs: number }
+  /** The start of the first of the latest lookups, if they have all found nothing. */
+  emptySinceMs?: number | undefined
+  /** Until this time, a JVM on this host may remember that its own lookup has found nothing. */
+  missedUntilMs?: number
   running?: { readonly startedMs: number; readonly ended: Promise<unknown> } | undefined
 }
 
@@ -48,6 +52,8 @@ const STRICT_ANSWER_MS = 1_500
 const SLOW_LOOKUP_MS = 3_000
 /** A lookup that has run for this long counts as failed. glibc tries its second server after 5 s. */
 const FAILED_LOOKUP_MS = 6_000
+/** A JVM repeats no failed lookup for this long (`networkaddress.cache.negative.ttl`). */
+const JAVA_REMEMBERS_MS = 10_000
 /** An answer is used for this long without a new lookup. Each Kerberos login needs three. */
 const PAUSE_MS = 2_000
 /** Names that nobody requests are looked up again after this time, one in each `PAUSE_MS`. */
@@ -83,7 +89,8 @@ export class HostNames {
     const entry = await this.#request(host, Infinity, isStrict ? STRICT_ANSWER_MS : FRESH_ANSWER_MS)
     const hasFallenSilent = entry.running !== undefined && paceOf(entry) === 'quick'
     if (isStrict && hasFallenSilent) throw unresolved(host, true)
-    if (isStrict && entry.last?.isWithdrawn === true) throw unresolved(host, false)
+    const mayBeMissed = this.#clock.now() < (entry.missedUntilMs ?? -Infinity)
+    if (isStrict && (entry.last?.isWithdrawn === true || mayBeMissed)) throw unresolved(host, false)
     return addressesIn(host, entry)
   }
 
@@ -150,6 +157,8 @@ export class HostNames {
       entry.found = chooseAnswer(name, entry.found ?? [], result)
       const isWithdrawn = !hasFailed && found.length < entry.found.length
       if (isWithdrawn && entry.last?.isWithdrawn !== true) this.#warnOfWithdrawal(name, entry.found)
+      if (found.length === 0) entry.emptySinceMs ??= startedMs
+      else endOutage(entry, startedMs, tookMs)
       entry.last = { endedMs, tookMs, hasFailed, isServerSlow, isWithdrawn }
       this.#warnIfSlow(name, entry)
     })
@@ -208,6 +217,17 @@ function chooseAnswer(
   if (found.length === 0) return known
   if (!isOwnName || known.length === 0) return found
   return isIpLiteral(name) || known.every(ip => found.includes(ip)) ? known : found
+}
+
+/**
+ * Notes how long a JVM may still fail after a lookup has succeeded again. Nobody is kept waiting for a
+ * mere guess: a single quick failure is no outage, and neither is the time in which we asked nothing.
+ */
+function endOutage(entry: Entry, startedMs: number, tookMs: number): void {
+  const { last, emptySinceMs = Infinity } = entry
+  entry.emptySinceMs = undefined
+  if (last === undefined || last.endedMs - emptySinceMs < PAUSE_MS) return
+  entry.missedUntilMs = Math.min(startedMs, last.endedMs + PAUSE_MS) + tookMs + JAVA_REMEMBERS_MS
 }
 
 function paceOf({ last }: Entry): 'none' | 'quick' | 'slow' {

@@ -47,7 +47,8 @@ export function wrapNetwork(network: Network, changed: Partial<Network>): Networ
 export interface ResolveOptions {
   /**
    * If the name servers have just stopped answering, the request waits 1.5 s for them and then
-   * rejects, instead of using the previous answer. It also rejects if the name no longer exists.
+   * rejects, instead of using the previous answer. It also rejects if the name no longer exists,
+   * and for about 10 s after an outage of the name, because a JVM remembers a failed lookup.
    */
   readonly isStrict?: boolean
 }

@@ -168,7 +168,7 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   journalNodes: explainJournalNodes,
   journalNodeName: (view, { id, host }, { text }) => ({
     why: `it would exit in a failover, because ${text}. A NameNode needs all these names, even those of JournalNodes that are down`,
-    remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}, and wait 10 s, because Java remembers a failed lookup. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
+    remedy: `make that name resolve on ${host}${podOf(view, host) ? NEEDS_SERVICE : ''}, and wait 15 s, because Java remembers a failed lookup. If the JournalNode was removed, restart ${id} and its controller with the new dfs.namenode.shared.edits.dir`,
     never: 'fail over or restart a NameNode while its files name that JournalNode: it would exit',
   }),
   edits: explainEdits,
