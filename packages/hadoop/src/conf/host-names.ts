@@ -13,6 +13,7 @@ import {
   type Network,
 } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
+import { qualifiesNames } from './qualified-names.ts'
 
 export { isIpLiteral }
 
@@ -44,8 +45,7 @@ export async function nameNodeHostName(
   address: Pick<Address, 'host'>,
   network: Pick<Network, 'resolve' | 'reverse'>,
 ): Promise<string> {
-  const isLiteralKept = !conf.getBoolean('hadoop.security.token.service.use_ip', true)
-  return isLiteralKept ? address.host : configuredHostName(address, network)
+  return qualifiesNames(conf) ? address.host : configuredHostName(address, network)
 }
 
 /**

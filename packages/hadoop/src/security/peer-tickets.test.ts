@@ -5,7 +5,7 @@ import { ManualClock, settled } from '../../test/ipc/fake-link.ts'
 import { Configuration } from '../conf/index.ts'
 import { QJournalProtocol } from '../protocol/index.ts'
 import { fetchUserTickets, peerPrincipals } from './peer-tickets.ts'
-import { webTickets } from './web-ticket.ts'
+import { webPrincipal, webTickets } from './web-ticket.ts'
 
 function site(webLogin) {
   const conf = Configuration.fromEntries([
@@ -33,6 +33,17 @@ test.each([
   })
   await ticketFor('n1.test', { isDemanded: false })
   expect(gssapi.asked).toEqual(expected)
+})
+
+test.each([
+  ['j1', ['HTTP/j1.east.test@EXAMPLE.TEST', 'HTTP/j1@EXAMPLE.TEST']],
+  ['J1.east', ['HTTP/j1.east.test@EXAMPLE.TEST', 'HTTP/j1.east@EXAMPLE.TEST']],
+  ['j1.east.test', 'HTTP/j1.east.test@EXAMPLE.TEST'],
+  ['j1.ea', 'HTTP/j1.ea@EXAMPLE.TEST'],
+])('the web port of %s may have the principal %j', async (host, expected) => {
+  const network = { resolve: async () => ['10.0.0.1'], reverse: async () => 'j1.east.test' }
+  const gssapi = { readSetting: (_, key) => (key === 'default_realm' ? 'EXAMPLE.TEST' : undefined) }
+  expect(await webPrincipal(host, { ...site('kerberos'), gssapi, network })).toEqual(expected)
 })
 
 test('a command waits for its tickets only up to the limit', async () => {

@@ -2,6 +2,7 @@ import type { GetWebTicket, Network } from '@baton/runtime'
 import { completesHostNames, GssError, realmFirst, serviceNames } from '@baton/security'
 import type { Gssapi, InitiatorCredential, ServiceNames } from '@baton/security'
 import { canonicalHostName, isIpLiteral, type Configuration } from '../conf/index.ts'
+import { qualifiesNames } from '../conf/qualified-names.ts'
 import { configuredFirst, principalAt } from './server-principal.ts'
 import { asksForWebTicket, configuredWebPrincipal } from './web-log-in.ts'
 
@@ -38,18 +39,26 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
   }
 }
 
-/** Returns the principal for which a client of the web port of `host` needs a ticket. */
+/**
+ * Returns the principal for which a client of the web port of `host` needs a ticket. Java completes
+ * every name with which the canonical name begins, such as `jn1` or `jn1.east` (JDK `PrincipalName`).
+ */
 export async function webPrincipal(
   host: string,
   { conf, gssapi, network }: Pick<Options, 'conf' | 'gssapi' | 'network'>,
 ): Promise<ServiceNames> {
-  const isComplete = !isIpLiteral(host) && (host.includes('.') || !completesHostNames(gssapi))
-  const canonical = isComplete ? host : await canonicalHostName(host, network)
-  const name = (isIpLiteral(host) ? canonical : host).toLowerCase()
-  const names = serviceNames(gssapi, `HTTP/${name}`, canonical)
+  const isIp = isIpLiteral(host)
+  const looksUp = isIp || completesHostNames(gssapi)
+  const canonical = (looksUp ? await canonicalHostName(host, network) : host).toLowerCase()
+  const name = isIp ? canonical : host.toLowerCase()
+  const ofName = serviceNames(gssapi, `HTTP/${name}`, canonical)
+  // Such a NameNode keeps an IP address in its URLs, and Java then asks for that principal.
+  const keepsIp = isIp && name !== host && qualifiesNames(conf)
+  const names = keepsIp ? [ofName, serviceNames(gssapi, `HTTP/${host}`)].flat() : ofName
   if (typeof names === 'string') return names
+  const fullName = canonical.startsWith(`${name}.`) ? canonical : name
   return configuredFirst(
     realmFirst(names, conf.getTrimmed('dfs.namenode.kerberos.principal')),
-    principalAt(configuredWebPrincipal(conf, 'namenode') ?? '', canonical),
+    principalAt(configuredWebPrincipal(conf, 'namenode') ?? '', fullName),
   )
 }
