@@ -72,7 +72,7 @@ export async function replaceLostDisks({ pair }: ObserverSite): Promise<void> {
 export async function replaceServer(site: ObserverSite): Promise<void> {
   const { pair, observer } = site
   const { client } = pair
-  const word = maintenance('Change the list of coordination servers')('srvr')
+  const word = maintenance('By restarting the servers')('srvr')
   const modeOf = (host: SystemdHost) =>
     untilDone(host, `echo ${word} | curl -s telnet://localhost:2181 | grep Mode`)
   for (const host of pair.hosts)
