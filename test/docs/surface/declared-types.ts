@@ -50,7 +50,7 @@ function listKeptInCheck() {
   const member = { address: 'host:1', mode: null, faults: ['diskFull'] }
   const status = { coordinationServers: [member], journalNodes: [member] }
   return DECLARATIONS.flatMap(({ name, check }) => {
-    const finding = { severity: 'warning', about: member.address }
+    const finding = { severity: 'warning', subjects: [{ kind: 'journalnode', id: member.address }] }
     const shown = typeof check === 'function' ? check(finding, status) : check
     return shown === false || shown.as ? [] : name
   })

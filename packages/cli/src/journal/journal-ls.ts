@@ -30,7 +30,8 @@ export async function ls(run: JournalRun): Promise<number> {
     return reported.get(address) ?? seen?.software ?? UNKNOWN_SOFTWARE
   }
   const unusable = statuses.flatMap(findUnusableJournalNodes)
-  const found = unusable.length > 0 ? unusable : await findUnready(run, answered)
+  const found =
+    unusable.length > 0 ? unusable : await findUnready(run, peers.nameServiceId ?? null, answered)
   const complete = commandCompleter(run.conf, peers.nameServiceId)
   const problems = found.map(one => completeFields(complete, one, ['why', 'remedy']))
   if (options.json) {

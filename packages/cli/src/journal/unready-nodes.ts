@@ -1,3 +1,4 @@
+import { named } from '@baton/diagnosis/findings'
 import type { Finding } from '@baton/diagnosis/status'
 import { webUrlOf } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
@@ -11,6 +12,7 @@ const NOT_READY = 503
 /** Asks each JournalNode's `/health/ready`. Hadoop's JournalNode does not have that path. */
 export async function findUnready(
   { conf, runtime, login }: JournalRun,
+  nameservice: string | null,
   nodes: readonly PeerJournal[],
 ): Promise<readonly Finding[]> {
   const access = await openWebAccess({ conf, runtime, credential: login.credential })
@@ -33,7 +35,9 @@ export async function findUnready(
     return {
       rule: 'journalnode-not-ready',
       severity: 'warning',
-      about: formatAddress(address),
+      ...named([
+        { nameservice, kind: 'journalnode', id: formatAddress(address), host: address.host },
+      ]),
       why: `this JournalNode is not ready: ${reasons[at]}`,
       remedy: 'stop no other JournalNode until this one is ready',
     }

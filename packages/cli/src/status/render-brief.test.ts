@@ -1,16 +1,23 @@
+import { named } from '@baton/diagnosis/findings'
 import { expect, test } from 'vitest'
 import { renderBrief } from './render-brief.ts'
 
 const LONG = 'word '.repeat(80)
 const QUOTE = { place: '/log', time: 'now', message: LONG, exception: LONG, rootCause: LONG }
+const about = (kind, id) => named([{ kind, id }])
 const DOWN = {
   rule: 'namenode-down',
   severity: 'error',
-  about: 'nn2',
+  ...about('namenode', 'nn2'),
   why: 'it is down',
   remedy: 'start it',
 }
-const STANDING = { ...DOWN, rule: 'fences-nothing', severity: 'warning', about: 'fencing of nn1' }
+const STANDING = {
+  ...DOWN,
+  rule: 'fences-nothing',
+  severity: 'warning',
+  ...about('fencing', 'nn1'),
+}
 
 function screen(...findings) {
   const node = { state: 'active', isHealthy: true, controller: { isAlive: true } }
@@ -25,7 +32,13 @@ function screen(...findings) {
 
 test('a fault with a long log fits one screen, and the rest shrinks to two lines', () => {
   const logs = [
-    { daemon: 'nn2', about: 'nn2', quotes: [QUOTE, { ...QUOTE }], read: [], unread: [] },
+    {
+      daemon: 'nn2',
+      ...about('namenode', 'nn2'),
+      quotes: [QUOTE, { ...QUOTE }],
+      read: [],
+      unread: [],
+    },
   ]
   const lines = screen({ ...DOWN, logs }, STANDING)
   expect(lines.length).toBeLessThanOrEqual(24)
@@ -42,9 +55,10 @@ test('a fault with a long log fits one screen, and the rest shrinks to two lines
 })
 
 test('an unreadable journal is mentioned once', () => {
-  const findings = ['nn1', 'nn2'].map(about => {
-    const unread = [{ place: `journalctl -u ${about}`, why: 'no right' }]
-    return { ...DOWN, about, logs: [{ daemon: about, about, quotes: [], read: [], unread }] }
+  const findings = ['nn1', 'nn2'].map(id => {
+    const unread = [{ place: `journalctl -u ${id}`, why: 'no right' }]
+    const own = about('namenode', id)
+    return { ...DOWN, ...own, logs: [{ daemon: id, ...own, quotes: [], read: [], unread }] }
   })
   expect(screen(...findings).filter(line => line.includes('journalctl'))).toHaveLength(1)
 })

@@ -1,5 +1,5 @@
 /** Formats the status of a nameservice that has a fault, so that it fits one screen. */
-import { listCauses } from '@baton/diagnosis/findings'
+import { listCauses, isAbout, type SubjectKind } from '@baton/diagnosis/findings'
 import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/diagnosis/status'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
@@ -131,32 +131,29 @@ function renderRest(
 /** Sums up the daemons that have reported their state, and that no fault concerns. */
 function listUnaffected(status: NameserviceStatus): readonly string[] {
   const { findings, nameNodes, journalNodes, coordinationServers } = status
-  const affected = new Set(
-    findings.filter(isPresentFault).flatMap(({ about }) => about.split(', ')),
-  )
-  const isSpared = (...names: readonly string[]): boolean => !names.some(name => affected.has(name))
+  const faults = findings.filter(isPresentFault)
+  const isSpared = (kind: SubjectKind, id: string): boolean =>
+    !faults.some(one => isAbout(one, kind, id) || isAbout(one, kind))
   const groups = {
     controllers: nameNodes.flatMap(({ id, controller }) =>
       controller === null
         ? []
         : controller.isAlive &&
           !controller.isDenied &&
-          isSpared(`controller of ${id}`, 'controllers', status.nameservice),
+          isSpared('zkfc', id) &&
+          isSpared('nameservice', status.nameservice),
     ),
     JournalNodes: journalNodes.map(
       ({ address, lastTxid, faults }) =>
-        lastTxid !== null && faults.length === 0 && isSpared(address, 'JournalNodes'),
+        lastTxid !== null && faults.length === 0 && isSpared('journalnode', address),
     ),
     'coordination servers': coordinationServers.map(
-      ({ address, mode }) => mode !== null && isSpared(address, 'coordination service'),
+      ({ address, mode }) => mode !== null && isSpared('server', address),
     ),
   }
   return [
     ...nameNodes
-      .filter(
-        ({ id, address, isHealthy, state }) =>
-          isHealthy && state && isSpared(id, address, 'NameNodes'),
-      )
+      .filter(({ id, isHealthy, state }) => isHealthy && state && isSpared('namenode', id))
       .map(({ id, state }) => `${id} (${state})`),
     ...Object.entries(groups).flatMap(([name, members]) => {
       const count = members.filter(Boolean).length

@@ -1,4 +1,8 @@
 /** The rules and findings that `baton status`, `baton check` and `baton switchover` share. */
+import { hasSubjectsOf, haveSameSubjects, listSubjectsOf, named } from './subjects.ts'
+import type { Named } from './subjects.ts'
+
+export * from './subjects.ts'
 
 /**
  * - `critical`: HDFS is unavailable, or its data is in danger.
@@ -11,15 +15,12 @@ export const SEVERITIES = ['critical', 'error', 'unclear', 'warning', 'notice'] 
 export type Severity = (typeof SEVERITIES)[number]
 
 /** Identifies another finding of the same report. */
-export interface Cause {
+export interface Cause extends Named {
   readonly rule: string
-  readonly about: string
 }
 
 /** What a rule says about a problem. A command adds the fields that locate the problem. */
-export interface Found {
-  /** The affected component or host, as an id or an address. */
-  readonly about?: string
+export interface Found extends Partial<Named> {
   readonly why: string
   /** What else is known to be wrong with the affected daemons. No rule sets this. Since 0.10. */
   readonly facts?: readonly AdverseFact[]
@@ -35,7 +36,8 @@ export interface Found {
   readonly logHosts?: readonly string[]
 }
 
-export interface AdverseFact {
+/** Its subject is one daemon, or this host. */
+export interface AdverseFact extends Named {
   readonly kind:
     | 'lookup'
     | 'process'
@@ -45,15 +47,11 @@ export interface AdverseFact {
     | 'controller'
     | 'command'
     | 'output'
-  /** The id or address by which findings name the daemon, or `this host`. */
-  readonly about: string
   readonly text: string
 }
 
-export interface DaemonLog {
+export interface DaemonLog extends Named {
   readonly daemon: string
-  /** The id or address by which findings name the daemon. */
-  readonly about: string
   /** The recent warnings and errors of the daemon's last run, the oldest first. */
   readonly quotes: readonly LogQuote[]
   /** The files and journals that were read. */
@@ -79,23 +77,19 @@ export interface LogQuote {
   readonly count: number
 }
 
-export type Finding<
-  Name extends string = string,
-  F extends Found = Found,
-  S extends Severity = Severity,
-> = F & {
+export type Finding<Name extends string = string, F = Found, S extends Severity = Severity> = F & {
   /** The name of the rule that produced this finding. */
   readonly rule: Name
   readonly severity: S
 }
 
-export interface Rule<Name extends string, Facts, F extends Found, S extends Severity = Severity> {
+export interface Rule<Name extends string, Facts, F, S extends Severity = Severity> {
   readonly name: Name
   readonly severity: S | ((facts: Facts) => S)
   readonly find: (facts: Facts) => readonly F[]
 }
 
-export function applyRule<Name extends string, Facts, F extends Found, S extends Severity>(
+export function applyRule<Name extends string, Facts, F, S extends Severity>(
   { name: rule, severity, find }: Rule<Name, Facts, F, S>,
   facts: Facts,
 ): readonly Finding<Name, F, S>[] {
@@ -108,13 +102,16 @@ export function sortBySeverity<F extends Finding>(findings: readonly F[]): reado
   return SEVERITIES.flatMap(grade => findings.filter(({ severity }) => severity === grade))
 }
 
+export function toCause({ rule, about, subjects = [] }: Finding & Pick<Named, 'about'>): Cause {
+  return { rule, about, subjects }
+}
+
 export function findCause<F extends Finding>(
   findings: readonly F[],
   { causedBy }: Found,
 ): F | undefined {
   return (
-    causedBy &&
-    findings.find(({ rule, about }) => rule === causedBy.rule && about === causedBy.about)
+    causedBy && findings.find(one => one.rule === causedBy.rule && hasSubjectsOf(one, causedBy))
   )
 }
 
@@ -136,12 +133,15 @@ export function groupByCause<F extends Finding>(findings: readonly F[]): Readonl
  */
 export function listCauses<F extends Finding>(findings: readonly F[]): readonly F[] {
   const groups = groupByCause(findings)
-  const hasOwnFinding = (about: string): boolean =>
+  const hasOwnFinding = (log: DaemonLog): boolean =>
     [...groups.keys()].some(
-      one => one.about === about && one.logs?.some(log => log.about === about),
+      one => haveSameSubjects(one, log) && one.logs?.some(own => haveSameSubjects(own, log)),
     )
   const shown = new Set<string>()
-  const isNew = (name: string): boolean => !shown.has(name) && shown.add(name).has(name)
+  const isNew = (...values: readonly unknown[]): boolean => {
+    const key = JSON.stringify(values)
+    return !shown.has(key) && shown.add(key).has(key)
+  }
   // All units share one journal, so the reason why it cannot be read is shown once.
   const withNewProblems = (log: DaemonLog): DaemonLog => ({
     ...log,
@@ -150,13 +150,13 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
   return [...groups].map(([first, group]) => {
     const logs = group
       .flatMap(one => one.logs ?? [])
-      .filter(({ about }) => (about === first.about || !hasOwnFinding(about)) && isNew(about))
+      .filter(log => (haveSameSubjects(log, first) || !hasOwnFinding(log)) && isNew(log.subjects))
       .map(withNewProblems)
-    const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew(`on ${host}`))
+    const logHosts = group.flatMap(one => one.logHosts ?? []).filter(host => isNew('on', host))
     const hasLogs = group.some(one => one.logs ?? one.logHosts)
     const all = [first, ...group].flatMap(one => one.facts ?? [])
     const facts = all.filter(
-      ({ about, text }) => isNew(`${about}: ${text}`) && !first.why.includes(text),
+      ({ subjects, text }) => isNew(subjects, text) && !first.why.includes(text),
     )
     const cause = { ...first, ...(hasLogs && { logs, logHosts }), ...(all.length > 0 && { facts }) }
     if (group.length === 1) return cause
@@ -166,7 +166,7 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
     return {
       ...cause,
       severity,
-      about: [...new Set(alike.map(({ about }) => about))].join(', '),
+      ...named(listSubjectsOf(alike)),
       ...(warnings.size > 0 && { never: [...warnings].join('. Never ') }),
     }
   })

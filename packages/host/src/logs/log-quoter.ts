@@ -96,7 +96,7 @@ export class LogQuoter {
     reader.begin()
     const read = await Promise.all(found.map(places => (places ? readPlaces(reader, places) : [])))
     const clean = (text: string): string => secrets.clean(text)
-    return subjects.flatMap(({ daemon, name, about, unit, isSilent }, at) => {
+    return subjects.flatMap(({ daemon, name, about, subjects: own, unit, isSilent }, at) => {
       const [places, logs = []] = [found[at], read[at]]
       const parsed = logs.filter(log => 'entries' in log)
       const isAbsent = daemon === 'datanode' && !places?.process && parsed.length === 0
@@ -113,6 +113,7 @@ export class LogQuoter {
       return {
         daemon: name,
         about,
+        subjects: own,
         quotes: chooseQuotes(run.logs, { nowMs, lacksShutdown, clean }),
         read: parsed.map(({ place }) => place),
         unread,

@@ -2,7 +2,7 @@
  * Formats the output of `baton status` as text. It shows the verdict (whether a failover would
  * work), the problems that were found with advice, and the state of each daemon.
  */
-import { listCauses, type Found } from '@baton/diagnosis/findings'
+import { listCauses, haveSameSubjects, type Found } from '@baton/diagnosis/findings'
 import {
   FENCES_NOTHING,
   type Finding,
@@ -114,8 +114,10 @@ export function renderAdvice(finding: Finding, page: Page): readonly string[] {
 }
 
 /** A fact names its daemon, unless the finding is about only that one. */
-export function describeFacts({ about: subject, facts = [] }: Found): readonly string[] {
-  return facts.map(({ about, text }) => (about === subject ? `* ${text}` : `* ${about}: ${text}`))
+export function describeFacts(found: Found): readonly string[] {
+  return (found.facts ?? []).map(fact =>
+    haveSameSubjects(fact, found) ? `* ${fact.text}` : `* ${fact.about}: ${fact.text}`,
+  )
 }
 
 function renderNameNodes(status: NameserviceStatus, page: Page): readonly string[] {

@@ -6,6 +6,8 @@ import {
   suffixed,
   type Configuration,
 } from '@baton/hadoop'
+import { named } from '../subjects.ts'
+import { locate } from '../status/daemons.ts'
 import type { HostFacts } from '../status/facts.ts'
 import { findCopiedId, findLoopbackNames, NAME_NODE_ID_KEY } from '../status/identity.ts'
 import type { Rule } from './findings.ts'
@@ -45,7 +47,15 @@ export const IDENTITY_RULES: readonly Rule<ThisHost>[] = [
       nameservicesOf(conf).flatMap(id => {
         const nameNodes = listPlaces(conf).filter(({ nameserviceId }) => nameserviceId === id)
         const found = findCopiedId({ nameNodes, hosts, ownId: readOwnId(conf, id) })
-        return found ? { ...about(conf, NAME_NODE_ID_KEY, found.why, found.remedy), ...found } : []
+        if (found === undefined) return []
+        const places = {
+          nameservice: id,
+          nameNodes: nameNodes.map(one => ({ ...one, address: one.host })),
+        }
+        return {
+          ...about(conf, NAME_NODE_ID_KEY, found.why, found.remedy),
+          ...locate(places, found),
+        }
       }),
   },
   {
@@ -59,7 +69,13 @@ export const IDENTITY_RULES: readonly Rule<ThisHost>[] = [
         if (node === undefined || isLoopbackOrAny(name)) return []
         const why = `${name} is the loopback address ${ip} on this host, so the other hosts cannot reach ${node.id} and its controller`
         const then = `${remedy}. Then restart the daemons of this host, one at a time`
-        return { ...about(conf, node.key, why, then), about: name }
+        const subject = {
+          nameservice: node.nameserviceId,
+          kind: 'host',
+          id: name,
+          host: name,
+        } as const
+        return { ...about(conf, node.key, why, then), ...named([subject]) }
       })
     },
   },

@@ -3,9 +3,13 @@ import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
+import { toCause } from '../findings.ts'
 import { HOST_RULES, IDENTITY_RULE_NAMES } from '../rule-names.ts'
-import { controllerName, hostOf } from '../status/answers.ts'
+import { hostOf } from '../status/answers.ts'
+import { locate, toSubject } from '../status/daemons.ts'
 import type { Finding as StatusFinding } from '../status/rules/index.ts'
+import type { NameserviceStatus } from '../status/status.ts'
+import { haveSameSubjects, isAbout, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
@@ -61,18 +65,21 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'standby-comparison',
     severity: 'notice',
     find: ({ statuses }) =>
-      statuses
-        .flatMap(({ nameNodes }) => nameNodes)
-        .flatMap(({ id, differences = [] }) =>
+      statuses.flatMap(status =>
+        status.nameNodes.flatMap(({ id, differences = [] }) =>
           differences
             .filter(one => !isSerious(one) || one.kind === 'edits')
-            .map(one => repeat(explainDifference(id, one))),
+            .map(one => repeat(locate(status, explainDifference(id, one)))),
         ),
+      ),
   },
   {
     name: 'no-answer',
     severity: 'warning',
-    find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
+    find: running =>
+      answersAnything(running)
+        ? running.statuses.flatMap(status => findSilentDaemons(running, status))
+        : [],
   },
   {
     name: 'host-loss',
@@ -249,8 +256,8 @@ export function joinFindings(
   ofAllDaemons: readonly Finding[],
 ): readonly Finding[] {
   // The files and the daemons may show the same wrong id or address.
-  const ofDaemons = ofAllDaemons.filter(({ rule, about: part }) =>
-    ofFiles.every(one => one.rule !== rule || part === undefined || one.about !== part),
+  const ofDaemons = ofAllDaemons.filter(found =>
+    ofFiles.every(one => one.rule !== found.rule || !haveSameSubjects(one, found)),
   )
   // The controllers may have the method from the files of another host.
   const isIdle = ({ rule }: Finding): boolean => rule === 'fences-nothing'
@@ -275,22 +282,22 @@ interface Daemon {
   readonly key: string
   readonly address: string
   readonly what: string
-  /** The name by which the findings of `baton status` refer to the daemon. */
-  readonly part: string
+  readonly subject: Subject
   readonly silence: string | undefined
   readonly isRefusing?: true | undefined
   readonly isDenied?: true | undefined
 }
 
-function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
-  return statuses.flatMap(({ nameservice, nameNodes, coordinationServers, journalNodes }) => [
+function listDaemons(conf: Running['site']['conf'], status: NameserviceStatus): readonly Daemon[] {
+  const { nameservice, nameNodes, coordinationServers, journalNodes } = status
+  return [
     ...nameNodes.flatMap(
       ({ id, address, silence, isRefusing, isDenied, controller }): readonly Daemon[] => [
         {
           key: portKey(conf, nameservice, id),
           address,
           what: `NameNode ${id}`,
-          part: id,
+          subject: toSubject(status, { kind: 'namenode', id }),
           silence,
           isRefusing,
           isDenied,
@@ -302,7 +309,7 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
                 key: effectiveKey(conf, 'dfs.ha.zkfc.port', nameservice, id),
                 address: controller.address,
                 what: `the controller of ${id}`,
-                part: controllerName(id),
+                subject: toSubject(status, { kind: 'zkfc', id }),
                 silence: controller.isAlive ? undefined : 'no answer',
               },
             ]),
@@ -313,7 +320,7 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
         key: QUORUM,
         address,
         what: 'this coordination server',
-        part: address,
+        subject: toSubject(status, { kind: 'server', id: address }),
         silence,
         isRefusing,
       }
@@ -324,43 +331,43 @@ function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
         key,
         address,
         what: 'this JournalNode',
-        part: address,
+        subject: toSubject(status, { kind: 'journalnode', id: address }),
         silence,
         isRefusing,
         isDenied,
       }
     }),
-  ])
+  ]
 }
 
-function answersAnything(running: Running): boolean {
-  return listDaemons(running).some(({ silence, isRefusing }) => silence === undefined || isRefusing)
+function answersAnything({ site, statuses }: Running): boolean {
+  return statuses
+    .flatMap(status => listDaemons(site.conf, status))
+    .some(({ silence, isRefusing }) => silence === undefined || isRefusing)
 }
 
-function findSilentDaemons(running: Running): readonly Found[] {
-  const findings = running.statuses.flatMap(status => status.findings)
+function findSilentDaemons(
+  { site: { conf } }: Running,
+  status: NameserviceStatus,
+): readonly Found[] {
+  const { findings } = status
   // During a conversion, the daemons must start in the order that this finding gives.
   if (findings.some(({ rule }) => rule === 'without-ha')) return []
   const cause = findings.find(({ rule }) => rule === 'not-let-in')
-  const blame = cause && { causedBy: { rule: cause.rule, about: cause.about } }
-  return listDaemons(running).flatMap(daemon => {
+  const blame = cause && { causedBy: toCause(cause) }
+  return listDaemons(conf, status).flatMap(daemon => {
     const { key, address, what, silence, isRefusing } = daemon
     // The status has one finding for all denials.
     if (silence === undefined || daemon.isDenied) return []
     if (isRefusing) {
       const why = `${what} runs at ${address}, but refuses this command: ${silence}`
       const remedy = "run the check on the host of a NameNode, as the NameNode's user"
-      const found = about(
-        running.site.conf,
-        key,
-        why,
-        `${remedy}. If you did, let it admit that user`,
-      )
+      const found = about(conf, key, why, `${remedy}. If you did, let it admit that user`)
       return [{ ...found, ...blame }]
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy = `check this address. If it is right, ${cmd`baton status`} says how to tell a stopped daemon from a firewall`
-    const found = about(running.site.conf, key, why, remedy)
+    const found = about(conf, key, why, remedy)
     return [{ ...found, ...blameHost(findings, daemon), ...logsOf(findings, daemon) }]
   })
 }
@@ -368,9 +375,11 @@ function findSilentDaemons(running: Running): readonly Found[] {
 /** Repeats what the findings of the status say about the daemon's log. */
 function logsOf(
   findings: readonly StatusFinding[],
-  { part, address }: Daemon,
+  { subject, address }: Daemon,
 ): Pick<Found, 'logs' | 'logHosts'> {
-  const log = findings.flatMap(({ logs = [] }) => logs).find(one => one.about === part)
+  const log = findings
+    .flatMap(({ logs = [] }) => logs)
+    .find(one => haveSameSubjects(one, { subjects: [subject] }))
   if (log !== undefined) return { logs: [log] }
   const host = hostOf(address)
   return findings.some(({ logHosts }) => logHosts?.includes(host)) ? { logHosts: [host] } : {}
@@ -379,14 +388,16 @@ function logsOf(
 /** Names the finding about the daemon's host as the cause, if there is one. */
 function blameHost(
   findings: readonly StatusFinding[],
-  { part, address }: Daemon,
+  { subject, address }: Daemon,
 ): Pick<Found, 'causedBy'> {
-  const own = findings.filter(one => one.about === part)
-  const whole = findings.filter(one => one.about === hostOf(address) || one.rule === 'host-cut-off')
+  const own = findings.filter(one => haveSameSubjects(one, { subjects: [subject] }))
+  const whole = findings.filter(
+    one => isAbout(one, 'host', hostOf(address)) || one.rule === 'host-cut-off',
+  )
   // A daemon that is part of a lost majority has no finding of its own.
-  const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole
+  const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole.map(toCause)
   const cause = causes.find(({ rule }) =>
     [...HOST_RULES, ...IDENTITY_RULE_NAMES].some(name => name === rule),
   )
-  return cause === undefined ? {} : { causedBy: { rule: cause.rule, about: cause.about } }
+  return cause === undefined ? {} : { causedBy: cause }
 }

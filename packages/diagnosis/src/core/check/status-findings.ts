@@ -1,6 +1,6 @@
 /** Shows the findings of `baton status` in `baton check`, as their rules declare. */
 import { effectiveKey, type Configuration } from '@baton/hadoop'
-import type { Found as SharedFound } from '../findings.ts'
+import type { Found as SharedFound, Named } from '../findings.ts'
 import { ruleOf, type Finding as StatusFinding } from '../status/rules/index.ts'
 import type { ShownInCheck } from '../status/rules/rule.ts'
 import type { NameserviceStatus } from '../status/status.ts'
@@ -45,6 +45,20 @@ function chooseDisplay(
 }
 
 /** `baton check` prints a key where the status prints the component, so the text has to name that. */
-export function repeat({ about, why, remedy, never }: SharedFound & { about: string }): Found {
-  return { key: '', files: [], about, why: `${about}: ${why}`, remedy, ...(never && { never }) }
+export function repeat({
+  about,
+  subjects = [],
+  why,
+  remedy,
+  never,
+}: SharedFound & Pick<Named, 'about'>): Found {
+  return {
+    key: '',
+    files: [],
+    about,
+    subjects,
+    why: `${about}: ${why}`,
+    remedy,
+    ...(never && { never }),
+  }
 }

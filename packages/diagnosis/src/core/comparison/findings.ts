@@ -1,4 +1,5 @@
 import { cmd } from '@baton/runtime'
+import { about, type About } from '../subjects.ts'
 import type { Found } from '../findings.ts'
 import type { Difference } from './differences.ts'
 
@@ -26,9 +27,9 @@ export function explainDifference(
   id: string,
   { kind, text, isPending }: Difference,
   refresh = cmd`hdfs dfsadmin -refreshNodes`,
-): Found & { readonly about: string } {
+): Pick<Found, 'why' | 'remedy'> & About {
   const remedy = isPending
     ? `if this lasts, ${REMEDIES.dataNodes(id, refresh)}`
     : REMEDIES[kind](id, refresh)
-  return { about: id, why: text, remedy }
+  return { ...about('namenode', id), why: text, remedy }
 }

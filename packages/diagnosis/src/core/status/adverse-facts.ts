@@ -4,16 +4,16 @@
  */
 import { isWebRefusal } from '@baton/hadoop'
 import type { AdverseFact } from '../findings.ts'
+import { about, includesDaemon, isAbout, named } from '../subjects.ts'
 import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
+import { listDaemons, locate, type AskedDaemon } from './daemons.ts'
 import { findHost } from './evidence.ts'
-import { CUT_OFF } from './findings.ts'
 import { findLocalUnit } from './local-causes.ts'
 import { failuresIn } from './rules/failed-activation.ts'
 import type { Finding } from './rules/index.ts'
-import { listSubjects, type Subject } from './subjects.ts'
 import type { View } from './view.ts'
 
-type Read = (subject: Subject, view: View) => readonly string[]
+type Read = (daemon: AskedDaemon, view: View) => readonly string[]
 
 /** A fact that may explain another one comes before it. */
 const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
@@ -28,30 +28,34 @@ const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
 ]
 
 export function withAdverseFacts(view: View, finding: Finding): Finding {
-  const subjects = listSubjects(view).filter(subject => concerns(view, finding, subject))
+  const daemons = listDaemons(view).filter(daemon => concerns(view, finding, daemon))
   const facts = [
-    ...(subjects.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(view)] : []),
+    ...(daemons.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(view)] : []),
     ...READERS.flatMap(([kind, read]) =>
-      subjects.flatMap(one => read(one, view).map(text => ({ kind, about: one.abouts[0], text }))),
+      daemons.flatMap(one =>
+        read(one, view).map(text => ({ kind, ...named([one.subject]), text })),
+      ),
     ),
   ]
   return facts.length === 0 ? finding : { ...finding, facts }
 }
 
 /** A NameNode and its controller count together. An outage and fencing involve all NameNodes. */
-function concerns(view: View, { about, severity, fencingOf }: Finding, subject: Subject): boolean {
-  const { abouts, address, node } = subject
-  if (about === CUT_OFF.about) return true
+function concerns(view: View, finding: Finding, { subject, address, node }: AskedDaemon): boolean {
+  const { subjects = [], severity, fencingOf } = finding
+  if (isAbout(finding, 'thisHost')) return true
   if (node !== undefined && (severity === 'critical' || fencingOf !== undefined)) return true
-  const names = [...abouts, node?.id, ...(findHost(view, address)?.names.slice(0, 1) ?? [])]
-  return about.split(', ').some(name => names.includes(name))
+  if (node !== undefined && isAbout(finding, 'namenode', node.id)) return true
+  const [host] = findHost(view, address)?.names ?? []
+  return isAbout(finding, 'host', host) || subjects.some(one => includesDaemon(one, subject))
 }
 
 /** One fact names all failed lookups, because they usually have one cause. */
 function describeLookups(view: View): AdverseFact {
-  const failed = listSubjects(view).filter(({ answer }) => isUnresolved(answer))
+  const failed = listDaemons(view).filter(({ answer }) => isUnresolved(answer))
   const names = new Set(failed.map(({ address }) => hostOf(address)))
-  return { kind: 'lookup', about: CUT_OFF.about, text: `cannot resolve ${[...names].join(', ')}` }
+  const text = `cannot resolve ${[...names].join(', ')}`
+  return locate(view, { kind: 'lookup', ...about('thisHost'), text })
 }
 
 const PROCESS_FAULTS = {
@@ -61,12 +65,12 @@ const PROCESS_FAULTS = {
   outOfFiles: 'has reached its limit of open files',
 } as const
 
-function readProcess({ address }: Subject, { portOwners }: View): readonly string[] {
+function readProcess({ address }: AskedDaemon, { portOwners }: View): readonly string[] {
   const { pid, fault } = portOwners?.[address]?.process ?? {}
   return fault === undefined ? [] : [`process ${pid} ${PROCESS_FAULTS[fault]}`]
 }
 
-function readPort({ daemon, address }: Subject, view: View): readonly string[] {
+function readPort({ daemon, address }: AskedDaemon, view: View): readonly string[] {
   const owner = view.portOwners?.[address]
   if (owner === undefined) return []
   const { user, process } = owner
@@ -79,7 +83,7 @@ function readPort({ daemon, address }: Subject, view: View): readonly string[] {
   return [`${port} process ${process.pid} (${process.program}, user ${user})${outside}`]
 }
 
-function readUnit({ daemon, address, answer }: Subject, view: View): readonly string[] {
+function readUnit({ daemon, address, answer }: AskedDaemon, view: View): readonly string[] {
   const unit = findLocalUnit(view, daemon, hostOf(address))
   if (unit === undefined || answer.kind !== 'silent') return []
   const { name, state, failure, restartCount = 0, staysActive } = unit
@@ -91,7 +95,7 @@ function readUnit({ daemon, address, answer }: Subject, view: View): readonly st
 }
 
 /** A pause and a lag have findings of their own, and the holder of the lock need not wait for it. */
-function readObstacles({ daemon, node, answer }: Subject): readonly string[] {
+function readObstacles({ daemon, node, answer }: AskedDaemon): readonly string[] {
   if (daemon !== 'namenode' || node === undefined || answer.kind !== 'answered') return []
   const { lockHolder, failure, nameNode } = reportOf(node.controller) ?? {}
   if (nameNode?.reported === 'active' || nameNode?.reported === 'observer') return []
@@ -102,7 +106,7 @@ function readObstacles({ daemon, node, answer }: Subject): readonly string[] {
 }
 
 /** The controller's error adds nothing if the NameNode does not answer this host either. */
-function readHealth({ daemon, node, answer }: Subject): readonly string[] {
+function readHealth({ daemon, node, answer }: AskedDaemon): readonly string[] {
   const health = reportOf(node?.controller)?.health
   if (daemon !== 'namenode' || answer.kind === 'silent' || !health?.cause) return []
   if (health.state === 'unhealthy') return [health.cause]
@@ -111,7 +115,7 @@ function readHealth({ daemon, node, answer }: Subject): readonly string[] {
 }
 
 /** Leaves out the problems that cause no other fault. Each of them has a finding of its own. */
-function readProblems({ daemon, node }: Subject): readonly string[] {
+function readProblems({ daemon, node }: AskedDaemon): readonly string[] {
   if (daemon !== 'zkfc') return []
   return listProblems(node?.controller)
     .filter(
@@ -120,12 +124,12 @@ function readProblems({ daemon, node }: Subject): readonly string[] {
     .map(({ text }) => text)
 }
 
-function readFailure({ daemon, node }: Subject, view: View): readonly string[] {
+function readFailure({ daemon, node }: AskedDaemon, view: View): readonly string[] {
   const failure = failuresIn(view).find(one => one.node === node)?.failure
   return daemon === 'zkfc' && failure !== undefined ? [failure.reason] : []
 }
 
-function readOutput({ daemon, node }: Subject, view: View): readonly string[] {
+function readOutput({ daemon, node }: AskedDaemon, view: View): readonly string[] {
   const output = failuresIn(view).find(one => one.node === node)?.failure.output
   return daemon === 'zkfc' && output ? [`the last line of its fencing method was "${output}"`] : []
 }

@@ -141,10 +141,7 @@ export function controllerName(id: string): string {
   return `controller of ${id}`
 }
 
-/** The fields that say that a finding is about the fencing of the NameNode `id`. */
-export function aboutFencing(id: string): { readonly about: string; readonly fencingOf: string } {
-  return { about: `fencing of ${id}`, fencingOf: id }
-}
+export { aboutFencing } from '../subjects.ts'
 
 export function isServing(server: CoordinationServerFacts): boolean {
   const mode = valueOf(server.answer)?.mode

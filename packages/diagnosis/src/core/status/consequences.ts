@@ -4,15 +4,18 @@
  * it appears when the first one is gone. `hosts.ts` marks the consequences of a lost host.
  */
 import { findSafeModeNeed, isUnhealthyInSafeMode } from '@baton/hadoop'
-import { findCause } from '../findings.ts'
+import { haveSameSubjects, isAbout } from '../subjects.ts'
+import { findCause, toCause } from '../findings.ts'
 import { IDENTITY_RULE_NAMES } from '../rule-names.ts'
-import { controllerName, hostOf, isLate, listProblems, valueOf } from './answers.ts'
+import { isLate, listProblems, valueOf } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
+import type { NameNodeFacts } from './facts.ts'
 import { takeoverBy } from './readiness.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 import { deferTo } from './rules/safe-mode.ts'
 import { findUnguardedManual } from './rules/still-manual.ts'
+import { withSubjects } from './subjects.ts'
 import type { View } from './view.ts'
 
 interface Link {
@@ -29,24 +32,36 @@ const BLANK_JOURNAL: Link = {
   applies: (_effect, _cause, view) => awaitsFirstEdits(view),
 }
 
+const JOURNAL_SYMPTOMS: readonly Finding['rule'][] = [
+  ...['namenode-down', 'journalnode-behind', 'journalnode-other-cluster'],
+  ...['journal-majority', 'journal-refuses-writer'],
+] as const
+
+const DATANODE_SYMPTOMS: readonly Finding['rule'][] = [
+  'active-cannot-serve',
+  'active-without-datanodes',
+]
+
 /** The findings that are to be expected about a daemon with a wrong namespace, id or address. */
 const SYMPTOMS: readonly Finding['rule'][] = [
-  ...['namenode-down', 'not-ready', 'standby-lags', 'standby-differs', 'active-cannot-serve'],
-  ...['active-without-datanodes', 'coordination-server-down', 'journalnode-behind'],
-  ...['journalnode-other-cluster', 'journal-majority', 'journal-refuses-writer'],
-] as const
+  ...JOURNAL_SYMPTOMS,
+  ...DATANODE_SYMPTOMS,
+  ...(['not-ready', 'standby-lags', 'standby-differs', 'coordination-server-down'] as const),
+]
 
 const IDENTITY: Link = {
   causes: IDENTITY_RULE_NAMES,
-  applies: ({ rule, about }, cause, { nameNodes }) => {
-    if (cause.rule === 'id-of-other-host' && about === controllerName(cause.about))
+  applies: (effect, cause) => {
+    const { rule, subjects = [] } = effect
+    const id = cause.subjects?.[0]?.id
+    if (cause.rule === 'id-of-other-host' && isAbout(effect, 'zkfc', id))
       return rule === 'controller-down'
     if (!SYMPTOMS.includes(rule)) return false
-    const node = nameNodes.find(({ id }) => id === about)
-    if (cause.rule === 'loopback') return (node?.host ?? hostOf(about)) === cause.about
-    if (cause.about === 'JournalNodes') return /^(?:journal|namenode-down)/.test(rule)
+    if (cause.rule === 'loopback') return subjects.some(({ host }) => host === id)
+    if (isAbout(cause, 'journalnode')) return JOURNAL_SYMPTOMS.includes(rule)
+    if (haveSameSubjects(effect, cause)) return true
     // A DataNode serves only the first namespace that it meets.
-    return about === cause.about || (cause.rule === 'other-namespace' && rule.startsWith('active'))
+    return cause.rule === 'other-namespace' && DATANODE_SYMPTOMS.includes(rule)
   },
 }
 
@@ -75,7 +90,7 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'not-formatted': [BLANK_JOURNAL],
   'host-loss': [
     { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
-    { causes: ['cannot-freeze'], applies: (effect, cause) => effect.about === cause.about },
+    { causes: ['cannot-freeze'], applies: haveSameSubjects },
   ],
   'no-lease': [{ causes: ['not-ready'], applies: hasSameRemedy }],
   'not-ready': [
@@ -98,20 +113,29 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
 }
 
-export function markConsequences(view: View, findings: readonly Finding[]): readonly Finding[] {
+export function markConsequences(view: View, given: readonly Finding[]): readonly Finding[] {
+  const findings = given.map(one => {
+    const cause = given.find(
+      ({ rule, about }) => rule === one.causedBy?.rule && about === one.causedBy.about,
+    )
+    return {
+      ...withSubjects(view, one),
+      ...(cause && { causedBy: toCause(withSubjects(view, cause)) }),
+    }
+  })
   const marked = findings.map(one =>
     withCause(one, findLinked(view, findings, one) ?? findTwin(findings, one)),
   )
   return markOutage(view, marked).map((one, _, all) => {
     const root = findRoot(all, one)
-    return root === one ? one : { ...one, causedBy: { rule: root.rule, about: root.about } }
+    return root === one ? one : { ...one, causedBy: toCause(root) }
   })
 }
 
 /** Marks `effect` as a consequence of `cause`, unless it already has a cause. */
 export function withCause(effect: Finding, cause: Finding | undefined): Finding {
   if (cause === undefined || effect.causedBy !== undefined) return effect
-  return { ...effect, causedBy: { rule: cause.rule, about: cause.about } }
+  return { ...effect, causedBy: toCause(cause) }
 }
 
 /** The links form no cycle, so the search ends. */
@@ -135,7 +159,7 @@ function findTwin(findings: readonly Finding[], effect: Finding): Finding | unde
   const first = findings.find(
     one => one.rule === effect.rule && one.why === effect.why && hasSameRemedy(effect, one),
   )
-  return first?.about === effect.about ? undefined : first
+  return first && haveSameSubjects(first, effect) ? undefined : first
 }
 
 /** An outage without advice of its own is a consequence, if only one problem can be its cause. */
@@ -150,42 +174,50 @@ function markOutage(view: View, findings: readonly Finding[]): readonly Finding[
   return findings.map(one => (one === outage ? withCause(one, cause) : one))
 }
 
-/** True if the rule and the component identify the finding, as `causedBy` requires. */
-function isUnique(findings: readonly Finding[], { rule, about }: Finding): boolean {
-  return findings.filter(one => one.rule === rule && one.about === about).length === 1
+/** True if the rule and the subjects identify the finding, as `causedBy` requires. */
+function isUnique(findings: readonly Finding[], finding: Finding): boolean {
+  const alike = findings.filter(one => one.rule === finding.rule && haveSameSubjects(one, finding))
+  return alike.length === 1
 }
 
 /** The standby's controller may be Hadoop's, so the advice to start it has to wait. */
-function isAboutUnguardedManual(_: Finding, { about }: Finding, view: View): boolean {
-  return findUnguardedManual(view)?.id === about
+function isAboutUnguardedManual(_: Finding, cause: Finding, view: View): boolean {
+  const node = findUnguardedManual(view)
+  return node !== undefined && isAbout(cause, 'namenode', node.id)
 }
 
-function isSlowedByHeap({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
-  return about === cause.about && nameNodes.some(({ id, status }) => id === about && isLate(status))
+/** Returns the NameNode that both findings are about. */
+function findCommonNode(effect: Finding, cause: Finding, view: View): NameNodeFacts | undefined {
+  return view.nameNodes.find(({ id }) => [effect, cause].every(one => isAbout(one, 'namenode', id)))
 }
 
-function isSameCollecting({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
-  const stall = nameNodes.find(({ id }) => id === about && id === cause.about)?.service?.stall
+function isSlowedByHeap(effect: Finding, cause: Finding, view: View): boolean {
+  const node = findCommonNode(effect, cause, view)
+  return node !== undefined && isLate(node.status)
+}
+
+function isSameCollecting(effect: Finding, cause: Finding, view: View): boolean {
+  const stall = findCommonNode(effect, cause, view)?.service?.stall
   return stall?.cause === 'fullHeap' || stall?.cause === 'garbageCollection'
 }
 
 /** A health check fails for a full disk, and on request for any safe mode. The advice covers both. */
-function isAboutSafeMode({ about }: Finding, cause: Finding, { nameNodes }: View): boolean {
-  const node = nameNodes.find(({ id }) => id === about && id === cause.about)
+function isAboutSafeMode(effect: Finding, cause: Finding, view: View): boolean {
+  const node = findCommonNode(effect, cause, view)
   if (node === undefined) return false
   const need = findSafeModeNeed(valueOf(node.safeMode) ?? '')
   return need === 'space' || isUnhealthyInSafeMode(valueOf(node.health) ?? '')
 }
 
-function cannotCatchUp({ about }: Finding, cause: Finding, view: View): boolean {
-  const node = view.nameNodes.find(({ id }) => id === about && id === cause.about)
+function cannotCatchUp(effect: Finding, cause: Finding, view: View): boolean {
+  const node = findCommonNode(effect, cause, view)
   const obstacles = (node && takeoverBy(node, view)?.obstacles) ?? []
   return obstacles.some(({ kind }) => kind === 'journalNodes' || kind === 'edits')
 }
 
-function needsSameRestart({ about, why }: Finding, cause: Finding, { nameNodes }: View): boolean {
-  const node = nameNodes.find(({ id }) => controllerName(id) === about && about === cause.about)
+function needsSameRestart(effect: Finding, cause: Finding, { nameNodes }: View): boolean {
+  const node = nameNodes.find(({ id }) => isAbout(effect, 'zkfc', id) && isAbout(cause, 'zkfc', id))
   return listProblems(node?.controller).some(
-    ({ kind, text }) => kind === 'needsRestart' && text === why,
+    ({ kind, text }) => kind === 'needsRestart' && text === effect.why,
   )
 }

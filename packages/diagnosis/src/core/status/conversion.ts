@@ -6,6 +6,8 @@
  * unfinished one, so each command has `-nonInteractive`, with which it refuses to replace any data.
  */
 import { cmd } from '@baton/runtime'
+import { locate } from './daemons.ts'
+import { about } from '../subjects.ts'
 import { causeOf, hostOf, isRefused, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
 import { runsJava } from './commands.ts'
@@ -35,7 +37,7 @@ export function findSingleNameNode(view: View): FindingOf<'without-ha'> | undefi
   return {
     rule: 'without-ha',
     severity: 'error',
-    about: node.id,
+    ...locate(view, about('namenode', node.id)),
     why: 'it runs as a single NameNode, because it was started with files without HA',
     remedy: adviseOnSingleNameNode(view, node),
     never: 'format a NameNode: that deletes the file system',

@@ -9,8 +9,6 @@ export interface Denial {
   readonly why: string
 }
 
-export const ABOUT_CALLER = 'this user'
-
 /** If a daemon refuses the NameNode's own identity, the site has a fault, and no other user helps. */
 function isAboutCaller({ caller, nameNodes }: NameserviceFacts): boolean {
   if (caller === undefined) return false

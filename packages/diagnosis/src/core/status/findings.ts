@@ -1,8 +1,10 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
+import { about, type About } from '../subjects.ts'
+import { locate } from './daemons.ts'
 import { applyRule, sortBySeverity, type Severity } from '../findings.ts'
 import { evidenceOf, whyNot } from './answers.ts'
 import { findSingleNameNode } from './conversion.ts'
-import { ABOUT_CALLER, describeDenials, isDenied } from './denials.ts'
+import { describeDenials, isDenied } from './denials.ts'
 import { listMembers } from './evidence.ts'
 import type { Answer } from './facts.ts'
 import { ADVICE_ON_SILENT_PODS, runsInPods } from './pods.ts'
@@ -10,6 +12,7 @@ import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import type { Found } from './rules/rule.ts'
 import { explainUnresolved } from './silent-daemons.ts'
+import { withSubjects } from './subjects.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
@@ -22,9 +25,9 @@ export function collectFindings(view: View): readonly Finding[] {
       const remedy = 'correct the problem below, and check the network of this host'
       const lookups = judge(view).filter(({ rule }) => rule === 'slow-lookups')
       const why = 'no component of the cluster could be asked'
-      return [{ ...CUT_OFF, why, remedy }, ...lookups]
+      return [locate(view, { ...CUT_OFF, why, remedy }), ...lookups]
     }
-    return [explainSilence(view)]
+    return [locate(view, explainSilence(view))]
   }
   const single = findSingleNameNode(view)
   if (single !== undefined) return [single]
@@ -41,7 +44,9 @@ export function preventsFailover(finding: Finding): boolean {
 function judge(view: View): readonly Finding[] {
   const isOwnElection = view.electionState?.foreign === undefined
   const rules = RULES.filter(({ needsOwnElection }) => isOwnElection || !needsOwnElection)
-  const found = rules.flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
+  const found = rules
+    .flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
+    .map(one => withSubjects(view, one))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
   const remedy = 'correct the problems below, so that a standby can take over'
   const advised = found.map(one =>
@@ -53,16 +58,18 @@ function judge(view: View): readonly Finding[] {
 const START_ALL =
   'If everything really is down, start the coordination service and the JournalNodes, then the NameNodes, then the controllers'
 
-export const CUT_OFF: Finding = {
+type Unlocated = Found & About & Pick<Finding, 'rule' | 'severity'>
+
+export const CUT_OFF: Unlocated = {
   rule: 'nothing-answers',
   severity: 'unclear',
-  about: 'this host',
+  ...about('thisHost'),
   why: 'no component of the cluster answers. They are all down, this host is cut off, or its configuration belongs to another cluster',
   remedy: `run this on the host of a NameNode. ${START_ALL}`,
   gist: 'this host gets no answer from any component of the cluster',
 }
 
-function explainSilence(view: View): Finding {
+function explainSilence(view: View): Unlocated {
   if (runsInPods(view)) return { ...CUT_OFF, remedy: ADVICE_ON_SILENT_PODS }
   const isLocal = (answer: Answer<unknown>): boolean => evidenceOf(answer)?.isLocal === true
   const onNames = explainUnresolved(
@@ -91,7 +98,16 @@ function findHiddenActive(view: View): readonly Finding[] | undefined {
   if (active.length > 0 || !nameNodes.some(({ status }) => isDenied(view, status))) return
   const why = describeDenials(view)
   const gist = `this user ${caller?.lacksTicket ? 'has no ticket' : 'may not ask the NameNodes'}`
-  return [{ rule: 'not-let-in', severity: 'unclear', about: ABOUT_CALLER, why, remedy, gist }]
+  return [
+    locate(view, {
+      rule: 'not-let-in',
+      severity: 'unclear',
+      ...about('caller'),
+      why,
+      remedy,
+      gist,
+    }),
+  ]
 }
 
 /**
@@ -105,5 +121,14 @@ function findAllRefusing(view: View): readonly Finding[] | undefined {
   const why = `they refuse to report their state: ${whyNot(first.status)}`
   const remedy = adviseOnRefusal(view, first.status)
   const gist = 'no NameNode reports its state'
-  return [{ rule: 'not-let-in', severity: 'unclear', about: 'NameNodes', why, remedy, gist }]
+  return [
+    locate(view, {
+      rule: 'not-let-in',
+      severity: 'unclear',
+      ...about('namenode'),
+      why,
+      remedy,
+      gist,
+    }),
+  ]
 }

@@ -5,7 +5,8 @@
 import { isLoopbackOrAny } from '@baton/hadoop'
 import { majorityOf } from '@baton/journal'
 import { preferredIp } from '@baton/runtime'
-import { controllerName, hostOf, isServing, valueOf } from './answers.ts'
+import { about } from '../subjects.ts'
+import { hostOf, isServing, valueOf } from './answers.ts'
 import { listListeningIps } from './evidence.ts'
 import type { HostFacts, Namespace, NameNodeFacts, NameserviceFacts } from './facts.ts'
 
@@ -75,7 +76,7 @@ export function findCopiedId(places: Places) {
   // Behind NAT no address is local, and that is what the key is for.
   if (named === undefined || local === undefined || isHere(places, named.host)) return undefined
   return {
-    about: local.id,
+    ...about('namenode', local.id),
     why: `the files of this host give its NameNode the id ${named.id}, but ${named.id} belongs to ${named.host}, and this host has the address of ${local.id}. A NameNode or controller that starts here takes itself for ${named.id}`,
     remedy: `set ${NAME_NODE_ID_KEY} to ${local.id} in hdfs-site.xml of this host, or remove it. Then start or restart the NameNode and the controller of this host`,
     never: `set a bind-host key to get them started: two controllers would then act for ${named.id}`,
@@ -121,7 +122,7 @@ export function listHiddenDaemons(facts: NameserviceFacts): readonly Hidden[] {
       .flatMap(node => [
         { what: node.id, address: node.address, node },
         ...(node.controller
-          ? [{ what: `the ${controllerName(node.id)}`, address: node.controller.address }]
+          ? [{ what: `the controller of ${node.id}`, address: node.controller.address }]
           : []),
       ])
       .filter(isHidden),

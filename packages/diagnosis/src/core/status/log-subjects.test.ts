@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listCauses } from '../findings.ts'
+import { listCauses, named } from '../findings.ts'
 import { findLogSubjects } from './log-subjects.ts'
 
 const answer = { kind: 'answered', value: null }
@@ -28,27 +28,33 @@ const FACTS = {
   ],
 }
 
+const about = (kind, ...ids) => named((ids.length > 0 ? ids : [null]).map(id => ({ kind, id })))
 const subjectsOf = (finding, facts = {}) =>
   findLogSubjects({ ...FACTS, ...facts }, { severity: 'error', ...finding })
 const show = subjects => subjects.map(({ daemon, host }) => `${daemon}@${host}`).join(' ')
 
 test.each([
-  ['namenode-down', 'nn2', 'namenode@there'],
-  ['controller-down', 'controller of nn1', 'zkfc@here'],
-  ['journalnode-down', 'here:8485', 'journalnode@here'],
-  ['coordination-down', 'coordination service', 'server@here server@there'],
-  ['two-active', 'nn1, nn2', 'namenode@here zkfc@here namenode@there zkfc@there'],
-  ['fencing-failed', 'fencing of nn2', 'zkfc@here', 'nn2'],
-  ['nothing-answers', 'this host', 'namenode@here zkfc@here journalnode@here server@here'],
-  ['checkpoint-overdue', 'nn1', 'namenode@there'],
-  ['namenode-not-supervised', 'nn1', ''],
-])('the finding %s about %s has the logs of "%s"', (rule, about, expected, fencingOf) => {
-  expect(show(subjectsOf({ rule, about, fencingOf }))).toBe(expected)
+  ['namenode-down', about('namenode', 'nn2'), 'namenode@there'],
+  ['controller-down', about('zkfc', 'nn1'), 'zkfc@here'],
+  ['journalnode-down', about('journalnode', 'here:8485'), 'journalnode@here'],
+  ['coordination-down', about('server'), 'server@here server@there'],
+  [
+    'two-active',
+    about('namenode', 'nn1', 'nn2'),
+    'namenode@here zkfc@here namenode@there zkfc@there',
+  ],
+  ['fencing-failed', about('fencing', 'nn2'), 'zkfc@here', 'nn2'],
+  ['nothing-answers', about('thisHost'), 'namenode@here zkfc@here journalnode@here server@here'],
+  ['checkpoint-overdue', about('namenode', 'nn1'), 'namenode@there'],
+  ['namenode-not-supervised', about('namenode', 'nn1'), ''],
+  ['loopback', about('host', 'nn1'), ''],
+])('the finding %s has the logs of its subjects', (rule, subjects, expected, fencingOf) => {
+  expect(show(subjectsOf({ rule, ...subjects, fencingOf }))).toBe(expected)
 })
 
 test("a NameNode without DataNodes also has the log of this host's DataNode", () => {
   const nameNodes = [{ ...node('nn2', 'there'), dataNodes: { heardCount: 0, liveCount: 0 } }]
-  const subjects = subjectsOf({ rule: 'not-ready', about: 'nn2' }, { nameNodes })
+  const subjects = subjectsOf({ rule: 'not-ready', ...about('namenode', 'nn2') }, { nameNodes })
   expect(show(subjects)).toBe('namenode@there datanode@this host')
 })
 
@@ -60,7 +66,12 @@ test("a standby's log is quoted if only the web port of the active NameNode is s
       { ...node('nn1', host), status: tell({ state: 'standby' }), lastTxid },
       { ...node('nn2', 'there'), status: tell({ state: 'active' }), lastTxid: noWeb },
     ]
-    return show(subjectsOf({ rule: 'not-told', severity: 'notice', about: 'nn2' }, { nameNodes }))
+    return show(
+      subjectsOf(
+        { rule: 'not-told', severity: 'notice', ...about('namenode', 'nn2') },
+        { nameNodes },
+      ),
+    )
   }
   expect(quoted('here', tell(7))).toBe('namenode@here')
   expect(quoted('here', noWeb)).toBe('')
@@ -72,19 +83,29 @@ test('two daemons of one kind on this host are not distinct', () => {
     { address: 'here:8485', answer },
     { address: 'here:8486', answer },
   ]
-  const subjects = subjectsOf({ rule: 'journalnode-down', about: 'here:8486' }, { journalNodes })
+  const subjects = subjectsOf(
+    { rule: 'journalnode-down', ...about('journalnode', 'here:8486') },
+    { journalNodes },
+  )
   expect(subjects).toMatchObject([{ port: 8486, isLocal: true, isDistinct: false }])
 })
 
 test('a screen shows each log once, also that of a hidden consequence', () => {
-  const logs = [{ about: 'nn1', unread: [] }]
-  const cause = { rule: 'host-stopped', about: 'here' }
+  const logs = [{ ...about('namenode', 'nn1'), unread: [] }]
+  const cause = { rule: 'host-stopped', ...about('host', 'here') }
   const shown = listCauses([
     { ...cause, severity: 'error' },
-    { rule: 'namenode-down', about: 'nn1', severity: 'error', causedBy: cause, logs },
-    { rule: 'no-active', about: 'c', severity: 'error', logs },
+    {
+      rule: 'namenode-down',
+      ...about('namenode', 'nn1'),
+      severity: 'error',
+      causedBy: cause,
+      logs,
+    },
+    { rule: 'no-active', ...about('nameservice', 'c'), severity: 'error', logs },
   ])
   expect(shown.map(one => one.logs)).toEqual([logs, []])
-  const named = listCauses(['c', 'nn1'].map(about => ({ rule: 'frozen', about, logs })))
-  expect(named.map(one => one.logs)).toEqual([[], logs])
+  const subjects = [about('nameservice', 'c'), about('namenode', 'nn1')]
+  const both = listCauses(subjects.map(one => ({ rule: 'frozen', ...one, logs })))
+  expect(both.map(one => one.logs)).toEqual([[], logs])
 })

@@ -1,17 +1,15 @@
-/** Says whose logs belong to a finding. No rule has to know about logs: its `about` decides. */
-import { controllerName, hostOf, portOf, valueOf } from './answers.ts'
+/** Says whose logs belong to a finding. No rule has to know about logs: its subjects decide. */
+import { about, includesDaemon, isAbout, named, type Named, type SubjectRef } from '../subjects.ts'
+import { hostOf, portOf, valueOf } from './answers.ts'
+import { listDaemons, locate, type AskedDaemon } from './daemons.ts'
 import { findBlockedUploader } from './evidence.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
-import { CUT_OFF } from './findings.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
-import { listSubjects, type Subject } from './subjects.ts'
 
-export interface LogSubject {
+export interface LogSubject extends Named {
   readonly daemon: Daemon | 'datanode'
   /** The daemon in words, such as `controller of nn1`. */
   readonly name: string
-  /** The `about` of a finding that concerns only this daemon. */
-  readonly about: string
   readonly host: string
   readonly isLocal: boolean
   /** True if the daemon was asked, and has not answered. */
@@ -26,47 +24,46 @@ export interface LogSubject {
 export function findLogSubjects(facts: NameserviceFacts, finding: Finding): readonly LogSubject[] {
   // The advice for a pod names `kubectl logs`.
   if (facts.kubernetes !== undefined) return []
-  const abouts = listAbouts(facts, finding)
-  if (abouts.length === 0) return []
-  const members = listSubjects(facts)
+  const wanted = listWanted(facts, finding)
+  if (wanted.length === 0) return []
+  const members = listDaemons(facts)
   // This host gets no answers. Its own daemons may have logged why.
-  if (finding.about === CUT_OFF.about)
+  if (isAbout(finding, 'thisHost'))
     return members.map(member => toSubject(facts, members, member)).filter(one => one.isLocal)
-  const named = members.filter(member => member.abouts.some(name => abouts.includes(name)))
-  const subjects = named.map(member => toSubject(facts, members, member))
-  const needsDataNodes = facts.nameNodes.some(
-    node => named.some(({ name }) => name === node.id) && lacksDataNodes(facts, node),
+  const chosen = members.filter(({ subject }) => wanted.some(one => includesDaemon(one, subject)))
+  const subjects = chosen.map(member => toSubject(facts, members, member))
+  const needsDataNodes = chosen.some(
+    ({ daemon, node }) => daemon === 'namenode' && node && lacksDataNodes(facts, node),
   )
   return needsDataNodes ? [...subjects, localDataNode(facts)] : subjects
 }
 
-/** Returns the daemons whose logs may explain a finding, in the words of `about`. */
-function listAbouts(facts: NameserviceFacts, finding: Finding): readonly string[] {
-  const { rule, severity, about, fencingOf } = finding
+/** Returns the subjects whose logs may explain a finding. */
+function listWanted(facts: NameserviceFacts, finding: Finding): readonly SubjectRef[] {
+  const { rule, severity, subjects = [], fencingOf } = finding
   const { logs, isAboutSetup } = ruleOf(finding)
+  const id = subjects[0]?.id ?? ''
   // An overdue checkpoint sends the operator to the standby's host, which may see only this notice.
-  const uploader = rule === 'not-told' ? findBlockedUploader(facts, about) : undefined
-  if (uploader !== undefined) return [uploader.id]
+  const uploader = rule === 'not-told' ? findBlockedUploader(facts, id) : undefined
+  if (uploader !== undefined) return [{ kind: 'namenode', id: uploader.id }]
   if (severity === 'notice' || logs === 'none' || isAboutSetup) return []
-  const othersThan = (id: string) => facts.nameNodes.map(one => one.id).filter(one => one !== id)
-  if (logs === 'standbys') return othersThan(about)
-  const abouts = about.split(', ')
-  if (logs === 'controllers') abouts.push('controllers')
-  return fencingOf === undefined
-    ? abouts
-    : [...abouts, ...othersThan(fencingOf).map(controllerName)]
+  const listOthers = (kind: Daemon): readonly SubjectRef[] =>
+    facts.nameNodes.filter(one => one.id !== id).map(one => ({ kind, id: one.id }))
+  if (logs === 'standbys') return listOthers('namenode')
+  if (logs === 'controllers') return [...subjects, { kind: 'zkfc', id: null }]
+  return fencingOf === undefined ? subjects : listOthers('zkfc')
 }
 
 function toSubject(
   { hosts = [], setup }: NameserviceFacts,
-  members: readonly Subject[],
-  { daemon, name, address, answer, abouts: [about] }: Subject,
+  members: readonly AskedDaemon[],
+  { daemon, name, address, answer, subject }: AskedDaemon,
 ): LogSubject {
   const factsOf = (at: string) => hosts.find(({ names }) => names.includes(hostOf(at)))
   const host = hostOf(address)
   const { isLocal = false, ips = [] } = factsOf(address) ?? {}
   const local = members.filter(one => one.daemon === daemon && factsOf(one.address)?.isLocal)
-  const isOnly = (list: readonly Subject[]): boolean => list.length === 1
+  const isOnly = (list: readonly AskedDaemon[]): boolean => list.length === 1
   const found = setup?.units[daemon]
   const hasUnit = found?.host === host && isOnly(local.filter(one => hostOf(one.address) === host))
   const unit = hasUnit && !found.isUnused ? found : undefined
@@ -74,7 +71,7 @@ function toSubject(
   return {
     daemon,
     name,
-    about,
+    ...named([subject]),
     host,
     isLocal,
     isSilent: answer.kind === 'silent',
@@ -95,14 +92,14 @@ function lacksDataNodes({ nameNodes }: NameserviceFacts, node: NameNodeFacts): b
 }
 
 /** The configuration does not say which hosts have a DataNode, so this host may have none. */
-function localDataNode({ setup }: NameserviceFacts): LogSubject {
+function localDataNode(facts: NameserviceFacts): LogSubject {
   const here = { host: 'this host', isLocal: true, isDistinct: true, port: undefined, ips: [] }
   return {
     daemon: 'datanode',
     name: 'DataNode',
-    about: 'DataNode',
+    ...locate(facts, about('datanode')),
     ...here,
     isSilent: false,
-    unit: setup?.units.datanode,
+    unit: facts.setup?.units.datanode,
   }
 }

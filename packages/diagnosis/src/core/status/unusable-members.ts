@@ -1,3 +1,4 @@
+import { isAbout } from '../subjects.ts'
 import type { Finding } from './rules/index.ts'
 import type { NameserviceStatus } from './status.ts'
 
@@ -8,6 +9,6 @@ import type { NameserviceStatus } from './status.ts'
 export function findUnusableJournalNodes(status: NameserviceStatus): readonly Finding[] {
   const unusable = status.journalNodes.filter(({ faults }) => faults.length > 0)
   if (unusable.length === 0) return []
-  const subjects = new Set(['JournalNodes', ...unusable.map(({ address }) => address)])
-  return status.findings.filter(({ about }) => subjects.has(about))
+  const ids = [null, ...unusable.map(({ address }) => address)]
+  return status.findings.filter(one => ids.some(id => isAbout(one, 'journalnode', id)))
 }

@@ -4,9 +4,10 @@ import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/in
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
 import { isQuorum } from '../spare/lists.ts'
-import { ABOUT_CALLER } from '../status/denials.ts'
+import { locate } from '../status/daemons.ts'
 import { transitionCommand } from '../status/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
+import { about, isAbout } from '../subjects.ts'
 
 export interface Check {
   readonly name: string
@@ -19,6 +20,7 @@ export interface Check {
 }
 
 export interface Preflight {
+  readonly nameservice: string
   readonly from: NameNodeStatus
   readonly to: NameNodeStatus
   readonly checks: readonly Check[]
@@ -80,12 +82,13 @@ export function preflight(
   ]
   const isBlocked = findings.some(one => stopsSwitchover(one, allowFencing))
   return {
+    nameservice: status.nameservice,
     from,
     to: target,
     checks,
     findings: [
-      ...explainObserver(target),
-      ...(isForced ? [] : explainRisk(target)),
+      ...explainObserver(status, target),
+      ...(isForced ? [] : explainRisk(status, target)),
       ...findings.filter(({ severity, rule }) => severity !== 'notice' || rule === 'caller-denied'),
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
@@ -127,7 +130,7 @@ function checkTakeover(
 
 /** The active NameNode would refuse to step down. `checkTakeover` covers the same in the target. */
 function checkStillManual(findings: readonly Finding[], { id }: NameNodeStatus): readonly Check[] {
-  const isManual = findings.some(({ rule, about }) => rule === 'still-manual' && about === id)
+  const isManual = findings.some(one => one.rule === 'still-manual' && isAbout(one, 'namenode', id))
   const name = `automatic failover in ${id}`
   return isManual ? [{ name, value: 'off in its running process', isOk: false }] : []
 }
@@ -150,17 +153,39 @@ function checkProtection(
     : [{ name, value: `not known: ${from.id} does not report its safe mode`, isOk: null }]
 }
 
-function explainObserver({ id, state, controller }: NameNodeStatus): readonly Finding[] {
+function explainObserver(
+  status: NameserviceStatus,
+  { id, state, controller }: NameNodeStatus,
+): readonly Finding[] {
   if (state !== 'observer') return []
   const why = 'it is an observer, and an observer never takes over'
   const remedy = `as the HDFS superuser, first make it a standby: ${transitionCommand('Standby', id, Boolean(controller))}`
-  return [{ rule: 'target-is-observer', severity: 'error', about: id, why, remedy }]
+  return [
+    {
+      rule: 'target-is-observer',
+      severity: 'error',
+      ...locate(status, about('namenode', id)),
+      why,
+      remedy,
+    },
+  ]
 }
 
-function explainRisk({ id, safeModeRisk }: NameNodeStatus): readonly Finding[] {
+function explainRisk(
+  status: NameserviceStatus,
+  { id, safeModeRisk }: NameNodeStatus,
+): readonly Finding[] {
   if (!safeModeRisk) return []
   const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${cmd`baton switchover ${id} --force`}`
-  return [{ rule: 'ends-safe-mode', severity: 'error', about: id, why: safeModeRisk.text, remedy }]
+  return [
+    {
+      rule: 'ends-safe-mode',
+      severity: 'error',
+      ...locate(status, about('namenode', id)),
+      why: safeModeRisk.text,
+      remedy,
+    },
+  ]
 }
 
 /**
@@ -171,7 +196,7 @@ export function refused(plan: Preflight, why: string, remedy: string): Preflight
   const finding: Finding = {
     rule: 'not-allowed',
     severity: 'error',
-    about: ABOUT_CALLER,
+    ...locate({ nameservice: plan.nameservice, nameNodes: [] }, about('caller')),
     why: `it may not command the controller of ${plan.to.id}: ${why}`,
     remedy,
   }

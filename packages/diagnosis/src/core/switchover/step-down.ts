@@ -1,6 +1,8 @@
 /** Decides whether the active NameNode could step down, or would be fenced. */
 import { describeStall, type StallCause } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
+import { about } from '../subjects.ts'
+import { locate } from '../status/daemons.ts'
 import type { Finding, NameNodeStatus } from '../../status/index.ts'
 import type { Check, Preflight } from './preflight.ts'
 
@@ -37,7 +39,7 @@ export function withStepDownCheck(plan: Preflight, facts: StepDownFacts): Prefli
   const finding: Finding = {
     rule: 'cannot-step-down',
     severity: 'error',
-    about: from.id,
+    ...locate({ nameservice: plan.nameservice, nameNodes: [from] }, about('namenode', from.id)),
     why: `it cannot step down now, and ${harm}: ${obstacle.text}`,
     remedy: `run ${cmd`baton switchover`} again in a minute. If nothing has changed, ${cmd`baton status`} says whether it works or hangs. To move the role anyway, and let fencing kill ${from.id}: ${cmd`baton switchover ${to.id} --allow-fencing`}`,
   }

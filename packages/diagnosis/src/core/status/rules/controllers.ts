@@ -1,8 +1,8 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { NO_ATTACH_SOCKET } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import {
-  controllerName,
   describeAbsence,
   evidenceOf,
   isDown,
@@ -46,7 +46,7 @@ export const CONTROLLER_RULES = defineRules([
           if (unknown.length === 0 || isReported) return []
           const why = `it does not know ${joinIds(unknown)}, so ${node.id} could not take over from there`
           const remedy = `on ${node.host}: make sure that dfs.ha.namenodes.${view.nameservice} lists all NameNodes, then ${commandToRestart(view, 'zkfc', node.host)}`
-          return [{ about: controllerName(node.id), why, remedy }]
+          return [{ ...about('zkfc', node.id), why, remedy }]
         },
       ),
   },
@@ -91,7 +91,7 @@ export const CONTROLLER_RULES = defineRules([
             ({ kind }) => !isWebRefusal(kind) && !isLeaseFault(kind) && kind !== 'ticketsOverdue',
           )
           .map(({ kind, text }) => ({
-            about: controllerName(id),
+            ...about('zkfc', id),
             why: text,
             remedy:
               kind === 'needsRestart'
@@ -115,7 +115,7 @@ export const CONTROLLER_RULES = defineRules([
         // Other rules report JournalNodes and NameNodes that are down.
         if (fault.kind === 'journalSilence' && isNewWriterRefused) return []
         if (fault.kind === 'unknownProcess' && isDown(node.status)) return []
-        return [{ about: controllerName(node.id), why: fault.why, remedy: fault.remedy }]
+        return [{ ...about('zkfc', node.id), why: fault.why, remedy: fault.remedy }]
       }),
   },
   {
@@ -129,7 +129,7 @@ export const CONTROLLER_RULES = defineRules([
         listProblems(controller)
           .flatMap(({ kind, text: why }) =>
             isWebRefusal(kind)
-              ? { about: controllerName(id), why, remedy: WEB_REFUSAL_ADVICE[kind] }
+              ? { ...about('zkfc', id), why, remedy: WEB_REFUSAL_ADVICE[kind] }
               : [],
           )
           .slice(0, 1),
@@ -145,7 +145,7 @@ export const CONTROLLER_RULES = defineRules([
       nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
         .map(({ id, host, status }) => ({
-          about: id,
+          ...about('namenode', id),
           why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. It may exit or be killed in a failover, and then it stays down`,
           remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${cmd`baton switchover`}, and then ` : ''}on ${host}: ${cmd`sudo baton adopt namenode`}`,
         })),
@@ -160,7 +160,7 @@ export const CONTROLLER_RULES = defineRules([
       nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.lacksAttachSocket)
         .map(({ id }) => ({
-          about: id,
+          ...about('namenode', id),
           why: NO_ATTACH_SOCKET.cause,
           remedy: NO_ATTACH_SOCKET.remedy,
         })),
@@ -198,7 +198,6 @@ function withoutController(
   if (controller === undefined || controller.answer.kind === 'answered') return []
   const { nameNodes, electionState, nameservice } = view
   const { address, answer } = controller
-  const about = `controller of ${id}`
   const asked = `it cannot be reached at ${address} (${whyNot(answer)})`
   const lock = electionState?.lock?.namenodeId === id ? electionState.lock : undefined
   const elsewhere =
@@ -215,7 +214,12 @@ function withoutController(
         ? `. If the value on this host is right: ${adviseStart(view, 'zkfc', host, answer)}`
         : '')
     return [
-      { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
+      {
+        ...about('zkfc', id),
+        why,
+        remedy,
+        gist: `the controller of ${id} is not at the configured address`,
+      },
     ]
   }
   const start = adviseStart(view, 'zkfc', host, answer)
@@ -227,7 +231,7 @@ function withoutController(
       : ''
   return [
     {
-      about,
+      ...about('zkfc', id),
       why: `${asked}${isDown(answer) ? ':' : '. Unless it runs,'} ${so}`,
       remedy: adviseBeforeController(view, answer) + start + ofHadoop,
       gist: summarize(view, id, answer),

@@ -1,6 +1,7 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
 import { cmd, durationText } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import {
   hasDiskFault,
   isDown,
@@ -87,7 +88,7 @@ function lostService(view: View): Found {
       ? 'Without a majority, the active NameNode keeps working, but cannot be replaced'
       : 'Until a majority is serving, no NameNode becomes active'
   return {
-    about: 'coordination service',
+    ...about('server'),
     why: `${election && whyNot(election)}; ${count}. ${so}`,
     remedy: adviseOnLostService(view),
     gist: `the coordination service ${isStopped ? 'is down' : 'does not answer'}`,
@@ -174,7 +175,7 @@ export const LOST_COORDINATION_RULES = defineRules([
       view.coordinationServers
         .filter(({ isDiskFull }) => isDiskFull)
         .map(({ address }) => ({
-          about: address,
+          ...about('server', address),
           why: 'this coordination server has a full disk, so it cannot store the writes that a failover needs',
           remedy: `on ${hostOf(address)}: free some space on the disks of dataDir and dataLogDir. The server then continues by itself`,
           never: 'delete its newest snapshot or txn logs by hand',
@@ -190,7 +191,7 @@ export const LOST_COORDINATION_RULES = defineRules([
       view.coordinationServers
         .filter(({ isDiskHung }) => isDiskHung)
         .map(({ address }) => ({
-          about: address,
+          ...about('server', address),
           why: 'the disk of this coordination server does not answer, so it cannot store the writes that a failover needs',
           remedy: `on ${hostOf(address)}: check the disks or mounts of dataDir and dataLogDir. The server continues by itself when they answer`,
           never: 'stop a working coordination server meanwhile',
@@ -208,7 +209,7 @@ export const LOST_COORDINATION_RULES = defineRules([
         const { address, diskWaitMs } = server
         if (diskWaitMs === undefined || hasDiskFault(server)) return []
         return {
-          about: address,
+          ...about('server', address),
           why: `this coordination server has lately waited up to ${durationText(diskWaitMs)} for its disk, and a failover needs several writes`,
           remedy: `on ${hostOf(address)}: check the disks of dataDir and dataLogDir, and what else uses them (iostat -x 1)`,
         }
@@ -224,7 +225,7 @@ export const LOST_COORDINATION_RULES = defineRules([
       const why = `it seems to work, but the lock could not be read: ${NO_ANSWER.why}`
       const remedy = adviseOnSlowService(view)
       const gist = 'no answer from the coordination service'
-      return [{ about: 'coordination service', why, remedy, gist }]
+      return [{ ...about('server'), why, remedy, gist }]
     },
   },
   {
@@ -235,12 +236,11 @@ export const LOST_COORDINATION_RULES = defineRules([
     find: view => {
       const { electionState: election, nameservice } = view
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
-      const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
       if (isParentAwaited(view)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = `${cmd`baton zkfc -formatZK`} on one host: the controllers continue by themselves`
-        return [{ about, why, remedy, gist }]
+        return [{ ...about('server'), why, remedy, gist }]
       }
       const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
       const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : ` (Hadoop's own: ${cmd`hdfs zkfc -formatZK`})`}`
@@ -249,7 +249,7 @@ export const LOST_COORDINATION_RULES = defineRules([
         `if the nameservice is new: ${format}. Otherwise compare its name, ha.zookeeper.quorum and` +
         ' ha.zookeeper.parent-znode with the files of all NameNodes. If one is misspelt, correct it, and do not format.' +
         " If all are right, check the servers' dataDir. Only if that data is lost: stop the controllers, format as above, and start the controller of the last active NameNode first"
-      return [{ about, why, remedy, gist }]
+      return [{ ...about('server'), why, remedy, gist }]
     },
   },
 ])
@@ -266,9 +266,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
     }),
     stopsSwitchover: false,
     find: view =>
-      usesOtherEnsemble(view)
-        ? [{ about: 'coordination service', ...explainOtherEnsemble(view) }]
-        : [],
+      usesOtherEnsemble(view) ? [{ ...about('server'), ...explainOtherEnsemble(view) }] : [],
   },
   {
     name: 'coordination-server-down',
@@ -283,12 +281,18 @@ export const COORDINATION_SERVER_RULES = defineRules([
           const why = `this coordination server does not answer: ${answer.why}`
           // A service that is only slow could lose its majority by the restart.
           const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
-          return [{ about: address, why, remedy: wait + adviseRecovery(view, 'server', member) }]
+          return [
+            {
+              ...about('server', address),
+              why,
+              remedy: wait + adviseRecovery(view, 'server', member),
+            },
+          ]
         }
         if (valueOf(answer) !== null || hasDiskFault(member)) return []
         const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
         const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server', [hostOf(address)])}`
-        return [{ about: address, why, remedy }]
+        return [{ ...about('server', address), why, remedy }]
       })
     },
   },
@@ -320,7 +324,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
           ? "This is not urgent: Baton's controllers already use the new list"
           : 'Until then, the controllers connect only to the servers that it names'
       const remedy = `set ha.zookeeper.quorum to ${members}${chroot} in ${how}. ${meanwhile}`
-      return [{ about: 'coordination service', why, remedy }]
+      return [{ ...about('server'), why, remedy }]
     },
   },
 ])

@@ -1,5 +1,6 @@
 /** Another cluster with the same nameservice uses the znodes of the election. */
 import { RECLAIM_ZNODE, SEPARATE_CLUSTERS } from '@baton/zkfc'
+import { about } from '../../subjects.ts'
 import { reportOf, valueOf } from '../answers.ts'
 import type { NameserviceFacts } from '../facts.ts'
 import { defineRule } from './rule.ts'
@@ -14,7 +15,7 @@ export const FOREIGN_ELECTION_RULE = defineRule({
     const { id, address, znode } = electionState.foreign
     return [
       {
-        about: 'controllers',
+        ...about('zkfc'),
         why: `${znode} is used by ${id} at ${address}, which is not a known NameNode of this cluster. The controllers do not fence it, and make no NameNode active`,
         remedy: `${SEPARATE_CLUSTERS}. ${RECLAIM_ZNODE}`,
         never: `delete or format ${znode} while another cluster uses it: that cluster could get two active NameNodes`,

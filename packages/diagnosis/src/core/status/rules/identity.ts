@@ -1,5 +1,6 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
 import { cmd } from '@baton/runtime'
+import { about, isAbout } from '../../subjects.ts'
 import { hostOf, reportOf, valueOf } from '../answers.ts'
 import { adviseStatusOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -44,11 +45,12 @@ export const IDENTITY_RULES = defineRules([
       return view.nameNodes.flatMap((node): readonly Found[] => {
         const role = findWrongRole(node)
         const gist = role && `the controller on ${node.host} acts for ${role}`
-        if (copied?.about === node.id) return [{ ...copied, ...(gist && { gist }) }]
+        if (copied && isAbout(copied, 'namenode', node.id))
+          return [{ ...copied, ...(gist && { gist }) }]
         if (gist === undefined) return []
         const why = `the controller at ${node.controller?.address} should be that of ${node.id}, but says that it acts for ${role}`
         const remedy = `stop that controller, and run ${cmd`baton check`} on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
-        return [{ about: node.id, why, remedy, gist }]
+        return [{ ...about('namenode', node.id), why, remedy, gist }]
       })
     },
   },
@@ -69,7 +71,7 @@ export const IDENTITY_RULES = defineRules([
           ? '. If a NameNode there is active, HDFS is down meanwhile'
           : ''
         return {
-          about: name,
+          ...about('host', name),
           why: `that name is the loopback address ${ip} on this host, so the other hosts cannot reach ${what}`,
           remedy: `${remedy}. Then restart these daemons, one at a time${first}`,
           ...(hidden.some(({ node }) => node) && { gist: `${name} resolves to ${ip}` }),
@@ -102,7 +104,7 @@ function foreignJournal(view: View): Found {
     ? `first ${adviseStatusOn(view, unknown.host) ?? `repeat this command as the user of ${unknown.id}`}. If it finds no such difference for ${unknown.id}, the JournalNodes are right: start ${unknown.id}, and check again. Otherwise `
     : ''
   return {
-    about: 'JournalNodes',
+    ...about('journalnode'),
     why: `${foreign.length} of ${journalNodes.length} have another namespace, with ${[...new Set(held.map(describeNamespace))].join(' or ')}, but ${own.join(', and ')}. They refuse a NameNode that starts or takes over`,
     remedy: `${first}check that dfs.namenode.shared.edits.dir and dfs.journalnode.edits.dir are those of this cluster. If they are, ${cmd`hdfs namenode -format`} on some host has replaced the journal: follow ${LOST_JOURNALS}`,
     never: NEVER_FORMAT,
@@ -118,7 +120,7 @@ function foreignNameNode({ node, owner }: ForeignNameNode): Found {
   const { id } = node
   const ids = [node, owner].map(one => one.namespace && describeNamespace(one.namespace))
   return {
-    about: id,
+    ...about('namenode', id),
     why: `it has another namespace than ${owner.id}, as after a format of both. It has ${ids[0]}, and ${owner.id} has ${ids[1]}`,
     remedy: `check the RPC and web addresses of ${id} in the files of this host. If they are right, follow "Two namespaces" in deploy/runbook.md, in which ${owner.id} is the NameNode that fits`,
     never: NEVER_FORMAT,

@@ -1,5 +1,6 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
 import { cmd } from '@baton/runtime'
+import { about, isAbout } from '../../subjects.ts'
 import {
   causeOf,
   hostOf,
@@ -26,13 +27,14 @@ import {
 
 const NEVER_DELETE_EDITS =
   'delete files of the journal by hand: a NameNode may still need those edits'
-const ABOUT = 'JournalNodes'
 const ROLL = cmd`hdfs dfsadmin -rollEdits`
 
 /** `baton check` has a rule of its own for JournalNodes that do not answer. */
 const showJournalFault: ChooseInCheck = (finding, status) =>
   status.journalNodes.some(
-    ({ address, faults }) => faults.length > 0 && [address, ABOUT].includes(finding.about),
+    ({ address, faults }) =>
+      faults.length > 0 &&
+      (isAbout(finding, 'journalnode') || isAbout(finding, 'journalnode', address)),
   ) && showAsUnusable(finding)
 
 export const LOST_JOURNAL_RULES = defineRules([
@@ -55,7 +57,7 @@ export const LOST_JOURNAL_RULES = defineRules([
     stopsSwitchover: true,
     find: view =>
       (needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []).map(active => ({
-        about: ABOUT,
+        ...about('journalnode'),
         why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
         remedy: adviseNewWriter(view, active),
       })),
@@ -71,7 +73,7 @@ export const LOST_JOURNAL_RULES = defineRules([
       const count = journalNodes.filter(node => !refusesNewWriter(node)).length
       const gist = `${count} of ${journalNodes.length} JournalNodes would accept a new writer`
       const why = `${gist}, but a NameNode needs a majority to become active${nameFaults(view)}`
-      return [{ about: ABOUT, why, remedy: adviseOnMajority(view), gist }]
+      return [{ ...about('journalnode'), why, remedy: adviseOnMajority(view), gist }]
     },
   },
 ])
@@ -89,7 +91,7 @@ export const JOURNAL_NODE_RULES = defineRules([
         const { address, answer } = member
         const isBlank = answer.kind === 'answered'
         return {
-          about: address,
+          ...about('journalnode', address),
           why: isBlank
             ? 'this JournalNode answers, but has no data yet, so it does not count for a majority'
             : `this JournalNode ${causeOf(answer) === 'outOfService' ? 'cannot use its journal' : 'does not answer'}: ${whyNot(answer)}`,
@@ -111,7 +113,7 @@ export const JOURNAL_NODE_RULES = defineRules([
     stopsSwitchover: false,
     find: view =>
       withFault(view, 'diskHung').map(({ address }) => ({
-        about: address,
+        ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.diskHung.text}, so it accepts neither edits nor a new writer`,
         remedy: `on ${hostOf(address)}: check the disk or the mount of dfs.journalnode.edits.dir. The JournalNode continues by itself when the disk answers again`,
         never:
@@ -125,7 +127,7 @@ export const JOURNAL_NODE_RULES = defineRules([
     stopsSwitchover: false,
     find: view =>
       withFault(view, 'diskFull').map(({ address }) => ({
-        about: address,
+        ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.diskFull.text}, so it cannot begin a segment or accept a new writer`,
         remedy: adviseOnFullDisks([address]),
         never: NEVER_DELETE_EDITS,
@@ -138,7 +140,7 @@ export const JOURNAL_NODE_RULES = defineRules([
     stopsSwitchover: false,
     find: view =>
       withFault(view, 'otherCluster').map(node => ({
-        about: node.address,
+        ...about('journalnode', node.address),
         why: `this JournalNode ${JOURNAL_FAULTS.otherCluster.text}, so it would refuse a NameNode that takes over`,
         remedy: adviseOnOtherCluster(view, node),
         never: `use ${cmd`hdfs namenode -format`} or -initializeSharedEdits: they erase all JournalNodes`,
@@ -151,7 +153,7 @@ export const JOURNAL_NODE_RULES = defineRules([
     stopsSwitchover: false,
     find: view =>
       (view.isJournalLost ? [] : withFault(view, 'restarted')).map(({ address }) => ({
-        about: address,
+        ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.restarted.text}, so it accepts no edits until the next segment begins`,
         remedy: mayRoll(view)
           ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
@@ -170,7 +172,7 @@ export const JOURNAL_NODE_RULES = defineRules([
         if (fault !== 'outOfSync' && fault !== 'newerEpoch') return []
         const now = mayRoll(view) ? `, or at once after ${ROLL}` : ''
         return {
-          about: node.address,
+          ...about('journalnode', node.address),
           why: `this JournalNode ${JOURNAL_FAULTS[fault].text}`,
           remedy: `the NameNode writes to it again from the next segment on, within dfs.ha.log-roll.period${now}. If it stays behind, check its log and whether its disk is full`,
         }
@@ -186,7 +188,7 @@ export const JOURNAL_NODE_RULES = defineRules([
       journalNodes
         .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)
         .map(({ address }) => ({
-          about: address,
+          ...about('journalnode', address),
           why: 'this JournalNode has no HTTP/ principal for its host, so everybody who reaches its web port can read the edit log. That log contains the master keys of delegation tokens, with which a reader can act as other users',
           remedy:
             'add that principal to dfs.web.authentication.kerberos.keytab, or restrict the port with a firewall and set baton.journalnode.http.trust-user-name=true. Either takes effect at its next start',
@@ -245,7 +247,7 @@ function lostMajority(view: View): Found {
       ? 'without it no NameNode becomes active'
       : `${isUnsure ? 'without it ' : ''}the active NameNode shuts down at its next write${view.isNewWriterRefused ? ', and no other can take over' : ''}`
   return {
-    about: ABOUT,
+    ...about('journalnode'),
     why: `${count} are ${isUnsure ? 'known to be ' : ''}available, but a majority is needed: ${so}${nameFaults(view)}`,
     remedy: adviseOnMajority(view),
     ...(view.isNewWriterRefused && {

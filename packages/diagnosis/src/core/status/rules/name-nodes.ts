@@ -1,4 +1,5 @@
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { findOwnAction } from '../actions.ts'
 import {
   causeOf,
@@ -34,7 +35,7 @@ export const NAMENODE_RULES = defineRules([
         .filter(({ id, status }) => status.kind !== 'answered' && !isExplained(view, id))
         .filter(({ status }) => !isDenied(view, status))
         .map(node => ({
-          about: node.id,
+          ...about('namenode', node.id),
           why: describeSilence(node),
           remedy: adviseRecovery(view, node),
           gist: `${node.id} ${describeState(view, node)}`,
@@ -63,7 +64,7 @@ export const NAMENODE_RULES = defineRules([
         if (problem === '') return []
         const remedy = `correct this on ${host}. Until then, its controller takes no part in the election`
         const why = `it reports that it is not healthy: ${problem}`
-        return [{ about: id, why, remedy, gist: `${id} is not healthy` }]
+        return [{ ...about('namenode', id), why, remedy, gist: `${id} is not healthy` }]
       }),
   },
   {
@@ -73,7 +74,7 @@ export const NAMENODE_RULES = defineRules([
     stopsSwitchover: false,
     find: ({ wrongAddresses, nameservice }) =>
       wrongAddresses.map(({ id, address, rightAddress }) => ({
-        about: id,
+        ...about('namenode', id),
         why: `it does not answer at ${address}, the address in the configuration of this host. Its controller reaches it at ${rightAddress}, and says that it is healthy`,
         remedy: `do not start anything. Correct dfs.namenode.rpc-address.${nameservice}.${id} (or servicerpc-address) in hdfs-site.xml of this host`,
       })),
@@ -86,9 +87,13 @@ function explainBusy(view: View, node: NameNodeFacts): Found {
   const readLog = `${wait} look for long locks in the log of ${id}`
   if (!view.active.includes(node)) {
     const why = 'it is busy, as while it loads edits, so calls and a takeover have to wait'
-    return { about: id, why, remedy: readLog }
+    return { ...about('namenode', id), why, remedy: readLog }
   }
-  const busy = { about: id, why: 'it is busy, so calls have to wait', gist: `${id} is busy` }
+  const busy = {
+    ...about('namenode', id),
+    why: 'it is busy, so calls have to wait',
+    gist: `${id} is busy`,
+  }
   if (handlers !== undefined) {
     const remedy = `${wait} repair any script, disk or service for which the handlers wait. If they run an operation, the audit log shows who calls it`
     return { ...busy, why: `${busy.why}: ${handlers}`, remedy }

@@ -1,4 +1,5 @@
 import { durationText, maxOf } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { defineRule } from './rule.ts'
 
 const REMEDY =
@@ -21,6 +22,6 @@ export const NAME_SERVER_RULE = defineRule({
         ? `no name server answers the lookup of ${names} on this host`
         : `the lookup of ${names} takes ${longest} or longer on this host, as it does if the first name server is down.` +
           " Baton's daemons use the addresses that they know, but a NameNode waits for several lookups when it becomes active"
-    return [{ about: 'name servers', why, remedy: REMEDY }]
+    return [{ ...about('nameServers'), why, remedy: REMEDY }]
   },
 })

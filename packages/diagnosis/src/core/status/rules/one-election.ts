@@ -1,11 +1,11 @@
 /** Rules that establish that there is one lock, and that only the controllers compete for it. */
+import { about } from '../../subjects.ts'
 import { hostOf, portOf, reportOf } from '../answers.ts'
 import { isStandalone } from '../ensemble.ts'
 import type { CoordinationServerFacts, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
 
-const about = 'coordination service'
 const key = 'ha.zookeeper.quorum'
 const JOIN_SERVERS = `name only the servers of one ensemble in ${key}. If these are meant to be one, follow "Separate ensembles" in deploy/runbook.md`
 export const STRAY_LOCK = '"A lock without a controller" in deploy/runbook.md'
@@ -25,7 +25,7 @@ export const ONE_ELECTION_RULES = defineRules([
       if (seen === undefined) return []
       const why = `${seen}. Each controller can get a lock of its own, and depose the other NameNode`
       const gist = 'the coordination servers are not one ensemble'
-      return [{ about, why, remedy: JOIN_SERVERS, gist }]
+      return [{ ...about('server'), why, remedy: JOIN_SERVERS, gist }]
     },
   },
   {
@@ -41,7 +41,14 @@ export const ONE_ELECTION_RULES = defineRules([
       const others = listed.filter(one => !isStandalone(one) && !isSameServer(view, one, alone))
       if (others.length === 0) return []
       const why = `${alone.address} runs standalone, so a server at ${joinAddresses(others)} would have a lock of its own`
-      return [{ about, why, remedy: JOIN_SERVERS, never: 'start the other servers before that' }]
+      return [
+        {
+          ...about('server'),
+          why,
+          remedy: JOIN_SERVERS,
+          never: 'start the other servers before that',
+        },
+      ]
     },
   },
   {
@@ -55,7 +62,7 @@ export const ONE_ELECTION_RULES = defineRules([
       if (seen === undefined) return []
       const why = `${seen}. No NameNode can take over until that lock is gone`
       const gist = "the lock belongs to no controller's session"
-      return [{ about, why, remedy: `follow ${STRAY_LOCK}`, gist }]
+      return [{ ...about('server'), why, remedy: `follow ${STRAY_LOCK}`, gist }]
     },
   },
 ])

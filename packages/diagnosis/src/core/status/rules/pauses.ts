@@ -1,6 +1,7 @@
 import { causeOfPause, pausedUntil, type Pause } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
-import { controllerName, reportOf } from '../answers.ts'
+import { about } from '../../subjects.ts'
+import { reportOf } from '../answers.ts'
 import { adviseStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
@@ -14,7 +15,9 @@ export const PAUSE_RULES = defineRules([
     logs: 'none',
     find: view =>
       view.pauses.map(pause => ({
-        about: pause.namenodeId ?? view.nameservice,
+        ...(pause.namenodeId
+          ? about('namenode', pause.namenodeId)
+          : about('nameservice', view.nameservice)),
         why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
         ...(adviseOnSafeModePause(view, [pause]) ?? {
           remedy: `once the work is done: ${cmd`baton resume`}`,
@@ -40,7 +43,7 @@ export const PAUSE_RULES = defineRules([
             // During an outage, the advice is to end the pause.
             const condition = active.length === 0 ? 'only if you keep the pause: ' : ''
             const remedy = `${condition}repeat ${cmd`baton pause`}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
-            return [{ about: controllerName(id), why, remedy }]
+            return [{ ...about('zkfc', id), why, remedy }]
           }),
   },
 ])

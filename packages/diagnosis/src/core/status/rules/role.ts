@@ -1,5 +1,6 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
 import { cmd, maxOf } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { commandForLog, stopCommands } from '../commands.ts'
 import { adviseOnObserver } from './observers.ts'
@@ -31,7 +32,8 @@ export const DANGER_RULES = defineRules([
         journalNodes === undefined
           ? 'both may write, which damages the file system'
           : 'the JournalNodes let only the newer one write, but clients may read old data'
-      return [{ about: joinIds(active), why: `each says that it is active: ${writes}`, remedy }]
+      const subjects = active.map(({ id }) => ({ kind: 'namenode', id }) as const)
+      return [{ subjects, why: `each says that it is active: ${writes}`, remedy }]
     },
   },
 ])
@@ -44,7 +46,7 @@ export const ROLE_RULES = defineRules([
     stopsSwitchover: true,
     find: ({ electionState }) =>
       (electionState?.unreadableZnodes ?? []).map(znode => ({
-        about: znode,
+        ...about('znode', znode),
         why: "its data is not Hadoop's record of a NameNode, so a controller cannot tell which NameNode it has to fence",
         remedy: 'follow "A damaged znode" in deploy/runbook.md',
         gist: `${znode} is damaged`,
@@ -56,11 +58,11 @@ export const ROLE_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: true,
     find: view => {
-      const { others, active } = view
-      if (others.length > 0 || active.length !== 1) return []
+      const [active, second] = view.active
+      if (view.others.length > 0 || active === undefined || second !== undefined) return []
       return [
         {
-          about: joinIds(active),
+          ...about('namenode', active.id),
           why: 'all other NameNodes are observers, which never take over',
           remedy: adviseOnObserver(view) ?? 'correct the other problems first',
           gist: 'all other NameNodes are observers',
@@ -87,7 +89,9 @@ export const ROLE_RULES = defineRules([
           : commandForLog(view, 'zkfc', [host])
       const why = `the lock belongs to ${owner}, and ${active.id} is active: a failover is under way, or somebody forced the role by hand`
       const remedy = `check again in a few seconds. If nothing has changed: ${look}`
-      return [{ about: active.id, why, remedy, gist: `the lock belongs to ${owner}` }]
+      return [
+        { ...about('namenode', active.id), why, remedy, gist: `the lock belongs to ${owner}` },
+      ]
     },
   },
   {
@@ -106,7 +110,7 @@ export const ROLE_RULES = defineRules([
       const why = 'a controller is running, but none holds the lock or takes part in the election'
       const hosts = view.nameNodes.map(({ host }) => host)
       const remedy = `check the controllers' logs: ${commandForLog(view, 'zkfc', hosts)}`
-      return [{ about: 'controllers', why, remedy, gist: 'no controller holds the lock' }]
+      return [{ ...about('zkfc'), why, remedy, gist: 'no controller holds the lock' }]
     },
   },
   {
@@ -128,7 +132,7 @@ export const ROLE_RULES = defineRules([
       const remedy = `${delayMove(view, hasObstacle)}make the other NameNode active once, which corrects the znode: ${cmd`baton switchover`}`
       const never = 'restart a working controller before the znode is corrected'
       const gist = `${what} would be fenced in place of ${active.id}`
-      return [{ about: active.id, why, remedy, never, gist }]
+      return [{ ...about('namenode', active.id), why, remedy, never, gist }]
     },
   },
   {
@@ -145,8 +149,9 @@ export const ROLE_RULES = defineRules([
           const missed = misses.join(' and ')
           const why = `${names.join(' and ')} may be active (according to the controller of ${by}). This controller ${what}, which would fence only ${names[0]}`
           const remedy = `stop the NameNode process of ${missed} before this controller takes over; when that process is started again, it is a standby`
-          const about = `controller of ${namenodeId}`
-          return [{ about, why, remedy, gist: `it would not fence ${missed}` }]
+          return [
+            { ...about('zkfc', namenodeId), why, remedy, gist: `it would not fence ${missed}` },
+          ]
         })
       }),
   },

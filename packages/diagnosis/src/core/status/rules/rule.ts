@@ -1,15 +1,19 @@
 import type * as shared from '../../findings.ts'
+import type { About, Named } from '../../subjects.ts'
 import type { View } from '../view.ts'
 
-export interface Found extends shared.Found {
-  readonly about: string
+/** What a rule returns. `locate` adds the nameservice and the host to its subjects. */
+export interface Found extends Omit<shared.Found, 'subjects'>, Partial<About> {
   /** The id of the NameNode whose fencing the finding is about. */
   readonly fencingOf?: string
   /** Why no standby can take over, in a few words: "nn2 is down". */
   readonly gist?: string
 }
 
-export type FindingOf<Name extends string> = shared.Finding<Name, Found>
+export type FindingOf<Name extends string> = shared.Finding<
+  Name,
+  Omit<Found, 'subjects'> & Partial<Named> & Pick<Named, 'about'>
+>
 type Rule<Name extends string> = shared.Rule<Name, View, Found> & RuleProperties
 
 /** Checks the type of a rule, and keeps its name as a type, from which `RuleName` is made. */
@@ -48,7 +52,7 @@ interface Member {
 }
 
 export type ChooseInCheck = (
-  finding: { readonly severity: shared.Severity; readonly about: string },
+  finding: Partial<About> & { readonly severity: shared.Severity },
   status: {
     readonly coordinationServers: readonly (Member & { readonly mode: string | null })[]
     readonly journalNodes: readonly (Member & { readonly faults: readonly string[] })[]
@@ -56,9 +60,12 @@ export type ChooseInCheck = (
 ) => InCheck
 
 /** `baton check` has a rule of its own for the daemons that do not answer. */
-export const showUnlessSilent: ChooseInCheck = ({ about }, { coordinationServers, journalNodes }) =>
+export const showUnlessSilent: ChooseInCheck = (
+  { subjects = [] },
+  { coordinationServers, journalNodes },
+) =>
   [...coordinationServers, ...journalNodes].some(
-    ({ address, silence }) => address === about && silence === undefined,
+    ({ address, silence }) => silence === undefined && subjects.some(({ id }) => id === address),
   ) && 'notice'
 
 /** Shows a JournalNode or a coordination server that answers, but does not count for a majority. */
@@ -82,7 +89,7 @@ export interface RuleProperties {
    */
   readonly stopsSwitchover: boolean | 'ifError' | 'byOwnCheck' | 'unlessFenced'
   /**
-   * A finding quotes the logs of the daemons that its `about` names. With `controllers`, it also
+   * A finding quotes the logs of its subjects. With `controllers`, it also
    * quotes theirs. With `standbys`, it quotes those of the other NameNodes instead. With `none`,
    * it describes a choice of the operator, which no log explains.
    */

@@ -1,5 +1,6 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { reportOf } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
@@ -27,7 +28,11 @@ export const STALL_RULES = defineRules([
         if (!stall) return []
         const why = `it has ${describeStall(stall)}`
         const needsDump = SHALLOW_CAUSES.has(stall.cause) && lacksDump(view, node)
-        return { about: node.id, why, remedy: needsDump ? ADVICE_TO_DUMP : stall.advice }
+        return {
+          ...about('namenode', node.id),
+          why,
+          remedy: needsDump ? ADVICE_TO_DUMP : stall.advice,
+        }
       }),
   },
   {
@@ -37,7 +42,9 @@ export const STALL_RULES = defineRules([
     stopsSwitchover: false,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, service }) =>
-        service?.heapWarning ? { about: id, why: service.heapWarning, remedy: HEAP_ADVICE } : [],
+        service?.heapWarning
+          ? { ...about('namenode', id), why: service.heapWarning, remedy: HEAP_ADVICE }
+          : [],
       ),
   },
 ])

@@ -4,6 +4,7 @@
  * standbys are restarted, and the restart of the active NameNode is an ordinary failover.
  */
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { valueOf } from '../answers.ts'
 import { commandOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -65,7 +66,7 @@ function explainStandby(view: View, node: NameNodeFacts): Found {
         ? `once the controller of ${node.id} is stopped: `
         : `once the controller of ${first.id} holds the lock: `
   return {
-    about: node.id,
+    ...about('namenode', node.id),
     why: `${IS_OFF}, so it refuses to become active for a controller`,
     remedy: when + adviseRestart(view, node),
     gist: `automatic failover is off in the running ${node.id}`,
@@ -76,7 +77,7 @@ function explainActive(view: View, node: NameNodeFacts): Found {
   const { id } = node
   const isUnguarded = findUnguardedManual(view) === node
   return {
-    about: id,
+    ...about('namenode', id),
     why: `${IS_OFF}, so it refuses to step down for a controller, and no switchover is possible`,
     remedy: adviseOnActive(view, node),
     ...(isUnguarded && {

@@ -1,6 +1,7 @@
 /** The rules for the images and edits that the NameNodes store. */
 import { cmd, durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
+import { about } from '../../subjects.ts'
 import { valueOf } from '../answers.ts'
 import { dfsadminOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -26,7 +27,7 @@ export const STORAGE_RULES = defineRules([
       nameNodes
         .filter(node => node.failedDirectories?.length)
         .map(node => ({
-          about: node.id,
+          ...about('namenode', node.id),
           why: `it has given up ${node.failedDirectories?.join(' and ')} after an error, so the copy of the namespace there is out of date`,
           remedy: `on ${node.host}: correct the error that the log of ${node.id} names, and run ${dfsadminOn(node, '-restoreFailedStorage true')}. The copy is complete again after the next checkpoint`,
         })),
@@ -41,7 +42,7 @@ export const STORAGE_RULES = defineRules([
         upgradeSinceMs === undefined
           ? []
           : {
-              about: id,
+              ...about('namenode', id),
               why: `a rolling upgrade began ${durationText(Math.max(0, atMs - upgradeSinceMs))} ago. Until it is finalized, the DataNodes keep deleted blocks on their disks`,
               remedy: `only when all daemons are upgraded, and you will not go back: ${cmd`hdfs dfsadmin -rollingUpgrade finalize`}`,
             },
@@ -59,7 +60,7 @@ export const STORAGE_RULES = defineRules([
         if (checkpoint === undefined || !isCheckpointOverdue(checkpoint)) return []
         const { ageMs, txnCount, periodMs } = checkpoint
         return {
-          about: id,
+          ...about('namenode', id),
           why:
             `its last checkpoint is ${durationText(ageMs)} old, although one is due every ${durationText(periodMs)}.` +
             ` ${txnCount} edits have gathered since, which fill the JournalNodes and slow down the start of a NameNode`,

@@ -1,4 +1,5 @@
-import { controllerName, hostOf, listProblems, valueOf } from '../answers.ts'
+import { about } from '../../subjects.ts'
+import { hostOf, listProblems, valueOf } from '../answers.ts'
 import { defineRule, type Found } from './rule.ts'
 
 export const TICKET_RULE = defineRule({
@@ -10,20 +11,26 @@ export const TICKET_RULE = defineRule({
     ...nameNodes.flatMap(({ id, host, controller }) =>
       listProblems(controller)
         .filter(({ kind }) => kind === 'ticketsOverdue')
-        .map(({ text }) => ({ about: controllerName(id), why: text, remedy: remedyOn(host) })),
+        .map(({ text }) => ({ ...about('zkfc', id), why: text, remedy: remedyOn(host) })),
     ),
     ...journalNodes
       .filter(({ answer }) => valueOf(answer)?.areTicketsOverdue)
-      .map(({ address }) => describe(address, 'JournalNode', 'fetch edits from the others')),
+      .map(({ address }) => describe('journalnode', address)),
     ...coordinationServers
       .filter(({ areTicketsOverdue }) => areTicketsOverdue)
-      .map(({ address }) => describe(address, 'coordination server', 'join a new leader')),
+      .map(({ address }) => describe('server', address)),
   ],
 })
 
-function describe(address: string, daemon: string, task: string): Found {
+const WORDS = {
+  journalnode: { daemon: 'JournalNode', task: 'fetch edits from the others' },
+  server: { daemon: 'coordination server', task: 'join a new leader' },
+} as const
+
+function describe(kind: keyof typeof WORDS, address: string): Found {
+  const { daemon, task } = WORDS[kind]
   const why = `this ${daemon} gets no new Kerberos tickets, and without valid ones it cannot ${task}. Its log says why`
-  return { about: address, why, remedy: remedyOn(hostOf(address)) }
+  return { ...about(kind, address), why, remedy: remedyOn(hostOf(address)) }
 }
 
 function remedyOn(host: string): string {

@@ -2,16 +2,11 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { needsHost } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
-import { aboutFencing, causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
+import { aboutFencing, about } from '../../subjects.ts'
+import { listDaemons } from '../daemons.ts'
+import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
 import { adviseStatusOn, firewallOf } from '../commands.ts'
-import {
-  ABOUT_CALLER,
-  describeDenials,
-  isDenied,
-  isSuperuser,
-  isVerdictDenied,
-  listDenials,
-} from '../denials.ts'
+import { describeDenials, isDenied, isSuperuser, isVerdictDenied, listDenials } from '../denials.ts'
 import { findBlockedUploader } from '../evidence.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
@@ -28,7 +23,7 @@ export const UNCLEAR_RULES = defineRules([
         ? []
         : [
             {
-              about: 'configuration',
+              ...about('configuration'),
               why,
               remedy: 'correct it: no controller starts with this configuration',
               gist: 'the settings of this host for the coordination service cannot be used',
@@ -45,7 +40,7 @@ export const UNCLEAR_RULES = defineRules([
       if (listDenials(view).length === 0) return []
       const gist = isVerdictDenied(view) && { gist: 'this user may not check that' }
       const why = describeDenials(view)
-      return [{ about: ABOUT_CALLER, why, remedy: view.adviceOnRights, ...gist }]
+      return [{ ...about('caller'), why, remedy: view.adviceOnRights, ...gist }]
     },
   },
   {
@@ -61,7 +56,7 @@ export const UNCLEAR_RULES = defineRules([
         ? []
         : [
             {
-              about: 'coordination service',
+              ...about('server'),
               why: `it does not say who holds the lock: ${view.election.why}`,
               remedy: isSuperuser(view.nameNodes)
                 ? 'give this host the login that the controllers use for the coordination service, such as ha.zookeeper.auth'
@@ -122,7 +117,9 @@ export const NOTICE_RULES = defineRules([
           const why = whyNot(node[first[0]])
           const remedy = adviseOnMissingAnswer(view, node, node[first[0]])
           const names = missing.map(([, name]) => name).join(' and ')
-          return [{ about: node.id, why: `could not get its ${names} (${why})`, remedy }]
+          return [
+            { ...about('namenode', node.id), why: `could not get its ${names} (${why})`, remedy },
+          ]
         }),
   },
   {
@@ -164,12 +161,12 @@ export const NOTICE_RULES = defineRules([
     check: false,
     stopsSwitchover: false,
     find: view =>
-      [...view.coordinationServers, ...(view.journalNodes ?? [])].flatMap(({ address, answer }) =>
-        answer.kind !== 'withheld' || isDenied(view, answer)
+      listDaemons(view).flatMap(({ subject, node, answer }) =>
+        node !== undefined || answer.kind !== 'withheld' || isDenied(view, answer)
           ? []
           : [
               {
-                about: address,
+                subjects: [subject],
                 why:
                   answer.cause === 'notAsked'
                     ? `it was not asked, because ${answer.why}`
@@ -192,7 +189,7 @@ export const NOTICE_RULES = defineRules([
         const why = `it counts as working, but a restart, a full disk or the files of another cluster would go unnoticed: ${reason}`
         const remedy =
           'check again. If this lasts, let this host and user read /jmx at dfs.journalnode.http-address (or https-address, with the stores in ssl-client.xml). A standby needs that port too, to download edits'
-        return [{ about: address, why, remedy }]
+        return [{ ...about('journalnode', address), why, remedy }]
       }),
   },
   {
@@ -205,7 +202,7 @@ export const NOTICE_RULES = defineRules([
         ? []
         : [
             {
-              about: nameservice,
+              ...about('nameservice', nameservice),
               why: 'there is no automatic failover: dfs.ha.automatic-failover.enabled is not true',
               remedy: `for a manual failover, ${cmd`baton switchover`} makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md`,
             },
