@@ -32,6 +32,23 @@ test.each([
   expect(await adopt(line, answers)).toEqual(outcome)
 })
 
+test('only a terminal gets one warning for all daemons that have it', async () => {
+  const warnings = async (columns, ...flags) => {
+    const io = { processUser: 'root', host: async () => cluster.host, columns: () => columns }
+    const { stdout } = await run(['adopt', 'all', '--dry-run', ...flags], { io })
+    return stdout.match(/From now on, a stop of .*?stopped\./g)
+  }
+  Object.assign(cluster, { host: new FakeCluster('units').host })
+  expect(await warnings(400)).toEqual([
+    expect.stringContaining(
+      'keeps hadoop-hdfs-journalnode.service, zookeeper.service or hadoop-hdfs-zkfc.service stopped',
+    ),
+  ])
+  expect(await warnings(undefined)).toHaveLength(3)
+  expect(await warnings(400, '--verbose')).toHaveLength(3)
+  expect(await warnings(400, '--json')).toHaveLength(3)
+})
+
 /** Each function causes its risk, and returns the arguments that run into it. */
 const RISKS = {
   'no-restart': () => 'zkfc',

@@ -29,6 +29,7 @@ interface Options {
   readonly undo?: true
   readonly wait: number
   readonly accept?: string
+  readonly verbose?: true
   readonly json?: true
   readonly probe?: true
 }
@@ -78,7 +79,8 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
     io.progress('Examining the daemons and the cluster …\n')
     const profile = await readFile(`${DEPLOY_DIRECTORY}/shellprofile.d/baton-units.sh`, 'utf8')
     const plan = planAdoption(await surveyHost({ host, cluster, profile }, request), request)
-    const lines = planLines(host.name, plan, request)
+    const isBrief = !options.verbose && detectPage(io).columns !== undefined
+    const lines = planLines(host.name, plan, { isDryRun, isBrief })
     if (!options.json) io.stdout(linesText([...lines, ...locateManual(lines)]))
     const end = (result: Result, failure?: string): number => {
       if (options.json) printJson(io, planJson(host.name, plan, result, failure))

@@ -28,6 +28,7 @@ export function adoptCommand(): BatonCommand {
       600,
     )
     .option('--accept <risk,...>', 'continue in spite of a refusal that names this risk')
+    .option('--verbose', 'in a terminal, also print each warning for each daemon')
     .addOption(jsonOption())
     .addOption(new Option('--probe').hideHelp())
     .examples(

@@ -1,5 +1,5 @@
 /** Reduces the status of a cluster to what an adoption needs. */
-import { NamenodeProtocol, type Configuration } from '@baton/hadoop'
+import { getNameServiceIds, NamenodeProtocol, type Configuration } from '@baton/hadoop'
 import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
 import type { View } from '@baton/setup'
@@ -25,7 +25,9 @@ export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Pr
     asksForUpgrade: true,
   })
   const own = await findOwnNameNodes(io, await io.runtime(), conf)
+  const isFederated = getNameServiceIds(conf).length > 1
   const groups = nameservices.map(({ name, nameNodes, journalnode = [], lists }) => ({
+    ...(isFederated && { nameservice: name }),
     nameNodes: nameNodes.map(node => ({
       ...node,
       isHere: own.some(one => one.nameserviceId === name && one.namenodeId === node.id),

@@ -30,8 +30,8 @@ export function overviewText({ host, daemons, next }: Overview, page: Page): str
 /** Only a dry run lists every file. */
 export function planLines(
   host: string,
-  { isUndo, steps, refusals, warnings }: AdoptionPlan,
-  { isDryRun }: { readonly isDryRun: boolean },
+  { isUndo, steps, refusals, warnings, joinedWarnings }: AdoptionPlan,
+  { isDryRun, isBrief }: Readonly<Record<'isDryRun' | 'isBrief', boolean>>,
 ): readonly string[] {
   if (refusals.length > 0) {
     const reasons = refusals.flatMap(({ text, remedy, risk }) => [
@@ -40,7 +40,7 @@ export function planLines(
     ])
     return [`Nothing was changed on ${host}, for these reasons:`, ...reasons]
   }
-  const notes = warnings.map(text => `WARNING ${text}`)
+  const notes = (isBrief ? joinedWarnings : warnings).map(text => `WARNING ${text}`)
   if (steps.length === 0) return [`Nothing to ${isUndo ? 'undo' : 'adopt'} on ${host}.`, ...notes]
   const describe = isDryRun ? listFiles : sumUpFiles
   const numbered = steps.flatMap(({ action, text, adoption }, at) => {

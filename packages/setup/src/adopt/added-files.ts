@@ -7,6 +7,7 @@ import { commandWord, dropInPath, environmentFile } from '../operations/unit-wri
 import { unitWord, workingDirectoryLine } from '../operations/unit-writing.ts'
 import type { Identity } from './cluster.ts'
 import type { Part } from './parts.ts'
+import type { Warning } from './warnings.ts'
 
 export const DROP_IN = '10-baton-adopt'
 /** This file tells Hadoop's scripts which Hadoop the NameNode's unit starts. */
@@ -132,7 +133,7 @@ export function batonUnitFiles(settings: Settings): readonly HostFile[] {
 
 interface Habits {
   readonly files: readonly HostFile[]
-  readonly warning?: string
+  readonly warning?: Warning
 }
 
 /** Makes `hdfs --daemon`, and with it `start-dfs.sh` and `stop-dfs.sh`, act on the unit. */
@@ -167,8 +168,7 @@ export async function keepHabits(
   if (process.uid === 0) return { files }
   const rule = await sudoRule(host, { part, unit, uid: process.uid })
   if (rule) return { files: [...files, rule] }
-  const warning = `Without sudo, ${user} cannot start or stop ${unit}. Hadoop's scripts will print the command for root.`
-  return { files, warning }
+  return { files, warning: { warning: 'withoutSudo', part, unit, detail: user } }
 }
 
 /** Returns a rule that this host's sudo accepts, because a mistake would disable sudo for everybody. */

@@ -21,6 +21,8 @@ export interface Identity {
 
 /** A nameservice with its JournalNodes, or an ensemble, which has no NameNodes. */
 export interface Group {
+  /** The name that commands need. It is absent if the site files have only one nameservice. */
+  readonly nameservice?: string
   readonly nameNodes: readonly NameNodeView[]
   readonly members: readonly Member[]
   readonly lists?: readonly MemberList[] | undefined

@@ -1,13 +1,16 @@
 /** What `baton adopt` shows without arguments: this host's daemons, and the cluster's next step. */
-import { cmd, shellWord } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
 import { findDaemons, type Daemon } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import type { Host } from '../operations/host.ts'
-import type { Cluster, Member, View } from './cluster.ts'
+import { BY_HAND } from './by-hand.ts'
+import type { Cluster } from './cluster.ts'
 import { identityOf } from './identity.ts'
+import { nextStep } from './next-step.ts'
 import { isPart, PARTS, type Part } from './parts.ts'
 import { findOutdated } from './outdated.ts'
 import { restartsByItself } from './plan.ts'
+import { hasSeveralNameNodes } from './quorum.ts'
 import { readRecords, type Adoption, type Adoptions } from './records.ts'
 import { isAdopted } from './survey.ts'
 
@@ -91,15 +94,18 @@ async function findNextStep(
   { all, daemons, records, isUndo }: Found,
 ): Promise<string> {
   const open = Object.values(records).find(({ isFinished }) => !isFinished)
-  if (open !== undefined) {
+  const several = PARTS.filter(part => daemons.filter(one => one.part === part).length > 1)
+  if (open !== undefined && !several.includes(open.part)) {
     return `An earlier command has not finished. Run ${cmd`baton adopt ${open.part}`}, or add --undo to go back.`
   }
-  const isOutdated = daemons.some(({ outdated }) => outdated.length > 0)
-  if (isOutdated && !isUndo)
-    return `To bring this host up to date, run as root: ${cmd`baton adopt all`}`
+  const stale = daemons.filter(one => one.outdated.length > 0 && !several.includes(one.part))
+  if (stale.length > 0 && !isUndo) {
+    const parts = several.length === 0 ? 'all' : stale.map(({ part }) => part).join(' ')
+    return `To bring this host up to date, run as root: ${cmd`baton adopt ${parts}`}`
+  }
   const own = PARTS.flatMap(part => all.filter(({ kind, conf }) => kind === part && conf !== ''))
   if (own.some(({ starter }) => starter.by === 'manager')) {
-    return 'A manager runs daemons of this host. Follow "By hand" in deploy/migrate.md.'
+    return `A manager runs daemons of this host. ${BY_HAND}`
   }
   const asker = own.find(({ kind }) => kind === 'namenode' || kind === 'zkfc') ?? own[0]
   if (asker === undefined || !isPart(asker.kind)) {
@@ -113,76 +119,15 @@ async function findNextStep(
   if ('failure' in view) return `The state of the cluster is unknown: ${view.failure}`
   // A ZooKeeper that the view lacks belongs to another application.
   const isNamed = view.servers.some(({ isHere }) => isHere)
-  const hasWorkHere = isUndo
-    ? Object.keys(records).length > 0
-    : daemons.some(one => !one.isAdopted && (one.part !== 'server' || isNamed))
-  return nextStep(view, asker, { hasWorkHere, isUndo })
-}
-
-type Progress = Readonly<Record<'hasWorkHere' | 'isUndo', boolean>>
-type Placed = Pick<Member, 'address' | 'isHere' | 'isBaton'>
-
-const hostOf = ({ address }: Pick<Member, 'address'>): string => address.replace(/:\d+$/, '')
-
-function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): readonly string[] {
-  return [...new Set(daemons.filter(({ isHere }) => !isHere).map(hostOf))]
-}
-
-/** Lists the cluster's controllers, JournalNodes and coordination servers. */
-function partsOf({ groups, servers }: View): readonly Placed[] {
-  const controllers = groups
-    .flatMap(group => group.nameNodes)
-    .flatMap(({ address, isHere, controller }) =>
-      controller === undefined ? [] : { address, isHere, isBaton: controller.isBaton },
-    )
-  return [...controllers, ...groups.flatMap(group => group.members), ...servers]
-}
-
-/** A daemon that hides its software counts neither as done nor as left. */
-function nextStep(view: View, asker: Daemon, progress: Progress): string {
-  const step = findHostStep(view, asker, progress)
-  if (step !== undefined) return step
-  const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
-  if (unknown.length === 0) return describeEnd(view, progress)
-  return `This host is done, but cannot see which software runs on ${unknown.join(' and ')}. There, ${cmd`sudo baton adopt`} lists the daemons.`
-}
-
-/** The hosts without an active NameNode come first, and this host before the others. */
-function findHostStep(
-  view: View,
-  { user, conf }: Daemon,
-  { hasWorkHere, isUndo }: Progress,
-): string | undefined {
-  const nameNodes = view.groups.flatMap(group => group.nameNodes)
-  const left = [
-    ...nameNodes.filter(({ isUnsupervised }) => isUnsupervised && !isUndo),
-    ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo),
-  ]
-  const hosts = otherHostsOf(left)
-  const active = nameNodes.filter(({ state }) => state === 'active')
-  const free = hosts.filter(name => !active.some(one => hostOf(one) === name))
-  // An undo leaves a daemon alone that Baton has not adopted.
-  const isWorkHere = hasWorkHere || (!isUndo && left.some(({ isHere }) => isHere))
-  const command = `run as root: ${cmd`baton adopt all${isUndo ? ' --undo' : ''}`}`
-  if (isWorkHere && !active.some(({ isHere }) => isHere)) return `On this host, ${command}`
-  if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
-  if (!isWorkHere && hosts.length === 0) return undefined
-  const switchover = cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover`
-  const last = isWorkHere ? 'this host' : hosts.join(', then on ')
-  return `On a NameNode's host, run "${switchover}". Then, on ${last}, ${command}`
-}
-
-function describeEnd(view: View, { isUndo }: Progress): string {
-  const seesHdfs = view.groups.some(({ nameNodes }) => nameNodes.length > 0)
-  const parts = 'controllers, JournalNodes and coordination servers'
-  if (!isUndo) {
-    return seesHdfs
-      ? `Nothing is left to adopt: all ${parts} are Baton's.`
-      : `All coordination servers are Baton's. For HDFS, run ${cmd`baton adopt`} on the host of a NameNode.`
-  }
-  if (partsOf(view).some(({ isBaton }) => isBaton))
-    return 'Baton\'s remaining daemons were not adopted. Follow "By hand" in deploy/migrate.md.'
-  return seesHdfs
-    ? `Nothing is left to undo: all ${parts} that answer are Java's.`
-    : `No coordination server that answers is Baton's. For HDFS, run ${cmd`baton status`} on the host of a NameNode.`
+  const isShared = several.includes('namenode') || hasSeveralNameNodes(view)
+  const refused: readonly Part[] = isShared ? ['namenode', 'zkfc', ...several] : several
+  // For the parts that are replaced by hand, the view says what is left.
+  const isWanted = (part: Part): boolean =>
+    (part !== 'server' || isNamed) && !refused.includes(part)
+  const undone = PARTS.filter(part =>
+    isUndo
+      ? records[part] !== undefined
+      : isWanted(part) && daemons.some(one => one.part === part && !one.isAdopted),
+  )
+  return nextStep(view, asker, { isUndo, undone, refused })
 }

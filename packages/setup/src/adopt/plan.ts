@@ -4,15 +4,17 @@ import { cmd, restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { SideEffect } from '@baton/host/daemons/side-effects'
 import { describeStart, type StartRecord } from '../operations/start-record.ts'
+import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
 import { coupledUnitOf } from './old-names.ts'
 import { restartsInUpdate } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
-import { assumptionsOf, reasonsToKeep } from './quorum.ts'
+import { assumptionsOf, hasSeveralNameNodes, reasonsToKeep } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
 import { describeStopped, isRetired } from './retirement.ts'
 import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
+import { wordEach, wordJoined, type Warning } from './warnings.ts'
 
 export interface Step {
   /** `update` only writes files. `renew` undoes the adoption of a NameNode, and adopts it anew. */
@@ -32,16 +34,17 @@ export interface Plan {
   readonly steps: readonly Step[]
   readonly refusals: readonly Refusal[]
   readonly warnings: readonly string[]
+  /** The same warnings, with one text for those that differ only in their daemon. */
+  readonly joinedWarnings: readonly string[]
   /** The servers that hold the lock. It is empty if the steps run without one. */
   readonly lockServers: readonly string[]
 }
 
-/** What one part adds to the plan. A text is a warning. */
-type Entry = Step | Refusal | string
+/** What one part adds to the plan. */
+type Entry = Step | Refusal | Warning
 
 /** ZooKeeper and HDFS itself create these znodes. */
 const OWN_ZNODES = ['zookeeper', 'hadoop-ha', 'baton-adopt']
-const BY_HAND = 'Follow "By hand" in deploy/migrate.md.'
 
 export function planAdoption(survey: Survey, request: Request): Plan {
   const { isUndo, accepted } = request
@@ -56,14 +59,16 @@ export function planAdoption(survey: Survey, request: Request): Plan {
   const reasons = all.filter(entry => typeof entry !== 'string' && 'remedy' in entry)
   const distinct = [...new Map(reasons.map(reason => [reason.text, reason])).values()]
   const isAccepted = ({ risk }: Refusal): boolean => risk !== undefined && accepted.includes(risk)
+  const warnings = [
+    ...distinct.filter(isAccepted).map(({ text }) => text),
+    ...all.filter(entry => typeof entry === 'string' || 'warning' in entry),
+  ]
   return {
     isUndo,
     steps,
     refusals: distinct.filter(reason => !isAccepted(reason)),
-    warnings: [
-      ...distinct.filter(isAccepted).map(({ text }) => text),
-      ...new Set(all.filter(entry => typeof entry === 'string')),
-    ],
+    warnings: wordEach(warnings),
+    joinedWarnings: wordJoined(warnings),
     lockServers: survey.lock !== undefined && 'znodes' in survey.lock ? survey.servers : [],
   }
 }
@@ -73,17 +78,14 @@ function planPart(facts: PartFacts, { isUndo, isAll }: Request): readonly Entry[
   const [daemon, another] = daemons
   const noun = NOUNS[part]
   if (isUndo && record === undefined) {
-    const isByHand = daemon?.software === 'baton'
-    return isByHand
-      ? [`${cmd`baton adopt`} has not started Baton's ${noun}, so that stays. ${BY_HAND}`]
-      : []
+    return daemon?.software === 'baton' ? [{ warning: 'notAdopted', part }] : []
   }
   if (another !== undefined) {
     const pids = daemons.map(({ process }) => process.pid).join(', ')
     return [
       {
         text: `Several ${noun}s run on this host: processes ${pids}.`,
-        remedy: BY_HAND,
+        remedy: `Follow ${sectionForSeveral(part)}.`,
         kind: 'unsupported',
       },
     ]
@@ -155,12 +157,10 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
 }
 
 /** A tool that keeps the old service stopped has done nothing so far, and would now stop the new one. */
-function warnOfCoupling(adoption: Adoption): readonly string[] {
+function warnOfCoupling(adoption: Adoption): readonly Warning[] {
   const old = coupledUnitOf(adoption)
   if (old === undefined) return []
-  return [
-    `From now on, a stop of ${old} stops ${adoption.unit}. Make sure that no tool, such as Puppet, keeps ${old} stopped.`,
-  ]
+  return [{ warning: 'coupling', part: adoption.part, unit: adoption.unit, oldUnits: [old] }]
 }
 
 function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
@@ -175,6 +175,11 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
         ...(!starter.isShared && { kind: 'unsupported' }),
       },
     ]
+  }
+  // The other NameNode is down now, and the adoption would take its units for old names of this one.
+  if ((part === 'namenode' || part === 'zkfc') && hasSeveralNameNodes(facts.view)) {
+    const text = 'The site files give this host several NameNodes.'
+    return [{ text, remedy: `Follow ${sectionForSeveral(part)}.`, kind: 'unsupported' }]
   }
   if (proposal === undefined) {
     return [
@@ -206,18 +211,21 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
     part !== 'namenode' &&
       hasMonitoring(daemon) &&
       "Baton's daemons have no JMX port and load no Java agent. See deploy/monitoring.md.",
-    losses.length > 0 && `In its new unit, the ${noun} does not keep ${losses.join(', or ')}.`,
+    losses.length > 0 && { warning: 'losses', part, detail: losses.join(', or ') },
     program !== undefined &&
       `${starter.by === 'unit' ? `${starter.unit.name} cannot restart the NameNode, so it will act on ${adoption.unit}. ` : ''}The NameNode's variables that hadoop-env.sh does not set are copied to ${variables}. From now on, change them there.`,
-    proposal.capabilities.length > 0 &&
-      `Like the Java ${noun}, Baton's gets AmbientCapabilities=${proposal.capabilities.join(' ')}.`,
+    proposal.capabilities.length > 0 && {
+      warning: 'capabilities',
+      part,
+      detail: proposal.capabilities.join(' '),
+    },
     proposal.missesBoot &&
       `${adoption.unit} does not start at a boot. To change that: ${cmd`systemctl enable ${adoption.unit}`}`,
     starter.by === 'hand' &&
       record === undefined &&
       (starter.inside === undefined
         ? 'If a boot script such as /etc/rc.local starts these daemons, remove those lines.'
-        : `${starter.inside} has started the ${noun}. Make sure that it does not start Java's again.`),
+        : { warning: 'startedInside', part, detail: starter.inside }),
     proposal.warning,
     ...warnOfCoupling(adoption),
     ...proposal.editedFiles.map(
@@ -373,13 +381,13 @@ function requireRestart(
     const remedy = `Take the controller back too: ${cmd`baton adopt zkfc namenode --undo`}.`
     return stays && has('namenode') ? [{ text, remedy, risk: 'no-restart' }] : []
   }
-  const {
-    daemons: [daemon],
-    record,
-  } = parts.namenode
-  const isRestarted = daemon === undefined ? record !== undefined : restartsByItself(daemon)
+  const { daemons, record } = parts.namenode
+  const isRestarted = daemons.length === 0 ? record !== undefined : daemons.every(restartsByItself)
   if (!has('zkfc') || has('namenode') || isRestarted) return []
-  const remedy = `Adopt the running NameNode too: ${cmd`baton adopt namenode zkfc`}.`
+  const remedy =
+    daemons.length > 1
+      ? `Follow ${sectionForSeveral('namenode')}.`
+      : `Adopt the running NameNode too: ${cmd`baton adopt namenode zkfc`}.`
   return [{ text, remedy, risk: 'no-restart' }]
 }
 

@@ -33,6 +33,7 @@ import {
 import { updatedAdoption } from './outdated.ts'
 import { keepsUnit, readRecords, type Adoption, type Adoptions } from './records.ts'
 import { startsSameHadoop } from './unit-hadoop.ts'
+import type { Warning } from './warnings.ts'
 
 /** The adoption of a daemon that runs outside the unit that it should have. */
 export interface Proposal {
@@ -67,7 +68,7 @@ export interface Proposal {
   /** The directories that the NameNode's files name, but that do not exist. */
   readonly missingDirectories: readonly string[]
   readonly isUpgrading: boolean
-  readonly warning: string | undefined
+  readonly warning: Warning | undefined
 }
 
 interface Subject {

@@ -1,10 +1,12 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it counts again. */
 import { findObstacles, listAssumptions, type ClusterView } from '@baton/diagnosis/spare'
+import { commandCompleter, Configuration } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
 const NO_EDIT = 'has not received an edit yet'
+const NO_FILES = Configuration.fromEntries([])
 
 /** Returns the reasons against stopping this host's daemon now. */
 export function reasonsToKeep(
@@ -33,7 +35,21 @@ export function reasonsToKeep(
 /** Returns the sentences that name what was assumed, if there is no reason against the stop. */
 export function assumptionsOf(part: Part, view: View | Failed, isUndo: boolean): readonly string[] {
   if ('failure' in view || reasonsToKeep(part, view, isUndo).length > 0) return []
-  return listAssumptions(toCluster(part, view), { purpose: purposeOf(part, isUndo), parts: [part] })
+  const loss = { purpose: purposeOf(part, isUndo), parts: [part] }
+  return ownGroups(part, view).flatMap(group =>
+    listAssumptions(toCluster(part, { ...view, groups: [group] }), loss).map(text =>
+      inNameservice(group.nameservice, text),
+    ),
+  )
+}
+
+/** True if the site files give this host a NameNode of more than one nameservice. */
+export function hasSeveralNameNodes(view: View | Failed | undefined): boolean {
+  return view !== undefined && 'groups' in view && ownGroups('namenode', view).length > 1
+}
+
+function inNameservice(nameservice: string | undefined, text: string): string {
+  return nameservice ? `${nameservice}: ${text}` : text
 }
 
 /** Going back may be the remedy for an outage, so only the stop itself must be harmless. */
@@ -74,8 +90,8 @@ function ownGroups(part: Part, { groups }: View): readonly Group[] {
 }
 
 function toCluster(part: Part, view: View): ClusterView {
-  const nameservices = ownGroups(part, view).map(({ nameNodes, members, lists }) => ({
-    name: '',
+  const nameservices = ownGroups(part, view).map(({ nameservice, nameNodes, members, lists }) => ({
+    name: nameservice ?? '',
     lists,
     nameNodes,
     ...(part === 'server' ? { server: members } : { journalnode: members }),
@@ -85,9 +101,11 @@ function toCluster(part: Part, view: View): ClusterView {
 
 function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
   const cluster = toCluster(part, view)
-  return findObstacles(cluster, { purpose, parts: [part] }).map(({ kind, text, remedy, risk }) => ({
-    text,
-    remedy,
+  const obstacles = findObstacles(cluster, { purpose, parts: [part] })
+  return obstacles.map(({ kind, text, remedy, risk, nameservice }) => ({
+    text: inNameservice(nameservice, text),
+    // Root has not read the site files, so a command gets only its nameservice.
+    remedy: nameservice ? commandCompleter(NO_FILES, nameservice)(remedy) : remedy,
     ...(kind && { kind }),
     ...(risk && { risk }),
   }))
@@ -120,8 +138,9 @@ export function whyNotCounting(
     const firstTxid = here(before?.[at]?.members ?? [])?.lastTxid ?? Infinity
     return (member?.lastTxid ?? 0) > firstTxid ? undefined : NO_EDIT
   })
-  const fault = faults.find(one => one !== undefined)
-  return fault && `it ${fault}`
+  const at = faults.findIndex(one => one !== undefined)
+  const nameservice = groups[at]?.nameservice
+  return faults[at] && `${nameservice ? `in ${nameservice}, ` : ''}it ${faults[at]}`
 }
 
 /** True if this host's JournalNode has reported its last txid for all its journals, or refuses to. */

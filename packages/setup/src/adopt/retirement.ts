@@ -1,10 +1,9 @@
 /** Recognizes an adopted daemon that the operator has stopped for good. */
-import { cmd } from '@baton/runtime'
 import { unitOf } from '@baton/host/units/systemd'
 import type { Host } from '../operations/host.ts'
 import { oldUnitsOf } from './old-names.ts'
-import { NOUNS } from './parts.ts'
 import type { Adoption } from './records.ts'
+import type { DaemonWarning } from './warnings.ts'
 
 /** The state of an adopted daemon whose own unit is stopped and disabled. */
 export interface Disabled {
@@ -28,10 +27,11 @@ export function isRetired(disabled: Disabled | undefined): boolean {
 }
 
 /** Returns the warning about an adopted daemon that does not run. */
-export function describeStopped({ part, unit }: Adoption, disabled: Disabled | undefined): string {
-  const noun = NOUNS[part]
-  if (disabled === undefined)
-    return `The ${noun} is adopted, but stopped: ${cmd`systemctl enable --now ${unit}`}`
-  if (isRetired(disabled)) return `The ${noun} stays off, because ${unit} is disabled.`
-  return `${unit} is disabled, but a boot starts the ${noun} by its old name. To retire it: ${cmd`systemctl disable --now ${disabled.startedBy.join(' ')}`}`
+export function describeStopped(
+  { part, unit }: Adoption,
+  disabled: Disabled | undefined,
+): DaemonWarning {
+  if (disabled === undefined) return { warning: 'stopped', part, unit }
+  if (isRetired(disabled)) return { warning: 'retired', part, unit }
+  return { warning: 'startedByOldName', part, unit, oldUnits: disabled.startedBy }
 }

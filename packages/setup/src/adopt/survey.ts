@@ -141,7 +141,10 @@ async function surveyPart(
     { ...plain, options },
     tried?.narrowPorts ?? [],
   )
-  const beside = { nameNode: nameNode?.daemons[0], nameNodeUnit: nameNode?.proposal?.adoption.unit }
+  const beside = {
+    nameNode: nameNodeBeside(daemon, nameNode?.daemons ?? []),
+    nameNodeUnit: nameNode?.proposal?.adoption.unit,
+  }
   const proposal = await propose(around, { daemon, identity, record, tried, ...beside })
   return {
     ...facts,
@@ -150,6 +153,12 @@ async function surveyPart(
     trial,
     view: await readSettledView(around, part, await askerOf(host, identity)),
   }
+}
+
+/** Of several NameNodes, only one that alone shares the controller's site files is known to be its own. */
+function nameNodeBeside({ conf }: Daemon, all: readonly Daemon[]): Daemon | undefined {
+  const candidates = all.length > 1 ? all.filter(one => one.conf === conf) : all
+  return candidates.length === 1 ? candidates[0] : undefined
 }
 
 async function surveyUndo(

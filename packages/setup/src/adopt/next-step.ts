@@ -1,0 +1,141 @@
+/** Names the cluster's next step of an adoption or of the way back. */
+import { cmd, shellWord } from '@baton/runtime'
+import type { Daemon } from '@baton/host/daemons/daemons'
+import { BY_HAND, sectionForSeveral } from './by-hand.ts'
+import type { Group, Member, View } from './cluster.ts'
+import { NOUNS, type Part } from './parts.ts'
+
+export interface Progress {
+  readonly isUndo: boolean
+  /** The parts of this host for which `baton adopt` has work. */
+  readonly undone: readonly Part[]
+  /** The parts that `baton adopt` refuses, because this host has several such daemons. */
+  readonly refused: readonly Part[]
+}
+
+type Placed = Pick<Member, 'address' | 'isHere' | 'isBaton'> & { readonly part: Part }
+
+const hostOf = ({ address }: Pick<Member, 'address'>): string => address.replace(/:\d+$/, '')
+
+function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): readonly string[] {
+  return [...new Set(daemons.filter(({ isHere }) => !isHere).map(hostOf))]
+}
+
+/** Lists the cluster's controllers, JournalNodes and coordination servers. */
+function partsOf({ groups, servers }: View): readonly Placed[] {
+  const controllers = groups
+    .flatMap(group => group.nameNodes)
+    .flatMap(({ address, isHere, controller }): Placed | readonly [] =>
+      controller ? { part: 'zkfc', address, isHere, isBaton: controller.isBaton } : [],
+    )
+  // The group of an ensemble has no NameNodes, and its members are the servers.
+  const journalNodes = groups.flatMap(({ nameNodes, members }) => (nameNodes[0] ? members : []))
+  return [
+    ...controllers,
+    ...journalNodes.map((one): Placed => ({ ...one, part: 'journalnode' })),
+    ...servers.map((one): Placed => ({ ...one, part: 'server' })),
+  ]
+}
+
+/** A daemon that hides its software counts neither as done nor as left. */
+export function nextStep(view: View, asker: Daemon, progress: Progress): string {
+  const step = findHostStep(view, asker, progress)
+  if (step !== undefined) return step
+  const unknown = otherHostsOf(partsOf(view).filter(({ isBaton }) => isBaton === undefined))
+  if (unknown.length === 0) return describeEnd(view, progress)
+  return `This host is done, but cannot see which software runs on ${unknown.join(' and ')}. There, ${cmd`sudo baton adopt`} lists the daemons.`
+}
+
+/** Names only the parts that the command accepts, and then the manual's steps for the others. */
+function stepBesideRefused({ undone, refused, isUndo }: Progress): string | undefined {
+  const accepted = undone.filter(part => !refused.includes(part))
+  if (accepted.length > 0) return `On this host, ${runAdopt(accepted.join(' '), isUndo)}`
+  const [part] = undone
+  return part && describeSeveral('This host', part)
+}
+
+function runAdopt(parts: string, isUndo: boolean): string {
+  return `run as root: ${cmd`baton adopt ${parts}${isUndo ? ' --undo' : ''}`}`
+}
+
+function describeSeveral(host: string, part: Part): string {
+  const noun = NOUNS[part === 'zkfc' ? 'namenode' : part]
+  return `${host} has several ${noun}s. Follow ${sectionForSeveral(part)}.`
+}
+
+/** The hosts without an active NameNode come first, and this host before the others. */
+function findHostStep(view: View, asker: Daemon, progress: Progress): string | undefined {
+  const { isUndo, undone, refused } = progress
+  const left = listLeft(view, isUndo)
+  const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
+  // An undo leaves a daemon alone that Baton has not adopted.
+  const isWorkHere = refused.length === 0 && (undone.length > 0 || (!isUndo && leftHere.length > 0))
+  if (refused.length > 0) {
+    const byHand = leftHere.filter(part => refused.includes(part))
+    const step = stepBesideRefused({ ...progress, undone: [...undone, ...byHand] })
+    if (step !== undefined) return step
+  }
+  const activeHere = view.groups.filter(group => listActive(group).some(({ isHere }) => isHere))
+  const command = runAdopt('all', isUndo)
+  if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
+
+  const activeOn = (host: string): readonly Group[] =>
+    view.groups.filter(group => listActive(group).some(one => hostOf(one) === host))
+  const hosts = otherHostsOf(left)
+  const ordinary = hosts.filter(host => findSeveral(view, host) === undefined)
+  const free = ordinary.filter(host => activeOn(host).length === 0)
+  if (free.length > 0) return `On ${free.join(', then on ')}, ${command}`
+  const [special] = hosts.flatMap(host => {
+    const part = findSeveral(view, host)
+    return part === undefined ? [] : describeSeveral(host, part)
+  })
+  // Such a host comes before the switchovers, which may make its NameNodes active.
+  if (special !== undefined) return special
+  if (!isWorkHere && hosts.length === 0) return undefined
+  const groups = isWorkHere ? activeHere : hosts.flatMap(activeOn)
+  const switchovers = groups.map(group => `"${switchoverOf(group, asker)}"`).join(' and ')
+  const last = isWorkHere ? 'this host' : hosts.join(', then on ')
+  return `On a NameNode's host, run ${switchovers}. Then, on ${last}, ${command}`
+}
+
+function listLeft(view: View, isUndo: boolean): readonly Omit<Placed, 'isBaton'>[] {
+  const unsupervised = view.groups
+    .flatMap(group => group.nameNodes)
+    .filter(({ isUnsupervised }) => isUnsupervised && !isUndo)
+    .map(({ address, isHere }) => ({ part: 'namenode' as const, address, isHere }))
+  return [...unsupervised, ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo)]
+}
+
+function listActive({ nameNodes }: Group): Group['nameNodes'] {
+  return nameNodes.filter(({ state }) => state === 'active')
+}
+
+/** Returns a part of which another host has several daemons. */
+function findSeveral(view: View, host: string): Part | undefined {
+  const hasSeveral = (daemons: readonly Pick<Member, 'address'>[]): boolean =>
+    new Set(daemons.filter(one => hostOf(one) === host).map(({ address }) => address)).size > 1
+  if (hasSeveral(view.groups.flatMap(group => group.nameNodes))) return 'namenode'
+  return (['journalnode', 'server'] as const).find(part =>
+    hasSeveral(partsOf(view).filter(one => one.part === part)),
+  )
+}
+
+function switchoverOf({ nameservice }: Group, { user, conf }: Daemon): string {
+  const selection = nameservice === undefined ? '' : ` -ns ${shellWord(nameservice)}`
+  return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
+}
+
+function describeEnd(view: View, { isUndo }: Progress): string {
+  const seesHdfs = view.groups.some(({ nameNodes }) => nameNodes.length > 0)
+  const parts = 'controllers, JournalNodes and coordination servers'
+  if (!isUndo) {
+    return seesHdfs
+      ? `Nothing is left to adopt: all ${parts} are Baton's.`
+      : `All coordination servers are Baton's. For HDFS, run ${cmd`baton adopt`} on the host of a NameNode.`
+  }
+  if (partsOf(view).some(({ isBaton }) => isBaton))
+    return `Baton's remaining daemons were not adopted. ${BY_HAND}`
+  return seesHdfs
+    ? `Nothing is left to undo: all ${parts} that answer are Java's.`
+    : `No coordination server that answers is Baton's. For HDFS, run ${cmd`baton status`} on the host of a NameNode.`
+}
