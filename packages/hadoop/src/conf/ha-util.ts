@@ -325,10 +325,21 @@ export function readCallPorts(
   const service = serviceRpcAddress(conf, nameserviceId, namenodeId)
   const { port } = addressOf(conf, suffixed(RPC_ADDRESS, nameserviceId, namenodeId)) ?? service
   const auxiliary = conf.getTrimmedStrings(AUXILIARY_PORTS).map(Number)
-  const web = [HTTP, HTTPS]
-    .filter(({ scheme }) => httpPolicy(conf)[scheme])
-    .map(kind => webAddress(conf, nameserviceId, namenodeId, kind).port)
+  const web = openWebAddresses(conf, { nameserviceId, namenodeId }).map(one => one.address.port)
   return { ofClients: [port, ...auxiliary], others: [service.port, ...web] }
+}
+
+/** Lists the NameNode's web addresses that `dfs.http.policy` opens. */
+export function openWebAddresses(
+  conf: Configuration,
+  { nameserviceId, namenodeId }: Identity,
+): readonly { readonly scheme: 'http' | 'https'; readonly address: Address }[] {
+  return [HTTP, HTTPS]
+    .filter(({ scheme }) => httpPolicy(conf)[scheme])
+    .map(kind => ({
+      scheme: kind.scheme,
+      address: webAddress(conf, nameserviceId, namenodeId, kind),
+    }))
 }
 
 function webAddress(

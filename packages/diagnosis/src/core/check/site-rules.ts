@@ -6,13 +6,13 @@ import {
   getNameNodeIds,
   getNameServiceIds,
   HADOOP_SETTINGS,
-  httpAddress,
   isAutomaticFailoverEnabled,
   automaticFailoverKey,
   CONTROLLER_KEYS,
   isKerberosOn,
   isLoopbackOrAny,
   misspeltNameService,
+  openWebAddresses,
   ProblemCollector,
   QJOURNAL_MAJORITY_KEYS,
   SSH_KEYS,
@@ -194,14 +194,14 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'ssh-alone',
     severity: 'warning',
     find: ({ conf }) =>
-      checkFencing(conf, ({ methods }) => {
+      checkFencing(conf, ({ methods }, own) => {
         if (methods.length === 0 || !methods.every(method => /^[\w.]*ssh/i.test(method)))
           return undefined
         // A configuration with only sshfence is safe if JournalNodes are used and the controller's
         // lease is enabled. A controller that is cut off from the network then suspends its own
         // NameNode when the lease time has passed. So the standby can take over even if sshfence
         // fails.
-        if (isOnJournal(conf) && conf.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0') return undefined
+        if (hasLease(own)) return undefined
         const why =
           'sshfence alone cannot fence a host without power or network: no NameNode would take over'
         return {
@@ -277,14 +277,18 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'time-out',
     severity: 'warning',
     find: ({ conf }) => {
-      const seen = nameNodesOf(conf)[0]?.conf
-      if (seen === undefined) return []
-      return TIME_OUTS.flatMap(({ setting, isWrong, why, remedy }) => {
-        const { key, default: usual } = setting
-        const ms = seen.read(setting)
-        if (!isSet(conf, key) || !isWrong(ms, seen)) return []
-        return [about(conf, key, `${ms} ms: ${why}`, `${usual} is the default${remedy ?? ''}`)]
-      })
+      const found = TIME_OUTS.flatMap(({ setting, isWrong, why, remedy }) =>
+        nameNodesOf(conf).flatMap(({ conf: own, nameserviceId, namenodeId }) => {
+          const ms = own.read(setting)
+          if (!isSet(own, setting.key) || !isWrong(ms, own)) return []
+          // Only some of these keys take a suffix.
+          const specific = effectiveKey(conf, setting.key, nameserviceId, namenodeId)
+          const key = conf.get(specific) === own.get(setting.key) ? specific : setting.key
+          const usual = `${setting.default} is the default${remedy ?? ''}`
+          return [about(conf, key, `${ms} ms: ${why}`, usual)]
+        }),
+      )
+      return [...new Map(found.map(one => [`${one.key} ${one.why}`, one])).values()]
     },
   },
 ]
@@ -406,19 +410,16 @@ interface Methods {
  */
 function checkFencing(
   conf: Configuration,
-  judgeMethods: (methods: Methods) => Pick<Found, 'why' | 'remedy'> | undefined,
+  judgeMethods: (methods: Methods, own: Configuration) => Pick<Found, 'why' | 'remedy'> | undefined,
 ): readonly Found[] {
-  const keys = new Map<string, NameNode>()
-  for (const node of nameNodesOf(conf)) {
-    const { nameserviceId, namenodeId } = node
-    keys.set(effectiveKey(conf, FENCING_METHODS_KEY, nameserviceId, namenodeId), node)
-  }
-  return [...keys].flatMap(([key, node]) => {
-    const found = judgeMethods(readMethods(node.conf))
+  const all = nameNodesOf(conf).flatMap(node => {
+    const found = judgeMethods(readMethods(node.conf), node.conf)
     if (found === undefined) return []
+    const key = effectiveKey(conf, FENCING_METHODS_KEY, node.nameserviceId, node.namenodeId)
     const files = isSet(conf, key) ? findFilesThatSet(conf, key) : filesListing(conf, node)
     return [{ key, files, ...found }]
   })
+  return [...new Map(all.map(one => [one.key, one])).values()]
 }
 
 /** Finds the checks that never run. One key may hold the checks for the methods of all NameNodes. */
@@ -458,7 +459,9 @@ interface Listener {
 
 /** Lists every address that the files assign to a daemon. */
 function listListeners(conf: Configuration): readonly Listener[] {
+  const isFederated = nameservicesOf(conf).length > 1
   const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
+    const name = isFederated ? `${namenodeId} of ${nameserviceId}` : namenodeId
     const at = (base: string): string => suffixed(base, nameserviceId, namenodeId)
     if (!isSet(conf, at(RPC_ADDRESS))) return []
     const keyOf = (base: string): string => effectiveKey(conf, base, nameserviceId, namenodeId)
@@ -468,19 +471,22 @@ function listListeners(conf: Configuration): readonly Listener[] {
       [LIFELINE_ADDRESS, 'the lifeline port'],
     ].flatMap(([base = '', what]) => {
       const address = addressOf(conf, at(base))
-      return address === undefined
-        ? []
-        : [{ key: at(base), what: `${what} of ${namenodeId}`, address }]
+      return address === undefined ? [] : [{ key: at(base), what: `${what} of ${name}`, address }]
     })
-    const web = httpAddress(conf, nameserviceId, namenodeId)
+    const web = openWebAddresses(conf, { nameserviceId, namenodeId }).map(
+      ({ scheme, address }) => ({
+        key: keyOf(`dfs.namenode.${scheme}-address`),
+        what: `the ${scheme === 'http' ? 'web' : 'HTTPS'} port of ${name}`,
+        address,
+      }),
+    )
     const controller = zkfcAddress(conf, nameserviceId, namenodeId)
-    const webKey = 'dfs.namenode.http-address'
     return [
       ...own,
-      { key: keyOf(webKey), what: `the web port of ${namenodeId}`, address: web },
+      ...web,
       {
         key: keyOf('dfs.ha.zkfc.port'),
-        what: `the port of the controller of ${namenodeId}`,
+        what: `the port of the controller of ${name}`,
         address: controller,
       },
     ]
@@ -543,7 +549,8 @@ export function isLocal(host: string): boolean {
   return isLoopbackOrAny(host)
 }
 
-function isOnJournal(conf: Configuration): boolean {
-  const keys = [...conf.keys()].filter(key => key.startsWith('dfs.namenode.shared.edits.dir'))
-  return keys.some(key => conf.getTrimmed(key)?.startsWith('qjournal:') === true)
+/** `own` is the configuration of one NameNode. */
+function hasLease(own: Configuration): boolean {
+  const isOnJournal = own.getTrimmed(SHARED_EDITS)?.startsWith('qjournal:') === true
+  return isOnJournal && own.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0'
 }

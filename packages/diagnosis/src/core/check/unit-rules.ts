@@ -30,6 +30,10 @@ interface Supervision {
   readonly processes: readonly DetachedNameNode[]
 }
 
+/** `baton adopt` refuses such a host, and a unit may belong to the other NameNode. */
+const MOVE_ONE_OF_SEVERAL =
+  'while it is a standby, restart it in a unit of its own. See "Several NameNodes on one host" in deploy/federation.md'
+
 export const UNIT_RULES: readonly Rule<Supervision>[] = [
   {
     name: 'namenode-not-restarted',
@@ -63,7 +67,10 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
             key: 'Restart',
             files: [],
             why: `systemd would not restart the NameNode of this host (process ${pid}), as after start-dfs.sh or an init script. After it has been fenced, there is no standby until somebody starts it again`,
-            remedy: `unless a cluster manager restarts it: if it is active, ${cmd`baton switchover`} must succeed first. Then ${move}`,
+            remedy:
+              processes.length > 1
+                ? `unless a cluster manager restarts it: ${MOVE_ONE_OF_SEVERAL}`
+                : `unless a cluster manager restarts it: if it is active, ${cmd`baton switchover`} must succeed first. Then ${move}`,
           }
         }),
   },
