@@ -1,7 +1,14 @@
 /** Checks the configuration that a unit's daemon would read, and the directories that it names. */
 import { basename, isAbsolute, join } from 'node:path'
 import type { BootDaemon } from '@baton/diagnosis/check'
-import { Configuration, ConfigurationError, hadoopDefault } from '@baton/hadoop'
+import {
+  Configuration,
+  ConfigurationError,
+  effectiveKey,
+  getNameServiceIds,
+  hadoopDefault,
+  type Identity,
+} from '@baton/hadoop'
 import { cmd, DiskError, type Disk } from '@baton/runtime'
 import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../configuration/installed-configuration.ts'
@@ -18,10 +25,12 @@ const DIRECTORY_KEYS: Readonly<Partial<Record<BootDaemon, readonly [string, Need
 /** Matches Hadoop's default directories. Many systems empty /tmp at a boot. */
 const IN_DEFAULT_TMP = /^\/tmp\/hadoop[-/]/
 
-interface Trail {
+export interface Trail {
   readonly trial: StartTrial
   readonly launch: Launch
   readonly disk: Disk
+  /** Says which NameNode this host would start with a configuration. Rejects with `ConfigurationError`. */
+  readonly identify: (conf: Configuration) => Promise<Identity>
 }
 
 export async function followConfiguration(
@@ -97,22 +106,52 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   const [key, use] = DIRECTORY_KEYS[kind] ?? []
   if (key === undefined || use === undefined) return
   const conf = await loadAsDaemon(trail, settings)
-  // The key may have the suffix of a nameservice. Those with `.perm` and `.restore` are other keys.
-  const isOverridden = [...conf.keys(), ...launch.args].some(
-    one => one !== key && one.includes(key) && !/\.(?:perm|restore)$/.test(one),
-  )
-  const written = conf.getRaw(key) ?? hadoopDefault(key) ?? ''
-  const value = conf.with([[key, written]]).get(key) ?? ''
-  const paths = value.split(',').map(one => one.trim().replace(/^file:\/*/, '/'))
-  if (isOverridden || paths.some(path => !/^\/[^$%]*$/.test(path))) {
-    throw new CannotFollow(`${key} is no plain list of paths`)
+  const keys = await findOwnKeys(trail, kind, conf, key)
+  // A JournalNode of several nameservices opens a journal's directory only when that is used.
+  const isLazy =
+    keys.some(one => one !== key) && kind === 'journalnode' && listNameservices(conf).length > 1
+  for (const own of keys) {
+    const written = conf.getRaw(own) ?? hadoopDefault(key) ?? ''
+    const value = conf.with([[own, written]]).get(own) ?? ''
+    const paths = value.split(',').map(one => one.trim().replace(/^file:\/*/, '/'))
+    if (paths.some(path => !/^\/[^$%]*$/.test(path))) {
+      throw new CannotFollow(`${own} is no plain list of paths`)
+    }
+    // A variable may get its value in ways that are not followed here, such as a file of JVM flags.
+    const hasVariable = value !== conf.getRaw(own)
+    const need = { use, what: `the ${own}`, isUnsure: isUnsure || isLazy || hasVariable }
+    for (const path of paths) {
+      if (IN_DEFAULT_TMP.test(path)) trial.unknowns.push(`a boot may remove the ${own} ${path}`)
+      await trial.require({ ...need, path })
+    }
   }
-  // A variable may get its value in ways that are not followed here, such as a file of JVM flags.
-  const need = { use, what: `the ${key}`, isUnsure: isUnsure || value !== conf.getRaw(key) }
-  for (const path of paths) {
-    if (IN_DEFAULT_TMP.test(path)) trial.unknowns.push(`a boot may remove the ${key} ${path}`)
-    await trial.require({ ...need, path })
+}
+
+/** Returns the forms of `key` that the daemon reads, with the suffixes of its nameservices. */
+async function findOwnKeys(
+  { identify }: Trail,
+  kind: BootDaemon,
+  conf: Configuration,
+  key: string,
+): Promise<readonly string[]> {
+  const nameservices = listNameservices(conf)
+  const hasSuffix = (one: string): boolean =>
+    nameservices.some(name => `${one}.`.startsWith(`${key}.${name}.`))
+  if (![...conf.keys()].some(hasSuffix)) return [key]
+  if (kind === 'journalnode')
+    return [...new Set(nameservices.map(name => effectiveKey(conf, key, name)))]
+  try {
+    const { nameserviceId, namenodeId } = await identify(conf)
+    return [effectiveKey(conf, key, nameserviceId, namenodeId)]
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error
+    throw new CannotFollow(`${key} has a suffix, and it is unknown which NameNode the unit starts`)
   }
+}
+
+function listNameservices(conf: Configuration): readonly string[] {
+  const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
+  return internal.length > 0 ? internal : getNameServiceIds(conf)
 }
 
 /** Returns the keys and values of the options `-D`. */

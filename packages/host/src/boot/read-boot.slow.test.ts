@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { siteXml } from '../../../../test/support/site.ts'
 import { ACCOUNT, checkBootedHost } from '../../test/booted-host.ts'
 
 const [NAME_NODE, SERVER] = ['hadoop-hdfs-namenode.service', 'baton-server.service']
@@ -229,5 +230,33 @@ test.each([
       'dfs/name/current/VERSION': '',
     })
     return expectBoot({ files }, { starts, why })
+  },
+)
+
+test.each([
+  ['-D dfs.nameservice.id=sales', 'yes', ''],
+  ['-D dfs.nameservice.id=sales -D dfs.namenode.name.dir.sales.nn1=/lost', 'no', '/lost'],
+  ['-Ddfs.nameservice.id=logs', 'no', 'dfs.namenode.name.dir.logs.nn1 /gone'],
+  ['', 'unknown', 'unknown which NameNode the unit starts'],
+])(
+  'with two NameNodes on the host, a unit with the options "%s" gets the answer %s',
+  async (options, starts, why) => {
+    const keys = {
+      'dfs.nameservices': 'sales,logs',
+      'dfs.namenode.name.dir.sales': 'ROOT/data',
+      'dfs.namenode.name.dir.logs.nn1': '/gone',
+    }
+    for (const [at, name] of ['sales', 'logs'].entries()) {
+      keys[`dfs.ha.namenodes.${name}`] = 'nn1,nn2'
+      keys[`dfs.namenode.rpc-address.${name}.nn1`] = `127.0.0.1:802${at}`
+      keys[`dfs.namenode.rpc-address.${name}.nn2`] = `192.0.2.2:802${at}`
+    }
+    const files = nameNode(
+      { 'conf/hdfs-site.xml': siteXml(keys) },
+      'ExecStart=',
+      `ExecStart=ROOT/bin/hdfs --config ROOT/conf namenode ${options}`,
+    )
+    const { boot } = await checkBootedHost({ files })
+    expect(boot).toMatchObject([{ starts, why: expect.stringContaining(why) }])
   },
 )

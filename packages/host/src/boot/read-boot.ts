@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { BOOT_DAEMONS, type BootDaemon, type BootFacts } from '@baton/diagnosis/check'
-import type { Disk } from '@baton/runtime'
+import { localIdentity } from '@baton/hadoop'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { hasSystemd } from '../units/systemd.ts'
 import { RECORD_DIRECTORY } from '../daemons/adoption-records.ts'
@@ -13,15 +13,14 @@ import { findDaemons, type Daemon } from '../daemons/daemons.ts'
 import type { HostIo } from '../access/host-io.ts'
 import { CannotFollow, UnitFiles } from '../units/unit-files.ts'
 import { enablementOf, type Enablement } from './enablement.ts'
-import { followConfiguration } from './follow-configuration.ts'
+import { followConfiguration, type Trail } from './follow-configuration.ts'
 import { findLostJava, followProgram } from './follow-program.ts'
 import { followUnit } from './follow-unit.ts'
 import { probe, StartTrial, type TrialSite } from './start-trial.ts'
 
 const PROFILE = 'shellprofile.d/baton-units.sh'
 
-interface Site extends TrialSite {
-  readonly disk: Disk
+interface Site extends TrialSite, Pick<Trail, 'disk' | 'identify'> {
   /** The installed `deploy`, which has the original of the shell profile. */
   readonly deployDirectory: string
 }
@@ -36,9 +35,11 @@ export async function readBoot(io: HostIo, deployDirectory: string): Promise<rea
   const host = await io.host()
   if (!(await hasSystemd(host))) return []
   let lines: Promise<string> | undefined
+  const { disk, network } = await io.runtime()
   const site: Site = {
     host,
-    disk: (await io.runtime()).disk,
+    disk,
+    identify: conf => localIdentity(conf, io.localAddresses(), name => network.resolve(name)),
     deployDirectory,
     caller: { uid: process.getuid?.() ?? -1, gid: process.getgid?.() ?? -1 },
     temporaryFiles: () =>
@@ -150,7 +151,8 @@ async function tryStart(
     const settings = launch && (await followProgram(trial, launch, kind))
     if (!launch || !settings) throw new CannotFollow('the unit was not followed to a configuration')
     conf = settings.path
-    await followConfiguration({ trial, launch, disk: site.disk }, kind, settings)
+    const { disk, identify } = site
+    await followConfiguration({ trial, launch, disk, identify }, kind, settings)
   } catch (error) {
     if (!(error instanceof CannotFollow)) throw error
     trial.unknowns.push(error.message)
