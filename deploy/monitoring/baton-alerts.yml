@@ -1,17 +1,18 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
 # soon. The description of each alert says what to do.
+# If this Prometheus watches several clusters, give the targets of each the label `cluster`.
 groups:
   - name: baton
     rules:
       - alert: BatonStatusCritical
-        expr: max by (nameservice, rule, about) (baton_status_findings{severity="critical"})
+        expr: max by (cluster, nameservice, rule, about) (baton_status_findings{severity="critical"})
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.nameservice }} does not serve clients, or its data is in danger: {{ $labels.about }} ({{ $labels.rule }})'
           description: 'Run baton status, and follow its CRITICAL lines.'
       - alert: BatonStatusError
-        expr: max by (nameservice, rule, about) (baton_status_findings{severity="error",rule!="paused"})
+        expr: max by (cluster, nameservice, rule, about) (baton_status_findings{severity="error",rule!="paused"})
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -22,12 +23,12 @@ groups:
         # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
         # Their role may be out of date without a session, or if a host is lost during a pause.
         expr: >-
-          max by (nameservice) (baton_zkfc_namenode_active) == 0
-          unless on (nameservice) baton_zkfc_other_namenode{state="active"} == 1
-          unless on (nameservice) (
+          max by (cluster, nameservice) (baton_zkfc_namenode_active) == 0
+          unless on (cluster, nameservice) baton_zkfc_other_namenode{state="active"} == 1
+          unless on (cluster, nameservice) (
             baton_zkfc_election_role{state="standby"} == 1
-            unless on (nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
-            unless on (nameservice) (baton_zkfc_paused == 1 and on () up{job="baton-zkfc"} == 0)
+            unless on (cluster, nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
+            unless on (cluster, nameservice) (baton_zkfc_paused == 1 and on (cluster) up{job="baton-zkfc"} == 0)
             unless ignoring (state) baton_zkfc_session_connected == 0
           )
         for: 1m
@@ -36,7 +37,7 @@ groups:
           summary: 'No NameNode of {{ $labels.nameservice }} is active: clients cannot write'
           description: 'Run baton status, and follow "HDFS is down" in deploy/runbook.md.'
       - alert: BatonTwoActiveNameNodes
-        expr: sum by (nameservice) (baton_zkfc_namenode_active) > 1
+        expr: sum by (cluster, nameservice) (baton_zkfc_namenode_active) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -45,7 +46,7 @@ groups:
       - alert: BatonFencingFails
         expr: >-
           increase(baton_zkfc_fences_total{result="failure"}[5m]) > 0
-          unless on (nameservice, namenode) baton_zkfc_namenode_active == 1
+          unless on (cluster, nameservice, namenode) baton_zkfc_namenode_active == 1
         labels: { severity: critical }
         annotations:
           summary: 'NameNode {{ $labels.target }} of {{ $labels.nameservice }} cannot be fenced, so {{ $labels.namenode }} does not take over'
@@ -54,7 +55,7 @@ groups:
         # The controller of an Observer or of a failed NameNode needs no session. One that has never had
         # a session stays in the state initializing.
         expr: >-
-          max by (nameservice) (
+          max by (cluster, nameservice) (
             baton_zkfc_session_connected
             unless baton_zkfc_namenode_observer == 1
             unless ignoring (state) (
@@ -91,12 +92,12 @@ groups:
       - alert: BatonNoStandby
         # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
         expr: >-
-          max by (nameservice) (baton_zkfc_can_take_over) == 0
-          and count by (nameservice) (baton_zkfc_can_take_over) > 1
-          unless max by (nameservice) (baton_zkfc_paused) == 1
-          unless on (nameservice) (
+          max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
+          and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1
+          unless max by (cluster, nameservice) (baton_zkfc_paused) == 1
+          unless on (cluster, nameservice) (
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")
-            unless on (nameservice, namenode) baton_zkfc_can_take_over
+            unless on (cluster, nameservice, namenode) baton_zkfc_can_take_over
           )
         for: 10m
         labels: { severity: warning }
@@ -117,7 +118,7 @@ groups:
           summary: 'Notifications from the controller of {{ $labels.namenode }} in {{ $labels.nameservice }} were lost'
           description: 'Its log has their texts and the reason. Correct baton.zkfc.notify or its receiver.'
       - alert: BatonPaused
-        expr: max by (nameservice) (baton_zkfc_paused) == 1
+        expr: max by (cluster, nameservice) (baton_zkfc_paused) == 1
         for: 120m
         labels: { severity: warning }
         annotations:

@@ -1,5 +1,6 @@
 # Add this to the configuration of Prometheus. The alert rules use the names of the jobs.
 # List only Baton's daemons: a target without metrics, such as Hadoop's controller, counts as down.
+# With several clusters, add labels: { cluster: NAME } to every list of targets.
 rule_files:
   - baton-alerts.yml
 

@@ -24,6 +24,7 @@ const sees = (id, state, value = 1) => ({
   [`other_namenode target="${id}",state="${state}"`]: value,
 })
 const activated = cause => ({ [`failovers_total result="success",cause="${cause}"`]: '0x10 1' })
+const failedFences = values => ({ 'fences_total target="nn1",result="failure"': values })
 const SEES_ACTIVE = sees('nn1', 'active')
 const SEES_NONE = sees('nn1', 'active', 0)
 
@@ -45,6 +46,11 @@ const CASES = [
     [],
   ],
   ['a failover', { nn1: { ...ACTIVE, ...activated('automatic') }, nn2: STANDBY }, ['Failover']],
+  [
+    'the first fence fails',
+    { nn2: { ...STANDBY, ...SEES_NONE, ...failedFences('0x12 1') } },
+    ['NoActiveNameNode', 'FencingFails'],
+  ],
   ['the standby with Baton is down', { nn2: { ...DOWN, ...SEES_ACTIVE } }, ['NameNodeNotWell']],
   [
     'the standby is unfit',
@@ -94,32 +100,53 @@ const CASES = [
   ],
 ]
 
-function seriesOf([id, metrics]) {
-  return Object.entries(metrics).map(([signature, value]) => {
-    const [name, labels = ''] = signature.split(' ')
-    const series =
-      name === 'up'
-        ? `up{job="baton-zkfc",instance="${id}"}`
-        : `baton_zkfc_${name}{nameservice="c",namenode="${id}",${labels}}`
-    return { series, values: `${value}x20` }
-  })
+function seriesOf(controllers, cluster) {
+  return Object.entries(controllers).flatMap(([id, metrics]) =>
+    Object.entries(metrics).map(([signature, value]) => {
+      const [name, labels = ''] = signature.split(' ')
+      const series =
+        name === 'up'
+          ? `up{${cluster}job="baton-zkfc",instance="${id}"}`
+          : `baton_zkfc_${name}{${cluster}nameservice="c",namenode="${id}",${labels}}`
+      return { series, values: `${value}x20` }
+    }),
+  )
 }
 
-test('the sample alerts are silent on healthy clusters, and fire in outages', async () => {
-  const { path, remove } = temporaryDirectory('alert-rules')
-  onTestFinished(remove)
-  const tests = CASES.map(([name, controllers, alerts]) => ({
-    name,
+/** Returns a test of promtool. `clusters` has a case for each set of labels. */
+function testOf(clusters) {
+  const entries = Object.entries(clusters)
+  return {
+    name: entries.map(([, [name]]) => name).join(', beside '),
     interval: '1m',
-    input_series: Object.entries(controllers).flatMap(seriesOf),
+    input_series: entries.flatMap(([cluster, [, controllers]]) => seriesOf(controllers, cluster)),
     promql_expr_test: [
       {
-        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        expr: 'group by (cluster, alertname) (ALERTS{alertstate="firing"})',
         eval_time: '15m',
-        exp_samples: alerts.map(alert => ({ labels: `{alertname="Baton${alert}"}`, value: 1 })),
+        exp_samples: entries.flatMap(([cluster, [, , alerts]]) =>
+          alerts.map(alert => ({ labels: `{${cluster}alertname="Baton${alert}"}`, value: 1 })),
+        ),
       },
     ],
-  }))
+  }
+}
+
+const NEIGHBORS = [
+  ['a healthy cluster', { nn1: STANDBY, nn2: ACTIVE }, []],
+  ['a paused cluster', { nn1: { ...ACTIVE, paused: 1 }, nn2: LOST }, ['ControllerDown']],
+]
+const ALONE = CASES.map(one => testOf({ '': one }))
+const BESIDE_OTHERS = CASES.flatMap(one =>
+  NEIGHBORS.map(other => testOf({ 'cluster="east",': one, 'cluster="west",': other })),
+)
+
+test.each([
+  ['are silent on healthy clusters, and fire in outages', ALONE],
+  ['keep clusters apart whose nameservices have the same name', BESIDE_OTHERS],
+])('the sample alerts %s', async (_, tests) => {
+  const { path, remove } = temporaryDirectory('alert-rules')
+  onTestFinished(remove)
   const file = join(path, 'tests.yml')
   const rules = join(ROOT, 'deploy/monitoring/baton-alerts.yml')
   writeFileSync(file, JSON.stringify({ rule_files: [rules], tests }))

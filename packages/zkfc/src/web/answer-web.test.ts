@@ -34,6 +34,7 @@ test('the health routes and the metrics of a controller show the new state after
   expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 1$/m)
   expect(await ask('nn2', '/metrics')).toContain('target="nn1",state="active"} 1\n')
   expect(await ask('nn1', '/metrics')).toContain('result="success",cause="start"} 1\n')
+  expect(await ask('nn2', '/metrics')).toContain('target="nn1",result="failure"} 0\n')
   world.nameNodes.get('nn2').node.setSafeMode(true)
   expect(await ask('nn2', '/health/ready')).toBe('503 nn2 is in safe mode\n')
   expect(await ask('nn2', '/metrics')).toMatch(/^baton_zkfc_can_take_over\S+ 0$/m)

@@ -195,7 +195,13 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_fences_total target result',
     'Attempts to fence another NameNode with the configured methods.',
-    ({ counts }) => [...counts.fences].flatMap(([target, found]) => withLabel(target, found)),
+    ({ counts, report: { places = [], namenodeId } }) => {
+      // Prometheus sees the first attempt as an increase only if the series began with 0.
+      const others = places.map(place => place.namenodeId).filter(id => id !== namenodeId)
+      return [...new Set([...others, ...counts.fences.keys()])].flatMap(target =>
+        withLabel(target, counts.fences.get(target) ?? { success: 0, failure: 0 }),
+      )
+    },
   ),
   row(
     'baton_zkfc_fencing_would_work target method',
