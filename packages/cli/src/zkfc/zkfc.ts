@@ -3,7 +3,7 @@ import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
-import { createJvmCounterReader, createProcLocalProcesses } from '@baton/zkfc/node'
+import { createJvmCounterReader, createProcLocalProcesses, whyUnwritable } from '@baton/zkfc/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { UsageError } from '@baton/runtime/command-errors'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
@@ -68,6 +68,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
       readJvmCounters: createJvmCounterReader(disk),
+      whyUnwritable,
       stdout: io.stdout,
       stderr: io.stderr,
       readLine: io.readLine,

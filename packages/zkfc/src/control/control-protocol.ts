@@ -7,6 +7,8 @@ import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 export interface StatusRequest {
   /** Asks the controller to check whether its NameNode can take over. An older one ignores this. */
   readonly checksTakeover?: boolean
+  /** Adds `core/readiness/preconditions.ts` to that check. Only commands set this. Since 0.11. */
+  readonly checksPreconditions?: boolean
 }
 
 export interface StatusReply extends ControllerReport {

@@ -47,6 +47,7 @@ export interface ZkfcRpcServerOptions {
   readonly events: Pick<EventSender, 'send'>
   readonly report: () => ControllerReport
   readonly judgeTakeover: () => Promise<TakeoverVerdict>
+  readonly judgeWithPreconditions: () => Promise<TakeoverVerdict>
   /** Resolves when the pauses have been written to disk, or when that has failed. */
   readonly whenPausesWritten: () => Promise<void>
   readonly readEvents: (request: EventsRequest) => Promise<EventsPage>
@@ -90,9 +91,11 @@ export class ZkfcRpcServer {
     })
     this.#server.register(ControlProtocol.name, {
       getControllerStatus: implement(ControlProtocol.getControllerStatus, async request => {
-        const checked = request.checksTakeover === true && {
-          takeover: await options.judgeTakeover(),
-        }
+        const judge =
+          request.checksPreconditions === true
+            ? options.judgeWithPreconditions
+            : options.judgeTakeover
+        const checked = request.checksTakeover === true && { takeover: await judge() }
         return { ...options.report(), version: BUILD.version, ...checked }
       }),
       getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),

@@ -1,0 +1,53 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { expect, onTestFinished, test } from 'vitest'
+import { whyUnwritable } from './directory-access.ts'
+
+const mayMount = spawnSync('unshare', ['-m', 'true']).status === 0
+const isRoot = process.getuid() === 0
+
+/** Other users may not enter the temporary directory of the tests. */
+function makeDirectory() {
+  const top = mkdtempSync('/tmp/baton-access-')
+  onTestFinished(() => rmSync(top, { recursive: true }))
+  mkdirSync(`${top}/name`)
+  symlinkSync(`${top}/name`, `${top}/link`)
+  return top
+}
+
+test('a directory that is writable or missing has no known fault', async () => {
+  const top = makeDirectory()
+  expect(await whyUnwritable(process.pid, `${top}/name`)).toBeUndefined()
+  expect(await whyUnwritable(process.pid, `${top}/missing`)).toBeUndefined()
+})
+
+test.runIf(mayMount)('a directory is judged by the mounts of the other process', async () => {
+  const top = makeDirectory()
+  const script = 'mount --bind -o ro "$0" "$0" && echo mounted && exec cat'
+  const child = spawn('unshare', ['-m', 'sh', '-c', script, `${top}/name`])
+  onTestFinished(() => child.kill())
+  await once(child.stdout, 'data')
+  expect(await whyUnwritable(child.pid, `${top}/name`)).toBe('read-only file system')
+  expect(await whyUnwritable(child.pid, `${top}/link`)).toBe('read-only file system')
+  expect(await whyUnwritable(process.pid, `${top}/name`)).toBeUndefined()
+})
+
+/** Root may write everywhere, so the check then runs as another user. */
+test.each([
+  [0o555, 'permission denied'],
+  [0o755, undefined],
+])('for its owner, a directory with the mode %i has the fault %s', (mode, fault) => {
+  const top = makeDirectory()
+  chmodSync(top, 0o755)
+  chmodSync(`${top}/name`, mode)
+  if (isRoot) chownSync(`${top}/name`, 1234, 1234)
+  const program = `
+    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    if (process.getuid() === 0) (process.setgid(1234), process.setuid(1234))
+    const { pid, stdin } = (await import('node:child_process')).spawn('cat')
+    console.log(String(await whyUnwritable(pid, '${top}/name')))
+    stdin.end()`
+  const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
+  expect(spawnSync(process.execPath, flags, { encoding: 'utf8' }).stdout).toBe(`${fault}\n`)
+})

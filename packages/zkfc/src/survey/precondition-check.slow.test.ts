@@ -1,0 +1,87 @@
+import { Perms, ZooKeeper } from '@baton/client'
+import { expect, onTestFinished, test } from 'vitest'
+import { PARENT, ZKFC_PORT } from '../../../../test/simulated/worlds/controllers/cluster-conf.ts'
+import { JOURNAL_HOSTS } from '../../../../test/simulated/worlds/controllers/journal-quorum.ts'
+import { TakeoverCluster } from '../../../../test/simulated/worlds/controllers/takeover-cluster.ts'
+
+const CRUMB = `${PARENT}/ActiveBreadCrumb`
+
+async function start() {
+  const cluster = new TakeoverCluster({ seed: 1, nodes: ['nn1', 'nn2'], first: 'nn1', count() {} })
+  onTestFinished(() => cluster.dispose())
+  await cluster.start()
+  await cluster.untilCalm()
+  return cluster
+}
+
+async function askAsCommand(cluster) {
+  const request = { checksTakeover: true, checksPreconditions: true }
+  const answer = await cluster.asOperator(control =>
+    control.getControllerStatus({ host: 'nn2', port: ZKFC_PORT }, request),
+  )
+  return answer.value.takeover
+}
+
+const withClient = (cluster, use) =>
+  cluster.asOperator(async (_, runtime) => {
+    const client = new ZooKeeper({ runtime, connectString: 'zk:2181' })
+    return use(client).finally(() => client.close())
+  })
+
+/** Lets only these hosts write to a znode. */
+function reserve(cluster, path, hosts) {
+  const acl = [
+    { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } },
+    ...['admin', ...hosts].map(host => ({
+      perms: Perms.all,
+      id: { scheme: 'ip', id: cluster.sim.host(host).ip },
+    })),
+  ]
+  return withClient(cluster, client => client.setACL(path, acl))
+}
+
+test.each([PARENT, CRUMB])('only a command learns that the ACL of %s is closed', async path => {
+  const cluster = await start()
+  await reserve(cluster, path, ['nn1', 'nn2'])
+  const read = () =>
+    withClient(cluster, client => Promise.all([client.getChildren(PARENT), client.getData(CRUMB)]))
+  const before = await read()
+  expect(await askAsCommand(cluster)).toMatchObject({ isPossible: true, unreached: [] })
+  expect(await read()).toEqual(before)
+
+  await reserve(cluster, path, ['nn1'])
+  expect(await askAsCommand(cluster)).toMatchObject({
+    isPossible: false,
+    obstacles: [{ kind: 'electionAcl', text: expect.stringContaining(`${path} does not`) }],
+  })
+  // The other controllers decide by this answer.
+  expect(await cluster.askTakeover('nn2')).toMatchObject({ isPossible: true, obstacles: [] })
+
+  await reserve(cluster, path, ['nn1', 'nn2'])
+  expect((await askAsCommand(cluster)).isPossible).toBe(true)
+})
+
+test('an ACL that has permitted a write is not tried again', async () => {
+  const cluster = await start()
+  await reserve(cluster, PARENT, ['nn1', 'nn2'])
+  const countTxnsOfCheck = async () => {
+    const zxid = () =>
+      withClient(cluster, async zk => (await zk.setData('/', new Uint8Array(0))).mzxid)
+    const first = await zxid()
+    await askAsCommand(cluster)
+    return Number((await zxid()) - first)
+  }
+  expect((await countTxnsOfCheck()) - (await countTxnsOfCheck())).toBe(1)
+})
+
+test('a controller names the JournalNode that it does not reach, until the link is back', async () => {
+  const cluster = await start()
+  const host = JOURNAL_HOSTS[2]
+  cluster.sim.network.cut('nn2', host)
+  expect(await askAsCommand(cluster)).toMatchObject({
+    isPossible: true,
+    unreached: [{ part: 'journalnode', address: `${host}:8485` }],
+  })
+  cluster.sim.network.healAll()
+  expect((await askAsCommand(cluster)).unreached).toEqual([])
+})

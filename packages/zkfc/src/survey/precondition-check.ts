@@ -1,0 +1,132 @@
+/** Fetches the facts that `core/readiness/preconditions.ts` judges. It runs only when a command asks. */
+import { askWord, withTls } from '@baton/client'
+import { fetchText, nameNodeAttribute, NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
+import { formatAddress, within } from '@baton/runtime'
+import type { Address } from '@baton/runtime'
+import type { ZkfcConfig } from '../config/config.ts'
+import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import { hasMissedUpgrade } from '../core/readiness/preconditions.ts'
+import type {
+  EditDirectories,
+  Preconditions,
+  StorageVersions,
+} from '../core/readiness/preconditions.ts'
+import { TAKEOVER_CHECK_MS } from '../core/readiness/takeover.ts'
+import type { UnreachedMember } from '../core/readiness/takeover.ts'
+import { decodeJson } from '../storage/stored-json.ts'
+import { WriteAccess } from '../zookeeper/write-access.ts'
+import type { Sources } from './surveyor.ts'
+
+export interface PreconditionSources extends Pick<
+  Sources,
+  'runtime' | 'local' | 'others' | 'ipc' | 'access' | 'journal' | 'client'
+> {
+  readonly config: Pick<ZkfcConfig, 'parentPath' | 'acl' | 'tls'>
+  readonly servers: () => readonly Address[]
+  /** The id of the NameNode whose controller holds the lock. */
+  readonly lockHolder: () => string | null
+  /** Says why our NameNode could not create a file in a directory, if that is certain. */
+  readonly whyUnwritable: (directory: string) => Promise<string | undefined>
+}
+
+const NAME_DIRECTORIES = nameNodeAttribute('NameNodeInfo', 'NameDirStatuses')
+const LIMITS = { rpcTimeoutMs: TAKEOVER_CHECK_MS, connectTimeoutMs: TAKEOVER_CHECK_MS }
+/** `versionRequest` waits for the namespace lock, so the console must not send it with each poll. */
+const VERSIONS_AGAIN_MS = 10_000
+
+export class PreconditionCheck {
+  readonly #sources: PreconditionSources
+  readonly #writeAccess: WriteAccess
+  #versionsDueMs = -Infinity
+  // A query that hangs is not repeated, so it occupies at most one thread, handler or request.
+  readonly #askServers = shared(() => findUnreachedServers(this.#sources))
+  readonly #askJournalNodes = shared(() => findUnreachedJournalNodes(this.#sources))
+  readonly #askDirectories = shared(() => readEditDirectories(this.#sources))
+  readonly #askVersions = shared(() => this.#readVersions())
+  readonly #askZnodes = shared(async () => {
+    const client = this.#sources.client()
+    return client && this.#writeAccess.findClosedZnode(client)
+  })
+
+  constructor(sources: PreconditionSources) {
+    this.#sources = sources
+    this.#writeAccess = new WriteAccess(sources.config)
+  }
+
+  async run(): Promise<Preconditions> {
+    const { clock } = this.#sources.runtime
+    const [servers, journalNodes, editDirectories, versions, closedZnode] = await Promise.all([
+      this.#askServers(),
+      this.#askJournalNodes(),
+      within(clock, TAKEOVER_CHECK_MS, this.#askDirectories()),
+      within(clock, TAKEOVER_CHECK_MS, this.#askVersions()),
+      within(clock, TAKEOVER_CHECK_MS, this.#askZnodes()),
+    ])
+    return { unreached: [...journalNodes, ...servers], editDirectories, versions, closedZnode }
+  }
+
+  /** A missed upgrade is never remembered, so that its repair counts at once. */
+  async #readVersions(): Promise<StorageVersions | undefined> {
+    const { runtime, local, others, lockHolder } = this.#sources
+    const active = others.find(({ ref }) => ref.namenodeId === lockHolder())
+    if (active === undefined || runtime.clock.now() < this.#versionsDueMs) return undefined
+    const [own, other] = await Promise.all([local, active].map(one => this.#readStorage(one)))
+    const isComparable =
+      own && other && own.clusterID === other.clusterID && own.namespceID === other.namespceID
+    const versions = isComparable
+      ? { ownCTime: own.cTime, activeCTime: other.cTime, activeId: active.ref.namenodeId }
+      : undefined
+    if (versions !== undefined && !hasMissedUpgrade(versions))
+      this.#versionsDueMs = runtime.clock.now() + VERSIONS_AGAIN_MS
+    return versions
+  }
+
+  async #readStorage({ address }: HaServiceTarget) {
+    const call = this.#sources.ipc.poll(address, NamenodeProtocol.versionRequest, {}, LIMITS)
+    return (await call.catch(unlessOfPeer))?.info.storageInfo
+  }
+}
+
+/** Returns a function that starts `query`, or joins it if it is still running. */
+function shared<T>(query: () => Promise<T>): () => Promise<T> {
+  let running: Promise<T> | undefined
+  return () => (running ??= query().finally(() => (running = undefined)))
+}
+
+async function findUnreachedJournalNodes({
+  journal,
+  ipc,
+}: PreconditionSources): Promise<readonly UnreachedMember[]> {
+  const unusable = (await journal?.findUnusable(ipc, { limitMs: TAKEOVER_CHECK_MS })) ?? []
+  return unusable.map(address => ({ part: 'journalnode', address: formatAddress(address) }))
+}
+
+/** A server that accepts the connection is reached, even if it is too busy to answer. */
+async function findUnreachedServers(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
+  const tools = withTls(s.runtime, s.config.tls)
+  const isReached = async (server: Address): Promise<boolean> =>
+    (await askWord(tools, server, 'srvr')).kind !== 'unreached'
+  const asked = s.servers().map(async (server): Promise<readonly UnreachedMember[]> => {
+    // A single lost packet costs the whole second that an attempt has.
+    if ((await isReached(server)) || (await isReached(server))) return []
+    return [{ part: 'server', address: formatAddress(server) }]
+  })
+  return (await Promise.all(asked)).flat()
+}
+
+/** Only the running NameNode knows which directories it uses, and which ones it has given up. */
+async function readEditDirectories(s: PreconditionSources): Promise<EditDirectories> {
+  const { conf, web: url } = s.local
+  const text = (await fetchText({ access: s.access, url }, NAME_DIRECTORIES)) ?? ''
+  const { active } = decodeJson<{ active: object }>(text) ?? {}
+  const required = conf
+    .getTrimmedStrings('dfs.namenode.edits.dir.required')
+    .map(uri => uri.replace(/^file:(?:\/\/)?|\/+$/g, ''))
+  const inUse = []
+  for (const [path, type] of Object.entries(active ?? {})) {
+    if (!String(type).includes('EDITS')) continue
+    const fault = await s.whyUnwritable(`${path}/current`)
+    inUse.push({ path, isRequired: required.includes(path), fault })
+  }
+  return { inUse, countMin: conf.getInt('dfs.namenode.edits.dir.minimum', 1) }
+}
