@@ -590,7 +590,8 @@ export class NameserviceWatch {
   async #askTakeover({ ref, zkfcAddress }: HaServiceTarget): Promise<TakeoverVerdict | undefined> {
     const limits = { ...CALL_LIMITS, rpcTimeoutMs: TAKEOVER_ANSWER_MS + CALL_LIMITS.rpcTimeoutMs }
     const control = new ControlClient(this.#tools.client, limits)
-    const answer = await control.getControllerStatus(zkfcAddress, { checksTakeover: true })
+    const request = { checksTakeover: true, checksPreconditions: true }
+    const answer = await control.getControllerStatus(zkfcAddress, request)
     if (answer.kind === 'answered') return answer.value.takeover
     if (answer.kind !== 'silent') return undefined
     // The lost answer may name an obstacle. A wrong MTU stops this long answer as it stops the edits.

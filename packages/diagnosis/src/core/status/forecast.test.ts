@@ -15,7 +15,7 @@ const WORKING = {
 function nameNode(at) {
   const lease = { leaseMs: 4_000, quorum: 'same', problem: at === 1 ? '' : null }
   const report = { pauses: [], problems: [], fencingProofs: [], lease, health: {} }
-  const takeover = { isPossible: true, isConfirmed: true, obstacles: [] }
+  const takeover = { isPossible: true, isConfirmed: true, obstacles: [], unreached: [] }
   return {
     ...{ id: `nn${at}`, address: `nn-${at}:1`, host: `nn-${at}` },
     status: tell({ state: at === 1 ? 'active' : 'standby', readyToBecomeActive: true }),
@@ -281,4 +281,74 @@ test('controllers whose leases name different JournalNodes are advised to restar
   nameNodes[1].controller.answer.value.lease.quorum = 'other'
   const { remedy } = status({ nameNodes }).findings.find(({ rule }) => rule === 'host-loss')
   expect(remedy).toMatch(/^restart the controllers with the same/)
+})
+
+/** Returns NameNodes of which the last one's controller does not reach the members with these addresses. */
+function notReaching(addresses, ids = [1, 2]) {
+  const nameNodes = ids.map(nameNode)
+  nameNodes.at(-1).controller.takeover.unreached = addresses.map(address => ({
+    part: address.startsWith('zk') ? 'server' : 'journalnode',
+    address,
+  }))
+  return nameNodes
+}
+
+test.each([
+  [['jn-3:1'], 'nobody', /only 1 of 3 JournalNodes are available to nn2/],
+  [['zk-3:1'], 'perhaps', /zk-3:1 is not reached by the controller of nn2/],
+  [['zk-2:1', 'zk-3:1'], 'perhaps', /^no takeover is promised/],
+  [['jn-1:1', 'zk-1:1'], 'covered', /^nn2 takes over/],
+])('if the standby does not reach %j, the forecast is %s', (addresses, outcome, text) => {
+  const { verdict, hostLoss, findings } = status({ nameNodes: notReaching(addresses) })
+  expect(verdict.outcome).toBe('ready')
+  expect([hostLoss.outcome, hostLoss.remedy]).toEqual([outcome, undefined])
+  expect(hostLoss.text).toMatch(text)
+  const { why } = findings.find(({ rule }) => rule === 'standby-link-blocked')
+  for (const address of addresses) expect(why).toContain(address)
+})
+
+test('a member that is down for this host too is no blocked link', () => {
+  const nameNodes = notReaching(['jn-1:1', 'zk-1:1'])
+  expect(status({ nameNodes, zk: '-++', jn: '-++' }).findings).toEqual(
+    status({ zk: '-++', jn: '-++' }).findings,
+  )
+})
+
+test('a blocked link is found even if the controller has another name for the member', () => {
+  const nameNodes = notReaching(['10.0.0.3:1'])
+  const journalNodes = [3, 2, 1].map(at => `10.0.0.${at}:1`)
+  nameNodes[1].controller.answer.value.members = { journalNodes, servers: [] }
+  const addresses = [3, 2, 1].map(at => `jn-${at}:1`)
+  const lists = [{ part: 'journalnode', party: 'zkfc', name: 'nn2', addresses }]
+  expect(outcomes(status({ nameNodes, lists }))).toBe('ready/nobody')
+})
+
+test('a third NameNode that would win the lock without its JournalNodes withdraws the promise', () => {
+  const { hostLoss } = status({ nameNodes: notReaching(['jn-2:1'], [1, 2, 3]) })
+  expect(hostLoss.text).toMatch(/^no takeover is promised: nn3 may win the election/)
+})
+
+test('a controller that does not check its links keeps its promise under a named assumption', () => {
+  const nameNodes = [1, 2].map(nameNode)
+  delete nameNodes[1].controller.takeover.unreached
+  expect(status({ nameNodes }).hostLoss).toMatchObject({
+    outcome: 'covered',
+    assumptions: [expect.stringContaining('nn2 does not check its links')],
+  })
+})
+
+test.each([
+  ['nameDirectories', 'repair that disk'],
+  ['upgrade', '-bootstrapStandby'],
+  ['electionAcl', 'setAcl'],
+])('a switchover refuses a standby with the obstacle %s, and names the remedy', (kind, remedy) => {
+  const nameNodes = [1, 2].map(nameNode)
+  const obstacles = [{ kind, text: 'nn2 would fail' }]
+  Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
+  const found = status({ nameNodes })
+  expect(outcomes(found)).toBe('notReady/none')
+  expect(preflight(found, 'nn2', [], { force: true, allowFencing: true })).toMatchObject({
+    isReady: false,
+    findings: [{ remedy: expect.stringContaining(remedy) }],
+  })
 })

@@ -14,9 +14,10 @@ import type { Result } from '@baton/runtime'
 import { fencesNothing, requiresOperator, needsHost } from '@baton/zkfc'
 import type { FencingProof } from '@baton/zkfc'
 import { collectProofs, reportOf } from './answers.ts'
+import { assumeLinks, findBlockedLinks } from './blocked-links.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { findLeaseFault } from './lease-faults.ts'
-import { findRival } from './readiness.ts'
+import { findRival, takeoverBy } from './readiness.ts'
 import { judgeHostLoss } from './takeover-quorums.ts'
 import { estimateTakeover, secondsText } from './takeover-time.ts'
 
@@ -67,13 +68,17 @@ export function predictWithQuorums(
   active: NameNodeFacts,
   standby: NameNodeFacts,
 ): HostLoss {
-  const { obstacles, assumptions } = judgeHostLoss(facts, active, standby)
-  const steps = obstacles.map(one => one.remedyInStatus ?? one.remedy).filter(Boolean)
+  const seen = judgeHostLoss(facts, active, standby)
+  const blocked = findBlockedLinks(facts, standby)
+  const { obstacles } = judgeHostLoss(facts, active, standby, blocked)
+  // A blocked link has a finding with its remedy.
+  const steps = seen.obstacles.map(one => one.remedyInStatus ?? one.remedy).filter(Boolean)
   const advice = steps.length > 0 && { remedy: [...new Set(steps)].join(' ') }
   const left = obstacles.flatMap(one => one.left ?? [])
+  const toWhom = blocked.some(({ part }) => part === 'journalnode') ? ` to ${standby.id}` : ''
   const why =
     left.length > 0
-      ? `without that host, only ${left.join(' and ')} are available, which is no majority`
+      ? `without that host, only ${left.join(' and ')} are available${toWhom}, which is no majority`
       : obstacles.find(({ doubt }) => doubt === undefined)?.text
   if (why !== undefined)
     return { outcome: 'nobody', text: `no standby takes over: ${why}`, ...advice }
@@ -86,7 +91,27 @@ export function predictWithQuorums(
     const risk = `${rival.id} may get the lock first and fail, and ${standby.id} cannot fence it`
     return addDoubt(byFencing, risk)
   }
+  const cutOff = findCutOffRival(facts, active, standby)
+  if (cutOff !== undefined) {
+    const risk = `${cutOff.id} may win the election, and then reach no majority of the JournalNodes`
+    return addDoubt(byFencing, risk)
+  }
+  const assumptions = [...seen.assumptions, ...assumeLinks(standby)]
   return { ...byFencing, ...(assumptions.length > 0 && { assumptions }) }
+}
+
+/** Such a standby has no obstacle until the host is lost, so it does not let `standby` go first. */
+function findCutOffRival(
+  facts: NameserviceFacts,
+  active: NameNodeFacts,
+  standby: NameNodeFacts,
+): NameNodeFacts | undefined {
+  return facts.nameNodes.find(rival => {
+    if (rival.id === standby.id || rival.sharesHostWith?.includes(active.id)) return false
+    const blocked = findBlockedLinks(facts, rival).filter(({ part }) => part === 'journalnode')
+    if (blocked.length === 0 || takeoverBy(rival, facts)?.isPossible !== true) return false
+    return judgeHostLoss(facts, active, rival, blocked).obstacles.some(({ left }) => left)
+  })
 }
 
 /** A doubt withdraws the promise. It must not hide that the takeover also depends on a script. */

@@ -18,7 +18,7 @@ function buildStatus(facts: NameserviceFacts) {
     if (controller?.answer.kind !== 'answered' || !controller.answer.value) return node
     const answer = tell({ ...controller.answer.value, ...MEETS, health: { state: 'healthy' } })
     const seen = takeoverBy({ ...node, controller: { ...controller, answer } }, facts)
-    const takeover = seen && { ...seen, isConfirmed: true }
+    const takeover = seen && { ...seen, isConfirmed: true, unreached: [] }
     return { ...node, controller: { takeover, ...controller } }
   })
   return asPiped(buildFromAnswers({ ...facts, nameNodes }))
@@ -1708,6 +1708,7 @@ test("a method that fences nothing lets the standby take over from Hadoop's cont
   expect(predict({ fencing })).toEqual({
     outcome: 'unfenced',
     text: 'nn2 takes over once sshfence has given up, but nn1 may keep running: shell(/bin/true) fences nothing',
+    assumptions: [expect.stringContaining('nn2 does not check its links')],
   })
   expect(predict({})?.text).toMatch(/the controller of nn1 is Hadoop's own, which has no lease$/)
 })

@@ -1,4 +1,5 @@
 /** Presents the facts of the status to `core/spare`, which judges them as it judges a stop. */
+import type { UnreachedMember } from '@baton/zkfc'
 import { PARTS } from '../spare/cluster.ts'
 import type { ClusterView, Loss, Member, Obstacle } from '../spare/cluster.ts'
 import { findObstacles, listAssumptions } from '../spare/obstacles.ts'
@@ -34,11 +35,12 @@ export function findHindered(
   return new Map(found)
 }
 
-/** Judges a takeover by `standby` without the host of `active`. */
+/** Judges a takeover by `standby` without the host of `active`, and without the members in `blocked`. */
 export function judgeHostLoss(
   facts: NameserviceFacts,
   active: NameNodeFacts,
   standby: NameNodeFacts,
+  blocked: readonly UnreachedMember[] = [],
 ): { readonly obstacles: readonly Obstacle[]; readonly assumptions: readonly string[] } {
   const { nameNodes, coordinationServers, journalNodes = [], isOneMachine } = facts
   const isBeside: IsHere = ({ sharesHostWith = [] }) => sharesHostWith.includes(active.id)
@@ -46,10 +48,32 @@ export function judgeHostLoss(
   const standIns: readonly object[] = [nameNodes, coordinationServers, journalNodes]
     .filter(daemons => isOneMachine && daemons.every(isBeside))
     .flat()
-  const cluster = toCluster(facts, daemon => isBeside(daemon) && !standIns.includes(daemon))
+  const seen = toCluster(facts, daemon => isBeside(daemon) && !standIns.includes(daemon))
+  const cluster = withoutMembers(seen, blocked, `is not reached by the controller of ${standby.id}`)
   const isNodeUnknown = podOf(facts, active.host) !== undefined
   const loss: Loss = { purpose: 'hostLoss', parts: PARTS, successor: standby.id, isNodeUnknown }
   return { obstacles: findObstacles(cluster, loss), assumptions: listAssumptions(cluster, loss) }
+}
+
+/**
+ * The loss of a server is not certain: a controller needs only one, and the servers use other ports
+ * among themselves. But what blocks one port of a host often blocks all.
+ */
+function withoutMembers(
+  cluster: ClusterView,
+  blocked: readonly UnreachedMember[],
+  fault: string,
+): ClusterView {
+  const mark = (member: Member, isUnsure: boolean): Member =>
+    blocked.some(({ address }) => address === member.address)
+      ? { ...member, fault, isUnsure }
+      : member
+  const nameservices = cluster.nameservices.map(({ journalnode = [], server = [], ...rest }) => ({
+    ...rest,
+    journalnode: journalnode.map(member => mark(member, false)),
+    server: server.map(member => mark(member, true)),
+  }))
+  return { ...cluster, nameservices }
 }
 
 /** True if the servers for which `isOut` is true leave no quorum, by the rule of the leader. */

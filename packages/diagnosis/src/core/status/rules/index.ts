@@ -1,5 +1,6 @@
 /** All status rules. Findings of the same severity are shown in the order of this list. */
 import { STORAGE_RULES } from './storage.ts'
+import { BLOCKED_LINK_RULES } from './blocked-links.ts'
 import { CONTROLLER_RULES } from './controllers.ts'
 import { COORDINATION_SERVER_RULES, LOST_COORDINATION_RULES } from './coordination.ts'
 import { DIFFERENCE_RULE } from './differences.ts'
@@ -35,6 +36,7 @@ export const RULES = [
   ...NAMENODE_RULES,
   ...ACTIVE_SERVICE_RULES,
   ...READINESS_RULES,
+  ...BLOCKED_LINK_RULES,
   ...LIST_RULES,
   ...CONTROLLER_RULES,
   STILL_MANUAL_RULE,

@@ -186,6 +186,20 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     why: `${text}. If the NameNode uses that disk too, it cannot become active`,
     remedy: `on ${host}: read dmesg, and check whether that file system is frozen or its storage is gone`,
   }),
+  nameDirectories: (_, { id, host }, { text }) => ({
+    why: `${text}, so it would exit in a failover`,
+    remedy: `on ${host}: read dmesg, and repair that disk or the rights of the directory. If you have to unmount the disk, restart ${id} afterwards`,
+    never: `fail over before that: ${id} would exit`,
+  }),
+  upgrade: (_, { id, host }, { text }) => ({
+    why: `${text}, so the upgraded DataNodes cannot register with it`,
+    remedy: `on ${host}: stop ${id}, run ${cmd`hdfs namenode -bootstrapStandby`} as its user, and start it again. Then restart the DataNodes that it does not list`,
+    never: `fail over before that, or start ${id} with -upgrade`,
+  }),
+  electionAcl: (_, { id, host }, { text }) => ({
+    why: `${text}, so it could not take over`,
+    remedy: `give the controller of ${id} all rights to that znode with setAcl in ${cmd`baton zkcli`}. If the ACL is right, correct ha.zookeeper.auth or the controller's login on ${host}, and restart that controller`,
+  }),
   unknownNameNode: (view, { host }, { text }) =>
     view.active.length === 0
       ? undefined
@@ -240,6 +254,7 @@ function explainEdits(view: View, node: NameNodeFacts, { text }: Obstacle): Expl
 }
 
 function explainDataNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
+  if (takeoverBy(node, view)?.obstacles.some(({ kind }) => kind === 'upgrade')) return undefined
   const why = `${text}, so it could not serve blocks after a failover`
   return { why, remedy: `if it has just started, wait. Otherwise ${adviseConnection(view, node)}` }
 }

@@ -1,0 +1,34 @@
+/** The rule for a JournalNode or a coordination server that this host reaches, but a standby's does not. */
+import { cmd } from '@baton/runtime'
+import { NOUNS } from '../../spare/cluster.ts'
+import { findBlockedLinks } from '../blocked-links.ts'
+import { firewallOf } from '../commands.ts'
+import { takeoverBy } from '../readiness.ts'
+import { defineRules } from './rule.ts'
+
+export const BLOCKED_LINK_RULES = defineRules([
+  {
+    name: 'standby-link-blocked',
+    severity: 'warning',
+    check: 'notice',
+    stopsSwitchover: false,
+    logs: 'none',
+    find: view =>
+      view.others.flatMap(node => {
+        const { id, host } = node
+        const { obstacles = [] } = takeoverBy(node, view) ?? {}
+        // Without a majority of the JournalNodes, the rule `not-ready` names those that are missing.
+        const isNamed = obstacles.some(({ kind }) => kind === 'journalNodes')
+        const names = findBlockedLinks(view, node)
+          .filter(({ part }) => !(isNamed && part === 'journalnode'))
+          .map(({ part, address }) => `the ${NOUNS[part]} ${address}`)
+        if (names.length === 0) return []
+        const [them, answer] = names.length > 1 ? ['them', 'answer'] : ['it', 'answers']
+        return {
+          about: id,
+          why: `its controller does not reach ${names.join(' or ')}, which ${answer} this host. A takeover by ${id} cannot count on ${them}`,
+          remedy: `let ${host} connect to ${them}: check ${firewallOf(view, host)}, and the one at the other end. ${cmd`baton status`} on ${host} shows the error`,
+        }
+      }),
+  },
+])
