@@ -5,7 +5,7 @@ import { report } from './run-many.ts'
 /** These seeds cover most kinds of faults and events in little time. */
 const SEEDS = {
   controllers: [16, 30, 96_310_425],
-  takeover: [1, 2],
+  takeover: [1, 2, 118_306_192],
   ensemble: [20, 27],
   journal: [6, 8, 9, 7_200_593],
 }

@@ -13,5 +13,8 @@ export const RISKS = {
   earlyWriteTimeout: 'A restarted controller measures that time by the wall clock',
   failoverInPause: 'A pause stops no running failover',
   shortPause: 'Clock steps and failing state directories can shorten it',
+  unyieldingStandby:
+    'A standby in safe mode lets a ready one go first only if its controller has seen an active NameNode outside safe mode',
+  serversCutOff: 'if the remaining coordination servers do not reach each other',
   brokenMethod: 'A takeover can fail although `status` promised it: if a fencing method',
 }

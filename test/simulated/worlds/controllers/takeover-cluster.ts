@@ -27,6 +27,8 @@ export class TakeoverCluster extends Cluster {
   lostNames = new Map()
   /** The NameNode that is missing from the configuration, by the host on which it is missing. */
   unknownIds = new Map()
+  /** The ids of the NameNodes that have been put into safe mode. */
+  safeModeIds = new Set()
   /** The pids of the NameNodes that their own controllers have killed. */
   killed = new Set()
 
@@ -140,6 +142,7 @@ export const HINDRANCES = {
   // Until its next survey, a standby in safe mode does not let a better one try the lock first.
   safeMode: async (c, id) => {
     c.runningNameNodes.get(id)?.setSafeMode(true)
+    c.safeModeIds.add(id)
     if (c.nodes.length > 2) await c.sim.runFor(20_000)
   },
   nameNodeDown: (c, id) => stopForGood(c.nameNodes.get(id)),

@@ -51,7 +51,10 @@ export const takeover = {
       await failAndExpectWrite(
         cluster,
         active,
-        () => !needsBrokenMethod(cluster, hindered) && failure,
+        () =>
+          !needsBrokenMethod(cluster, hindered) &&
+          !hasNotYielded(cluster, hindered, active) &&
+          failure,
       )
     } else if (options.failure === 'stalls') {
       const { pid } = cluster.nameNodes.get(active).process
@@ -85,6 +88,15 @@ function isPromise({ isPossible, canFence }, cluster) {
 function needsBrokenMethod(cluster, hindered) {
   const isBroken = cluster.options.fencing === 'secretlyBroken'
   return isBroken && hindered.includes(cluster.znodes.crumb) && cluster.excuse(RISKS.brokenMethod)
+}
+
+/** A standby in safe mode has taken the role, and its host has had no link to the old active NameNode. */
+function hasNotYielded(cluster, hindered, active) {
+  const { sim, safeModeIds } = cluster
+  const winner = hindered.find(id => cluster.activeNameNodes().includes(id))
+  if (!safeModeIds.has(winner)) return false
+  const isCutOff = sim.network.blocked(sim.host(winner), sim.host(active))
+  return isCutOff && cluster.excuse(RISKS.unyieldingStandby)
 }
 
 /** Combines the answers of the controllers, as `baton status` does. */
