@@ -36,11 +36,6 @@ test("beside Hadoop's own parts, status and check print what the README shows, a
     'dfs.ha.log-roll.period': '3600',
   }
   const cluster = await HadoopCluster.start({ teardown, coordination: 'apache', hdfs })
-  await cluster.nameNodes.get('nn1').stop()
-  cluster.configure({
-    core: { 'hadoop.security.key.provider.path': `jceks://file${folder}/keys.jceks` },
-  })
-  await cluster.startNameNode('nn1')
   await cluster.startControllers({ nn1: 'java', nn2: 'java' })
 
   const readState = async () => {
