@@ -18,6 +18,8 @@ export type IpcErrorCode =
 interface IpcErrorOptions extends ErrorOptions {
   /** True if the login failed because the caller has no valid Kerberos ticket. */
   readonly lacksTicket?: boolean
+  /** True if the login failed because no KDC has answered. */
+  readonly isKdcSilent?: boolean
 }
 
 /**
@@ -36,11 +38,13 @@ export class IpcError extends Error {
   readonly code: IpcErrorCode
   readonly address: Address
   readonly lacksTicket: boolean
+  readonly isKdcSilent: boolean
   constructor(code: IpcErrorCode, address: Address, message: string, options?: IpcErrorOptions) {
     super(message, options)
     this.code = code
     this.address = address
     this.lacksTicket = options?.lacksTicket ?? false
+    this.isKdcSilent = options?.isKdcSilent ?? false
   }
 }
 

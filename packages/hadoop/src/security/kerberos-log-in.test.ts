@@ -285,16 +285,28 @@ describe('failed Kerberos logins', () => {
     expect(gssapi.contexts[0]?.isReleased).toBe(true)
   })
 
+  test.each([true, false])(
+    'a login error says whether the KDC was silent: %s',
+    async isKdcSilent => {
+      const gssapi = new PlayedGssapi()
+      gssapi.firstStep = () => Promise.reject(new GssError('any words', false, isKdcSilent))
+      const { say, result } = logIn({ gssapi })
+      await say(frame(CONTROLLER))
+      await expect(result).rejects.toMatchObject({ code: 'login', isKdcSilent })
+    },
+  )
+
   test('the error for a login timeout says whether it was the KDC or the server that did not respond', async () => {
     const silent = logIn()
     silent.clock.advance(20_000)
     expect(await silent.failure).toMatch(/no answer from the server within 20000 ms/)
     const gssapi = new PlayedGssapi()
     gssapi.firstStep = () => new Promise(() => {})
-    const { clock, say, failure } = logIn({ gssapi })
+    const { clock, say, result, failure } = logIn({ gssapi })
     await say(frame(CONTROLLER))
     clock.advance(20_000)
     expect(await failure).toMatch(/no answer from the KDC/)
+    await expect(result).rejects.toMatchObject({ isKdcSilent: true })
   })
 
   test.each([

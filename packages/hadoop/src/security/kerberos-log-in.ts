@@ -303,15 +303,16 @@ class KerberosLogIn {
     return settle
   }
 
-  #toLoginError({ error, isServerSilent }: Extract<SaslEffect, { kind: 'fail' }>): Error {
+  #toLoginError({ error, silent }: Extract<SaslEffect, { kind: 'fail' }>): Error {
     if (!(error instanceof SaslError)) return error
-    if (isServerSilent === true) {
+    if (silent === 'server') {
       // A command gets the same error as without Kerberos, after which it does not connect again.
       return this.#error(this.#options.isForCommand ? 'timeout' : 'connectTimeout', error.message)
     }
     const what = `${error.className}: ${error.message}`
     return ipcError('login', this.#link.remote, what, {
       lacksTicket: error instanceof NoTicketError,
+      isKdcSilent: silent === 'kdc',
     })
   }
 

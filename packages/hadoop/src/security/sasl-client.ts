@@ -43,8 +43,8 @@ export type SaslEffect =
   | { readonly kind: 'initiate'; readonly service: string }
   | { readonly kind: 'evaluate'; readonly challenge: Uint8Array }
   | { readonly kind: 'succeed' }
-  /** Authentication failed. `isServerSilent` is true if the server did not respond in time. */
-  | { readonly kind: 'fail'; readonly error: Error; readonly isServerSilent?: boolean }
+  /** Authentication failed. `silent` names the party that did not respond, if that is the cause. */
+  | { readonly kind: 'fail'; readonly error: Error; readonly silent?: 'server' | 'kdc' }
 
 const SIMPLE_SERVER =
   'Server asks us to fall back to SIMPLE auth, but this client is configured to only allow secure connections.'
@@ -173,10 +173,13 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   #onFailed(error: Error): void {
     if (this.#waitsFor !== 'mechanism') return
     if (!(error instanceof GssError)) return this.#failWith(error)
-    if (!error.lacksCredential) return this.#fail(`GSS initiate failed: ${error.message}`)
+    if (!error.lacksCredential) {
+      const failure = new SaslError(CLASS_SASL, `GSS initiate failed: ${error.message}`)
+      return this.#failWith(failure, error.isKdcSilent)
+    }
     const what = `${cannotAuthenticate(this.#offered)}: there is no valid Kerberos ticket`
     const message = `${what} (${error.message})${this.#adviceWithoutTicket}`
-    this.#failWith(new NoTicketError(CLASS_ACCESS, message))
+    this.#failWith(new NoTicketError(CLASS_ACCESS, message), error.isKdcSilent)
   }
 
   #timeOut(): void {
@@ -185,7 +188,8 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     const limitMs = this.wakeAt < this.#logInEndsAt ? this.#answerMs : this.#timeoutMs
     const text = `no answer from the ${party} within ${limitMs} ms`
     this.#end()
-    this.#effects.emit({ kind: 'fail', error: new SaslError(CLASS_SASL, text), isServerSilent })
+    const error = new SaslError(CLASS_SASL, text)
+    this.#effects.emit({ kind: 'fail', error, silent: isServerSilent ? 'server' : 'kdc' })
   }
 
   #send(message: SaslMessage, now: number): void {
@@ -198,9 +202,9 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     this.#failWith(new SaslError(className, message))
   }
 
-  #failWith(error: Error): void {
+  #failWith(error: Error, isKdcSilent = false): void {
     this.#end()
-    this.#effects.emit({ kind: 'fail', error })
+    this.#effects.emit({ kind: 'fail', error, ...(isKdcSilent && { silent: 'kdc' }) })
   }
 
   #end(): void {

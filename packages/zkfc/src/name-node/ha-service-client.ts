@@ -221,17 +221,22 @@ export function fetchState(
  */
 export function classifyCallError(error: unknown): CallOutcome {
   const text = describeError(error)
-  // Kerberos's own message arrives only as a part of the error's text.
   const failed = {
     ok: false,
     text,
-    ...(/contact any KDC|no answer from the KDC/.test(text) && { lacksTickets: true }),
+    ...(isKdcSilent(error) && { lacksTickets: true }),
     ...(isRefusedAsManual(error) && { isManual: true }),
   } as const
   if (!(error instanceof IpcError)) return { ...failed, how: 'remote' }
   const how =
     error.code === 'refused' ? 'refused' : NOT_SENT.has(error.code) ? 'notConnected' : 'noAnswer'
   return { ...failed, how }
+}
+
+/** A server that gets no ticket can only pass on the message of the Kerberos library. */
+function isKdcSilent(error: unknown): boolean {
+  if (error instanceof RemoteException) return error.shortMessage.includes('contact any KDC')
+  return error instanceof IpcError && error.isKdcSilent
 }
 
 /** True for the error of `NameNode.checkHaStateChange`, whose text is the same since Hadoop 2.0. */
