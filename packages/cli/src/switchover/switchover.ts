@@ -335,7 +335,7 @@ function toJson(nameservice: string, plan: Plan): object {
     from: from.id,
     to: to.id,
     isReady,
-    checks,
+    checks: checks.map(({ name, value, isOk }) => ({ name, value, isOk })),
     findings,
     expectedOutage: expected ?? null,
     lastActivationMs: plan.activationMs ?? null,

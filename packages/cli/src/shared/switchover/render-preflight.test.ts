@@ -5,7 +5,7 @@ test('the brief form sums up the passed checks in one line, and keeps the failed
   const checks = [
     { name: 'pause', value: 'none', isOk: true },
     { name: 'JournalNodes', value: '3 of 3', isOk: true },
-    { name: 'it cannot see', value: 'plug-ins', isOk: null },
+    { name: 'it cannot see', value: 'plug-ins', isOk: null, isStanding: true },
     { name: 'fencing of nn1', value: 'not tried', isOk: null },
     { name: 'safe mode of nn2', value: 'on', isOk: false },
   ]

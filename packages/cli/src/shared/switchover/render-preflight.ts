@@ -1,23 +1,10 @@
 import { listCauses } from '@baton/diagnosis/findings'
 import { maxOf } from '@baton/runtime'
-import { isAboutScope, type Check, type Preflight } from '@baton/diagnosis/switchover'
+import type { Check, Preflight } from '@baton/diagnosis/switchover'
 import { renderFinding } from '../reports/render-status.ts'
 import { paint, shownWidth, wrap, type Page } from '../io/text-page.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
-
-/**
- * Maps some results of the checks before a switchover to clearer words for the text output. The
- * JSON output keeps the original words, because existing scripts may depend on them.
- */
-const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
-  ['the same', 'the same, as far as the comparison goes'],
-  ['well', 'healthy'],
-  ['not well', 'unhealthy'],
-  ['lives', 'running'],
-  ['lives, has the lock', 'running, has the lock'],
-  ['would work', 'the check passed'],
-])
 
 /**
  * Formats each check with its value, followed by advice for the failed checks. With `isBrief`, one
@@ -35,13 +22,13 @@ export function renderPreflight(
     value: '(--verbose lists all checks)',
     isOk: true,
   }
-  const open = checks.filter(check => check.isOk !== true && !isAboutScope(check))
+  const open = checks.filter(check => check.isOk !== true && !check.isStanding)
   const shown = isBrief ? [summary, ...open] : checks
   const width = maxOf(shown.map(({ name }) => name.length))
-  const line = ({ name, value, isOk }: Check): readonly string[] => {
+  const line = ({ name, value, shownValue = value, isOk }: Check): readonly string[] => {
     const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
     const start = `  ${paint(word, colour, page)} ${name.padEnd(width)}  `
-    return wrap(start + (SHOWN_VALUES.get(value) ?? value), page, ' '.repeat(shownWidth(start)))
+    return wrap(start + shownValue, page, ' '.repeat(shownWidth(start)))
   }
   return [
     `${nameservice}: from ${from.id} to ${to.id}`,

@@ -151,7 +151,8 @@ test('a failing fencing method does not block the switchover if another one work
   const proven = { ...nn1, fencing: { outcome: 'proven' } }
   const plan = preflight(status([proven, nn2], { findings }), undefined, [])
   expect(plan).toMatchObject({ isReady: true, findings })
-  expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value: 'would work', isOk: true })
+  const passed = { value: 'would work', shownValue: 'the check passed', isOk: true }
+  expect(plan.checks).toContainEqual({ name: 'fencing of nn1', ...passed })
 })
 
 test.each([

@@ -11,7 +11,12 @@ import { about, isAbout } from '../subjects.ts'
 
 export interface Check {
   readonly name: string
+  /** Scripts read these words in the JSON output, so they stay as they are. */
   readonly value: string
+  /** Clearer words for a screen. */
+  readonly shownValue?: string
+  /** Marks an entry that says the same in every run, such as what a comparison covers. */
+  readonly isStanding?: true
   /**
    * True if the check passed, false if it failed, and null if its result is unknown. An unknown
    * result does not block the switchover.
@@ -253,9 +258,10 @@ function chooseStandby(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | u
   return best ?? nameNodes.find(({ state }) => state === null)
 }
 
-/** Describes fencing against which no finding speaks. Screens show "would work" in other words. */
+/** Describes fencing against which no finding speaks. */
 function judgeFencing({ fencing }: NameNodeStatus, hasLease: boolean): Omit<Check, 'name'> {
-  if (fencing?.outcome === 'proven') return { value: 'would work', isOk: true }
+  if (fencing?.outcome === 'proven')
+    return { value: 'would work', shownValue: 'the check passed', isOk: true }
   if (hasLease) return { value: 'by the lease; no method is proven', isOk: true }
   const value = fencing?.isUntried ? 'not tried' : 'no controller has proven a method'
   return { value, isOk: null }
@@ -292,6 +298,7 @@ function runChecks(
     {
       name: `health of ${id}`,
       value: choose(isHealthy, 'well', 'not well'),
+      shownValue: choose(isHealthy, 'healthy', 'unhealthy'),
       isOk: isHealthy,
     },
     {
@@ -356,6 +363,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
   return {
     name: `controller of ${id}`,
     value: (isAlive ? 'lives' : 'no answer') + lock,
+    ...(isAlive && { shownValue: `running${lock}` }),
     isOk: isAlive,
   }
 }

@@ -2,14 +2,9 @@ import { isSerious, SCOPE } from '../comparison/differences.ts'
 import type { Check, Preflight } from './preflight.ts'
 
 const SCOPE_CHECKS: readonly Check[] = [
-  { name: 'the comparison covers', value: SCOPE.covered, isOk: null },
-  { name: 'it cannot see', value: SCOPE.unseen, isOk: null },
+  { name: 'the comparison covers', value: SCOPE.covered, isOk: null, isStanding: true },
+  { name: 'it cannot see', value: SCOPE.unseen, isOk: null, isStanding: true },
 ]
-
-/** True for the entries that only say what the comparison covers. */
-export function isAboutScope({ name }: Check): boolean {
-  return SCOPE_CHECKS.some(one => one.name === name)
-}
 
 /** Adds the comparison of the two NameNodes. With `isAllowed`, no difference stops the switchover. */
 export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
@@ -22,7 +17,10 @@ export function withComparison(plan: Preflight, isAllowed: boolean): Preflight {
   const checks = differences
     .filter(one => !isSerious(one))
     .map(({ text }): Check => ({ name, value: text, isOk: null }))
-  if (differences.length === 0) checks.push({ name, value: 'the same', isOk: true })
+  if (differences.length === 0) {
+    const shownValue = 'the same, as far as the comparison goes'
+    checks.push({ name, value: 'the same', shownValue, isOk: true })
+  }
   if (differences.some(isSerious)) {
     checks.unshift(
       isAllowed
