@@ -10,7 +10,6 @@ import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
 import type { SaslLogin } from '@baton/security'
 import type { ClientCnxn } from './core/client-cnxn.ts'
-import { DETACHED } from './core/inputs-and-effects.ts'
 import type { BeginSaslLogin } from './sasl.ts'
 import type {
   CallEffect,
@@ -150,7 +149,7 @@ export class SessionDriver {
         return call.watch(call.event)
       case 'state':
         if (call.state === 'connected') this.#attempts = new TicketAttempts()
-        this.#log(call.state, call.reason)
+        this.#log(call)
         return this.#onState(call.state)
       case 'loginRefused':
         return this.#onLoginRefused?.(call.reason)
@@ -159,11 +158,11 @@ export class SessionDriver {
     }
   }
 
-  #log(state: SessionState, reason: string): void {
+  #log({ state, reason, isDetached }: Extract<Effect, { kind: 'state' }>): void {
     const session = this.#core.session?.id.toString(16)
     const fields = { state, reason, session: session === undefined ? undefined : `0x${session}` }
     const { logger } = this.#runtime
-    const left = reason === DETACHED && session !== undefined
+    const left = isDetached && session !== undefined
     if (left) logger.info(fields, 'connection dropped; the session stays open')
     else if (state === 'connected' || state === 'closed') logger.info(fields, `session ${state}`)
     else logger.warn(fields, `session ${state}: ${reason}`)

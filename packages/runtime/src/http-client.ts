@@ -171,8 +171,7 @@ async function readHead(incoming: Incoming, ticket: WebTicket): Promise<HttpHead
     return parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
   } catch (error) {
     // The server may have carried the request out, so the new ticket serves only the next request.
-    const isClosed = error instanceof HttpError && error.message === CUT_OFF
-    if (isClosed) void ticket.sentTicket?.replace('closed')
+    if (error instanceof CutOffError) void ticket.sentTicket?.replace('closed')
     throw error
   }
 }
@@ -455,7 +454,8 @@ class Incoming {
   }
 
   #onClose({ kind, fault }: CloseCause): void {
-    this.#finish(kind === 'end' ? 'ended' : new HttpError(fault ?? CUT_OFF, { fault }))
+    if (kind === 'end') return this.#finish('ended')
+    this.#finish(fault === undefined ? new CutOffError() : new HttpError(fault, { fault }))
   }
 
   readonly #onAbort = (): void => this.stop(String(this.#question.signal?.reason ?? 'given up'))
@@ -466,8 +466,12 @@ class Incoming {
   }
 }
 
-const CUT_OFF = 'the connection closed before the response was complete'
+class CutOffError extends HttpError {
+  constructor() {
+    super('the connection closed before the response was complete')
+  }
+}
 
 function cutOff(): never {
-  throw new HttpError(CUT_OFF)
+  throw new CutOffError()
 }

@@ -35,7 +35,7 @@ export async function tryPart(given: Invocation, part: Part, path: string): Prom
 }
 
 function sentence({ key, why }: Pick<Refusal, 'key' | 'why'>): string {
-  return why.includes(key) ? why : `${key}: ${why}`
+  return key === '' ? why : `${key}: ${why}`
 }
 
 async function realPaths(paths: readonly string[]): Promise<readonly string[]> {

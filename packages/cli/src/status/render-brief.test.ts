@@ -56,7 +56,7 @@ test('a fault with a long log fits one screen, and the rest shrinks to two lines
 
 test('an unreadable journal is mentioned once', () => {
   const findings = ['nn1', 'nn2'].map(id => {
-    const unread = [{ place: `journalctl -u ${id}`, why: 'no right' }]
+    const unread = [{ place: `journalctl -u ${id}`, why: 'no right', isJournal: true }]
     const own = about('namenode', id)
     return { ...DOWN, ...own, logs: [{ daemon: id, ...own, quotes: [], read: [], unread }] }
   })

@@ -26,7 +26,6 @@ import { Conversation } from './conversation.ts'
 import type { ConversationOptions, Link, Outcome } from './conversation.ts'
 import { connectFrame, readGrant } from './handshake.ts'
 import { HostProvider } from './host-provider.ts'
-import { DETACHED } from './inputs-and-effects.ts'
 import type { Effect, Input, SessionCredentials, SessionState } from './inputs-and-effects.ts'
 import { ConfirmedDeadline, Liveness } from './liveness.ts'
 import type { Reply } from './operation.ts'
@@ -658,7 +657,8 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   #onDetach(): void {
     if (this.#phase === 'ended') return
-    this.#end('closed', ErrorCode.connectionLoss, DETACHED)
+    const reason = 'detached; the session stays open on the server'
+    this.#end('closed', ErrorCode.connectionLoss, reason, true)
   }
 
   #onExpired(reason: string): void {
@@ -684,7 +684,12 @@ export class ClientCnxn implements Core<Input, Effect> {
   }
 
   /** Enters a final state: stops reconnecting and fails all pending calls. */
-  #end(state: 'expired' | 'authFailed' | 'closed', code: number, reason: string): void {
+  #end(
+    state: 'expired' | 'authFailed' | 'closed',
+    code: number,
+    reason: string,
+    isDetached = false,
+  ): void {
     assert(this.#phase !== 'ended', 'a session must end only once')
     if (this.#isLinked) this.#disconnect(reason, true)
     this.#phase = 'ended'
@@ -693,14 +698,14 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.conversation.failSuspect(code, this.#link())
     const isRefused = state === 'authFailed'
     this.conversation.failWaiting(code, this.#link(), isRefused ? reason : undefined)
-    this.#changed(state, reason)
+    this.#changed(state, reason, isDetached)
     for (const reply of this.#closeReplies) this.#reply(reply, undefined)
     this.#closeReplies = []
   }
 
-  #changed(state: SessionState, reason: string): void {
+  #changed(state: SessionState, reason: string, isDetached = false): void {
     this.stateReason = reason
-    this.#effects.emit({ kind: 'state', state, reason })
+    this.#effects.emit({ kind: 'state', state, reason, ...(isDetached && { isDetached }) })
   }
 
   #reply(reply: Reply<undefined>, error: ZooKeeperError | undefined): void {

@@ -23,12 +23,6 @@ export type SessionState =
   | 'authFailed'
   | 'closed'
 
-/**
- * The `stateReason` of a client that was closed with `detach`. That call disconnects the client but
- * leaves its session open on the server.
- */
-export const DETACHED = 'detached; the session stays open on the server'
-
 export interface AuthInfo {
   readonly scheme: string
   readonly auth: Uint8Array
@@ -120,5 +114,11 @@ export type CallEffect =
       readonly value: unknown
     }
   | { readonly kind: 'event'; readonly watch: Watch; readonly event: WatchedEvent }
-  | { readonly kind: 'state'; readonly state: SessionState; readonly reason: string }
+  | {
+      readonly kind: 'state'
+      readonly state: SessionState
+      readonly reason: string
+      /** Set if `detach` has closed the client, which leaves its session open on the server. */
+      readonly isDetached?: true
+    }
   | { readonly kind: 'loginRefused'; readonly reason: string }

@@ -56,11 +56,20 @@ export interface DaemonLog extends Named {
   readonly quotes: readonly LogQuote[]
   /** The files and journals that were read. */
   readonly read: readonly string[]
-  readonly unread: readonly { readonly place: string; readonly why: string }[]
+  readonly unread: readonly Unread[]
   /** Present if that run is over, but has logged nothing about its end. */
   readonly lacksShutdown?: true
   /** Present if no log was found. */
   readonly howToFind?: string
+}
+
+export interface Unread {
+  readonly place: string
+  readonly why: string
+  /** Present if this user lacks the right to read the log. */
+  readonly isForbidden?: true
+  /** Present if the place is the system's journal. */
+  readonly isJournal?: true
 }
 
 export interface LogQuote {
@@ -145,7 +154,7 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
   // All units share one journal, so the reason why it cannot be read is shown once.
   const withNewProblems = (log: DaemonLog): DaemonLog => ({
     ...log,
-    unread: log.unread.filter(({ place, why }) => !place.startsWith('journalctl') || isNew(why)),
+    unread: log.unread.filter(({ isJournal, why }) => !isJournal || isNew(why)),
   })
   return [...groups].map(([first, group]) => {
     const logs = group

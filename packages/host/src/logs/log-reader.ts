@@ -5,13 +5,9 @@
 import { join } from 'node:path'
 import { within, type Clock } from '@baton/runtime'
 import { capture, decodeTail, decodeText } from '../collection/collector.ts'
+import type { Unread } from '@baton/diagnosis/findings'
 import type { HostIo } from '../access/host-io.ts'
 import { parseJournal, parseLogFile, type ParsedLog } from './log-entries.ts'
-
-export interface Unread {
-  readonly place: string
-  readonly why: string
-}
 
 export type ReadLog = ParsedLog | Unread
 
@@ -30,14 +26,13 @@ const TAIL_BYTES = 512 * 1024
 const JOURNAL_LINES = 500
 const OUTPUT_BYTES_MAX = 8 * 1024 * 1024
 const LATE = `it did not answer within ${WITHIN_MS / 1_000} s`
-export const FORBIDDEN = 'this user may not read it'
 /** The hint of `journalctl` to a user who is in none of the groups that may read everything. */
 const JOURNAL_HINT = /^Hint:|insufficient/
 
 /** The exit codes of both scripts. */
 const ABSENT = 10
+const FORBIDDEN = 11
 const REASONS: Readonly<Record<number, string>> = {
-  11: FORBIDDEN,
   12: 'it is a symbolic link',
   13: 'it is not a regular file',
 }
@@ -103,12 +98,11 @@ export class LogReader {
   async readJournal(place: string, matches: readonly string[]): Promise<readonly ReadLog[]> {
     const options = ['--no-pager', '--all', '--output=json', `--lines=${JOURNAL_LINES}`]
     const output = await this.#run(['journalctl', ...options, ...matches])
-    if (output?.code !== 0) return toUnread(place, output)
+    const unread = toUnread(place, output).map(one => ({ ...one, isJournal: true as const }))
+    if (output?.code !== 0) return unread
     const entries = parseJournal(output.bytes.toString())
     // journalctl succeeds with a hint if this user sees only a part of the journal.
-    return entries.length === 0 && output.errors !== ''
-      ? toUnread(place, output)
-      : [{ place, entries }]
+    return entries.length === 0 && output.errors !== '' ? unread : [{ place, entries }]
   }
 
   /** Resolves with undefined at the deadline. */
@@ -148,6 +142,7 @@ export class LogReader {
 
 function toUnread(place: string, output: Output | undefined): readonly Unread[] {
   if (output === undefined) return [{ place, why: LATE }]
-  if (JOURNAL_HINT.test(output.errors)) return [{ place, why: FORBIDDEN }]
+  if (output.code === FORBIDDEN || JOURNAL_HINT.test(output.errors))
+    return [{ place, why: 'this user may not read it', isForbidden: true }]
   return output.code === ABSENT ? [] : [{ place, why: REASONS[output.code ?? 0] ?? output.errors }]
 }

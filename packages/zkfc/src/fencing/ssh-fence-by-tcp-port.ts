@@ -87,11 +87,12 @@ const NOT_CONNECTED = [1, MISSING_PROGRAM]
 /** Matches an absolute path without characters that ssh would expand. */
 const LITERAL_PATH = /^\/[^%$~]*$/
 const QUOTE_LENGTH_MAX = 200
-const OPEN_KEY = 'other users can read: it is still used, but they can log in with it too'
+/** The error output of ssh-keygen for the only problem with which a key is still used. */
+const OPEN_KEY = /UNPROTECTED/
 const NO_KEY = 'is not a private key that ssh can read'
 /** Maps the error output of ssh-keygen to a description of the key file's problem. */
 const KEY_PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/UNPROTECTED/, OPEN_KEY],
+  [OPEN_KEY, 'other users can read: it is still used, but they can log in with it too'],
   [/No such file/, 'does not exist'],
   [/Permission denied/, 'this account may not read'],
   [/passphrase/, 'has a passphrase that the controller cannot enter'],
@@ -307,7 +308,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       if (exitCode === 0 || exitCode === MISSING_PROGRAM || signal.aborted) continue
       const problem = KEY_PROBLEMS.find(([pattern]) => pattern.test(stderr))?.[1]
       problems.push(`${SSH_KEYS.keyFiles.key} names ${file}, which ${problem ?? NO_KEY}`)
-      if (problem !== OPEN_KEY) unusableCount += 1
+      if (!OPEN_KEY.test(stderr)) unusableCount += 1
     }
     return { problems, unusableCount }
   }

@@ -1,6 +1,5 @@
 /** Formats the lines that a finding quotes from logs. */
 import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
-import { FORBIDDEN } from '@baton/host/logs/log-reader'
 import { cmd } from '@baton/runtime'
 import { wrap, type Page } from '../io/text-page.ts'
 
@@ -9,7 +8,7 @@ const NO_SHUTDOWN = `its last process is gone, and logged no shutdown message. I
 
 export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): readonly string[] {
   const lines = logs.flatMap(log => renderLog(log, page))
-  const needsRoot = logs.some(({ unread }) => unread.some(({ why }) => why === FORBIDDEN))
+  const needsRoot = logs.some(({ unread }) => unread.some(({ isForbidden }) => isForbidden))
   const advice = [
     needsRoot ? `for the logs that this user may not read, run ${cmd`baton status`} as root` : [],
     logHosts.length > 0
@@ -25,7 +24,7 @@ function renderLog(log: DaemonLog, page: Page): readonly string[] {
   if (howToFind !== undefined) return say(`no log was found on this host. ${howToFind}`)
   const end = lacksShutdown ? say(NO_SHUTDOWN) : []
   const problems = unread
-    .filter(({ why }) => why !== FORBIDDEN)
+    .filter(({ isForbidden }) => !isForbidden)
     .flatMap(({ place, why }) => say(`cannot read ${place}: ${why}`))
   const quotes = putLastErrorFirst(log.quotes)
   if (read.length > 0 && quotes.length === 0 && !lacksShutdown)
