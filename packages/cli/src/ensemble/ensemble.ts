@@ -3,6 +3,7 @@ import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import { sleep, softwareText } from '@baton/runtime'
 import { changedMembership, readQuorumText } from '@baton/server'
+import { readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import {
   askEnsemble,
@@ -39,7 +40,7 @@ const POLL_INTERVAL_MS = 1000
 export async function runShow(run: Invocation<Options>): Promise<number> {
   return withClient(run, async (zk, reach) => {
     const { data } = await zk.getConfig()
-    if (readQuorumText(String(data ?? '')) === undefined) return showStandalone(run, reach)
+    if (readQuorumRule(String(data ?? '')) === undefined) return showStandalone(run, reach)
     const ensemble = await askEnsemble(reach, zk)
     printEnsemble(run, ensemble)
     const { list } = ensemble

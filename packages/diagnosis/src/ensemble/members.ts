@@ -3,9 +3,10 @@ import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@bat
 import type { BeginSaslLogin } from '@baton/client'
 import { formatAddress, maxOf, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import type { Address, Runtime, Software } from '@baton/runtime'
-import { isWildcard, readQuorumText } from '@baton/server'
+import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
+import { askRunningList } from '../status/ask-coordination-server.ts'
 
 export interface Member {
   readonly sid: number
@@ -45,18 +46,35 @@ export interface ServerAccess {
 export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<Ensemble> {
   const { data } = await zk.getConfig()
   const found = await queryMembers(access, String(data ?? ''))
-  const leader = found.members.find(({ mode }) => mode === 'leader')?.clients
-  if (leader === undefined || formatAddress(leader) === zk.server) return found
-  // During a rolling restart the servers may report different memberships, so prefer the membership
-  // that the leader reports.
-  const reported = await readConfigFrom(access, leader)
-  return reported === undefined || reported.config === found.list.text
+  const config = await readLeadersList(access, found, zk.server)
+  return config === undefined || config === found.list.text
     ? found
-    : await queryMembers(access, reported.config)
+    : await queryMembers(access, config)
+}
+
+/**
+ * During a rolling restart the servers may report different memberships, so the leader's is
+ * preferred. Returns undefined if the server `asked` is the best source. Apache's leader may show an
+ * old membership in its znode: see `core/spare/leader-list.ts`.
+ */
+async function readLeadersList(
+  access: ServerAccess,
+  { list, members }: Ensemble,
+  asked: string | undefined,
+): Promise<string | undefined> {
+  const leader = members.find(({ mode }) => mode === 'leader')
+  if (leader?.clients === undefined) return undefined
+  const mayBeOld = leader.software.implementation === 'java' && list.version === 0
+  const running = mayBeOld ? await askRunningList(access.runtime, leader.clients) : undefined
+  if (running !== undefined) return running
+  const follower = mayBeOld ? members.find(({ mode }) => mode === 'follower') : undefined
+  const source = follower?.clients ?? leader.clients
+  if (formatAddress(source) === asked) return undefined
+  return (await readConfigFrom(access, source))?.config
 }
 
 async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
-  const list = readQuorumText(config)
+  const list = readQuorumRule(config)
   if (list === undefined) {
     throw new CommandFailure('the server is standalone, so it has no membership to change')
   }
@@ -101,7 +119,7 @@ export async function findClientAddresses(
     const { sid } = server
     const own = distinct[answers.findIndex(answer => answer?.sid === sid % SIDS_IN_SESSIONS)]
     // The lines that the other servers have for this one may show its host.
-    const lines = answers.flatMap(one => readQuorumText(one?.config ?? '')?.servers.get(sid) ?? [])
+    const lines = answers.flatMap(one => readQuorumRule(one?.config ?? '')?.servers.get(sid) ?? [])
     const guesses = [server, ...lines].flatMap(line => guess(line) ?? [])
     return own ?? guesses.find(one => !answering.includes(formatAddress(one)))
   }

@@ -41,6 +41,18 @@ export async function askCoordinationServer(
   }
 }
 
+/** Returns the list with which a server runs, if it answers the four-letter word `conf`. */
+export async function askRunningList(
+  runtime: Pick<Runtime, 'network' | 'clock'>,
+  address: Address,
+): Promise<string | undefined> {
+  const word = await askWord(runtime, address, 'conf')
+  // The version is the last line, so an answer that has it is complete.
+  return word.kind === 'text'
+    ? /^membership: *\n(.*^version=\w+)/ms.exec(word.text)?.[1]
+    : undefined
+}
+
 function toServerAnswer(answer: Awaited<ReturnType<typeof askWord>>): ServerAnswer {
   switch (answer.kind) {
     case 'unreached':

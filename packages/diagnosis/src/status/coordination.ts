@@ -4,7 +4,7 @@ import { ConfigurationError } from '@baton/hadoop'
 import type { Configuration, InitiatorCredential, LogIn } from '@baton/hadoop'
 import { cmd, formatAddress, type Address, type Runtime, type TlsSource } from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
-import { configOf } from '../core/spare/server-lists.ts'
+import { chooseConfig } from '../core/spare/leader-list.ts'
 import { valueOf } from '../core/status/answers.ts'
 import type { Answer, CoordinationServerFacts, ElectionFacts } from '../core/status/facts.ts'
 import type { EnsembleMembers, NameserviceFacts } from '../core/status/facts.ts'
@@ -14,7 +14,12 @@ import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch, membersIn } from './election-watch.ts'
 import { EnsembleComparison } from './ensemble-comparison.ts'
 import type { LastAnswers } from './last-answers.ts'
-import { collectServerLists, mayHaveList, type ServerSessions } from './server-sessions.ts'
+import {
+  collectServerLists,
+  confirmList,
+  mayHaveList,
+  type ServerSessions,
+} from './server-sessions.ts'
 
 interface CoordinationOptions {
   readonly runtime: Runtime
@@ -137,16 +142,13 @@ export async function askCoordination(
       return server
     }
     if (seen === undefined && election.kind !== 'answered') return { ...server, own: election }
-    return {
-      ...server,
-      own: await lastAnswers.orLast(`list of ${address}`, sessions.ask(address), () => true),
-    }
+    const asked = sessions.ask(address).then(own => confirmList(withTls(runtime, tls), server, own))
+    return { ...server, own: await lastAnswers.orLast(`list of ${address}`, asked, () => true) }
   }
   const ask = (server: Address) => askState(server).then(addList)
   const configured = await Promise.all(listed.map(addList))
   // The session of the election reaches any server, but the report must not alternate between lists.
-  const leader = configured.find(({ answer }) => valueOf(answer)?.mode === 'leader')
-  const config = (leader && configOf(leader)) || (seen?.config ?? '')
+  const config = chooseConfig(configured) || (seen?.config ?? '')
   const members = membersIn(election.kind === 'answered' ? config : '', tls !== undefined)
   const changed = await changedEnsemble(runtime.network, servers, members)
   const removed = changed.removed.map(formatAddress)

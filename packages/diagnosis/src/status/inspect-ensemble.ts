@@ -4,7 +4,7 @@ import type { Member, MemberList } from '../core/spare/cluster.ts'
 import { viewServers } from '../core/spare/server-members.ts'
 import { CLOSED, type CoordinationServerFacts } from '../core/status/facts.ts'
 import { askCoordinationServer, SRVR_FORBIDDEN } from './ask-coordination-server.ts'
-import { collectServerLists, mayHaveList, ServerSessions } from './server-sessions.ts'
+import { collectServerLists, confirmList, mayHaveList, ServerSessions } from './server-sessions.ts'
 
 /** What this host's zoo.cfg says. `config` has the form of `/zookeeper/config`. */
 interface Configured {
@@ -26,7 +26,7 @@ export async function inspectEnsemble(
     const server = await askCoordinationServer(runtime, address)
     if (server.answer === CLOSED) return { ...server, answer: NOT_ADMITTED, own: NOT_ADMITTED }
     if (!mayHaveList(server)) return server
-    const told = await sessions.ask(server.address)
+    const told = await confirmList(runtime, server, await sessions.ask(server.address))
     // A port that has answered or forbidden `srvr` needs no TLS, and would ask for a login.
     const mayNeedTls = server.answer.kind === 'withheld' && server.answer !== SRVR_FORBIDDEN
     return { ...server, own: mayNeedTls && told.kind === 'silent' ? NOT_ADMITTED : told }

@@ -1,12 +1,13 @@
 /**
  * Reads each coordination server's own list. ZooKeeper forbids `conf` by default, but every server
- * shows its own list in `/zookeeper/config`, which everybody may read. So each one gets a session.
+ * shows a list in `/zookeeper/config`, which everybody may read. So each one gets a session.
  */
 import { orAbsent, ZooKeeper } from '@baton/client'
-import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+import { formatAddress, parseAddress, type Address, type Runtime } from '@baton/runtime'
 import { isWildcard } from '@baton/server/membership'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
 import type { MemberList } from '../core/spare/cluster.ts'
+import { isApacheLeader } from '../core/spare/leader-list.ts'
 import {
   configOf,
   findVoter,
@@ -20,6 +21,7 @@ import { isStandalone } from '../core/status/ensemble.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts.ts'
 import { silent, toAnswer } from './answer-of.ts'
+import { askRunningList } from './ask-coordination-server.ts'
 import { locate } from './shared-hosts.ts'
 
 const CLOSE_WITHIN_MS = 500
@@ -78,6 +80,17 @@ async function readConfig(zookeeper: ZooKeeper): Promise<OwnConfig> {
   const found = await orAbsent(zookeeper.getConfig({ timeoutMs: READ_WITHIN_MS }))
   const sid = Number(BigInt.asUintN(64, zookeeper.session?.id ?? 0n) >> 56n)
   return { sid, config: String(found?.data ?? '') }
+}
+
+/** Replaces the list in the znode of Apache's leader, which may be outdated, if it answers `conf`. */
+export async function confirmList(
+  runtime: Pick<Runtime, 'network' | 'clock'>,
+  server: CoordinationServerFacts,
+  own: Answer<OwnConfig>,
+): Promise<Answer<OwnConfig>> {
+  if (own.kind !== 'answered' || own.value.config === '' || !isApacheLeader(server)) return own
+  const config = await askRunningList(runtime, parseAddress(server.address))
+  return config ? { ...own, value: { ...own.value, config, isConfirmed: true } } : own
 }
 
 export function mayHaveList(server: CoordinationServerFacts): boolean {

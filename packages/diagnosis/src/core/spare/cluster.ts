@@ -54,7 +54,14 @@ export interface MemberList {
    * Present if the party has not told its list, so that this is the configured one. It is lasting
    * if the party's software, the site's settings or the caller's rights are the reason.
    */
-  readonly unknown?: { readonly why: string; readonly isLasting: boolean }
+  readonly unknown?: {
+    readonly why: string
+    readonly isLasting: boolean
+    /** The server has a rule that Baton cannot parse, so no count of the members proves anything. */
+    readonly isUnparsable?: boolean
+  }
+  /** The list that a leader shows, if that of its followers is assumed: see `leader-list.ts`. */
+  readonly shown?: MemberList
 }
 
 /** All functions take addresses of the form `host:port`. */

@@ -1,6 +1,6 @@
 /** Each running party has its own list of members. During a change, these lists differ. */
 import { majorityOf } from '@baton/journal'
-import { readQuorumText } from '@baton/server/membership'
+import { readQuorumRule } from '@baton/server/membership'
 import { NOUNS, type MemberList } from './cluster.ts'
 
 /** The only place that counts. `counts` says for each entry of the list whether it takes part. */
@@ -10,13 +10,13 @@ export function isQuorum(counts: readonly boolean[], list?: MemberList): boolean
   if (list?.rule === undefined) return counts.filter(Boolean).length >= majorityOf(counts.length)
   const { config, sids } = list.rule
   const present = new Set(sids.filter((_, at) => counts[at]))
-  return readQuorumText(config)?.containsQuorum(present) === true
+  return readQuorumRule(config)?.containsQuorum(present) === true
 }
 
 /** Returns the `group.N` and `weight.N` lines, which are none for a plain majority. */
 export function weightsIn(list: MemberList | undefined): readonly string[] {
   // Java prints these lines in an order that depends on the file, so they are printed anew.
-  const text = readQuorumText(list?.rule?.config ?? '')?.text
+  const text = readQuorumRule(list?.rule?.config ?? '')?.text
   return text?.match(/^(?:group|weight)\..*/gm) ?? []
 }
 
@@ -56,9 +56,16 @@ export function nameParties(lists: readonly MemberList[]): string {
 
 /** Names the scope of a "yes" that rests on lists which their parties have not told. */
 export function describeAssumed(lists: readonly MemberList[]): readonly string[] {
-  const unknown = lists.filter(list => list.unknown !== undefined)
-  return [...new Set(unknown.map(({ part }) => part))].map(part => {
+  const unknown = lists.filter(list => list.unknown && !list.unknown.isUnparsable)
+  const unread = [...new Set(unknown.map(({ part }) => part))].map(part => {
     const parties = nameParties(unknown.filter(list => list.part === part))
     return `The list of ${NOUNS[part]}s could not be read from ${parties}, so the configured list was judged.`
   })
+  const corrected = lists
+    .filter(({ shown }) => shown !== undefined)
+    .map(
+      ({ name }) =>
+        `The leader ${name} was taken to run with the list of its followers, although it shows another one.`,
+    )
+  return [...unread, ...corrected]
 }

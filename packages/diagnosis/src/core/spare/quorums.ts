@@ -3,7 +3,7 @@ import { NOUNS } from './cluster.ts'
 import type { Loss, MemberList, Nameservice, Obstacle, QuorumPart } from './cluster.ts'
 import { groupLists, isDisputed, nameParty } from './lists.ts'
 import { COMPLETE_CHANGE, requireMajority } from './majority.ts'
-import { tally } from './tally.ts'
+import { tally, type Quorum } from './tally.ts'
 
 export interface QuorumNeed {
   readonly part: QuorumPart
@@ -54,8 +54,12 @@ export function keepQuorum(
   return selectLists(need, nameservice, loss).flatMap(list => {
     const quorum = { part, members, list }
     const isInChange = list !== undefined && isDisputed(list, lists)
+    // Servers that serve now go on unless they lose a member.
+    if (list?.unknown?.isUnparsable)
+      return tally(quorum, loss).lostCount > 0 ? describeUnread(list, isInChange) : []
     const found = requireMajority(quorum, loss, isInChange)
-    if (found.length > 0 || list?.unknown === undefined) return found
+    if (found.length > 0 || list === undefined) return found
+    if (list.unknown === undefined) return keepShownList({ ...quorum, list: list.shown }, loss)
     // Some healthy parties never tell their list. It is assumed only while the others agree.
     if (list.unknown.isLasting && !isInChange) return []
     // A stop promises no takeover, and servers that serve now go on unless they lose a member.
@@ -68,6 +72,20 @@ export function keepQuorum(
   })
 }
 
+/** A stop may last, so it must be harmless even if the leader does run with the list that it shows. */
+function keepShownList(quorum: Quorum, loss: Loss): readonly Obstacle[] {
+  const { part, members, list } = quorum
+  if (list === undefined || (loss.purpose !== 'stop' && loss.purpose !== 'fence')) return []
+  const leader = members.find(({ address }) => address === list.name)
+  if ((leader?.isHere && loss.parts.includes(part)) || tally(quorum, loss).holds()) return []
+  const doubt = `the leader ${list.name} shows another list than its followers, and would have no majority of that list`
+  const text = `The majority was not judged, because ${doubt}.`
+  const remedy = `Restart that leader with the zoo.cfg of its followers. It either shows the list from an old snapshot, or still runs with that list. With conf in its 4lw.commands.whitelist, Baton can tell which.`
+  return [{ kind: 'majority', part, text, remedy, doubt, risk: 'unverified' }]
+}
+
+const IF_UNPARSABLE =
+  'Compare group.N and weight.N in zoo.cfg with the running servers yourself. Baton can count them if each group has only voters.'
 const IF_UNREAD: Readonly<Record<QuorumPart, string>> = {
   server: "see in that server's log why it refuses a session, as with maxClientCnxns",
   journalnode: "let this host reach that NameNode's web port",
@@ -78,7 +96,11 @@ function describeUnread(list: MemberList, isInChange: boolean): Obstacle {
   const doubt = `the list of ${NOUNS[part]}s could not be read from ${nameParty(list)} (${unknown?.why})`
   const advice = isInChange
     ? COMPLETE_CHANGE
-    : { remedy: `Run this command again. If that lasts, ${IF_UNREAD[part]}.` }
+    : {
+        remedy: unknown?.isUnparsable
+          ? IF_UNPARSABLE
+          : `Run this command again. If that lasts, ${IF_UNREAD[part]}.`,
+      }
   const text = `The majority was not judged, because ${doubt}.`
   return { kind: 'majority', part, text, ...advice, doubt, risk: 'unverified' }
 }

@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 import { hostOf } from '../status/answers.ts'
 import { NO_ANSWER, REFUSED } from '../status/facts.ts'
+import { chooseConfig } from './leader-list.ts'
 import { findObstacles, listAssumptions } from './obstacles.ts'
 import { listServerLists } from './server-lists.ts'
 import { viewServers } from './server-members.ts'
@@ -24,12 +25,22 @@ const MOVED = lines('h1 h2 old')
 const TRANSLATED = [1, 2, 3].map(id => PRIVATE.replace(`p${id}`, `inner${id}`))
 const HIDDEN = { kind: 'withheld', why: 'the login has failed' }
 
-/** Each server has a list, gives another answer to that question, or is down. The first one leads. */
-function cluster(configs, lost) {
+const OBSERVER = 'server.4=h4:2888:3888:observer\ngroup.1=1:2:3:4\nweight.2=3\n'
+const IDLE_OBSERVER = lines('h1 h2 h3', `${OBSERVER}weight.4=0`)
+const HEAVY_OBSERVER = lines('h1 h2 h3', `${OBSERVER}weight.4=1`)
+
+/**
+ * Each server has a list, gives another answer to that question, or is down. The first one leads.
+ * All are Apache's, and `isConfirmed` says whether the leader has answered `conf`.
+ */
+function cluster(configs, lost, isConfirmed = true) {
   const servers = configs.map((config, at) => ({
     address: `h${at + 1}:2181`,
     answer: config === null ? REFUSED : tell({ mode: at === 0 ? 'leader' : 'follower' }),
-    own: typeof config === 'string' ? tell({ sid: at + 1, config }) : (config ?? undefined),
+    own:
+      typeof config === 'string'
+        ? tell({ sid: at + 1, config, isConfirmed })
+        : (config ?? undefined),
   }))
   const isSameHost = (one, other) => hostOf(one) === hostOf(other)
   const nameservice = {
@@ -40,9 +51,9 @@ function cluster(configs, lost) {
   return { nameservices: [nameservice], otherJournals: [] }
 }
 
-const judge = (configs, lost) =>
+const judge = (configs, lost, isConfirmed) =>
   ['stop', 'fence', 'restart', 'rescue', 'hostLoss'].map(purpose =>
-    asPiped(findObstacles(cluster(configs, lost), { purpose, parts: ['server'] }))
+    asPiped(findObstacles(cluster(configs, lost, isConfirmed), { purpose, parts: ['server'] }))
       .map(({ text, remedy }) => `${text} ${remedy}`)
       .join(),
   )
@@ -62,6 +73,8 @@ test.each([
   ['only the leader has the old list', [THREE, FIVE, FIVE, FIVE, FIVE], 'h1'],
   ['the servers hide their lists', [HIDDEN, HIDDEN, HIDDEN], 'h1'],
   ['the servers are of ZooKeeper 3.4', ['', '', ''], 'h1'],
+  ['a group has an observer without weight', Array(3).fill(IDLE_OBSERVER), 'h3'],
+  ['a list that cannot be parsed loses no member', Array(3).fill(HEAVY_OBSERVER), 'h9'],
   ['an unread list cannot lose a member', [THREE, THREE, NO_ANSWER], 'h9'],
 ])('every command can spare the host if %s', (_, configs, lost) => {
   expect(new Set(judge(configs, lost))).toEqual(new Set(['']))
@@ -81,6 +94,9 @@ test.each([
   [/h3:2181 does not report/, [PRIVATE, PRIVATE, null], 'h2'],
   [/may elect no leader/, [THREE, FIVE, THREE, FIVE, FIVE], 'h1'],
   [/not judged.*from the server h3/, [THREE, THREE, NO_ANSWER], 'h2'],
+  [/no majority of 3 with their weights/, Array(3).fill(IDLE_OBSERVER), 'h2'],
+  [/not judged.*cannot parse it/, Array(3).fill(HEAVY_OBSERVER), 'h3'],
+  [/of 5 in the list of the server h1/, [FIVE, THREE, THREE], 'h2'],
   [/not judged.*Complete the change/, [THREE, FIVE, HIDDEN, FIVE, FIVE], 'h2'],
 ])('every command keeps the host, with the obstacle %s', (obstacle, configs, lost) => {
   for (const said of judge(configs, lost)) expect(said).toMatch(obstacle)
@@ -91,4 +107,40 @@ test('a yes names the server that has hidden its list', () => {
   expect(listAssumptions(cluster([THREE, THREE, HIDDEN], 'h2'), loss)).toEqual([
     expect.stringContaining('could not be read from the server h3:2181'),
   ])
+})
+
+describe('a leader that forbids conf, and may show the list from an old snapshot', () => {
+  test.each([
+    ['the ensemble has grown', [THREE, FIVE, FIVE, FIVE, FIVE], 'h2'],
+    ['a server has moved', [MOVED, THREE, THREE], 'h2'],
+    ['the leader itself stops', [FIVE, THREE, THREE], 'h1'],
+    ['its list would have no quorum now', [lines('h1 h2 h3 h4 h5 h6 h7'), THREE, THREE], 'h2'],
+  ])('is no obstacle if %s', (_, configs, lost) => {
+    expect(new Set(judge(configs, lost, false))).toEqual(new Set(['']))
+  })
+
+  test.each([
+    ['the followers disagree', [FIVE, THREE, FIVE]],
+    ['the lists are dynamic', [FIVE, `${THREE}version=7`, `${THREE}version=7`]],
+  ])('is believed if %s', (_, configs) => {
+    for (const said of judge(configs, 'h2', false))
+      expect(said).toMatch(/of 5 in the list of the server h1/)
+  })
+
+  test('keeps only a lasting stop from costing the shown list its majority', () => {
+    const shrunk = [FIVE, THREE, THREE]
+    const restart = expect.stringMatching(/not judged.*Restart that leader/)
+    expect(judge(shrunk, 'h2', false)).toEqual([restart, restart, '', '', ''])
+    const loss = { purpose: 'restart', parts: ['server'] }
+    expect(listAssumptions(cluster(shrunk, 'h2', false), loss)).toEqual([
+      expect.stringContaining('h1:2181 was taken to run with the list of its followers'),
+    ])
+  })
+
+  test('does not add its retired servers to the ensemble', () => {
+    const server = (mode, config) => ({ answer: tell({ mode }), own: tell({ config }) })
+    const [leader, follower] = [server('leader', FIVE), server('follower', THREE)]
+    expect(chooseConfig([leader, follower, follower])).toBe(THREE)
+    expect(chooseConfig([leader, follower, server('follower', FIVE)])).toBe(FIVE)
+  })
 })

@@ -1,21 +1,23 @@
 /** Finds the voters of each server's `/zookeeper/config` among the servers that were asked. */
 import { formatAddress, isLoopback, type Address } from '@baton/runtime'
-import { isWildcard, readQuorumText, type QuorumServer } from '@baton/server/membership'
+import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
 import { portOf, valueOf, whyNot } from '../status/answers.ts'
 import type { CoordinationServerFacts } from '../status/facts.ts'
 import type { MemberList, Places } from './cluster.ts'
+import { correctLeaderList } from './leader-list.ts'
 
 type Servers = readonly CoordinationServerFacts[]
 
 /** A session id has only the lowest byte of its server's id. */
 const SIDS_IN_SESSIONS = 256
+const UNPARSABLE = { why: 'Baton cannot parse it', isLasting: true, isUnparsable: true }
 
 export function configOf({ own }: CoordinationServerFacts): string | undefined {
   return own && valueOf(own)?.config
 }
 
 export function votersIn(config = ''): readonly QuorumServer[] {
-  return [...(readQuorumText(config)?.servers.values() ?? [])].filter(({ observer }) => !observer)
+  return [...(readQuorumRule(config)?.servers.values() ?? [])].filter(({ observer }) => !observer)
 }
 
 /** Servers whose lines have no client port normally share theirs. */
@@ -106,7 +108,7 @@ export function listServerLists(
   const modeOf = ({ answer }: CoordinationServerFacts) => valueOf(answer)?.mode
   const voting = servers.filter(server => modeOf(server) !== 'observer')
   const leads = (server: CoordinationServerFacts): number => Number(modeOf(server) === 'leader')
-  return voting
+  const lists = voting
     .toSorted((one, other) => leads(other) - leads(one))
     .flatMap((server): readonly MemberList[] => {
       const { address: name, own } = server
@@ -114,11 +116,15 @@ export function listServerLists(
       const list = { part: 'server', party: 'server', name } as const
       const told = seatVoters(configOf(server) ?? '', servers, places)
       if (told !== undefined) return [{ ...list, ...told }]
+      const addresses = voting.map(({ address }) => address)
+      const config = configOf(server) || assumed
+      if (config !== '' && votersIn(config).length === 0)
+        return [{ ...list, addresses, unknown: UNPARSABLE }]
       // ZooKeeper 3.4 has no `/zookeeper/config`.
       const unknown = { why: whyNot(own) || 'it has none', isLasting: own.kind !== 'silent' }
-      const addresses = voting.map(({ address }) => address)
       return [{ ...list, addresses, ...seatVoters(assumed, servers, places), unknown }]
     })
+  return correctLeaderList(lists, servers)
 }
 
 function seatVoters(

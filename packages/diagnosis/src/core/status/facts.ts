@@ -374,6 +374,8 @@ export interface NamedNode extends ActiveNodeInfo {
 export interface OwnConfig {
   readonly sid: number
   readonly config: string
+  /** `config` is the answer to the four-letter word `conf`, which is never outdated. */
+  readonly isConfirmed?: boolean
 }
 
 export interface EnsembleMembers {

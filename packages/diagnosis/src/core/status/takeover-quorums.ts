@@ -83,6 +83,8 @@ export function lacksServerQuorum(
 ): boolean {
   const members = toServers(facts, () => false, isOut)
   const list = facts.lists?.find(({ party }) => party === 'server')
+  // Without the rule, only a server that serves shows that there is a quorum.
+  if (list?.unknown?.isUnparsable) return members.every(({ fault }) => fault !== undefined)
   const { out, holds } = tally(
     { part: 'server', members, list },
     { purpose: 'takeover', parts: [] },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readQuorumText } from './quorum-text.ts'
+import { readQuorumRule, readQuorumText } from './quorum-text.ts'
 
 test.each([
   ['a majority quorum', 'server.1=zk1:2888:3888:participant\nserver.2=10.0.0.2:2888:3888:observer'],
@@ -31,4 +31,12 @@ test.each([
   ],
 ])('%s is not accepted as a quorum configuration', (_, text) => {
   expect(readQuorumText(text)).toBeUndefined()
+})
+
+test('an observer in a group is left out of the rule only if it has no weight', () => {
+  const lines = 'server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\nweight.2=3\n'
+  expect(readQuorumRule(`${lines}group.1=1:2:3\nweight.3=0`).text).toBe(
+    readQuorumText(`${lines}group.1=1:2`).text,
+  )
+  expect(readQuorumRule(`${lines}group.1=1:2:3\nweight.3=1`)).toBeUndefined()
 })

@@ -41,7 +41,26 @@ export function parseMembershipText(text: string): MembershipText | undefined {
 /** Parses a membership. Returns undefined if the text is invalid or has no voter. */
 export function readQuorumText(text: string): QuorumVerifier | undefined {
   const read = parseMembershipText(text)
+  return read && toVerifier(read)
+}
+
+/**
+ * Like `readQuorumText`, for commands that judge a running ensemble. Apache ZooKeeper also accepts
+ * an observer in a group. With the weight 0, that observer changes no quorum, and is left out.
+ */
+export function readQuorumRule(text: string): QuorumVerifier | undefined {
+  const read = parseMembershipText(text)
   if (read === undefined) return undefined
+  const idle = read.servers.filter(({ sid, observer }) => observer && read.weights.get(sid) === 0)
+  const counts = (sid: number): boolean => !idle.some(one => one.sid === sid)
+  return toVerifier({
+    ...read,
+    groups: new Map([...read.groups].map(([group, sids]) => [group, sids.filter(counts)])),
+    weights: new Map([...read.weights].filter(([sid]) => counts(sid))),
+  })
+}
+
+function toVerifier(read: MembershipText): QuorumVerifier | undefined {
   const { servers, groups, version } = read
   const voters = servers.filter(({ observer }) => !observer).map(({ sid }) => sid)
   if (voters.length === 0 || new Set(servers.map(({ sid }) => sid)).size < servers.length) {

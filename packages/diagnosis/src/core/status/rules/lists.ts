@@ -70,6 +70,22 @@ export const LIST_RULES = defineRules([
     },
   },
   {
+    name: 'leader-list-unconfirmed',
+    // A healthy ensemble looks like this after all its servers were started with a new list.
+    severity: 'notice',
+    check: 'notice',
+    stopsSwitchover: false,
+    logs: 'none',
+    find: ({ lists = [] }) =>
+      lists
+        .filter(({ shown }) => shown !== undefined)
+        .map(({ name }) => ({
+          about: name,
+          why: 'this leader shows another list of servers than all its followers. Apache ZooKeeper shows the list from an old snapshot until it has followed once, so the list of the followers was judged. If the leader was not restarted after the change, it still runs with the old list',
+          remedy: 'restart this server with the zoo.cfg of its followers, which settles both cases',
+        })),
+  },
+  {
     name: 'controller-lists-differ',
     // A site may give each controller only the servers near it.
     severity: 'notice',
