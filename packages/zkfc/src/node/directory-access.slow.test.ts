@@ -16,10 +16,12 @@ function makeDirectory() {
   return top
 }
 
-test('a directory that is writable or missing has no known fault', async () => {
+test('a missing directory is a fault only while the process runs', async () => {
   const top = makeDirectory()
-  expect(await whyUnwritable(process.pid, `${top}/name`)).toBeUndefined()
-  expect(await whyUnwritable(process.pid, `${top}/missing`)).toBeUndefined()
+  symlinkSync(`../${top.split('/').at(-1)}/link`, `${top}/relative`)
+  expect(await whyUnwritable(process.pid, `${top}/relative`)).toBeUndefined()
+  expect(await whyUnwritable(process.pid, `${top}/link/missing`)).toBe('the directory is gone')
+  expect(await whyUnwritable(spawnSync('true').pid, `${top}/name`)).toBeUndefined()
 })
 
 test.runIf(mayMount)('a directory is judged by the mounts of the other process', async () => {

@@ -93,25 +93,35 @@ function shared<T>(query: () => Promise<T>): () => Promise<T> {
   return () => (running ??= query().finally(() => (running = undefined)))
 }
 
-async function findUnreachedJournalNodes({
-  journal,
-  ipc,
-}: PreconditionSources): Promise<readonly UnreachedMember[]> {
-  const unusable = (await journal?.findUnusable(ipc, { limitMs: TAKEOVER_CHECK_MS })) ?? []
-  return unusable.map(address => ({ part: 'journalnode', address: formatAddress(address) }))
+function findUnreachedJournalNodes(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
+  const answers = s.journal?.askEachUsable(s.ipc, { limitMs: TAKEOVER_CHECK_MS }) ?? []
+  return listUnreached(s, 'journalnode', s.journal?.journalNodes ?? [], answers)
 }
 
 /** A server that accepts the connection is reached, even if it is too busy to answer. */
-async function findUnreachedServers(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
+function findUnreachedServers(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
   const tools = withTls(s.runtime, s.config.tls)
-  const isReached = async (server: Address): Promise<boolean> =>
+  const connects = async (server: Address): Promise<boolean> =>
     (await askWord(tools, server, 'srvr')).kind !== 'unreached'
-  const asked = s.servers().map(async (server): Promise<readonly UnreachedMember[]> => {
-    // A single lost packet costs the whole second that an attempt has.
-    if ((await isReached(server)) || (await isReached(server))) return []
-    return [{ part: 'server', address: formatAddress(server) }]
-  })
-  return (await Promise.all(asked)).flat()
+  const servers = s.servers()
+  // A single lost packet costs the whole second that an attempt has.
+  const answers = servers.map(async server => (await connects(server)) || connects(server))
+  return listUnreached(s, 'server', servers, answers)
+}
+
+/** A Kerberos login or a lookup can outlast the limit of its request, and must not delay the reply. */
+async function listUnreached(
+  { runtime }: PreconditionSources,
+  part: UnreachedMember['part'],
+  addresses: readonly Address[],
+  answers: readonly Promise<boolean>[],
+): Promise<readonly UnreachedMember[]> {
+  const reached = await Promise.all(
+    answers.map(one => within(runtime.clock, TAKEOVER_CHECK_MS, one)),
+  )
+  return addresses
+    .filter((_, at) => reached[at] !== true)
+    .map(address => ({ part, address: formatAddress(address) }))
 }
 
 /** Only the running NameNode knows which directories it uses, and which ones it has given up. */

@@ -55,8 +55,8 @@ export interface SurveyedQuorum {
   readonly configured: readonly Address[]
   /** Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. */
   awaitUsableMajority(ipc: IpcClient, limits: Limits): Promise<Result<unknown>>
-  /** Waits for all JournalNodes, and returns those that would not count for such a majority. */
-  findUnusable(ipc: IpcClient, limits: Limits): Promise<readonly Address[]>
+  /** Says for each of `journalNodes` whether it would count for such a majority. */
+  askEachUsable(ipc: IpcClient, limits: Limits): readonly Promise<boolean>[]
   /** Returns the state of each JournalNode, or undefined for one that does not report it. */
   survey(
     ipc: IpcClient,
