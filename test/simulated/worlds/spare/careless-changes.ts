@@ -3,6 +3,9 @@ import { NEW_HOSTS, plainServers, seatsOf, shuffle, withRandomRule } from './lay
 import { restart, stop } from './steps.ts'
 
 const STEP_COUNT = 4
+const LINK_COUNT = 3
+/** By this time, the elections that a blocked link causes are over. */
+const SETTLES_MS = 15_000
 
 function otherJournalNodes({ journalNodes }, random) {
   const replaced = journalNodes.with(random.int(journalNodes.length), NEW_HOSTS[0])
@@ -34,10 +37,26 @@ const CHANGES = {
 
 export const CARELESS_CHANGES = {
   drift: { steps: drift },
+  'block links': { steps: blockLinks, blocksLinks: true },
   'retire servers too early': {
     steps: retireServersFirst,
     needs: plainServers(['h1', 'h2', 'h3', 'h4', 'h5']),
   },
+}
+
+/** Blocks the links between any two hosts, some of them in only one direction. */
+async function* blockLinks(site, random) {
+  const { hosts, sim } = site
+  const pairs = hosts.flatMap((one, at) => hosts.slice(at + 1).map(other => [one, other]))
+  for (const pair of shuffle(random, pairs).slice(0, LINK_COUNT)) {
+    const [from, to] = shuffle(random, pair)
+    const [oneWay, isAlone] = [random.chance(0.25), random.chance(0.7)]
+    if (isAlone) sim.network.healAll()
+    sim.network.cut(from, to, { oneWay })
+    await sim.runFor(SETTLES_MS)
+    const link = oneWay ? `from ${from} to ${to}` : `between ${from} and ${to}`
+    yield `${isAlone ? 'only' : 'also'} the link ${link} is blocked`
+  }
 }
 
 /** Stops two followers before any server has the short list. The leader goes on counting them. */

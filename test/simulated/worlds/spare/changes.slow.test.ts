@@ -16,6 +16,8 @@ test.each([
   ['no change', 8, /the forecast|ok-to-stop server on h[13]/],
   // This site has groups.
   ['drift', 2, /namenode h3 .*: (the forecast|can take over)/],
+  // Release 0.10.0 does so too if the standby does not reach a JournalNode.
+  ['block links', 6, /between h3 and h2/],
 ])(
   'in the story "%s" with seed %i, promises hold and no refusal of a healthy site is needless',
   async (story, seed, only) => {

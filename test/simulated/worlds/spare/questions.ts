@@ -7,16 +7,21 @@ import { NameserviceWatch, ServerSessions } from '@baton/diagnosis/status'
 import { surveyCluster } from '@baton/diagnosis/survey'
 import { Configuration } from '@baton/hadoop'
 import { NAMESERVICE, RPC_PORT } from '../controllers/cluster-conf.ts'
-import { siteEntries } from './layout.ts'
+import { RISKS } from '../controllers/risks.ts'
+import { hostOf, siteEntries } from './layout.ts'
 import type { Site } from './site.ts'
 
 interface Question {
   readonly name: string
+  /** The answer should not depend on the host of the caller, which is `caller.host`. */
+  readonly isOfAnyHost?: boolean
   ask(site: Site, caller): Promise<{ readonly isYes: boolean; readonly text: string }>
   /** Takes the step, and resolves with the harm that it has done, if any. */
   act(site: Site, answer: string): Promise<string | undefined>
 }
 
+/** The result of a step whose harm the manual lists as a remaining risk. */
+export const EXCUSED = `known limit: ${RISKS.serversCutOff}`
 /** The JournalNodes and the health checks deny the second user. */
 export const USERS = ['hdfs', 'operator']
 /** By this time after a loss, a lease that depended on the lost daemons has expired. */
@@ -37,7 +42,8 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
   })
 }
 
-const statusOf = (site, caller) => inspect(site, 'client', caller, ({ status }) => status)
+const statusOf = (site, caller) =>
+  inspect(site, caller.host ?? 'client', caller, ({ status }) => status)
 const survey = (site, host, caller) =>
   inspect(site, host, caller, (inspection, options) => surveyCluster([inspection], options))
 
@@ -70,16 +76,29 @@ async function tryStop(site, lose) {
 
 export const FORECAST: Question = {
   name: 'the forecast',
+  isOfAnyHost: true,
   async ask(site, caller) {
     const { hostLoss, verdict } = await statusOf(site, caller)
     const isYes = ['covered', 'unfenced'].includes(hostLoss?.outcome)
     return { isYes, text: (hostLoss ?? verdict).text }
   },
-  act: site => tryTakeover(site, active => site.sim.host(active).crash()),
+  async act(site, answer) {
+    const harm = await tryTakeover(site, active => site.sim.host(active).crash())
+    return harm && areServersCutOff(site, /(h\d) takes over/.exec(answer)?.[1]) ? EXCUSED : harm
+  },
+}
+
+/** True if a link is blocked between two running servers, neither of which is beside the standby. */
+function areServersCutOff({ sim, daemons }: Site, standby: string | undefined): boolean {
+  const hosts = daemons
+    .filter(({ part, seat }) => part === 'server' && hostOf(seat) !== standby)
+    .map(({ seat }) => sim.host(hostOf(seat)))
+  return hosts.some(from => hosts.some(to => sim.network.blocked(from, to)))
 }
 
 const READINESS: Question = {
   name: 'can take over',
+  isOfAnyHost: true,
   async ask(site, caller) {
     const { verdict } = await statusOf(site, caller)
     return { isYes: verdict.outcome === 'ready', text: verdict.text }

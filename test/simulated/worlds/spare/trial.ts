@@ -6,7 +6,7 @@ import { Simulation } from '@baton/simulation'
 import { CARELESS_CHANGES } from './careless-changes.ts'
 import { randomLayout, USUAL_LAYOUT } from './layout.ts'
 import { PROCEDURES } from './procedures.ts'
-import { FORECAST, listQuestions, USERS } from './questions.ts'
+import { EXCUSED, FORECAST, listQuestions, USERS } from './questions.ts'
 import { Site } from './site.ts'
 import { settle } from './steps.ts'
 
@@ -48,31 +48,43 @@ async function advance({ steps, states }, at: number): Promise<string | undefine
 }
 
 /**
- * Returns the wrong answers, and the numbers of questions and of actions. `only` selects among texts
- * such as "server h2 has started: ok-to-stop all on h3". Of the questions other than the forecast,
+ * Returns the wrong answers, and the numbers of questions, actions and known limits. `only` selects
+ * among texts such as "server h2 has started: ok-to-stop all on h3". Of the questions other than the forecast,
  * only a random `share` is asked.
  */
 export async function runTrial(story: string, seed: number, { only = /./, share = 1 } = {}) {
   const random = randomOf(seed, `questions of ${story}`)
-  const result = { wrong: [], questionCount: 0, actionCount: 0 }
+  const result = { wrong: [], questionCount: 0, actionCount: 0, excusedCount: 0 }
+  const { blocksLinks = false } = STORIES[story]
+  // The manual says that `ok-to-stop` and `fence test` do not see every blocked link.
+  const isAsked = question => question.isOfAnyHost || !blocksLinks
   let play
   for (let at = 0, state; state !== HEALTHY; at++) {
     play ??= await begin(story, seed)
     state = await advance(play, at)
     if (state === undefined) break
-    for (const question of listQuestions(play.site)) {
+    for (const question of listQuestions(play.site).filter(isAsked)) {
       const isChosen = question === FORECAST || random.chance(share)
       if (!isChosen || !only.test(`${state}: ${question.name}`)) continue
       play ??= await begin(story, seed)
       await advance(play, at)
       const user = random.pick(USERS)
-      const { isYes, text } = await question.ask(play.site, { user })
+      const hosts = question.isOfAnyHost ? ['client', ...play.site.hosts] : ['client']
+      const answers = []
+      // While all links work, all hosts see the same, so any one of them stands for all.
+      for (const host of blocksLinks ? hosts : [random.pick(hosts)])
+        answers.push({ host, ...(await question.ask(play.site, { user, host })) })
+      const promise = answers.find(({ isYes }) => isYes)
       result.questionCount++
-      if (!isYes && state !== HEALTHY) continue
-      const harm = await question.act(play.site, text)
-      if (isYes !== (harm === undefined))
-        result.wrong.push(describeFault(play, `${question.name}, as ${user}: ${text}`, harm))
+      if (!promise && state !== HEALTHY) continue
+      const harm = await question.act(play.site, (promise ?? answers[0]).text)
+      const wrong = harm ? promise : answers.find(({ isYes }) => !isYes && state === HEALTHY)
+      if (wrong && harm !== EXCUSED) {
+        const answer = `${question.name}, as ${user} on ${wrong.host}: ${wrong.text}`
+        result.wrong.push(describeFault(play, answer, harm))
+      }
       result.actionCount++
+      if (harm === EXCUSED) result.excusedCount++
       play = undefined
     }
   }
