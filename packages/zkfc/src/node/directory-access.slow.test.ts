@@ -1,10 +1,10 @@
-import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { whyUnwritable } from './directory-access.ts'
 
-const mayMount = spawnSync('unshare', ['-m', 'true']).status === 0
+const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
 const isRoot = process.getuid() === 0
 
 /** Other users may not enter the temporary directory of the tests. */
@@ -18,17 +18,19 @@ function makeDirectory() {
 
 test('a missing directory is a fault only while the process runs', async () => {
   const top = makeDirectory()
+  const ended = execa('true')
+  await ended
   symlinkSync(`../${top.split('/').at(-1)}/link`, `${top}/relative`)
   expect(await whyUnwritable(process.pid, `${top}/relative`)).toBeUndefined()
   expect(await whyUnwritable(process.pid, `${top}/link/missing`)).toBe('the directory is gone')
-  expect(await whyUnwritable(spawnSync('true').pid, `${top}/name`)).toBeUndefined()
+  expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
 })
 
 test.runIf(mayMount)('a directory is judged by the mounts of the other process', async () => {
   const top = makeDirectory()
   const script = 'mount --bind -o ro "$0" "$0" && echo mounted && exec cat'
-  const child = spawn('unshare', ['-m', 'sh', '-c', script, `${top}/name`])
-  onTestFinished(() => child.kill())
+  const child = execa('unshare', ['-m', 'sh', '-c', script, `${top}/name`], { reject: false })
+  onTestFinished(() => void child.kill())
   await once(child.stdout, 'data')
   expect(await whyUnwritable(child.pid, `${top}/name`)).toBe('read-only file system')
   expect(await whyUnwritable(child.pid, `${top}/link`)).toBe('read-only file system')
@@ -51,5 +53,5 @@ test.each([
     console.log(String(await whyUnwritable(pid, '${top}/name')))
     stdin.end()`
   const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
-  expect(spawnSync(process.execPath, flags, { encoding: 'utf8' }).stdout).toBe(`${fault}\n`)
+  expect(execaSync(process.execPath, flags).stdout).toBe(String(fault))
 })
