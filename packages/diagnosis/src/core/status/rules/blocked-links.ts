@@ -1,6 +1,7 @@
 /** The rule for a JournalNode or a coordination server that this host reaches, but a standby's does not. */
 import { cmd } from '@baton/runtime'
 import { NOUNS } from '../../spare/cluster.ts'
+import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../blocked-links.ts'
 import { firewallOf } from '../commands.ts'
 import { takeoverBy } from '../readiness.ts'
@@ -25,7 +26,7 @@ export const BLOCKED_LINK_RULES = defineRules([
         if (names.length === 0) return []
         const [them, answer] = names.length > 1 ? ['them', 'answer'] : ['it', 'answers']
         return {
-          about: id,
+          ...about('namenode', id),
           why: `its controller does not reach ${names.join(' or ')}, which ${answer} this host. A takeover by ${id} cannot count on ${them}`,
           remedy: `let ${host} connect to ${them}: check ${firewallOf(view, host)}, and the one at the other end. ${cmd`baton status`} on ${host} shows the error`,
         }
