@@ -54,6 +54,21 @@ test('a fault with a long log fits one screen, and the rest shrinks to two lines
   ])
 })
 
+test.each([
+  ['its NameNode', about('namenode', 'nn1'), 600_000, true],
+  ['the nameservice', about('nameservice', 'c'), 600_000, true],
+  ['another NameNode', about('namenode', 'nn2'), 600_000, false],
+  ['a JournalNode', about('journalnode', 'j1:8485'), 600_000, false],
+  ['a JournalNode, just after the action', about('journalnode', 'j1:8485'), 10_000, true],
+])('a fault of %s decides whether an automatic action is shown', (_, subject, atMs, isShown) => {
+  const status = {
+    ...{ nameservice: 'c', verdict: { text: 'the verdict' }, findings: [{ ...DOWN, ...subject }] },
+    ...{ nameNodes: [], journalNodes: [], coordinationServers: [], atMs },
+    actions: [{ kind: 'kill', atMs: 0, namenodeId: 'nn1', text: 'nn1 was killed' }],
+  }
+  expect(renderBrief([status], { columns: 100 }).join().includes('nn1 was killed')).toBe(isShown)
+})
+
 test('an unreadable journal is mentioned once', () => {
   const findings = ['nn1', 'nn2'].map(id => {
     const unread = [{ place: `journalctl -u ${id}`, why: 'no right', isJournal: true }]

@@ -1,6 +1,7 @@
 /** Formats the status of a nameservice that has a fault, so that it fits one screen. */
 import { listCauses, isAbout, type SubjectKind } from '@baton/diagnosis/findings'
 import { isPresentFault, type Finding, type NameserviceStatus } from '@baton/diagnosis/status'
+import type { AutomaticAction } from '@baton/zkfc'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { locateManual } from '../shared/about.ts'
 import { paint, wrap, type Page } from '../shared/io/text-page.ts'
@@ -18,6 +19,9 @@ const SCREEN_LINES = 23
 const LOG_LINES_MIN = 6
 /** An older automatic action is unlikely to explain a present fault. */
 const RECENT_ACTION_MS = 30 * 60_000
+/** A newer action is shown even if the faults concern other daemons. */
+const NEW_ACTION_MS = 60_000
+const NAME_NODE_KINDS: readonly SubjectKind[] = ['namenode', 'zkfc', 'fencing']
 
 /** A status without a fault is short enough, and keeps its tables. */
 export function renderBrief(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
@@ -112,7 +116,7 @@ function renderRest(
   const lines = [
     ...actions
       .slice(-1)
-      .filter(action => atMs - action.atMs < RECENT_ACTION_MS)
+      .filter(action => mayExplainFault(action, status))
       .map(action => `last automatic action: ${describeAction(action, atMs)}`),
     ...renderFencingRuns(status, RECENT_ACTION_MS),
     ...(spared.length === 0 ? [] : [`no fault found in: ${spared.join(', ')}`]),
@@ -126,6 +130,17 @@ function renderRest(
       paint(line, 'dim', page),
     ),
   ]
+}
+
+function mayExplainFault(action: AutomaticAction, { atMs, findings }: NameserviceStatus): boolean {
+  const ageMs = atMs - action.atMs
+  const subjects = findings.filter(isPresentFault).flatMap(finding => finding.subjects ?? [])
+  const isRelated = subjects.some(({ kind, id }) =>
+    NAME_NODE_KINDS.includes(kind)
+      ? id === null || id === action.namenodeId
+      : kind === 'nameservice' || kind === 'host',
+  )
+  return ageMs < (isRelated ? RECENT_ACTION_MS : NEW_ACTION_MS)
 }
 
 /** Sums up the daemons that have reported their state, and that no fault concerns. */
