@@ -6,6 +6,12 @@ import { hostOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
 import { atMostEvery } from './at-most-every.ts'
+import {
+  directoryOfUnit,
+  listOtherNameNodeHosts,
+  nameserviceOfUnit,
+  type UnitText,
+} from './other-nameservices.ts'
 
 export interface HostSetupOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'exec' | 'network'>
@@ -16,9 +22,20 @@ export interface HostSetupOptions {
 }
 
 type UnitKind = keyof HostSetup['units']
-type Members = Pick<NameserviceFacts, 'nameNodes' | 'coordinationServers' | 'journalNodes'>
+type Members = Pick<
+  NameserviceFacts,
+  'nameservice' | 'nameNodes' | 'coordinationServers' | 'journalNodes'
+>
 /** For each daemon that runs on this host, the name of the host in its address. */
 type LocalHosts = Readonly<Partial<Record<UnitKind, string>>>
+
+/** The nameservice whose units are wanted. */
+interface Wanted {
+  readonly conf: Configuration
+  readonly nameservice: string
+  /** True if the site files give this host several NameNodes, of which one is another nameservice's. */
+  readonly isHostShared: boolean
+}
 
 const ASKED_EVERY_MS = 2_000
 /** The names of Baton's units, and of those that distributions give the Java daemons. */
@@ -63,9 +80,16 @@ export function hostSetupReader(
   members: Members,
 ): () => Promise<HostSetup | undefined> {
   const hosts = findLocalHosts(options, members)
-  return atMostEvery(options.runtime.clock, ASKED_EVERY_MS, async () =>
-    readHostSetup(options.runtime.exec, options.environment, await hosts),
+  const { conf, runtime, environment } = options
+  const { nameservice } = members
+  const others = Promise.all(
+    listOtherNameNodeHosts(conf, nameservice).map(host => isThisHost(options, host)),
   )
+  return atMostEvery(runtime.clock, ASKED_EVERY_MS, async () => {
+    const count = (await others).filter(Boolean).length + Number('namenode' in (await hosts))
+    const wanted = { conf, nameservice, isHostShared: count > 1 }
+    return readHostSetup(runtime.exec, environment, await hosts, wanted)
+  })
 }
 
 /** The kubelet gives every container the address of the API server. The namespace is optional. */
@@ -106,6 +130,7 @@ export async function readHostSetup(
   exec: Exec,
   environment: HostSetupOptions['environment'],
   hosts: LocalHosts,
+  wanted?: Wanted,
 ): Promise<HostSetup | undefined> {
   const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
   const show = showCommand(ASKED_UNITS, PROPERTIES, ['--all'])
@@ -114,15 +139,27 @@ export async function readHostSetup(
   const loaded = parseUnits(stdout, PROPERTIES)
     .filter(one => one.LoadState === 'loaded' && one.ExecStart?.at(-1)?.program !== FORWARDER)
     .sort((a, b) => rankUse(b) - rankUse(a))
-  const isUsed = (daemon: UnitKind): boolean =>
-    loaded.some(one => UNIT_NAMES[daemon].test(one.Id ?? '') && rankUse(one) > 0)
+  const isShared = wanted !== undefined && hasSeveralNameNodes(loaded, hosts, wanted)
+  const unitsOf = (daemon: UnitKind): readonly Properties[] => {
+    const all = ofKind(loaded, daemon)
+    if (wanted === undefined || (daemon !== 'namenode' && daemon !== 'zkfc')) return all
+    return all.filter(one => {
+      const text = textOf(one)
+      const nameservice = nameserviceOfUnit(text, wanted.conf)
+      if (nameservice === undefined) return !isShared
+      // The only NameNode of this host shows how other hosts name their units.
+      const isModel = !isShared && !('namenode' in hosts) && !text.name.endsWith(nameservice)
+      return nameservice === wanted.nameservice || isModel
+    })
+  }
+  const isUsed = (daemon: UnitKind): boolean => ofKind(loaded, daemon).some(one => rankUse(one) > 0)
   const units: Partial<Record<UnitKind, Unit>> = {}
   for (const daemon of Object.keys(UNIT_NAMES) as UnitKind[]) {
-    const found = loaded.find(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
+    const [found] = unitsOf(daemon)
     if (found === undefined) continue
-    const { Id = '', RemainAfterExit, UnitFileState, Result, NRestarts } = found
+    const { RemainAfterExit, UnitFileState, Result, NRestarts } = found
     const state = stateOf(found)
-    const name = Id.replace(/\.service$/, '')
+    const { name } = textOf(found)
     units[daemon] = {
       name,
       host: hosts[daemon],
@@ -139,7 +176,31 @@ export async function readHostSetup(
     }
   }
   const hasNone = loaded.every(({ Id = '' }) => UNIT_NAMES.datanode.test(Id))
-  return { units, isWithoutSystemd: hasNone && Object.keys(hosts).length > 0 }
+  const isWithoutSystemd = hasNone && Object.keys(hosts).length > 0
+  return { units, isWithoutSystemd, ...(isShared && { hasSeveralNameNodes: true }) }
+}
+
+function ofKind(units: readonly Properties[], daemon: UnitKind): readonly Properties[] {
+  return units.filter(({ Id = '' }) => UNIT_NAMES[daemon].test(Id))
+}
+
+function textOf({ Id = '', Environment = '', ExecStart = [] }: Properties): UnitText {
+  const line = ExecStart.at(-1)?.line ?? ''
+  return { name: Id.replace(/\.service$/, ''), line, environment: Environment }
+}
+
+/** The units also show a NameNode that the caller's site files do not name. */
+function hasSeveralNameNodes(
+  loaded: readonly Properties[],
+  hosts: LocalHosts,
+  { conf, nameservice, isHostShared }: Wanted,
+): boolean {
+  const used = ofKind(loaded, 'namenode')
+    .filter(one => rankUse(one) > 0)
+    .map(textOf)
+  const isOther = (one: UnitText) => (nameserviceOfUnit(one, conf) ?? nameservice) !== nameservice
+  const directories = new Set(used.flatMap(one => directoryOfUnit(one) ?? []))
+  return isHostShared || directories.size > 1 || ('namenode' in hosts && used.some(isOther))
 }
 
 /** If a daemon has both Baton's unit and Java's, the one that runs or is enabled counts. */

@@ -55,6 +55,7 @@ import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts
 import { listSilentPorts, type LocalPort } from '../core/status/subjects.ts'
 import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
+import { listOtherNameNodeHosts } from './other-nameservices.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { LoadSpeeds } from './load-speeds.ts'
@@ -312,6 +313,9 @@ export class NameserviceWatch {
       ...coordination,
       journalNodes,
       hosts,
+      sharedHosts: listOtherNameNodeHosts(conf, nameservice).filter(host =>
+        nameNodes.some(one => one.host === host),
+      ),
       ownId: readOwnId(conf, nameservice),
       listeners: await readListeners(runtime.disk),
       slowLookups: runtime.network

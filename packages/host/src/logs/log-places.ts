@@ -39,9 +39,10 @@ export async function findLogPlaces(
 ): Promise<LogPlaces | undefined> {
   const { host, running } = surroundings
   const own = await findProcess(host, subject, running)
-  if (own === undefined && !subject.isDistinct) return undefined
-  const directories = own ? directoriesOf(own) : guessDirectories(subject, surroundings)
-  const named = own && (propertyOf(own, 'hadoop.log.file') ?? propertyOf(own, 'zookeeper.log.file'))
+  if (own === undefined && !subject.isDistinct && subject.unit === undefined) return undefined
+  const guessed = subject.isDistinct ? guessDirectories(subject, surroundings) : []
+  const directories = own ? directoriesOf(own) : guessed
+  const named = own && ownLogFileOf(own, running)
   return {
     process: own?.process,
     isHanging: subject.isSilent && (await findListeners(host, subject)).length > 0,
@@ -69,6 +70,16 @@ async function findProcess(
     if ((await openFilesOf(host, one.process)).some(file => sockets.includes(file))) return one
   }
   return undefined
+}
+
+/** Two NameNodes of one account write to the same file, unless their settings keep them apart. */
+function ownLogFileOf(own: Recognized, running: readonly Recognized[]): string | undefined {
+  const fileOf = (one: Recognized) =>
+    propertyOf(one, 'hadoop.log.file') ?? propertyOf(one, 'zookeeper.log.file')
+  const isSame = (one: Recognized): boolean =>
+    fileOf(one) === fileOf(own) && directoriesOf(one).join() === directoriesOf(own).join()
+  const isShared = running.some(one => one !== own && one.kind === own.kind && isSame(one))
+  return isShared ? undefined : fileOf(own)
 }
 
 /** Hadoop's daemons share a directory, and a coordination server has its own. */
@@ -107,10 +118,15 @@ function chooseNewest(names: readonly string[]): readonly string[] {
 }
 
 /** The matches leave out systemd's own lines about the unit. */
-function journalOf({ unit }: LogSubject, own: Recognized | undefined): LogPlaces['journal'] {
+function journalOf(
+  { unit, isDistinct }: LogSubject,
+  own: Recognized | undefined,
+): LogPlaces['journal'] {
   if (unit !== undefined) {
-    // Of a process that exits at once, journald may know only the identifier.
-    const matches = [`_SYSTEMD_UNIT=${unit.name}.service`, '+', `SYSLOG_IDENTIFIER=${unit.name}`]
+    // Of a process that exits at once, journald may know only the identifier. But the copy of a unit
+    // for another nameservice may have the same one.
+    const identified = isDistinct ? ['+', `SYSLOG_IDENTIFIER=${unit.name}`] : []
+    const matches = [`_SYSTEMD_UNIT=${unit.name}.service`, ...identified]
     return { place: `journalctl -u ${unit.name}`, matches }
   }
   const [, service] = /([^/]+\.service)$/.exec(own?.process.cgroup ?? '') ?? []

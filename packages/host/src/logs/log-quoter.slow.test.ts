@@ -44,6 +44,7 @@ function install() {
     now = () => 0,
     env = {},
     sockets = '',
+    others = [],
   } = {}) => {
     const runtime = createNodeRuntime()
     const still = { now, wallTime: Date.now, after: () => () => {} }
@@ -56,8 +57,9 @@ function install() {
       host: async () => host,
       runtime: async () => (isTimed ? runtime : { clock: still }),
     }
-    const watch = { logSubjectsOf: () => [{ ...NAME_NODE, ...subject }] }
-    const [finding] = await new LogQuoter(io, Configuration.fromEntries([])).quote(watch, [{}])
+    const watch = { logSubjectsOf: ({ own }) => [{ ...NAME_NODE, ...own }] }
+    const findings = [subject, ...others].map(own => ({ own }))
+    const [finding] = await new LogQuoter(io, Configuration.fromEntries([])).quote(watch, findings)
     return asPiped(renderLogs(finding, { hasColours: false }))
       .join('\n')
       .replaceAll(root, '')
@@ -221,4 +223,21 @@ test('no log is read for a daemon of another host, or for one of several alike',
   const remote = await quote({ subject: { isLocal: false, host: 'node2' } })
   expect(remote).toBe('  for the logs on node2, run baton status there')
   expect(await quote({ subject: { isDistinct: false } })).toBe('')
+})
+
+test("a stopped NameNode gets only its unit's journal, and no log of another nameservice's nn1", async () => {
+  const { root, put, quote } = install()
+  put(`logs/${LOG}`, line('in the file of sales'))
+  const entry = `{"MESSAGE":"asked for $*","PRIORITY":"3","__REALTIME_TIMESTAMP":"${Date.now()}000"}`
+  put('bin/journalctl', `#!/bin/sh\n/bin/cat <<END\n${entry}\nEND\n`, 0o755)
+  const flags = [`-Dhadoop.log.dir=${root}/logs`, `-Dhadoop.log.file=${LOG}`]
+  const args = ['java', ...flags, 'org.apache.hadoop.hdfs.server.namenode.NameNode']
+  const of = (name, port) => ({ isDistinct: false, port, unit: { name, logDirectories: [] } })
+  const text = await quote({
+    processes: [{ pid: 2 ** 30, args, cwd: '', cgroup: '' }],
+    subject: of('namenode-logs', 8030),
+    others: [of('namenode-sales', 8020)],
+  })
+  expect(text).toContain('from journalctl -u namenode-logs')
+  expect(text).not.toMatch(/sales|SYSLOG_IDENTIFIER=/)
 })

@@ -32,6 +32,9 @@ interface Settings {
   readonly usualDirectories: readonly string[]
 }
 
+/** The logs that were read, by `keyOf`. */
+type Logs = ReadonlyMap<string, DaemonLog>
+
 /** `status --watch` reads the logs again after this long, or when other daemons have findings. */
 const REUSED_MS = 5_000
 /** A younger process may have opened its port, and still fail to start. */
@@ -45,9 +48,7 @@ export class LogQuoter {
   readonly #conf: Configuration
   #settings: Promise<Settings> | undefined
   #reader: LogReader | undefined
-  #last:
-    | { readonly key: string; readonly atMs: number; readonly logs: readonly DaemonLog[] }
-    | undefined
+  #last: { readonly key: string; readonly atMs: number; readonly logs: Logs } | undefined
 
   constructor(io: HostIo, conf: Configuration) {
     this.#io = io
@@ -75,9 +76,9 @@ export class LogQuoter {
     return findings.map(one => withLogs(one, watch.logSubjectsOf(one), logs))
   }
 
-  async #readAll(all: readonly LogSubject[]): Promise<readonly DaemonLog[]> {
-    const subjects = new Map(all.filter(one => one.isLocal).map(one => [one.name, one]))
-    if (subjects.size === 0) return []
+  async #readAll(all: readonly LogSubject[]): Promise<Logs> {
+    const subjects = new Map(all.filter(one => one.isLocal).map(one => [keyOf(one), one]))
+    if (subjects.size === 0) return new Map()
     const { clock } = await this.#io.runtime()
     const key = [...subjects.keys()].join()
     if (this.#last?.key !== key || clock.now() - this.#last.atMs >= REUSED_MS) {
@@ -87,7 +88,7 @@ export class LogQuoter {
     return this.#last.logs
   }
 
-  async #read(subjects: readonly LogSubject[], clock: Clock): Promise<readonly DaemonLog[]> {
+  async #read(subjects: readonly LogSubject[], clock: Clock): Promise<Logs> {
     const host = await this.#io.host()
     const { secrets, usualDirectories } = await (this.#settings ??= this.#readSettings(clock))
     const surroundings = { host, running: await listRunning(host), usualDirectories }
@@ -96,7 +97,8 @@ export class LogQuoter {
     reader.begin()
     const read = await Promise.all(found.map(places => (places ? readPlaces(reader, places) : [])))
     const clean = (text: string): string => secrets.clean(text)
-    return subjects.flatMap(({ daemon, name, about, subjects: own, unit, isSilent }, at) => {
+    const entries = subjects.flatMap((subject, at) => {
+      const { daemon, name, about, subjects: own, unit, isSilent } = subject
       const [places, logs = []] = [found[at], read[at]]
       const parsed = logs.filter(log => 'entries' in log)
       const isAbsent = daemon === 'datanode' && !places?.process && parsed.length === 0
@@ -110,7 +112,7 @@ export class LogQuoter {
       const unread = logs.filter(log => 'why' in log)
       const isWhole = unread.every(({ place }) => place === places.journal?.place)
       const lacksShutdown = isOver && isWhole && run.lacksShutdown
-      return {
+      const log: DaemonLog = {
         daemon: name,
         about,
         subjects: own,
@@ -122,7 +124,9 @@ export class LogQuoter {
           howToFind: daemon === 'server' ? ZOOKEEPER_PLACE : HADOOP_PLACE,
         }),
       }
+      return [[keyOf(subject), log] as const]
     })
+    return new Map(entries)
   }
 
   /** Learns the secrets from the same files and variables as `baton bug-report`. */
@@ -181,12 +185,14 @@ async function readPlaces(reader: LogReader, places: LogPlaces): Promise<readonl
   return logs.filter(({ place }) => !hasFile || !directories.includes(place))
 }
 
-function withLogs(
-  finding: Finding,
-  subjects: readonly LogSubject[],
-  all: readonly DaemonLog[],
-): Finding {
-  const logs = all.filter(({ daemon }) => subjects.some(one => one.isLocal && one.name === daemon))
+/** Each nameservice may have an nn1 on this host, but not at the same port. */
+function keyOf({ name, port }: LogSubject): string {
+  return `${name}:${port}`
+}
+
+function withLogs(finding: Finding, subjects: readonly LogSubject[], all: Logs): Finding {
+  const keys = subjects.filter(one => one.isLocal).map(keyOf)
+  const logs = [...all].flatMap(([key, log]) => (keys.includes(key) ? log : []))
   const logHosts = [...new Set(subjects.filter(one => !one.isLocal).map(one => one.host))]
   return { ...finding, ...(logs.length > 0 && { logs }), ...(logHosts.length > 0 && { logHosts }) }
 }

@@ -4,11 +4,13 @@
  */
 import { cmd } from '@baton/runtime'
 import { hostOf } from './answers.ts'
-import type { Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
 import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
 
 export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &
-  Partial<Pick<NameserviceFacts, 'journalNodes' | 'coordinationServers'>> & {
+  Partial<
+    Pick<NameserviceFacts, 'nameservice' | 'sharedHosts' | 'journalNodes' | 'coordinationServers'>
+  > & {
     /** True if earlier advice has the reader check that the daemons are down. */
     readonly isHostChecked?: boolean
     readonly nameNodes?: readonly Pick<NameNodeFacts, 'address' | 'software' | 'controller'>[]
@@ -48,10 +50,39 @@ export function runsJava(view: Setup, daemon: Daemon, host?: string): boolean {
   return witnesses.length > 0 && witnesses.every(one => one.software?.implementation === 'java')
 }
 
-/** The other hosts of the cluster are assumed to run a daemon in the same way as this host. */
+/** True if `host` also has such a daemon of another nameservice. Without a host, any may have one. */
+export function hasRival(view: Setup, daemon: Daemon, host: string | undefined): boolean {
+  if (daemon !== 'namenode' && daemon !== 'zkfc') return false
+  const { setup, hosts = [], sharedHosts = [] } = view
+  const isHere = (name: string) => hosts.some(one => one.isLocal && one.names.includes(name))
+  if (setup?.hasSeveralNameNodes && (host === undefined || isHere(host))) return true
+  return host === undefined ? sharedHosts.length > 0 : sharedHosts.includes(host)
+}
+
+/**
+ * The other hosts of the cluster are assumed to run a daemon in the same way as this host. That does
+ * not hold if either host has several NameNodes, where the same name may be another daemon's.
+ */
+function findUnit(view: Setup, daemon: Daemon, host: string | undefined): Unit | undefined {
+  const unit = view.setup?.units[daemon]
+  if (host !== undefined && unit?.host === host) return unit
+  const isSpecial = view.setup?.hasSeveralNameNodes && hasRival(view, daemon, undefined)
+  return isSpecial || hasRival(view, daemon, host) ? undefined : unit
+}
+
+/** Names a daemon that no known command tells from that of another nameservice. */
+function nameAmongRivals(
+  view: Setup,
+  daemon: Daemon,
+  host: string | undefined,
+): string | undefined {
+  if (!hasRival(view, daemon, host) || findUnit(view, daemon, host)) return undefined
+  return `the ${daemon === 'zkfc' ? 'controller' : 'NameNode'} of ${view.nameservice}`
+}
+
 function unitOf(view: Setup, daemon: Daemon, host: string | undefined): string | undefined {
   if (view.setup?.isWithoutSystemd === true) return undefined
-  const name = view.setup?.units[daemon]?.name ?? BATON_UNITS[daemon]
+  const name = findUnit(view, daemon, host)?.name ?? BATON_UNITS[daemon]
   return name === BATON_UNITS[daemon] && runsJava(view, daemon, host) ? undefined : name
 }
 
@@ -61,7 +92,8 @@ function isSoftwareUnknown(view: Setup, daemon: Daemon): boolean {
 
 /** True if `commandTo` names Baton's unit, and no alternative to it. */
 export function assumesBatonUnit(view: Setup, daemon: Daemon, host: string): boolean {
-  const unit = view.setup?.units[daemon]
+  if (nameAmongRivals(view, daemon, host)) return false
+  const unit = findUnit(view, daemon, host)
   const isInDoubt = unit === undefined ? isSoftwareUnknown(view, daemon) : unit.isUnused
   return !isInDoubt && unitOf(view, daemon, host) === BATON_UNITS[daemon]
 }
@@ -79,6 +111,8 @@ export function scriptTo(view: Setup, verb: Verb | 'stop', daemon: Daemon): stri
 
 /** Returns the command for an ordinary host. For a pod, `adviseInsteadOfStart` comes first. */
 export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string): string {
+  const words = nameAmongRivals(view, daemon, host)
+  if (words !== undefined) return `${verb} ${words}, and not that of another nameservice`
   const name = unitOf(view, daemon, host)
   const script = scriptTo(view, verb, daemon)
   const isUnknown = isSoftwareUnknown(view, daemon)
@@ -90,7 +124,7 @@ export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string
     const byHand = `${verb === 'start' ? '' : 'stop its process, then '}${cmd`baton ${daemon}${daemon === 'server' ? ' ZOO_CFG' : ''}`}`
     return isUnknown ? either(byHand) : byHand
   }
-  const unit = view.setup?.units[daemon]
+  const unit = findUnit(view, daemon, host)
   // `systemctl start` does nothing for a unit that stays active after its process has exited.
   const command = cmd`systemctl ${unit?.staysActive ? 'restart' : verb} ${name}`
   if (unit === undefined && isUnknown) return either(command)
@@ -121,8 +155,8 @@ export function restartThere(view: Setup, daemon: Daemon, hosts: readonly string
   return [...new Set(hosts.map(restart))].join('; ')
 }
 
-export function startCommandFor(view: Setup, { startCommand }: NameNode): string {
-  return startCommand ?? commandTo(view, 'start', 'namenode')
+export function startCommandFor(view: Setup, { startCommand, host }: NameNode): string {
+  return startCommand ?? commandTo(view, 'start', 'namenode', host)
 }
 
 /** Says how to kill a NameNode and get it back, for advice that has already named its host. */
@@ -160,6 +194,8 @@ export function firewallOf(view: Setup, host: string): string {
 export function commandForLog(view: Setup, daemon: Daemon, hosts: readonly string[]): string {
   const plain = [...new Set(hosts)].filter(host => podOf(view, host) === undefined)
   const read = (host: string): string => {
+    const words = nameAmongRivals(view, daemon, host)
+    if (words !== undefined) return `read the end of the log of ${words}`
     const unit = unitOf(view, daemon, host)
     // The Java daemons write to files of their own, also when they run in a unit.
     if (runsJava(view, daemon, host)) return `read the end of ${nameJavaLog(daemon)}`

@@ -162,6 +162,8 @@ export interface NameserviceFacts {
   readonly deleteBreadcrumbCommand?: string | undefined
   /** The last active NameNode, from the controllers' events. Set only while none is active. */
   readonly lastActive?: LastActive | undefined
+  /** The hosts of NameNodes that also have a NameNode of another nameservice, by the site files. */
+  readonly sharedHosts?: readonly string[]
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
   /** The processes that listen at the ports of this host's silent daemons, by the daemon's address. */
@@ -215,6 +217,8 @@ export interface HostSetup {
   readonly units: Readonly<Partial<Record<Daemon | 'datanode', Unit>>>
   /** True if this host belongs to the cluster, and has no unit for any of the daemons. */
   readonly isWithoutSystemd: boolean
+  /** If true, `units` has a NameNode or a controller only if that unit shows the nameservice. */
+  readonly hasSeveralNameNodes?: boolean
 }
 
 /** A systemd unit of this host. */

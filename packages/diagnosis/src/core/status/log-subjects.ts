@@ -1,6 +1,7 @@
 /** Says whose logs belong to a finding. No rule has to know about logs: its subjects decide. */
 import { about, includesDaemon, isAbout, named, type Named, type SubjectRef } from '../subjects.ts'
 import { hostOf, portOf, valueOf } from './answers.ts'
+import { hasRival } from './commands.ts'
 import { listDaemons, locate, type AskedDaemon } from './daemons.ts'
 import { findBlockedUploader } from './evidence.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
@@ -55,10 +56,11 @@ function listWanted(facts: NameserviceFacts, finding: Finding): readonly Subject
 }
 
 function toSubject(
-  { hosts = [], setup }: NameserviceFacts,
+  facts: NameserviceFacts,
   members: readonly AskedDaemon[],
   { daemon, name, address, answer, subject }: AskedDaemon,
 ): LogSubject {
+  const { hosts = [], setup } = facts
   const factsOf = (at: string) => hosts.find(({ names }) => names.includes(hostOf(at)))
   const host = hostOf(address)
   const { isLocal = false, ips = [] } = factsOf(address) ?? {}
@@ -67,7 +69,7 @@ function toSubject(
   const found = setup?.units[daemon]
   const hasUnit = found?.host === host && isOnly(local.filter(one => hostOf(one.address) === host))
   const unit = hasUnit && !found.isUnused ? found : undefined
-  const isDistinct = isOnly(local) || unit !== undefined
+  const isDistinct = (isOnly(local) || unit !== undefined) && !hasRival(facts, daemon, host)
   return {
     daemon,
     name,
