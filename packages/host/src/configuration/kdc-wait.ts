@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
-import { JAVA_TIMEOUT_MS, JAVA_TRY_COUNT } from '@baton/diagnosis/check'
+import { JAVA_TIMEOUT_MS, JAVA_TRY_COUNT, nameNodesOf } from '@baton/diagnosis/check'
 import type { KdcFiles, KdcWait, Site } from '@baton/diagnosis/check'
 import type { HostIo } from '../access/host-io.ts'
 import { list, read } from '../access/readable-files.ts'
@@ -32,7 +32,8 @@ async function readKdcWait(conf: Configuration, file: string): Promise<KdcWait |
   const entries = await readEntries(file, INCLUDE_DEPTH_MAX)
   const values = (path: string): readonly string[] =>
     entries.filter(([name]) => name === path).map(([, value]) => value)
-  const [, named] = conf.getTrimmed('dfs.namenode.kerberos.principal')?.split('@') ?? []
+  const own = nameNodesOf(conf)[0]?.conf ?? conf
+  const [, named] = own.getTrimmed('dfs.namenode.kerberos.principal')?.split('@') ?? []
   const realm = named ?? values('libdefaults/default_realm')[0]
   if (realm === undefined || entries.length === 0) return undefined
   const setting = (key: string, parse: (text: string) => number): number | undefined =>

@@ -3,6 +3,8 @@
  * configuration, in which `key.NAMESERVICE.NAMENODE` overrides the plain `key`, as in Hadoop.
  */
 import {
+  CONTROLLER_KEYS,
+  effectiveKey,
   getNameNodeIds,
   getNameServiceIds,
   promoteKeys,
@@ -33,6 +35,18 @@ export function nameNodesOf(conf: Configuration): readonly NameNode[] {
 
 export function nameservicesOf(conf: Configuration): readonly string[] {
   return [...new Set(nameNodesOf(conf).map(({ nameserviceId }) => nameserviceId))]
+}
+
+/** Lists the session time-outs of the controllers that use the first nameservice's ensemble. */
+export function listSessionTimeouts(
+  conf: Configuration,
+): readonly { readonly key: string; readonly ms: number }[] {
+  const setting = CONTROLLER_KEYS.sessionTimeoutMs
+  const quorums = nameNodesOf(conf).map(node => node.conf.getTrimmed('ha.zookeeper.quorum'))
+  const keys = nameNodesOf(conf)
+    .filter((_, at) => quorums[at] === quorums[0])
+    .map(node => effectiveKey(conf, setting.key, node.nameserviceId, node.namenodeId))
+  return [...new Set(keys)].map(key => ({ key, ms: conf.read({ ...setting, key }) }))
 }
 
 /** Returns true if the key is set explicitly, and not just by Hadoop's defaults. */

@@ -31,3 +31,17 @@ test('if no daemon answers, check has one notice, which names --offline and bato
     },
   ])
 })
+
+test("a server's limits apply to the session time-out of each nameservice", () => {
+  const key = 'ha.zookeeper.session-timeout.ms.logs'
+  const conf = Configuration.fromEntries([
+    ['dfs.nameservices', 'sales,logs'],
+    ['dfs.ha.namenodes.sales', 'nn1,nn2'],
+    ['dfs.ha.namenodes.logs', 'nn1,nn2'],
+    [key, '60000'],
+  ])
+  const servers = [{ address: 'zk1:2181', values: new Map([['maxSessionTimeout', '40000']]) }]
+  const none = { statuses: [], zooCfgs: [], clocks: [], unreadableClocks: [], log4j: '' }
+  const found = judgeRunning({ site: { conf }, servers, ...none })
+  expect(found.filter(({ rule }) => rule === 'session-time-out-running')).toMatchObject([{ key }])
+})

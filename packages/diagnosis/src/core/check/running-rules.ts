@@ -1,5 +1,5 @@
 /** The rules that compare the configuration files with the running daemons. */
-import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
+import { effectiveKey, suffixed } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
@@ -12,7 +12,7 @@ import type { NameserviceStatus } from '../status/status.ts'
 import { haveSameSubjects, isAbout, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
-import { about } from './name-nodes.ts'
+import { about, listSessionTimeouts } from './name-nodes.ts'
 import { findRequestLog } from './request-log.ts'
 import { repeat, repeatStatus } from './status-findings.ts'
 import { findOddLines } from './host-spellings.ts'
@@ -26,7 +26,6 @@ export interface Compared extends Running {
 
 const QUORUM = 'ha.zookeeper.quorum'
 const FENCING = 'dfs.ha.fencing.methods'
-const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
 /**
  * The largest clock difference between hosts that is not reported. It allows for the one-second
  * resolution of the HTTP Date header and for the duration of the request.
@@ -161,18 +160,18 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'session-time-out-running',
     severity: 'warning',
-    find: ({ site, servers }) => {
-      const ms = site.conf.read(SESSION)
-      return servers.flatMap(({ address, values }) => {
-        const min = Number(values.get('minSessionTimeout') ?? 0)
-        const max = Number(values.get('maxSessionTimeout') ?? Infinity)
-        if (ms >= min && ms <= max) return []
-        const why = `${ms} ms is outside the range that the server at ${address} allows, so the server uses ${ms < min ? min : max}`
-        const remedy =
-          'change this key, or change minSessionTimeout, maxSessionTimeout or tickTime in zoo.cfg'
-        return [about(site.conf, SESSION.key, why, remedy)]
-      })
-    },
+    find: ({ site, servers }) =>
+      listSessionTimeouts(site.conf).flatMap(({ key, ms }) =>
+        servers.flatMap(({ address, values }) => {
+          const min = Number(values.get('minSessionTimeout') ?? 0)
+          const max = Number(values.get('maxSessionTimeout') ?? Infinity)
+          if (ms >= min && ms <= max) return []
+          const why = `${ms} ms is outside the range that the server at ${address} allows, so the server uses ${ms < min ? min : max}`
+          const remedy =
+            'change this key, or change minSessionTimeout, maxSessionTimeout or tickTime in zoo.cfg'
+          return [about(site.conf, key, why, remedy)]
+        }),
+      ),
   },
   { name: 'request-log', severity: 'notice', find: findRequestLog },
   {
