@@ -50,7 +50,8 @@ const LAYERS = {
 /**
  * The order of the folders in a package's `src`. A folder may import only from those before it. A
  * folder that is not listed comes last. `cli` needs no order: a command may import `shared`, and of
- * another command only the entry files `command.ts` and `NAME.ts`.
+ * another command only the entry files `command.ts` and `NAME.ts`. `NAME/core` orders the lowest
+ * folders of that package's core. Its other folders may import each other.
  */
 const FOLDERS = {
   hadoop: 'conf protocol ipc security web',
@@ -61,6 +62,7 @@ const FOLDERS = {
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',
+  'diagnosis/core': 'spare',
   host: 'access secrets units daemons configuration resources boot collection logs node',
   setup: 'operations adopt init node',
   console: 'web',

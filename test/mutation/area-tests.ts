@@ -61,7 +61,7 @@ export const AREA_TESTS: Readonly<Record<string, readonly string[]>> = {
     'setup/src/adopt/plan.test.ts',
     'setup/src/adopt/quorum.test.ts',
     'diagnosis/src/core/spare/verdicts.test.ts',
-    'diagnosis/src/core/spare/server-lists.test.ts',
+    'diagnosis/src/core/status/server-lists.test.ts',
     'diagnosis/src/core/status/forecast.test.ts',
     'setup/src/adopt/site-services.test.ts',
     'setup/src/adopt/carry-out.slow.test.ts',

@@ -19,6 +19,14 @@ function findProblem({ from, to, order, isTypeOnly }) {
   return `${from}/ must not import from ${to}/. See FOLDERS in .oxlint.config.mjs.`
 }
 
+/** Orders the lowest folders inside `core/`. `from` and `to` are the paths of files below it. */
+function findCoreProblem({ from, to, order = [] }) {
+  const [own, other] = [from, to].map(path => /^([^/]+)\//.exec(path)?.[1])
+  if (!order.includes(own) || other === undefined) return undefined
+  if (order.slice(0, order.indexOf(own) + 1).includes(other)) return undefined
+  return `core/${own}/ must not import from core/${other}/. See FOLDERS in .oxlint.config.mjs.`
+}
+
 /** In `cli`, each folder except `shared` is a command. `file` is the path inside the folder `to`. */
 function findCommandProblem({ from, to, file }) {
   if (from === to || to === undefined || to === 'shared') return undefined
@@ -30,16 +38,18 @@ function findCommandProblem({ from, to, file }) {
 const importsPointDown = {
   meta: { schema: [{ type: 'object' }] },
   create({ filename, options: [folders], report }) {
-    const [, name, from] = SOURCE.exec(filename)
+    const [, name, from, ownFile] = SOURCE.exec(filename)
+    const coreOrder = folders[`${name}/core`]?.split(' ')
     const order = folders[name]?.split(' ')
     const check = node => {
       if (!node.source?.value?.startsWith('.')) return
       const [, , to, file] = SOURCE.exec(resolve(dirname(filename), node.source.value)) ?? []
       const isTypeOnly = (node.importKind ?? node.exportKind) === 'type'
-      const message =
-        name === 'cli'
-          ? findCommandProblem({ from, to, file })
-          : findProblem({ from, to, order, isTypeOnly })
+      const isInCore = from === 'core' && to === 'core'
+      const inFolders = isInCore
+        ? findCoreProblem({ from: ownFile, to: file, order: coreOrder })
+        : findProblem({ from, to, order, isTypeOnly })
+      const message = name === 'cli' ? findCommandProblem({ from, to, file }) : inFolders
       if (message !== undefined) report({ node, message })
     }
     return {

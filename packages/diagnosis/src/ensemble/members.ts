@@ -55,7 +55,7 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
 /**
  * During a rolling restart the servers may report different memberships, so the leader's is
  * preferred. Returns undefined if the server `asked` is the best source. Apache's leader may show an
- * old membership in its znode: see `core/spare/leader-list.ts`.
+ * old membership in its znode: see `core/status/leader-list.ts`.
  */
 async function readLeadersList(
   access: ServerAccess,

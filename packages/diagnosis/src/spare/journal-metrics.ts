@@ -1,7 +1,7 @@
 /** Reads from a JournalNode's `/jmx` which journals it keeps, and what it has written to them. */
 import { httpPolicy, JOURNALNODE_KEYS, journalNodeBean, journalNodeSoftware } from '@baton/hadoop'
 import { readBean, type Bean, type WebEndpoint } from '@baton/hadoop'
-import type { JournalMetrics, JournalNodeMetrics } from '../core/spare/journal-members.ts'
+import type { JournalMetrics, JournalNodeMetrics } from '../core/spare-view/journal-members.ts'
 import { hostOf, portOf } from '../core/status/answers.ts'
 import { ANSWER_WITHIN_MS, type Answer } from '../core/status/facts.ts'
 import { silent } from '../status/answer-of.ts'

@@ -1,8 +1,8 @@
 /** Asks the active NameNode and the JournalNodes who takes the edits of a journal. */
 import { JOURNAL_STATUS, parseChannels, type ReportedChannel } from '@baton/hadoop'
 import { maxOf, sleep } from '@baton/runtime'
-import type { JournalReading, Seat } from '../core/spare/journal-members.ts'
-import { pairWithChannels, type NamedJournalNode } from '../core/spare/journal-seats.ts'
+import type { JournalReading, Seat } from '../core/spare-view/journal-members.ts'
+import { pairWithChannels, type NamedJournalNode } from '../core/spare-view/journal-seats.ts'
 import { valueOf } from '../core/status/answers.ts'
 import type { Answer } from '../core/status/facts.ts'
 import { NotInAnswer, toAnswer } from '../status/answer-of.ts'

@@ -1,5 +1,5 @@
 /** Finds out which daemons share a host with a NameNode. */
-import { peerAddressOf } from '../core/spare/server-lists.ts'
+import { peerAddressOf } from '../core/status/server-lists.ts'
 import type { NameserviceFacts } from '../core/status/facts.ts'
 import { locate, type Viewpoint } from './shared-hosts.ts'
 

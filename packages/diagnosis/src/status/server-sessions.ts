@@ -7,7 +7,7 @@ import { formatAddress, parseAddress, type Address, type Runtime } from '@baton/
 import { isWildcard } from '@baton/server/membership'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
 import type { MemberList } from '../core/spare/cluster.ts'
-import { isApacheLeader } from '../core/spare/leader-list.ts'
+import { isApacheLeader } from '../core/status/leader-list.ts'
 import {
   configOf,
   findVoter,
@@ -15,7 +15,7 @@ import {
   isSameServer,
   listServerLists,
   votersIn,
-} from '../core/spare/server-lists.ts'
+} from '../core/status/server-lists.ts'
 import { isServing, portOf } from '../core/status/answers.ts'
 import { isStandalone } from '../core/status/ensemble.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'

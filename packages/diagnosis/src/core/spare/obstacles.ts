@@ -24,7 +24,7 @@ import {
   requireOneActive,
   requireService,
 } from './roles.ts'
-import { isExternal } from './tally.ts'
+import { isExternal } from './external-hosts.ts'
 
 interface Need {
   readonly of: readonly Loss['purpose'][]

@@ -1,7 +1,6 @@
 /** Says what remains of one party's list of members without the members of a host. */
-import { hostOf } from '../status/answers.ts'
-import { isOutsideKubernetes } from '../status/pods.ts'
 import type { Loss, Member, MemberList, QuorumPart } from './cluster.ts'
+import { isExternal } from './external-hosts.ts'
 import { isQuorum } from './lists.ts'
 
 export interface Quorum {
@@ -51,11 +50,6 @@ export function tally(quorum: Quorum, loss: Loss): Tally {
   }
   const leftCount = voters.length - lostCount - out.length
   return { voterCount: voters.length, lostCount, isOneHidden, out, leftCount, holds }
-}
-
-/** True if all members have the names of hosts outside Kubernetes. */
-export function isExternal(members: readonly Member[] = []): boolean {
-  return members.length > 0 && members.every(({ address }) => isOutsideKubernetes(hostOf(address)))
 }
 
 function listVoters({ part, members, list }: Quorum): readonly Member[] {

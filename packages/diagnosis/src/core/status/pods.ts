@@ -44,18 +44,6 @@ export function podOf(
   return name === undefined ? undefined : { name, namespace }
 }
 
-/** The forms of the names of Services and pods, also as the search path of a pod completes them. */
-const CLUSTER_NAME = /^(?:[^.]+-\d+\.)?[^.]+(?:\.[^.]+)?$|\.(?:svc|pod)(?:\.|$)/
-/** `zk-1.example.com` has the form POD.SERVICE.NAMESPACE, but these are no likely namespaces. */
-const PUBLIC_DOMAIN = /^[^.]+\.[^.]+\.(?:com|org|edu|gov)$/
-/** A host that is named after its daemon. Any other name may be that of a node, with `hostNetwork`. */
-const DEDICATED_HOST = /^(?:zk|zoo|zookeeper|jn|journal|journalnode)-?\d*\./i
-
-/** True if the name of a host shows that it is no pod, no Service and no node. */
-export function isOutsideKubernetes(host: string): boolean {
-  return DEDICATED_HOST.test(host) && (PUBLIC_DOMAIN.test(host) || !CLUSTER_NAME.test(host))
-}
-
 /** True if the NameNodes run in pods. */
 export function runsInPods(view: Pick<NameserviceFacts, 'kubernetes' | 'nameNodes'>): boolean {
   return view.nameNodes.some(({ host }) => podOf(view, host) !== undefined)

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
-import { hostOf } from '../status/answers.ts'
-import { NO_ANSWER, REFUSED } from '../status/facts.ts'
+import { hostOf } from './answers.ts'
+import { NO_ANSWER, REFUSED } from './facts.ts'
 import { chooseConfig } from './leader-list.ts'
-import { findObstacles, listAssumptions } from './obstacles.ts'
+import { findObstacles, listAssumptions } from '../spare/obstacles.ts'
 import { listServerLists } from './server-lists.ts'
 import { viewServers } from './server-members.ts'
 

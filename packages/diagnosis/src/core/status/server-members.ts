@@ -1,7 +1,7 @@
 /** Decides which coordination servers could vote. Their own lists say which of them do. */
-import { hasDiskFault, valueOf } from '../status/answers.ts'
-import type { CoordinationServerFacts } from '../status/facts.ts'
-import type { Member } from './cluster.ts'
+import { hasDiskFault, valueOf } from './answers.ts'
+import type { CoordinationServerFacts } from './facts.ts'
+import type { Member } from '../spare/cluster.ts'
 
 export function viewServers(
   servers: readonly CoordinationServerFacts[],

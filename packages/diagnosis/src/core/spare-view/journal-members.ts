@@ -9,7 +9,7 @@ import { maxOf, type Software } from '@baton/runtime'
 import { valueOf, whyNot } from '../status/answers.ts'
 import type { Answer, JournalNodeFacts } from '../status/facts.ts'
 import { JOURNAL_FAULTS } from '../status/journal-faults.ts'
-import type { Member } from './cluster.ts'
+import type { Member } from '../spare/cluster.ts'
 
 /** Hadoop's JournalNode caches these values for up to ten seconds. */
 export interface JournalMetrics {

@@ -8,10 +8,10 @@
  * If all followers agree on another list, theirs is assumed, and the leader's is kept as `shown`.
  */
 import { readQuorumRule } from '@baton/server/membership'
-import { valueOf } from '../status/answers.ts'
-import type { CoordinationServerFacts } from '../status/facts.ts'
-import type { MemberList } from './cluster.ts'
-import { describeList, groupLists, isQuorum } from './lists.ts'
+import { valueOf } from './answers.ts'
+import type { CoordinationServerFacts } from './facts.ts'
+import type { MemberList } from '../spare/cluster.ts'
+import { describeList, groupLists, isQuorum } from '../spare/lists.ts'
 
 type Servers = readonly CoordinationServerFacts[]
 

@@ -3,8 +3,8 @@ import { describeStall } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import type { NameNodeFacts } from '../status/facts.ts'
 import type { ControllerStatus, NameNodeStatus } from '../status/status.ts'
-import type { NameNodeView } from './cluster.ts'
-import { viewObserver, type ObserverSite } from './observers.ts'
+import type { NameNodeView } from '../spare/cluster.ts'
+import { viewObserver, type ObserverSite } from './observer-view.ts'
 
 export interface NameNodeReading extends Pick<NameNodeView, 'isHere' | 'isUpgrading'> {
   readonly node: NameNodeStatus
