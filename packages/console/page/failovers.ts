@@ -155,7 +155,7 @@ function bar(
   )
 }
 
-function steps({ steps: all, omittedCount }: Failover): Element {
+function steps({ nameservice, steps: all, omittedCount }: Failover): Element {
   const half = omittedCount === 0 ? -1 : all.length / 2
   return element(
     'ol',
@@ -165,7 +165,9 @@ function steps({ steps: all, omittedCount }: Failover): Element {
         ? element(
             'li',
             {},
-            withCode(`… ${omittedCount} more, which ${cmd`baton explain --json`} shows …`),
+            withCode(
+              `… ${omittedCount} more, which ${cmd`baton explain -ns ${nameservice} --json`} shows …`,
+            ),
           )
         : undefined,
       element(

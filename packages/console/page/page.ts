@@ -1,7 +1,7 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
-import { ageText, markQuoted, unmarked, visibleText } from '@baton/runtime'
+import { ageText, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
@@ -162,7 +162,7 @@ function buildParts(): readonly Part[] {
 function heardFinding(node: HeardNameservice['nameNodes'][number]): ShownFinding {
   const { id, sinceMs, reason, advice } = node
   const severity = `since ${dayOf(sinceMs)} ${timeOfDay(sinceMs)}`
-  return { severity, about: id, why: reason, remedy: advice && markQuoted(advice) }
+  return { severity, about: id, why: reason, remedy: advice }
 }
 
 function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns' | 'stalls'> {

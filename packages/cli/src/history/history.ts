@@ -1,5 +1,5 @@
 /** `baton history` and `baton explain`: show which NameNode became active when, and why. */
-import { commandCompleter } from '@baton/hadoop'
+import { commandCompleter, getNameServiceIds, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { actionIn, listStalls, roleChanges, type AutomaticAction } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
@@ -74,7 +74,8 @@ async function runWithEvents(
     given.ns,
     asked.map(({ events }) => events),
   )
-  const isExplained = given.isWhyNot && (await explainWhyNot(io, conf, given, collected))
+  const question = { ...given, hasSeveral: hasSeveralNameservices(conf, collected) }
+  const isExplained = given.isWhyNot && (await explainWhyNot(io, conf, question, collected))
   const isEmpty = !isExplained && collected.events.length === 0
   if (isEmpty) for (const problem of collected.problems) io.stderr(`${problem}\n`)
   else printWarnings(io, collected.problems)
@@ -99,11 +100,24 @@ function numbered({ events, nodes }: Collected): readonly Numbered[] {
   return changes.map((change, at) => ({ number: at + 1, change }))
 }
 
+/** True if an id such as nn1 does not tell the reader which nameservice is meant. */
+function hasSeveralNameservices(conf: Configuration, { events }: Collected): boolean {
+  const own = conf.getTrimmedStrings('dfs.internal.nameservices')
+  const configured = own.length > 0 ? own : getNameServiceIds(conf)
+  return new Set([...configured, ...events.map(({ nameserviceId }) => nameserviceId)]).size > 1
+}
+
 /** Returns the attaches from before the first known change, under which they would be listed. */
-function findEarlierActions({ events }: Collected, all: readonly Numbered[]): AutomaticAction[] {
+function findEarlierActions(
+  { events }: Collected,
+  all: readonly Numbered[],
+): readonly (AutomaticAction & { readonly nameserviceId: string })[] {
   const listed = new Set(all.flatMap(({ change }) => change.actions.map(({ atMs }) => atMs)))
-  const actions = events.flatMap(event => actionIn(event) ?? [])
-  return actions.filter(({ kind, atMs }) => kind === 'attach' && !listed.has(atMs))
+  return events.flatMap(event => {
+    const action = actionIn(event)
+    const isEarlier = action?.kind === 'attach' && !listed.has(action.atMs)
+    return isEarlier ? { ...action, nameserviceId: event.nameserviceId } : []
+  })
 }
 
 async function list(
@@ -117,13 +131,18 @@ async function list(
   const found = all.filter(({ change }) => (change.actions.at(-1)?.atMs ?? change.at) >= since)
   const shown = found.slice(0, limit)
   const earlierActions = findEarlierActions(collected, all).filter(({ atMs }) => atMs >= since)
-  const earlier = earlierActions.map(({ atMs, text }) => `${timeText(atMs)}  ${text}\n`).join('')
+  const hasSeveral = hasSeveralNameservices(conf, collected)
+  const earlier = earlierActions
+    .map(
+      ({ atMs, nameserviceId, text }) =>
+        `${timeText(atMs)}  ${hasSeveral ? `${nameserviceId}: ` : ''}${text}\n`,
+    )
+    .join('')
   const stalls = listStalls(collected.events)
     .filter(({ atMs, durationMs, end }) => end === 'open' || atMs + durationMs >= since)
     .toReversed()
     .slice(0, limit)
-  const hasSeveral =
-    new Set([...all.map(({ change }) => change), ...stalls].map(one => one.nameserviceId)).size > 1
+    .map(one => completeFields(commandCompleter(conf, one.nameserviceId), one, ['advice']))
   if (json) {
     const changes = shown.map(({ number, change: { events: _, ...change } }) => ({
       number,
@@ -195,7 +214,8 @@ async function explain(
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
   const page = detectPage(io)
   const isBrief = page.columns !== undefined && !given.isVerbose
+  const hasSeveral = hasSeveralNameservices(conf, collected)
   if (given.json) printJson(io, { number, ...change, advice })
-  else io.stdout(renderChange(change, { advice, gaps, isBrief }, page, complete))
+  else io.stdout(renderChange(change, { advice, gaps, isBrief, hasSeveral }, page, complete))
   return EXIT.ok
 }

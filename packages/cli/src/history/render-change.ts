@@ -24,11 +24,13 @@ interface Additions {
   readonly gaps: readonly string[]
   /** If true, three lines open the text, and the details follow the timeline. */
   readonly isBrief: boolean
+  /** If true, the first line names the nameservice. */
+  readonly hasSeveral: boolean
 }
 
 export function renderChange(
   change: RoleChange,
-  { advice, gaps, isBrief }: Additions,
+  { advice, gaps, isBrief, hasSeveral }: Additions,
   page: Page,
   complete: CompleteCommands,
 ): string {
@@ -38,7 +40,7 @@ export function renderChange(
   const opening = isBrief ? sumUp(change) : describeInFull(change, phases)
   const details = isBrief ? [...phases, ...listChangeDetails(change)] : []
   return [
-    linesText(opening.map(line)),
+    (hasSeveral ? `${change.nameserviceId}: ` : '') + linesText(opening.map(line)),
     linesText(advice.map(text => line(`-> ${text}`))),
     table([['TIME (UTC)', 'WHO', 'WHAT'], ...steps], page),
     linesText(details.map(text => line(`${text}.`))),

@@ -90,11 +90,12 @@ function actionText({ text, namenodeId, restartedAtMs }: AutomaticAction): strin
   return `${text}. ${namenodeId} ran again at ${timeText(restartedAtMs)}`
 }
 
-export function renderWhyNot(findings: readonly RoleExplanation[]): string {
+export function renderWhyNot(findings: readonly RoleExplanation[], hasSeveral = false): string {
   return findings
-    .map(({ namenodeId, since, reason, advice }) => {
+    .map(({ nameserviceId, namenodeId, since, reason, advice }) => {
+      const who = hasSeveral ? `${namenodeId} in ${nameserviceId}` : namenodeId
       const todo = advice === undefined ? '' : `  -> ${advice}\n`
-      return plain(`${namenodeId}, since ${timeText(since)} UTC: ${reason}.`) + `\n${todo}`
+      return plain(`${who}, since ${timeText(since)} UTC: ${reason}.`) + `\n${todo}`
     })
     .join('')
 }

@@ -20,6 +20,13 @@ const OF_HADOOP = {
   advice: "read hadoop-*-zkfc-*.log in Hadoop's log folder on its host",
 }
 
+interface Question {
+  readonly ns: string | undefined
+  readonly json: boolean
+  /** True if the output has to name the nameservices. */
+  readonly hasSeveral: boolean
+}
+
 /**
  * Prints why no failover is happening. The explanation is based on the status of the running
  * daemons and on the controllers' stored events. Returns false if neither is available.
@@ -27,7 +34,7 @@ const OF_HADOOP = {
 export async function explainWhyNot(
   io: CliIo,
   conf: Configuration,
-  { ns, json }: { readonly ns: string | undefined; readonly json: boolean },
+  { ns, json, hasSeveral }: Question,
   { events, own, nodes }: Collected,
 ): Promise<boolean> {
   const runtime = await io.runtime()
@@ -65,7 +72,8 @@ export async function explainWhyNot(
       .map(({ advice: _, ...one }) => one)
     return linesText([...renderJudgement(status, page), '']) + renderWhyNot(shown)
   })
-  const others = renderWhyNot(findings.filter(({ nameserviceId }) => !names.has(nameserviceId)))
+  const unasked = findings.filter(({ nameserviceId }) => !names.has(nameserviceId))
+  const others = renderWhyNot(unasked, hasSeveral)
   io.stdout([others, ...sections].filter(text => text !== '').join('\n'))
   return true
 }

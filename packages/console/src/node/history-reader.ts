@@ -1,12 +1,12 @@
 import type { SharedEventReader } from '@baton/notifications'
 import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
 import { REDIS_URL } from '@baton/notifications/settings'
-import { commandCompleter, completeFields, type Configuration } from '@baton/hadoop'
+import { type Configuration } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
 import { EventTail } from '../web/event-tail.ts'
-import { buildConsoleHistory, type ConsoleHistory } from '../web/failovers.ts'
+import { buildConsoleHistory, withCompleteCommands, type ConsoleHistory } from '../web/failovers.ts'
 
 /**
  * How often the controllers' event files are read. Reading them is expensive, and it is rarely
@@ -78,11 +78,7 @@ export class HistoryReader {
     if (fingerprint === this.#fingerprint) return undefined
     this.#fingerprint = fingerprint
     const history = buildConsoleHistory(mergeEvents(lists), kept.nodes, problems)
-    const failovers = history.failovers.map(one => {
-      const complete = commandCompleter(this.#options.conf, one.nameservice)
-      return { ...one, steps: one.steps.map(step => completeFields(complete, step, ['what'])) }
-    })
-    return { ...history, failovers }
+    return withCompleteCommands(history, this.#options.conf)
   }
 
   close(): void {

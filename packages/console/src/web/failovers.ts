@@ -1,5 +1,6 @@
 /** Turns the controllers' events into the page's list of failovers and their phases. */
-import { durationText } from '@baton/runtime'
+import { commandCompleter, completeFields, Configuration } from '@baton/hadoop'
+import { durationText, markQuoted } from '@baton/runtime'
 import {
   describeChange,
   describeClientWait,
@@ -153,6 +154,27 @@ export function buildConsoleHistory(
     turns: periods,
     heard: summarizeOtherClusters(others, periods),
   }
+}
+
+/** Makes the commands in each part of the history act on the nameservice of that part. */
+export function withCompleteCommands(history: ConsoleHistory, conf: Configuration): ConsoleHistory {
+  const failovers = history.failovers.map(one => {
+    const complete = commandCompleter(conf, one.nameservice)
+    const steps = one.steps.map(step => completeFields(complete, step, ['what']))
+    return { ...completeFields(complete, one, ['why']), steps }
+  })
+  const stalls = history.stalls.map(one =>
+    completeFields(commandCompleter(conf, one.nameserviceId), one, ['advice']),
+  )
+  // The commands for another cluster run on its hosts, which have files of their own.
+  const heard = history.heard.map(one => {
+    const complete = commandCompleter(Configuration.fromEntries([]), one.nameservice)
+    const nameNodes = one.nameNodes.map(({ advice, ...node }) => {
+      return { ...node, advice: advice && complete(markQuoted(advice)) }
+    })
+    return { ...one, nameNodes }
+  })
+  return { ...history, failovers, stalls, heard }
 }
 
 function summarizeOtherClusters(
