@@ -1,6 +1,6 @@
 /** `baton check`: compares the configuration of all hosts with each other and with the daemons. */
 import { dirname } from 'node:path'
-import { commandCompleter, completeFields, ConfigurationError, GssError } from '@baton/hadoop'
+import { ConfigurationError, GssError } from '@baton/hadoop'
 import { maxOf } from '@baton/runtime'
 import {
   applyRules,
@@ -25,9 +25,14 @@ import {
   toUnreadable,
   UNIT_RULES,
   withoutReported,
+  completeAdvice,
+  listOwnNameNodes,
+  nameNameservices,
+  nameservicesOf,
   type Files,
   type Finding,
   type Severity,
+  type ThisHost,
 } from '@baton/diagnosis/check'
 import { groupByHost } from '@baton/diagnosis/status'
 import { readBoot } from '@baton/host/boot/read-boot'
@@ -97,7 +102,8 @@ export async function runCheck({
     const hint = await missingConfigurationHint(io, own)
     throw new InputError(hint.trim()).advising(GIVE_CONF)
   }
-  const identity = client ? [] : await checkIdentity(io, files)
+  const thisHost = client ? undefined : await locateThisHost(io, files)
+  const identity = thisHost ? applyRules(IDENTITY_RULES, thisHost) : []
   // A daemon with the id of another host would only advise a way to start under that id.
   const meant = identity.some(({ rule }) => rule === 'id-of-other-host') ? withoutId(files) : files
   // The daemons come first, because their validation adds its warnings to `files.problems`.
@@ -107,14 +113,13 @@ export async function runCheck({
     : [...identity, ...(await checkFiles(io, files, tried))]
   const refusals = withoutReported([...files.refusals, ...tried.refusals], found)
   const asked = offline || client ? [] : await checkRunningDaemons(io, files)
-  const here = files.sites.find(({ isHere }) => isHere) ?? files.sites[0]
-  const complete = here === undefined ? String : commandCompleter(here.conf, ns)
-  const findings = merged([
+  const distinct = merged([
     ...(await clientFindings(files, client)),
     ...applyRules(START_RULES, refusals),
     ...atBoot.flatMap(facts => applyRules(BOOT_RULES, facts)),
     ...joinFindings(found, asked),
-  ]).map(one => completeFields(complete, one, ['remedy']))
+  ])
+  const findings = await withNameservices(io, all, distinct, ns)
   const clients = await clientWaits(files)
   const boot = atBoot.map(forecastBoot)
   const page = detectPage(io)
@@ -154,11 +159,26 @@ function restrictToNameservice(files: Files, nameservice: string): Files {
   return { ...files, sites }
 }
 
-async function checkIdentity(io: CliIo, { sites }: Files): Promise<readonly Finding[]> {
+async function locateThisHost(io: CliIo, { sites }: Files): Promise<ThisHost | undefined> {
   const conf = sites.find(({ isHere }) => isHere)?.conf
-  if (conf === undefined) return []
+  if (conf === undefined) return undefined
   const hosts = await groupByHost(await io.runtime(), io.localAddresses(), listNameNodeHosts(conf))
-  return applyRules(IDENTITY_RULES, { conf, hosts })
+  return { conf, hosts }
+}
+
+/** Makes the findings and their commands name their nameservices. `files` have all of these. */
+async function withNameservices(
+  io: CliIo,
+  files: Files,
+  findings: readonly Finding[],
+  asked: string | undefined,
+): Promise<readonly Finding[]> {
+  const { conf } = files.sites.find(({ isHere }) => isHere) ?? files.sites[0] ?? {}
+  if (conf === undefined) return findings
+  const complete = (finding: Finding): Finding => completeAdvice(conf, finding, asked)
+  if (files.sites.every(site => nameservicesOf(site.conf).length < 2)) return findings.map(complete)
+  const thisHost = await locateThisHost(io, files)
+  return nameNameservices(findings, thisHost ? listOwnNameNodes(thisHost) : []).map(complete)
 }
 
 function withoutId(files: Files): Files {

@@ -78,6 +78,15 @@ export function isAbout(
   return subjects.some(one => one.kind === kind && one.id === id)
 }
 
+/** True for a NameNode, its controller and its fencing, which belong to a single nameservice. */
+export function isAtNameNode({ kind }: SubjectRef): boolean {
+  return kind === 'namenode' || kind === 'zkfc' || kind === 'fencing'
+}
+
+export function listNameservices({ subjects = [] }: Partial<About<Subject>>): readonly string[] {
+  return [...new Set(subjects.flatMap(({ nameservice }) => nameservice ?? []))]
+}
+
 /** True if `whole` is the daemon, all daemons of its kind, or its nameservice. */
 export function includesDaemon(whole: SubjectRef, daemon: SubjectRef): boolean {
   if (whole.kind === 'nameservice') return true

@@ -58,6 +58,14 @@ test.each([
   },
 )
 
+test.each([
+  ['a federation', 'baton status, baton switchover -ns NAMESERVICE'],
+  ['one nameservice', 'baton status, baton switchover'],
+])('with %s, advice about no known nameservice reads "%s"', (name, expected) => {
+  const complete = commandCompleter(SITES[name], undefined)
+  expect(complete(cmd`baton status, baton switchover`)).toBe(cmd`${expected}`)
+})
+
 test("commands in users' text and in quoted logs stay as they are", () => {
   const text = 'paused by ann: do not run baton resume or `sudo -u hdfs hdfs dfsadmin -report`'
   expect(commandCompleter(SITES['--conf FILE'], 'b')(text)).toBe(text)

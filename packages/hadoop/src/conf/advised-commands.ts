@@ -29,7 +29,13 @@ const PATTERNS = Object.entries(COMMANDS).map(([option, names]) => ({
   pattern: new RegExp(`(sudo -u \\S+ )?(?<![\\w/-])(baton|hdfs) (${names})(?![\\w-])`, 'g'),
 }))
 
-/** `nameservice` is undefined if the advice is about all nameservices. */
+/** These commands refuse to run in a federation unless they know their nameservice. */
+const NEEDS_ONE = /^(?:switchover|pause|resume|retry|haadmin|client-config|fence test)$/
+
+/**
+ * `nameservice` is undefined if the advice is about all nameservices, or about an unknown one. A
+ * command that needs one then gets a placeholder.
+ */
 export function commandCompleter(
   conf: Configuration,
   nameservice: string | undefined,
@@ -43,8 +49,9 @@ export function commandCompleter(
       const rest = text.slice(at + all.length)
       const add = (flag: string, value: string | undefined): string =>
         value === undefined || rest.startsWith(` ${flag}`) ? '' : ` ${flag}${shellWord(value)}`
+      const chosen = nameservice ?? (NEEDS_ONE.test(command) ? placeholderIn(conf) : undefined)
       const selection =
-        option === '' || isImplied(conf, nameservice, program) ? '' : add(option, nameservice)
+        option === '' || isImplied(conf, nameservice, program) ? '' : add(option, chosen)
       if (program === 'baton')
         return `${sudo ?? ''}baton${add('--conf ', file ?? named)} ${command}${selection}`
       if (rest.startsWith(' -conf ')) return all
@@ -54,6 +61,12 @@ export function commandCompleter(
     mapCommands(markSentAdvice(text), command =>
       PATTERNS.reduce(complete, command.replaceAll('sudo -u hdfs ', `sudo -u ${account} `)),
     )
+}
+
+function placeholderIn(conf: Configuration): string | undefined {
+  const hasSeveral = (key: string): boolean | undefined => conf.getRaw(key)?.includes(',')
+  const isFederated = hasSeveral('dfs.internal.nameservices') ?? hasSeveral('dfs.nameservices')
+  return isFederated ? 'NAMESERVICE' : undefined
 }
 
 /** Returns true if `program` finds this nameservice in the site files without an option. */

@@ -2,6 +2,7 @@
 import { ConfigurationError, type ConfigurationProblem } from '@baton/hadoop'
 import { applyRule, findCause, sortBySeverity } from '../findings.ts'
 import type * as shared from '../findings.ts'
+import { listNameservices, listSubjectsOf, named } from '../subjects.ts'
 
 /** The severities that `baton check` uses, the most severe first. */
 export const SEVERITIES = ['error', 'warning', 'notice'] as const
@@ -37,16 +38,25 @@ export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): 
  * Merges identical findings from several hosts, and sorts the result with the most severe first.
  */
 export function merged(findings: readonly Finding[]): readonly Finding[] {
-  const each = new Map<string, Finding>()
-  for (const finding of findings) {
-    const name = JSON.stringify([finding.severity, finding.key, finding.why])
-    const files = [...(each.get(name)?.files ?? []), ...finding.files]
-    each.set(name, { ...finding, files: [...new Set(files)] })
-  }
-  const all = [...each.values()]
+  const all = mergeAlike(findings, one => [one.severity, one.key, one.why, listNameservices(one)])
   // `baton check` hides or renames some findings of `baton status`, so a cause may be missing here.
   const withoutCause = ({ causedBy: _, ...finding }: Finding): Finding => finding
   return sortBySeverity(all.map(one => (findCause(all, one) ? one : withoutCause(one))))
+}
+
+/** Joins the files and the subjects of the findings for which `identify` returns equal data. */
+export function mergeAlike(
+  findings: readonly Finding[],
+  identify: (finding: Finding) => unknown,
+): readonly Finding[] {
+  const each = new Map<string, Finding>()
+  for (const finding of findings) {
+    const name = JSON.stringify(identify(finding))
+    const both = [each.get(name) ?? finding, finding]
+    const files = [...new Set(both.flatMap(one => one.files))]
+    each.set(name, { ...finding, files, ...(finding.subjects && named(listSubjectsOf(both))) })
+  }
+  return [...each.values()]
 }
 
 /** Converts a mistake in the configuration into a finding of `baton check`. */

@@ -6,7 +6,7 @@ import {
   suffixed,
   type Configuration,
 } from '@baton/hadoop'
-import { named } from '../subjects.ts'
+import { named, type Subject } from '../subjects.ts'
 import { locate } from '../status/daemons.ts'
 import type { HostFacts } from '../status/facts.ts'
 import { findCopiedId, findLoopbackNames, NAME_NODE_ID_KEY } from '../status/identity.ts'
@@ -31,6 +31,18 @@ function listPlaces(conf: Configuration) {
 export function listNameNodeHosts(conf: Configuration): readonly string[] {
   // The rules report an invalid address when they read it again.
   return new ProblemCollector().read(() => listPlaces(conf), []).map(({ host }) => host)
+}
+
+export function listOwnNameNodes({ conf, hosts }: ThisHost): readonly Subject[] {
+  return new ProblemCollector()
+    .read(() => listPlaces(conf), [])
+    .filter(({ host }) => hosts.some(({ names, isLocal }) => isLocal && names.includes(host)))
+    .map(({ nameserviceId, id, host }) => ({
+      nameservice: nameserviceId,
+      kind: 'namenode',
+      id,
+      host,
+    }))
 }
 
 /** Returns the id that the files give to the NameNode of this host in `nameservice`. */

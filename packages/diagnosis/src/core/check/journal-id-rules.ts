@@ -3,6 +3,7 @@ import { effectiveKey } from '@baton/hadoop'
 import { majorityOf } from '@baton/journal'
 import { cmd } from '@baton/runtime'
 import type { NameserviceStatus } from '../status/status.ts'
+import { named } from '../subjects.ts'
 import type { Running } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
@@ -57,5 +58,6 @@ function describeJournal(
   const id = node?.conf.getTrimmed(KEY)?.replace(/^.*\//, '')
   const key = effectiveKey(conf, KEY, nameservice)
   const why = `the running JournalNodes have no journal with the id "${id}"`
-  return { key, files: findFilesThatSet(conf, key), why }
+  const journal = named([{ nameservice, kind: 'journalnode', id: null, host: null }])
+  return { ...journal, key, files: findFilesThatSet(conf, key), why }
 }

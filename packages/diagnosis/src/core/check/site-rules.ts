@@ -32,6 +32,7 @@ import {
 } from '@baton/zkfc'
 import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
+import { listNameservices, named } from '../subjects.ts'
 import { SITE_SETTINGS } from '../known-keys.ts'
 import { ADVICE_WITHOUT_HA } from '../status/conversion.ts'
 import type { Site } from './facts.ts'
@@ -335,9 +336,10 @@ function findHealthBackoff(conf: Configuration): readonly Found[] {
     const add =
       own === undefined ? `set ${LIFELINE_ADDRESS}.${nameserviceId}.ID for each NameNode, and ` : ''
     const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after ${cmd`baton switchover`}, and each controller after its NameNode`
-    return [about(conf, key, why, remedy)]
+    const all = named([{ nameservice: nameserviceId, kind: 'namenode', id: null, host: null }])
+    return [{ ...about(conf, key, why, remedy), ...all }]
   })
-  return [...new Map(found.map(one => [one.key, one])).values()]
+  return [...new Map(found.map(one => [`${one.key} ${listNameservices(one)}`, one])).values()]
 }
 
 const FENCES_NOTHING =

@@ -1,5 +1,12 @@
 /** The daemons of a nameservice, and where the subjects of its findings are. */
-import { named, type About, type Named, type Subject, type SubjectRef } from '../subjects.ts'
+import {
+  named,
+  isAtNameNode,
+  type About,
+  type Named,
+  type Subject,
+  type SubjectRef,
+} from '../subjects.ts'
 import { hostOf, portOf } from './answers.ts'
 import { findHost, listListeningIps } from './evidence.ts'
 import type { Answer, Daemon, NameNodeFacts, NameserviceFacts } from './facts.ts'
@@ -41,8 +48,7 @@ export function toSubject(places: Places, { kind, id }: SubjectRef): Subject {
 function findHostOf({ nameNodes }: Places, { kind, id }: SubjectRef): string | null {
   if (id === null || kind === 'host') return id
   if (kind === 'journalnode' || kind === 'server') return hostOf(id)
-  const isAtNameNode = kind === 'namenode' || kind === 'zkfc' || kind === 'fencing'
-  const node = isAtNameNode ? nameNodes.find(one => one.id === id) : undefined
+  const node = isAtNameNode({ kind, id }) ? nameNodes.find(one => one.id === id) : undefined
   return node === undefined ? null : hostOf(node.address)
 }
 
