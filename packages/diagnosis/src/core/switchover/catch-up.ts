@@ -6,6 +6,7 @@
  * then lacks only the edits that were written during the load, so a switchover costs least.
  */
 import { LAG_TXNS_MAX } from '@baton/zkfc'
+import { isAbout } from '../subjects.ts'
 import type { TailingPeriods } from '../comparison/tailing.ts'
 import { estimateLoadMs } from '../status/edit-loading.ts'
 import { ruleOf } from '../status/rules/index.ts'
@@ -88,7 +89,7 @@ export function whyNotWait(
     from.stall ||
     from.isHealthy === false ||
     from.controller?.report?.silence ||
-    findings.some(one => one.about === from.id && ruleOf(one).affectsOnlyClients)
+    findings.some(one => isAbout(one, 'namenode', from.id) && ruleOf(one).affectsOnlyClients)
   if (isFailing) return `${from.id} fails to serve its clients`
   return to && whyNotTarget(to)
 }

@@ -1,5 +1,6 @@
 /** Rules for running daemons whose lists of members differ, as in the middle of a change. */
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import type { MemberList } from '../../spare/cluster.ts'
 import { groupLists, nameParties } from '../../spare/lists.ts'
 import type { View } from '../view.ts'
@@ -52,7 +53,7 @@ export const LIST_RULES = defineRules([
           : 'the running daemons have another list than the files'
       const why = `${gist ?? lead}: ${describeGroups(groups)}`
       const remedy = `write the wanted list into dfs.namenode.shared.edits.dir on every host. Then restart ${nameOutdated(groups, journalNodes)}. Restart the active NameNode only after ${cmd`baton switchover`}`
-      return [{ about: 'lists of JournalNodes', why, remedy, ...(gist && { gist }) }]
+      return [{ ...about('journalLists'), why, remedy, ...(gist && { gist }) }]
     },
   },
   {
@@ -66,7 +67,7 @@ export const LIST_RULES = defineRules([
       if (groups.size <= 1 || view.ensemble?.gap !== undefined) return []
       const why = `the running servers have different voters: ${describeGroups(groups)}`
       const remedy = `write the wanted list into every zoo.cfg. Then restart ${nameOutdated(groups)}: one at a time, and the leader last. Stop the servers that leave only after that`
-      return [{ about: 'lists of coordination servers', why, remedy }]
+      return [{ ...about('serverLists'), why, remedy }]
     },
   },
   {
@@ -80,7 +81,7 @@ export const LIST_RULES = defineRules([
       lists
         .filter(({ shown }) => shown !== undefined)
         .map(({ name }) => ({
-          about: name,
+          ...about('host', name),
           why: 'this leader shows another list of servers than all its followers. Apache ZooKeeper shows the list from an old snapshot until it has followed once, so the list of the followers was judged. If the leader was not restarted after the change, it still runs with the old list',
           remedy: 'restart this server with the zoo.cfg of its followers, which settles both cases',
         })),
@@ -97,7 +98,7 @@ export const LIST_RULES = defineRules([
       if (groups.size <= 1) return []
       const why = `the controllers know different coordination servers: ${describeGroups(groups)}`
       const remedy = `write the wanted list into ha.zookeeper.quorum on every host. Then restart ${nameOutdated(groups, view.coordinationServers)}`
-      return [{ about: 'lists of the controllers', why, remedy }]
+      return [{ ...about('controllerLists'), why, remedy }]
     },
   },
 ])

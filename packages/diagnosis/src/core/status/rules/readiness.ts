@@ -3,6 +3,7 @@ import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
+import { about } from '../../subjects.ts'
 import { isBusy, reportOf, valueOf } from '../answers.ts'
 import { firewallOf, commandToRestart } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
@@ -49,13 +50,20 @@ export const READINESS_RULES = defineRules([
       if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
         const wait = `wait while the number of its reported blocks grows. ${IF_IT_LASTS}`
         const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
-        return [{ about: from.id, why, remedy, ...forbidRiskyFailover(view) }]
+        return [{ ...about('namenode', from.id), why, remedy, ...forbidRiskyFailover(view) }]
       }
       const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
       const remedy = adviseHandover(view, view.dueHandover)
       // The standby's count of queued reports may be 10 s old, and DataNodes may have yet to report.
       const caution = valueOf(from.safeMode) === '' ? {} : { never: NEVER_AFTER_OLD_IMAGE }
-      return [{ about: from.id, why: `${why}. ${to.id} could serve ${share}`, remedy, ...caution }]
+      return [
+        {
+          ...about('namenode', from.id),
+          why: `${why}. ${to.id} could serve ${share}`,
+          remedy,
+          ...caution,
+        },
+      ]
     },
   },
   {
@@ -82,7 +90,7 @@ export const READINESS_RULES = defineRules([
       ...findLagging(view)
         .filter(({ node }) => !findOverdue(node))
         .map(({ node, behindTxns, durationMs }) => ({
-          about: node.id,
+          ...about('namenode', node.id),
           why: `it lacks ${behindTxns} edits. Loading them would add about ${secondsText(durationMs)} to a failover`,
           remedy:
             (behindTxns > LAG_TXNS_MAX ? adviseCatchUp(view, node) : '') +
@@ -105,7 +113,11 @@ export const ACTIVE_SERVICE_RULES = defineRules([
         const why = valueOf(node.safeMode) ?? ''
         if (why === '' || view.dueHandover !== undefined) return []
         return [
-          { about: node.id, why: `clients cannot write: ${why}`, ...adviseOnActive(view, node) },
+          {
+            ...about('namenode', node.id),
+            why: `clients cannot write: ${why}`,
+            ...adviseOnActive(view, node),
+          },
         ]
       }),
   },
@@ -124,7 +136,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
         )
         const why = `${lost}, so clients miss blocks. DataNodes that send heartbeats: ${counts.join(', ')}`
         const remedy = adviseOnSilentDataNodes(view, node)
-        return [{ about: node.id, why, remedy, ...forbidRiskyFailover(view) }]
+        return [{ ...about('namenode', node.id), why, remedy, ...forbidRiskyFailover(view) }]
       }),
   },
   {
@@ -136,7 +148,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
       view.active.flatMap(node => {
         if (node.hasOnlyWithdrawnDataNodes) {
           return {
-            about: node.id,
+            ...about('namenode', node.id),
             why: 'each of its live DataNodes is marked for decommission or maintenance, so no file can be stored',
             remedy: `unless that is intended, correct the files of dfs.hosts.exclude and dfs.hosts on the hosts of all NameNodes, and run ${cmd`hdfs dfsadmin -fs hdfs://${view.nameservice} -refreshNodes`}. Also start any DataNodes that are down`,
           }
@@ -146,7 +158,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
         const isExplained = describeLostDataNodes(node, view) ?? view.dueHandover
         if (isExplained || isBusy(node) || valueOf(node.safeMode) !== '') return []
         return {
-          about: node.id,
+          ...about('namenode', node.id),
           why: 'no DataNode has registered with it, so no file can be stored',
           remedy:
             'start the DataNodes. If they run or keep exiting, follow "No DataNode registers" in deploy/runbook.md',
@@ -155,7 +167,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
   },
 ])
 
-type Explanation = Omit<Found, 'about'> | undefined
+type Explanation = Omit<Found, 'subjects'> | undefined
 type Explain = (view: View, node: NameNodeFacts, obstacle: Obstacle) => Explanation
 
 /** An obstacle has no explanation here if another rule reports its cause, as for a pause or a lag. */
@@ -218,7 +230,9 @@ function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
   }
   return obstacles.flatMap(obstacle => {
     const found = EXPLANATIONS[obstacle.kind]?.(view, node, obstacle)
-    return found === undefined ? [] : [{ about: node.id, gist: obstacle.text, ...found }]
+    return found === undefined
+      ? []
+      : [{ ...about('namenode', node.id), gist: obstacle.text, ...found }]
   })
 }
 
