@@ -239,8 +239,6 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
 /** The reasons that apply in both directions. */
 function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
   const { part, view, obstacles = [], startProblems = [] } = facts
-  const named = [...obstacles, ...(facts.proposal?.obstacles ?? [])]
-  const isNamed = (problem: string): boolean => named.some(({ text }) => problem.includes(text))
   const isSingle =
     part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
   return [
@@ -250,15 +248,13 @@ function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
       ? ['This is the only coordination server, so no failover is possible while it restarts.']
       : []),
     ...obstacles.map(refusalOf),
-    ...startProblems
-      .filter(problem => !isNamed(problem))
-      .map(problem => ({
-        text: `The ${NOUNS[part]} could not be started as before: ${problem}`,
-        remedy: isUndo
-          ? (adviseStartByHand(facts.record) ??
-            `Repair that, or correct "start" in ${recordPath(part)}.`)
-          : 'Repair that first.',
-      })),
+    ...startProblems.map(problem => ({
+      text: `The ${NOUNS[part]} could not be started as before: ${problem}`,
+      remedy: isUndo
+        ? (adviseStartByHand(facts.record) ??
+          `Repair that, or correct "start" in ${recordPath(part)}.`)
+        : 'Repair that first.',
+    })),
   ]
 }
 

@@ -149,7 +149,7 @@ async function surveyPart(
   return {
     ...facts,
     proposal,
-    startProblems: await startProblems(host, proposal.adoption.start),
+    startProblems: await startProblems(host, proposal.adoption.start, proposal.obstacles),
     trial,
     view: await readSettledView(around, part, await askerOf(host, identity)),
   }
@@ -175,7 +175,7 @@ async function surveyUndo(
   const obstacles = [...links, ...(await sideEffectsAround(host, record, daemon))]
   if (isRetired(disabled)) return { obstacles }
   return {
-    startProblems: await wayBackProblems(host, record),
+    startProblems: await wayBackProblems(host, record, obstacles),
     obstacles,
     ...(record.part === 'zkfc' && { trial: await cluster.trial(record.identity) }),
     ...(daemon && {
@@ -240,8 +240,12 @@ async function sideEffectsAround(
 }
 
 /** Hadoop's scripts and Java may have changed since the adoption, so the script is tried again. */
-async function wayBackProblems(host: Host, { start }: Adoption): Promise<readonly string[]> {
-  const problems = await startProblems(host, start)
+async function wayBackProblems(
+  host: Host,
+  { start }: Adoption,
+  known: readonly Obstacle[],
+): Promise<readonly string[]> {
+  const problems = await startProblems(host, start, known)
   if (problems.length > 0 || start.by === 'command') return problems
   if (start.by === 'unit') {
     const program = await ownProgramOf(host, start.unit)

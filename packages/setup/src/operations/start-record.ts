@@ -1,5 +1,6 @@
 /** Records how a daemon was started, verifies that this would work again, and does it. */
 import { dirname, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { findLostClassPathEntry } from '@baton/host/daemons/class-path'
 import { must, waitFor } from '@baton/host/access/commands'
 import {
@@ -11,7 +12,7 @@ import {
 import type { Daemon, DaemonKind } from '@baton/host/daemons/daemons'
 import { FLAG_VARIABLES } from '@baton/host/daemons/flags'
 import type { Account, Attributes, HostProcess, Variables } from '@baton/host/access/host-reader'
-import { requireNone } from '@baton/host/access/obstacle'
+import { requireNone, type Obstacle } from '@baton/host/access/obstacle'
 import { sideEffectsOf, type NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
 import { systemctl } from './systemctl.ts'
@@ -152,9 +153,13 @@ export function describeStart(record: StartRecord): string {
   return `as ${record.user} with ${how}`
 }
 
-/** Returns sentences that say why `startAsRecorded` would fail. */
-export async function startProblems(host: Host, record: StartRecord): Promise<readonly string[]> {
-  if (record.by === 'unit') return unitProblems(host, record)
+/** Returns sentences that say why `startAsRecorded` would fail, apart from the `known` obstacles. */
+export async function startProblems(
+  host: Host,
+  record: StartRecord,
+  known: readonly Obstacle[] = [],
+): Promise<readonly string[]> {
+  if (record.by === 'unit') return unitProblems(host, record, known)
   const { account, env, command, user } = record
   const [program = ''] = command
   const options = { as: account, env, cwd: await workingDirectory(host, record) }
@@ -168,6 +173,7 @@ export async function startProblems(host: Host, record: StartRecord): Promise<re
 async function unitProblems(
   host: Host,
   record: StartRecord & { readonly by: 'unit' },
+  known: readonly Obstacle[],
 ): Promise<readonly string[]> {
   const { name, isLoaded, canStart, file, program } = await unitOf(host, record.unit)
   if (!isLoaded || file === '' || !(await host.stat(file))) {
@@ -180,7 +186,9 @@ async function unitProblems(
     if (!(found.mode & 0o111)) return [`${name} runs ${program}, which is not executable.`]
   }
   const effects = await sideEffectsOf(host, record, 'start')
-  return effects.map(({ text, remedy }) => `${text} ${remedy}`)
+  return effects
+    .filter(effect => !known.some(one => isDeepStrictEqual(one, effect)))
+    .map(({ text, remedy }) => `${text} ${remedy}`)
 }
 
 /** Starts the daemon unless one of its kind runs, and waits until its process exists. */
