@@ -2,7 +2,9 @@ import { expect, test } from 'vitest'
 import { observeOldNameNode } from './old-name-node.ts'
 
 const statusWith = (state, silence = 'no answer') => ({
-  nameNodes: [{ id: 'nn1', state, silence }],
+  nameNodes: [
+    { id: 'nn1', state, silence, refusesConnections: silence === 'it refuses connections' },
+  ],
 })
 
 test.each([

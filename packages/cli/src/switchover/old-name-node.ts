@@ -1,5 +1,5 @@
 /** Finds out from the old active NameNode itself whether it has stepped down. */
-import { REFUSED, type NameserviceStatus } from '@baton/diagnosis/status'
+import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { MoveResult } from '../shared/switchover/move-role.ts'
 import type { Tools } from '../shared/switchover/tools.ts'
 
@@ -35,7 +35,7 @@ export async function observeOldNameNode(
   if (node?.state === null) {
     const silence = `it does not report its state (${node.silence})`
     // A NameNode can fall silent after its step-down. After a failure, it may even be active still.
-    const isSign = node.silence === REFUSED.why || (needsFencing && error === undefined)
+    const isSign = node.refusesConnections || (needsFencing && error === undefined)
     return isSign ? { signOfFencing: silence } : { silence }
   }
   const nowStartedAtMs = startedAtMs && (await watch.askStartTime(id))
