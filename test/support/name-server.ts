@@ -5,11 +5,14 @@ const TYPE_A = 1
 const TYPE_PTR = 12
 const HEADER_BYTES = 12
 
+/** The IPv4 addresses of each name. The name of an address is the first one that has it. */
+type Zone = Readonly<Record<string, string | readonly string[]>>
+
 /**
- * Starts a name server on port 53 of `ip`, which knows the IPv4 addresses in `zone` and their names.
+ * Starts a name server on port 53 of `ip`, which knows the addresses in `zone` and their names.
  * Set `delayMs` of the result to make it slow, or to Infinity to make it silent.
  */
-export async function startNameServer(ip: string, zone: Readonly<Record<string, string>>) {
+export async function startNameServer(ip: string, zone: Zone) {
   const socket = createSocket('udp4')
   const server = { delayMs: 0, close: () => void socket.close() }
   socket.on('message', (query, { address, port }) => {
@@ -21,20 +24,27 @@ export async function startNameServer(ip: string, zone: Readonly<Record<string, 
   return server
 }
 
-function answer(query: Buffer, zone: Readonly<Record<string, string>>): Buffer {
+function answer(query: Buffer, zone: Zone): Buffer {
   const labels: string[] = []
   let at = HEADER_BYTES
   for (; query[at] > 0; at += query[at] + 1) {
     labels.push(query.toString('latin1', at + 1, at + 1 + query[at]).toLowerCase())
   }
   const type = query.readUInt16BE(at + 1)
-  const ip = type === TYPE_PTR ? labels.slice(0, 4).reverse().join('.') : zone[labels.join('.')]
-  const name = Object.keys(zone).find(host => zone[host] === ip)
-  const record = name === undefined ? [] : recordOf(type, name, ip)
+  const ipsOf = (host: string): readonly string[] => [zone[host] ?? []].flat()
+  const ips = type === TYPE_PTR ? [labels.slice(0, 4).reverse().join('.')] : ipsOf(labels.join('.'))
+  const name = Object.keys(zone).find(host => ipsOf(host).includes(ips[0]))
+  const records = name === undefined ? [] : ips.map(ip => recordOf(type, name, ip))
+  const count = records.filter(record => record.length > 0).length
   const noSuchName = name === undefined ? 3 : 0
-  const header = [0x85, 0x80 | noSuchName, 0, 1, 0, record.length > 0 ? 1 : 0, 0, 0, 0, 0]
+  const header = [0x85, 0x80 | noSuchName, 0, 1, 0, count, 0, 0, 0, 0]
   const question = query.subarray(HEADER_BYTES, at + 5)
-  return Buffer.concat([query.subarray(0, 2), Buffer.from(header), question, Buffer.from(record)])
+  return Buffer.concat([
+    query.subarray(0, 2),
+    Buffer.from(header),
+    question,
+    Buffer.from(records.flat()),
+  ])
 }
 
 function recordOf(type: number, name: string, ip: string): readonly number[] {

@@ -11,6 +11,7 @@ import {
   openWebClientTls,
   ProblemCollector,
   QJOURNAL_MAJORITY_KEYS,
+  readSearchDomains,
   zkfcBindAddress,
 } from '@baton/hadoop'
 import type { Configuration, IpcClientOptions, TlsRuntime } from '@baton/hadoop'
@@ -50,6 +51,8 @@ export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly webTls: TlsSource | undefined
   /** The SASL login to ZooKeeper. Absent if the session does not use SASL. */
   readonly sasl?: BeginSaslLogin
+  /** The domains with which the NameNode completes host names, unless its resolver does that. */
+  readonly searchDomains: readonly string[] | undefined
   /** The size limits for RPC requests and responses. */
   readonly frameLimits: Pick<IpcClientOptions, 'requestBytesMax' | 'responseBytesMax'>
   /** True if the operator has set `newActiveTimeoutMs` in a file or on the command line. */
@@ -96,7 +99,8 @@ export async function readZkfcConfig(
   const sasl = await problems.readLater(() => readJaasLogin(conf, disk), undefined)
   const settings = readZkfcSettings(conf, nameserviceId, problems)
   problems.throwIfAny()
-  return { ...settings, acl, auth, tls, webTls, ...(sasl && { sasl }) }
+  const searchDomains = await readSearchDomains(conf, disk)
+  return { ...settings, acl, auth, tls, webTls, searchDomains, ...(sasl && { sasl }) }
 }
 
 /** Reads the part of the configuration that needs no further file. Mistakes go to `problems`. */
@@ -104,7 +108,7 @@ export function readZkfcSettings(
   conf: Configuration,
   nameserviceId: string,
   problems: ProblemCollector,
-): Omit<ZkfcConfig, 'acl' | 'auth' | 'tls' | 'webTls' | 'sasl'> {
+): Omit<ZkfcConfig, 'acl' | 'auth' | 'tls' | 'webTls' | 'sasl' | 'searchDomains'> {
   const values = conf.readAll(KEYS, problems)
   return {
     ...values,

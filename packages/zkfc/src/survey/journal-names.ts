@@ -1,0 +1,105 @@
+/**
+ * Predicts whether our NameNode can resolve its JournalNodes when it becomes active. Baton goes on
+ * with a remembered address if the name servers fail, but a NameNode does not.
+ */
+import { COMMON_KEYS, fatalJournalLookups, namesToLookUp } from '@baton/hadoop'
+import type { Configuration } from '@baton/hadoop'
+import { NetworkError, within } from '@baton/runtime'
+import type { Address, Runtime } from '@baton/runtime'
+import type { HostsFile } from '../name-node/hosts-file.ts'
+
+export interface JournalNames {
+  readonly local: { readonly conf: Configuration }
+  readonly journal:
+    | { readonly configured: readonly Address[]; readonly journalNodes: readonly Address[] }
+    | undefined
+  /** See `readSearchDomains`. */
+  readonly searchDomains: readonly string[] | undefined
+}
+
+interface Sources extends JournalNames {
+  readonly runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly hostsFile: Pick<HostsFile, 'has'> | undefined
+}
+
+/** The NameNode finds `host` if one of `names` resolves. */
+interface Lookup {
+  readonly host: string
+  readonly names: readonly string[]
+}
+
+/** Returns all names that the NameNode may pass to its resolver for the JournalNodes. */
+export function listJournalNames(sources: JournalNames): readonly string[] {
+  const { configured, members } = planLookups(sources)
+  return [...configured, ...members].flatMap(({ names }) => names)
+}
+
+/** Returns the JournalNodes whose names would end the NameNode, as a message should name them. */
+export async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
+  const { configured, members } = planLookups(s)
+  const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
+    const areLost = await Promise.all(lookups.map(({ names }) => isLost(s, names, limitMs)))
+    return lookups.filter((_, at) => areLost[at])
+  }
+  const [lost, lostMembers] = await Promise.all([findLost(configured), findLost(members)])
+  const fatal = fatalJournalLookups(
+    s.local.conf,
+    configured.map(({ host }) => host),
+    host => lost.some(one => one.host === host),
+  )
+  const found = [
+    ...lost.filter(({ host }) => fatal.includes(host)),
+    ...(lostMembers.length * 2 >= members.length ? lostMembers : []),
+  ]
+  return [...new Set(found.map(describeLookup))]
+}
+
+/** Returns the addresses that a JVM would get now for this name, which may be none. */
+export function lookUp({ runtime }: Sources, name: string): Promise<readonly string[]> {
+  return runtime.network.resolve(name, { isStrict: true }).catch((error: unknown) => {
+    if (!(error instanceof NetworkError)) throw error
+    return []
+  })
+}
+
+/**
+ * A name that stands for several JournalNodes is looked up as it is. The NameNode then needs the names
+ * of a majority of these `members` (Hadoop 3.4.3 `Util.getAddressesList`). It has just looked them up,
+ * so they can fail only if it adds a dot.
+ */
+function planLookups({ local, journal, searchDomains }: JournalNames): {
+  readonly configured: readonly Lookup[]
+  readonly members: readonly Lookup[]
+} {
+  const { configured = [], journalNodes = [] } = journal ?? {}
+  const complete = ({ host }: Address): Lookup => ({
+    host,
+    names: namesToLookUp(host, searchDomains),
+  })
+  if (searchDomains === undefined || !local.conf.read(COMMON_KEYS.resolvesJournalNodes)) {
+    return { configured: configured.map(complete), members: [] }
+  }
+  return {
+    configured: configured.map(({ host }) => ({ host, names: [host] })),
+    members: journalNodes.map(complete),
+  }
+}
+
+/** True if one name has failed and none resolves. A first lookup that is only slow proves nothing. */
+async function isLost(s: Sources, names: readonly string[], limitMs: number): Promise<boolean> {
+  if (names.some(name => s.hostsFile?.has(name))) return false
+  const { clock, network } = s.runtime
+  const asked = names.map(name => within(clock, limitMs, lookUp(s, name)))
+  let hasOneFailed = false
+  for (const [at, name] of names.entries()) {
+    const ips = await asked[at]
+    const isUnanswered = network.slowLookups().some(one => one.name === name && one.hasFailed)
+    if (isUnanswered || ips?.length === 0) hasOneFailed = true
+    else if (ips !== undefined) return false
+  }
+  return hasOneFailed
+}
+
+function describeLookup({ host, names: [first] }: Lookup): string {
+  return first === host ? host : `${host} (which the NameNode looks up as "${first}")`
+}
