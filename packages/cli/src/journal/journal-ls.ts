@@ -1,7 +1,6 @@
-import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress, maxOf, softwareText, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
-import { findUnusableJournalNodes } from '@baton/diagnosis/status'
+import { findUnusableJournalNodes, completeAdvice } from '@baton/diagnosis/status'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { queryStatusOnce } from '../shared/cluster/query-once.ts'
@@ -32,8 +31,7 @@ export async function ls(run: JournalRun): Promise<number> {
   const unusable = statuses.flatMap(findUnusableJournalNodes)
   const found =
     unusable.length > 0 ? unusable : await findUnready(run, peers.nameServiceId ?? null, answered)
-  const complete = commandCompleter(run.conf, peers.nameServiceId)
-  const problems = found.map(one => completeFields(complete, one, ['why', 'remedy']))
+  const problems = found.map(one => completeAdvice(run.conf, one))
   if (options.json) {
     const journalNodes = answers.map(one => ({ ...asData(one), software: softwareOf(one) }))
     printJson(io, { journal: peers.journalId, journalNodes, problems })

@@ -1,6 +1,7 @@
 export { atMostEvery } from './at-most-every.ts'
 export { readElectionConfig } from './election-config.ts'
 export { NameserviceWatch, type NameserviceWatchOptions } from './nameservice-watch.ts'
+export { completeAdvice } from '../core/advice.ts'
 export type { Severity } from '../core/findings.ts'
 export type { Finding } from '../core/status/rules/index.ts'
 export type { HostLoss } from '../core/status/host-loss.ts'

@@ -31,6 +31,7 @@ import {
   TAKEOVER_ANSWER_MS,
 } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
+import { completeAdvice } from '../core/advice.ts'
 import { CALL_LIMITS } from './answer-of.ts'
 import { askController } from './ask-controller.ts'
 import { askJournalNodes, type PendingWriter } from './ask-journal-nodes.ts'
@@ -52,7 +53,7 @@ import { askCoordination, openCoordination, type Coordination } from './coordina
 import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
-import { listSilentPorts, type LocalPort } from '../core/status/subjects.ts'
+import { listSilentPorts, type LocalPort } from '../core/status/daemons.ts'
 import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { listOtherNameNodeHosts } from './other-nameservices.ts'
@@ -250,12 +251,11 @@ export class NameserviceWatch {
   /** Without `stalls`, the status ignores them, and takes no samples of the NameNodes. */
   async poll(stalls?: StallQuery): Promise<NameserviceStatus> {
     const status = await this.#query(stalls)
-    const complete = commandCompleter(this.#options.conf, status.nameservice)
-    const findings = status.findings.map(one => ({
-      ...completeFields(complete, one, ['why', 'remedy', 'never']),
-      ...(one.facts && { facts: one.facts.map(fact => completeFields(complete, fact, ['text'])) }),
-    }))
-    return { ...status, findings }
+    const { conf } = this.#options
+    const findings = status.findings.map(one => completeAdvice(conf, one))
+    const complete = commandCompleter(conf, status.nameservice)
+    const hostLoss = status.hostLoss && completeFields(complete, status.hostLoss, ['remedy'])
+    return { ...status, findings, hostLoss }
   }
 
   async inspect(stalls?: StallQuery): Promise<Inspection> {

@@ -15,6 +15,7 @@ import {
   type Preflight,
 } from '@baton/diagnosis/switchover'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
+import { completeAdvice } from '@baton/diagnosis/status'
 import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 import { ASIDE } from '../io/cli-io.ts'
 
@@ -135,14 +136,14 @@ async function withLogs(
 }
 
 function withCompleteCommands(
-  { completeCommands }: Tools,
+  { conf, completeCommands }: Tools,
   plan: Preflight | NoSwitchover,
 ): Preflight | NoSwitchover {
   if ('obstacle' in plan) return plan
   return {
     ...plan,
     checks: plan.checks.map(one => completeFields(completeCommands, one, ['value'])),
-    findings: plan.findings.map(one => completeFields(completeCommands, one, ['remedy'])),
+    findings: plan.findings.map(one => completeAdvice(conf, one)),
   }
 }
 

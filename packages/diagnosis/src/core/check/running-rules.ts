@@ -9,7 +9,7 @@ import { hostOf } from '../status/answers.ts'
 import { locate, toSubject } from '../status/daemons.ts'
 import type { Finding as StatusFinding } from '../status/rules/index.ts'
 import type { NameserviceStatus } from '../status/status.ts'
-import { haveSameSubjects, isAbout, type Subject } from '../subjects.ts'
+import { haveSameSubjects, isAbout, named, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
 import { about, listSessionTimeouts } from './name-nodes.ts'
@@ -84,7 +84,8 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'host-loss',
     severity: 'notice',
     find: ({ site, statuses }) =>
-      statuses.flatMap(({ hostLoss, nameNodes }) => {
+      statuses.flatMap(status => {
+        const { hostLoss, nameNodes } = status
         // `hostLoss` predicts whether a failover would work if the active NameNode's host were
         // lost. This rule reports only the prediction "perhaps". A certain failure is reported by
         // other rules, and a certain success needs no report.
@@ -92,7 +93,8 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
         const remedy = '"The lease" in deploy/failover.md explains what is needed'
-        return [about(site.conf, FENCING, why, remedy)]
+        const subject = toSubject(status, { kind: 'namenode', id: active ?? null })
+        return [{ ...about(site.conf, FENCING, why, remedy), ...named([subject]) }]
       }),
   },
   {
@@ -200,22 +202,23 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
           if (findings.some(({ rule }) => rule === 'foreign-election')) return []
           const known = conf.getTrimmedStrings(suffixed('dfs.ha.namenodes', nameserviceId))
           const list = suffixed('dfs.ha.namenodes', nameserviceId)
+          const own = named([{ nameservice: nameserviceId, kind: 'znode', id: znode, host: null }])
           const remedy =
             'give the host of that controller the same configuration files as this host, and restart the controller'
           if (!known.includes(namenodeId)) {
             const why = `${znode} names ${namenodeId}, which is not one of ${known.join(', ')}: a controller runs with a different configuration`
-            return [about(conf, list, why, remedy)]
+            return [{ ...about(conf, list, why, remedy), ...own }]
           }
-          const named = [
+          const ports = [
             [portKey(conf, nameserviceId, namenodeId), port],
             [effectiveKey(conf, 'dfs.ha.zkfc.port', nameserviceId, namenodeId), zkfcPort],
           ] as const
-          return named.flatMap(([key, ran]) => {
+          return ports.flatMap(([key, ran]) => {
             const value = conf.getTrimmed(key) ?? ''
             const ours = /(?:^|:)(\d+)\/?$/.exec(value)?.[1] ?? '8020'
             if (Number(ours) === ran) return []
             const why = `the file has port ${ours}, but ${znode} has port ${ran}: the controller of ${namenodeId} runs with a different configuration, and a failover would fence the wrong port`
-            return [about(conf, key, why, remedy)]
+            return [{ ...about(conf, key, why, remedy), ...own }]
           })
         }),
   },
@@ -355,19 +358,26 @@ function findSilentDaemons(
   const cause = findings.find(({ rule }) => rule === 'not-let-in')
   const blame = cause && { causedBy: toCause(cause) }
   return listDaemons(conf, status).flatMap(daemon => {
-    const { key, address, what, silence, isRefusing } = daemon
+    const { key, address, what, subject, silence, isRefusing } = daemon
     // The status has one finding for all denials.
     if (silence === undefined || daemon.isDenied) return []
     if (isRefusing) {
       const why = `${what} runs at ${address}, but refuses this command: ${silence}`
       const remedy = "run the check on the host of a NameNode, as the NameNode's user"
       const found = about(conf, key, why, `${remedy}. If you did, let it admit that user`)
-      return [{ ...found, ...blame }]
+      return [{ ...found, ...named([subject]), ...blame }]
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
     const remedy = `check this address. If it is right, ${cmd`baton status`} says how to tell a stopped daemon from a firewall`
     const found = about(conf, key, why, remedy)
-    return [{ ...found, ...blameHost(findings, daemon), ...logsOf(findings, daemon) }]
+    return [
+      {
+        ...found,
+        ...named([subject]),
+        ...blameHost(findings, daemon),
+        ...logsOf(findings, daemon),
+      },
+    ]
   })
 }
 
