@@ -47,6 +47,11 @@ interface FileStatus {
   readonly isDirectory: boolean
   /** The wall time of the last change of content, name or owner (`ctime`). Only real disks have it. */
   readonly changedMs?: number
+  /**
+   * Tells a directory from another one that takes its path, as after a rename or an unmount. A new
+   * directory can get the id of a deleted one, and some FUSE file systems change their ids.
+   */
+  readonly directoryId?: string
 }
 
 /**

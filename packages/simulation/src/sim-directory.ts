@@ -5,7 +5,11 @@
 import type { SimInode } from './sim-inode.ts'
 import type { Machine } from './world.ts'
 
+let directoryCount = 0
+
 export class SimDirectory {
+  /** Programs only compare ids, so a number that earlier simulations have raised changes no run. */
+  readonly id = String(++directoryCount)
   readonly entries = new Map<string, SimNode>()
   readonly durable = new Map<string, SimNode>()
 }

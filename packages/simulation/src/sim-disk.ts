@@ -7,7 +7,7 @@
  * `SimInode` simulates the content of files. A test can inject faults by setting this object's
  * fields, by calling `fail` or `hang`, or with the `onOperation` hook.
  */
-import { DiskError, type OpenMode } from '@baton/runtime'
+import { DiskError, type Disk, type OpenMode } from '@baton/runtime'
 import { applyTo, makeDurable, SimDirectory } from './sim-directory.ts'
 import type { NameChange, SimNode } from './sim-directory.ts'
 import { sampleSurvivors, SimInode } from './sim-inode.ts'
@@ -306,13 +306,12 @@ export class SimDisk {
     this.#nameChanges = this.#nameChanges.filter(change => !touches(change))
   }
 
-  stat(path: string, shown: string): { size: number; isDirectory: boolean } | undefined {
-    if (splitIntoParts(path).length === 0) return { size: 0, isDirectory: true }
+  stat(path: string, shown: string): Awaited<ReturnType<Disk['stat']>> {
     try {
       const { node } = this.#find(path, shown)
       if (node === undefined) return undefined
-      const isDirectory = node instanceof SimDirectory
-      return { size: isDirectory ? 0 : node.size, isDirectory }
+      if (node instanceof SimInode) return { size: node.size, isDirectory: false }
+      return { size: 0, isDirectory: true, directoryId: node.id }
     } catch (error) {
       if (error instanceof DiskError && error.code === 'ENOENT') return undefined
       throw error

@@ -123,7 +123,7 @@ export class SimProcessDisk implements Disk {
     )
   }
 
-  stat(path: string): Promise<{ size: number; isDirectory: boolean } | undefined> {
+  stat(path: string): ReturnType<Disk['stat']> {
     const location = this.#locate(path)
     return this.operate('stat', location, () => location.disk.stat(location.path, path))
   }

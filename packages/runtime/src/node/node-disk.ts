@@ -156,7 +156,12 @@ export class NodeDisk implements Disk {
     return this.#guard(path, async () => {
       try {
         const found = await stat(path)
-        return { size: found.size, isDirectory: found.isDirectory(), changedMs: found.ctimeMs }
+        const status = {
+          size: found.size,
+          isDirectory: found.isDirectory(),
+          changedMs: found.ctimeMs,
+        }
+        return status.isDirectory ? { ...status, directoryId: `${found.dev}:${found.ino}` } : status
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
         throw error
