@@ -139,6 +139,7 @@ export class EnsembleMember {
     if (recovered.replay.isBehind) this.#behind = recovered
     this.#driver = new ServerDriver(parts, recovered, {
       recent: parts.recent,
+      epochs: parts.epochs,
       diskWatch: parts.diskWatch,
       quorum: () => this.#quorum,
       areTicketsOverdue: () => parts.quorumAuth?.tickets?.whyOverdue() !== undefined,

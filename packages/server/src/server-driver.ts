@@ -18,14 +18,21 @@ import type { SnapshotInfo } from './storage/snapshots/file-snap.ts'
 import type { Recovered } from './storage/file-txn-snap-log.ts'
 import { makeLogSync } from './serving/log-sync.ts'
 import { ReplicatedLog } from './storage/replicated-log.ts'
-import { SnapshotKeeper } from './serving/snapshot-keeper.ts'
+import { SnapshotKeeper, type SnapshotKeeperOptions } from './serving/snapshot-keeper.ts'
 
 /** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<
   ZooKeeperServerOptions,
-  'diskWatch' | 'quorum' | 'areTicketsOverdue' | 'isReceivingSnapshot' | 'hostTimeoutMs' | 'learners' | 'onTurnEnd'
+  | 'diskWatch'
+  | 'quorum'
+  | 'areTicketsOverdue'
+  | 'isReceivingSnapshot'
+  | 'hostTimeoutMs'
+  | 'learners'
+  | 'onTurnEnd'
 > {
   readonly recent: CommittedLog
+  readonly epochs?: SnapshotKeeperOptions['epochs']
   readonly peerView?: () => PeerView
   /** Is called when all txns up to `zxid` are durable on this server. */
   readonly onSynced: (zxid: number) => void
@@ -74,7 +81,13 @@ export class ServerDriver implements RunningServer {
       },
       onFailed: error => this.fail(error),
     })
-    this.keeper = new SnapshotKeeper({ runtime, config, store, serving: this.serving })
+    this.keeper = new SnapshotKeeper({
+      runtime,
+      config,
+      store,
+      serving: this.serving,
+      epochs: kind.epochs,
+    })
   }
 
   get clientAddress(): Address {

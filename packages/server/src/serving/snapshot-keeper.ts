@@ -10,6 +10,7 @@ import { DiskError, oneByOne } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { SnapshotInfo } from '../storage/snapshots/file-snap.ts'
+import type { EpochFiles } from '../storage/quorum-state/epoch-file.ts'
 import type { FileTxnSnapLog } from '../storage/file-txn-snap-log.ts'
 import type { ServerRuntime } from '../config/server-options.ts'
 import type { ZooKeeperServer } from './zookeeper-server.ts'
@@ -19,6 +20,8 @@ export interface SnapshotKeeperOptions {
   readonly config: ServerConfig
   readonly store: FileTxnSnapLog
   readonly serving: ZooKeeperServer
+  /** Only a member of an ensemble has epoch files. */
+  readonly epochs?: Pick<EpochFiles, 'rewriteMissing'> | undefined
 }
 
 type Chore = 'check' | 'purge'
@@ -28,6 +31,9 @@ const CHECK_FILES_INTERVAL_MS = 60_000
 const FILES_DELETED =
   'another program deleted a snapshot or txn log that a restart needs, so a new snapshot is ' +
   'written. Do not delete these files by age; set autopurge.purgeInterval instead'
+const EPOCHS_DELETED =
+  'another program deleted epoch files, so they were written again. Keep cleaners of old files, ' +
+  'such as systemd-tmpfiles, away from dataDir, and check that its file myid is still there'
 
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions
@@ -117,6 +123,8 @@ export class SnapshotKeeper {
 
   async #checkFiles(): Promise<void> {
     const { store, config, runtime } = this.#options
+    // The epochs come first, because a new snapshot makes an emptied directory look complete.
+    await this.#checkEpochs()
     try {
       if ((await store.checkFiles()) || this.#stopped) return
     } catch (error) {
@@ -124,6 +132,17 @@ export class SnapshotKeeper {
       return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
     }
     runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
+  }
+
+  async #checkEpochs(): Promise<void> {
+    const { epochs, runtime } = this.#options
+    try {
+      const files = (await epochs?.rewriteMissing()) ?? []
+      if (files.length > 0) runtime.logger.warn({ files }, EPOCHS_DELETED)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      runtime.logger.error({ error: error.message }, 'the epoch files could not be checked')
+    }
   }
 
   async #purge(): Promise<void> {

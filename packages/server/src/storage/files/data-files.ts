@@ -3,7 +3,7 @@
  * first zxid. `snapshot.<hex>[.gz|.snappy]` is named after the last zxid that was applied when the
  * snapshot began.
  */
-import { DiskError, parentDirectory } from '@baton/runtime'
+import { DiskError, parentDirectory, removeIfThere } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { epochOf } from '../../core/tree/zxid.ts'
 import { suffixOf } from './snapshot-compression.ts'
@@ -137,7 +137,7 @@ async function syncOwnDirectory(disk: Disk, path: string): Promise<void> {
 const FOREIGN: ReadonlySet<string> = new Set(['EACCES', 'EPERM'])
 
 export async function removeDurably(disk: Disk, path: string): Promise<void> {
-  await disk.remove(path)
+  await removeIfThere(disk, path)
   await disk.syncDirectory(parentDirectory(path))
 }
 
