@@ -214,6 +214,7 @@ export class JournalDriver {
 
   async #check(): Promise<void> {
     if (this.state.info !== undefined) await this.storage.checkDirectory()
+    if (this.outOfUse !== undefined) this.#onFailure()
     if (++this.#checkCount % CHECKS_PER_PROBE === 0) await this.storage.probeDisk()
     this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
     this.directoryWatch.onSecond()

@@ -84,6 +84,11 @@ export class EditLogSegment {
     throw new DiskDoubt(loss)
   }
 
+  /** False if the file was deleted, moved or replaced. Throws a `DiskError` if that is unknown. */
+  isAtPath(): boolean {
+    return this.#file.isAtPath()
+  }
+
   /**
    * Returns an error if the open segment file was deleted, moved or replaced, and undefined if it
    * is still at its path.

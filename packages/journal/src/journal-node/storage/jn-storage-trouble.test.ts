@@ -282,6 +282,7 @@ test('JNStorage refuses a write after the directory was replaced by another one'
   await world.perform(storage, create(1), append(1, 1))
   world.disk.rename(DIRECTORY, `${DIRECTORY}.old`, '', world.host)
   world.disk.put(`${CURRENT}/VERSION`, javaFile('VERSION'))
+  world.disk.put(`${CURRENT}/last-promised-epoch`, Buffer.from('1\n'))
   world.disk.put(IN_PROGRESS_1, file(1, 1))
   const outcome = await world.perform(storage, append(2, 1))
   const message = expect.stringContaining(`${IN_PROGRESS_1} was removed while it was written`)

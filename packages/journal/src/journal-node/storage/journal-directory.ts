@@ -111,6 +111,12 @@ export class JournalDirectory {
 
   /** Replaces a file atomically and durably. A crash leaves either the old or the new content. */
   async replace(path: string, bytes: Uint8Array): Promise<void> {
+    await this.rename(await this.writeAside(path, bytes), path)
+    await this.syncNames(parentDirectory(path))
+  }
+
+  /** Writes and syncs the temporary file that is to replace `path`, and returns its path. */
+  async writeAside(path: string, bytes: Uint8Array): Promise<string> {
     const aside = `${path}.tmp`
     // Remove any temporary file of an earlier attempt. Its sync may have failed, and a second sync
     // of the same file could then report success without writing the data.
@@ -119,8 +125,7 @@ export class JournalDirectory {
       await file.write(0, bytes)
       await file.sync()
     })
-    await this.rename(aside, path)
-    await this.syncNames(parentDirectory(path))
+    return aside
   }
 
   /** Copies a file to a new file, and syncs the copy. */
