@@ -62,6 +62,19 @@ test('baton check finds no problem in the sample configuration files that Baton 
   expect(await check()).toEqual({ rc: 0, findings: [] })
 })
 
+test.each([
+  ['dataDir=/tmp/zookeeper', ['dataDir']],
+  ['dataDir=/data\ndataLogDir=/var/tmp/log/', ['dataLogDir']],
+  ['dataDir=/tmpdata/zookeeper', []],
+  ['dataDir=ROOT/beside-the-configuration', []],
+])('baton check finds the temporary directories in %j', async (lines, keys) => {
+  edit('zk1/zoo.cfg', /^dataDir=.*/m, lines.replace('ROOT', root))
+  const rule = 'data-directory-temporary'
+  expect((await check()).findings).toMatchObject(
+    keys.map(key => ({ rule, key, severity: 'warning' })),
+  )
+})
+
 test('baton check does not compare the named files with the installed Hadoop of another cluster', async () => {
   for (const file of ['core-site.xml', 'hdfs-site.xml']) copy(file, `home/etc/hadoop/${file}`)
   edit('home/etc/hadoop/core-site.xml', 'zk1.example.com', 'other.example.com')

@@ -13,6 +13,7 @@ import type { Found, Rule } from './findings.ts'
 import { findOddLines, mayBeSameHost, unlessAlike } from './host-spellings.ts'
 import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
+import { isTemporary } from './storage-rules.ts'
 
 export const SERVER_RULES: readonly Rule<Files>[] = [
   {
@@ -30,6 +31,23 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
         return [{ key: 'myid', files: same.map(({ config }) => config.file), why, remedy }]
       })
     },
+  },
+  {
+    name: 'data-directory-temporary',
+    severity: 'warning',
+    find: ({ servers }) =>
+      servers.flatMap(({ config }) => {
+        const keys: readonly ('dataDir' | 'dataLogDir')[] =
+          config.dataLogDir === config.dataDir ? ['dataDir'] : ['dataDir', 'dataLogDir']
+        return keys
+          .filter(key => isTemporary(config[key], config.file))
+          .map(key => {
+            const why = `puts the server's data in ${config[key]}, which a reboot or a cleaner of temporary files may empty. If most servers lose it, no failover is possible`
+            const remedy =
+              'name a lasting directory. On one host at a time, stop the server, move the whole directory there, and start the server again'
+            return { key, files: [config.file], why, remedy }
+          })
+      }),
   },
   {
     name: 'list-changed',

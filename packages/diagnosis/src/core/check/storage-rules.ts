@@ -163,14 +163,7 @@ export const JOURNAL_RULES: readonly Rule<Pick<Site, 'conf' | 'directory'>>[] = 
       )
       return [...new Set(own.length === 0 ? [plain] : own)].flatMap(key => {
         const path = conf.getTrimmed(key) ?? ''
-        const [folder] =
-          /^(?:\/var)?\/tmp(?:\/[^/]*|$)/.exec(path.replace(/^(?:file:)?\/+/, '/')) ?? []
-        // A cluster that keeps its site files in the same temporary folder is not meant to last.
-        if (
-          folder === undefined ||
-          (isSet(conf, key) && /tmp\/./.test(folder) && `${directory}/`.startsWith(`${folder}/`))
-        )
-          return []
+        if (!isTemporary(path, isSet(conf, key) ? directory : undefined)) return []
         const why = `${isSet(conf, key) ? 'puts the edit log' : 'is not set, so the edit log lies'} in ${path}, which a reboot or a cleaner of temporary files may empty. If most JournalNodes lose it, HDFS stops`
         const remedy =
           'name a lasting directory. If the JournalNode has data, move its files too, on one host at a time: "Move a JournalNode" in deploy/maintenance.md'
@@ -179,6 +172,16 @@ export const JOURNAL_RULES: readonly Rule<Pick<Site, 'conf' | 'directory'>>[] = 
     },
   },
 ]
+
+/**
+ * True if `path` is below /tmp or /var/tmp. A cluster whose configuration, at `configuredIn`, is in the
+ * same temporary folder is not meant to last, and does not count.
+ */
+export function isTemporary(path: string, configuredIn: string | undefined): boolean {
+  const [folder] = /^(?:\/var)?\/tmp(?:\/[^/]*|$)/.exec(path.replace(/^(?:file:)?\/+/, '/')) ?? []
+  if (folder === undefined) return false
+  return !(/tmp\/./.test(folder) && `${configuredIn ?? ''}/`.startsWith(`${folder}/`))
+}
 
 function findForeign(
   { conf, storages, foreign }: StorageFacts,
