@@ -40,6 +40,7 @@ import { checkOldHost } from '../lease/old-host.ts'
 import type { OtherLeases } from '../lease/other-leases.ts'
 import { addressOf } from '../config/ha-service-target.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
+import type { Return } from '../core/survey/contacts.ts'
 import { Rehearser } from './rehearser.ts'
 import type { RehearserOptions } from './rehearser.ts'
 import type { FencingProof } from '../core/fencing/rehearsals.ts'
@@ -119,6 +120,10 @@ export class FenceIo {
 
   onMethodsChanged(): void {
     this.#rehearser.onMethodsChanged()
+  }
+
+  onReturned(back: Return): void {
+    this.#rehearser.onReturned(back)
   }
 
   /** Returns the result of the last rehearsal of each method. */

@@ -2,6 +2,7 @@ import { CoreRunner } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { nodeName } from '../core/election/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
+import type { Return } from '../core/survey/contacts.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import type { FenceTarget } from '../core/fencing/fence-results.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
@@ -63,6 +64,10 @@ export class Rehearser {
 
   onMethodsChanged(): void {
     this.#runner.step({ kind: 'methodsChanged' })
+  }
+
+  onReturned(back: Return): void {
+    this.#runner.step({ kind: 'returned', ...back })
   }
 
   proofs(): readonly FencingProof[] {

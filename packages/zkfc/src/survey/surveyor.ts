@@ -36,6 +36,7 @@ import { namedIn } from '../core/election/active-breadcrumb.ts'
 import { ACL_REFUSALS } from '../core/election/zk-results.ts'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
 import type { ServingFacts } from '../core/readiness/readiness.ts'
+import type { Contact } from '../core/survey/contacts.ts'
 import { QUERY_MS, takeoverOf } from '../core/survey/facts.ts'
 import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
@@ -81,6 +82,8 @@ export interface Sources extends Targets {
   readonly client: () => ZooKeeper | undefined
   readonly fencing: () => Promise<Facts['fencing']>
   readonly hungPath: () => string | undefined
+  /** Is called with the result of each query for the state of another NameNode. */
+  readonly onContact: (namenodeId: string, contact: Contact) => void
   readonly blockingDisks: () => Promise<readonly string[]>
 }
 
@@ -185,7 +188,18 @@ function fetchStatus(
     limitMs,
   )
   asked.catch((error: unknown) => s.guards.get(target.web)?.onCallFailed(error))
+  if (target !== s.local) void contactOf(asked).then(one => s.onContact(target.ref.namenodeId, one))
   return within(clock, limitMs + OTHER_PORTS_AFTER_MS, asked.catch(unlessOfPeer))
+}
+
+async function contactOf(asked: Promise<unknown>): Promise<Contact> {
+  try {
+    await asked
+    return 'answer'
+  } catch (error) {
+    if (error instanceof RemoteException) return 'answer'
+    return error instanceof IpcError && error.code === 'refused' ? 'refusal' : 'nothing'
+  }
 }
 
 async function answersRequests({ ipc, local }: Sources, limitMs: number): Promise<boolean> {

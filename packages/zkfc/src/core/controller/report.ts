@@ -22,6 +22,7 @@ import { updateView } from '../history/controller-view.ts'
 import type { ActivationFailure, ControllerView } from '../history/controller-view.ts'
 import { explainRole } from '../history/why-not.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
+import type { SilentNameNode } from '../survey/contacts.ts'
 
 /**
  * The status that a controller reports to `baton status`, the console and other clients. It is
@@ -90,6 +91,8 @@ export interface ControllerReport {
   readonly places?: readonly AddressReport[]
   /** The JournalNodes and coordination servers that this controller uses. Since 0.10. */
   readonly members?: MembersReport
+  /** The other NameNodes that do not answer this controller. Since 0.11. */
+  readonly silentNameNodes?: readonly SilentNameNode[]
   /** Problems of the controller itself. */
   readonly problems: readonly string[]
   /** The kind of each entry of `problems`. */
@@ -231,6 +234,8 @@ export interface ReportSources {
   readonly now: () => number
   readonly problems: () => readonly ControllerProblem[]
   readonly fencingProofs: () => readonly FencingProof[]
+  /** The times are those of `now`. */
+  readonly silentNameNodes: () => readonly SilentNameNode[]
   readonly members: () => MembersReport
   readonly lease: () => LeaseReport | null
   readonly freezeProblem: () => FreezeProblem | undefined
@@ -332,6 +337,10 @@ export class Reporter {
         controllerAddress: formatAddress(zkfcAddress),
       })),
       members: this.#sources.members(),
+      silentNameNodes: this.#sources.silentNameNodes().map(({ namenodeId: id, sinceMs }) => ({
+        namenodeId: id,
+        sinceMs: Math.round(wallTime() - (now - sinceMs)),
+      })),
       problems: problems.map(({ text }) => text),
       problemKinds: problems.map(({ kind }) => kind),
       lastFailover: this.#lastFailover,

@@ -142,7 +142,8 @@ export interface RehearsalVerdict {
   readonly flaw?: string
   /**
    * The outcome of the check alone, if a mistake in the script has lowered `outcome`. Controllers
-   * decide by this one, so that a misread script never holds up a takeover. Since 0.9.
+   * decide by this one, so that a misread script never holds up a takeover. Since 0.9. It also
+   * keeps a failure that is outdated, and therefore reported as not tried.
    */
   readonly checkOutcome?: RehearsalOutcome
 }

@@ -95,3 +95,65 @@ test('a change of the methods starts no rehearsal during or soon after real fenc
   core.step({ kind: 'methodsChanged' }, 4_000)
   expect(core.wakeAt).toBe(63_000)
 })
+
+const returned = (core, now, answeredMs = 0) =>
+  core.step({ kind: 'returned', namenodeId: 'nn1', answeredMs }, now)
+
+test.each([INTERVAL_MS, 0])(
+  'with an interval of %i, a rehearsal that failed while the host was away is outdated by its return, and repeated',
+  intervalMs => {
+    const core = begun(intervalMs)
+    rehearsed(core, 1_000, 'failed', 'the host does not answer')
+    returned(core, 9_000)
+    expect(core.proofs(9_000)).toMatchObject([
+      { outcome: 'partly', isUntried: true, checkOutcome: 'failed' },
+    ])
+    expect(kinds(core.step({ kind: 'tick' }, 9_000))).toEqual(['rehearse'])
+    rehearsed(core, 9_500, 'failed', 'Permission denied')
+    expect(core.proofs(9_500)).toMatchObject([{ outcome: 'failed', text: 'Permission denied' }])
+  },
+)
+
+test.each([
+  ['has passed', 'proven', 0],
+  ['had failed before the host went away', 'failed', 2_000],
+])('a return does not repeat a rehearsal that %s', (_, outcome, answeredMs) => {
+  const core = begun()
+  rehearsed(core, 1_000, outcome)
+  const dueMs = core.wakeAt
+  returned(core, 9_000, answeredMs)
+  expect([core.wakeAt, core.proofs(9_000)[0].outcome]).toEqual([dueMs, outcome])
+})
+
+test('a rehearsal that fails after the return, but began before it, is repeated too', () => {
+  const core = begun()
+  returned(core, 500)
+  rehearsed(core, 1_000, 'failed')
+  expect(core.wakeAt).toBe(1_000)
+})
+
+test('a return does not shorten the pause after real fencing', () => {
+  const core = begun()
+  rehearsed(core, 1_000, 'failed')
+  core.step({ kind: 'fenceBegan' }, 2_000)
+  core.step({ kind: 'fenceEnded' }, 3_000)
+  returned(core, 9_000)
+  expect(core.wakeAt).toBe(63_000)
+})
+
+test('a host that keeps returning causes two repeats between scheduled rehearsals, and then hides no failure', () => {
+  const core = begun()
+  rehearsed(core, 1_000, 'failed')
+  const repeatsAt = now => {
+    returned(core, now)
+    const isRepeated = core.step({ kind: 'tick' }, now).length > 0
+    if (isRepeated) rehearsed(core, now, 'failed')
+    return isRepeated
+  }
+  expect([10_000, 20_000, 30_000].map(repeatsAt)).toEqual([true, true, false])
+  expect(core.proofs(30_000)).toMatchObject([{ outcome: 'failed' }])
+  const dueMs = core.wakeAt
+  core.step({ kind: 'tick' }, dueMs)
+  rehearsed(core, dueMs, 'failed')
+  expect(repeatsAt(dueMs + 10_000)).toBe(true)
+})

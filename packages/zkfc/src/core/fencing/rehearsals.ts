@@ -6,9 +6,13 @@
  *
  * A rehearsal never runs a fencing command. It runs only what the operator has configured for that
  * purpose: the check of a `shell` method, or a login for `sshfence`.
+ *
+ * A rehearsal that has failed while the other host was away says nothing about the method. It is
+ * repeated when that host returns, and its failure is not reported meanwhile.
  */
 import { Effects, type Core } from '@baton/runtime'
-import { REHEARSAL_LIMIT_MS } from './fence-results.ts'
+import type { Return } from '../survey/contacts.ts'
+import { REHEARSAL_LIMIT_MS, untried } from './fence-results.ts'
 import type { MethodRehearsal } from './fence-results.ts'
 
 /**
@@ -30,6 +34,11 @@ const JITTER = 0.1
  * The result of a fencing dry run counts as outdated after this many scheduled runs were missed.
  */
 const ROUNDS_MISSED_MAX = 3
+/**
+ * How often a failed round is repeated ahead of the schedule: once for the host, and once for its
+ * NameNode. Without a limit, a flapping link could cause enough failed logins to lock an account.
+ */
+const REPEATS_MAX = 2
 
 /** A `Proof` as the status report shows it. Times are in ms since 1970. */
 export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
@@ -43,6 +52,7 @@ export type RehearsalInput =
   | { readonly kind: 'fenceBegan' }
   | { readonly kind: 'fenceEnded' }
   | { readonly kind: 'methodsChanged' }
+  | ({ readonly kind: 'returned' } & Return)
   | { readonly kind: 'rehearsed'; readonly found: readonly NodeRehearsal[] }
 
 export interface NodeRehearsal extends MethodRehearsal {
@@ -85,6 +95,12 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   /** True if `#proofs` are about methods that the configuration has since replaced. */
   #areProofsOutdated = false
   #proofs: readonly Omit<Proof, 'isOld'>[] = []
+  /** The NameNodes that have returned since a failed rehearsal against them began. */
+  #returnedIds: readonly string[] = []
+  /** The NameNodes that have returned while the present round was running. */
+  #returnsInRound: readonly Return[] = []
+  /** The repeats since the last round that ran for another reason. */
+  #repeatCount = 0
 
   /** With an `intervalMs` of 0, the methods are rehearsed only at the start and after a change. */
   constructor(intervalMs: number) {
@@ -100,7 +116,11 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
     if (this.#areProofsOutdated) return []
     const isKept = this.#intervalMs > 0
     const oldMs = ROUNDS_MISSED_MAX * this.#intervalMs + ROUND_LIMIT_MS
-    return this.#proofs.map(proof => ({ ...proof, isOld: isKept && now - proof.atMs > oldMs }))
+    return this.#proofs.map(proof => ({
+      ...proof,
+      ...(isFailed(proof) && this.#returnedIds.includes(proof.namenodeId) && asOutdated(proof)),
+      isOld: isKept && now - proof.atMs > oldMs,
+    }))
   }
 
   step(input: RehearsalInput, now: number): readonly RehearsalEffect[] {
@@ -131,9 +151,24 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
         this.#dueMs = Math.max(now, this.#quietUntilMs)
         if (this.#running !== undefined) this.#running.isOutdated = true
         return
+      case 'returned':
+        if (this.#running !== undefined) this.#returnsInRound = [...this.#returnsInRound, input]
+        return this.#onReturned(input, now)
       case 'rehearsed':
-        return this.#onRehearsed(input.found, now)
+        this.#onRehearsed(input.found, now)
+        for (const one of this.#returnsInRound) this.#onReturned(one, now)
+        this.#returnsInRound = []
+        return
     }
+  }
+
+  #onReturned({ namenodeId, answeredMs }: Return, now: number): void {
+    const hasFailedMeanwhile = this.#proofs.some(
+      one => one.namenodeId === namenodeId && isFailed(one) && one.atMs >= answeredMs,
+    )
+    if (!hasFailedMeanwhile || this.#repeatCount >= REPEATS_MAX) return
+    this.#returnedIds = [...new Set([...this.#returnedIds, namenodeId])]
+    this.#dueMs = Math.min(this.#dueMs, Math.max(now, this.#quietUntilMs))
   }
 
   #onTick(now: number): void {
@@ -157,6 +192,8 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
     this.#dueMs = Math.max(now, this.#dueMs) + (isVoid ? AFTER_FENCE_MS : this.#pauseMs())
     if (isVoid) return
     this.#areProofsOutdated = false
+    this.#repeatCount = this.#returnedIds.length > 0 ? this.#repeatCount + 1 : 0
+    this.#returnedIds = []
     const before = this.#proofs
     this.#proofs = found.map(one => updateProof(one, before.find(isSame(one)), now))
     for (const one of found) {
@@ -178,6 +215,12 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
 }
 
 const isFailed = ({ outcome }: NodeRehearsal): boolean => outcome === 'failed'
+
+/** Only the report changes. The controller decides by the last real result, as `checkOutcome`. */
+function asOutdated({ namenodeId, outcome, checkOutcome = outcome }: NodeRehearsal) {
+  const why = `the last result is outdated, because ${namenodeId} was away then. The rehearsal is repeated soon`
+  return { ...untried(why), checkOutcome }
+}
 
 const isSame =
   ({ namenodeId, method }: NodeRehearsal) =>

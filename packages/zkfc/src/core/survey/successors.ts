@@ -108,6 +108,7 @@ export class Successors {
     }
     const ofHost = {
       refusal: this.#refusals.refusal,
+      isReadLate: facts.breadcrumb === undefined,
       journal,
       unresolved,
       hungPath,

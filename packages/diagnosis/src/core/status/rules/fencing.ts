@@ -22,6 +22,10 @@ const key = 'dfs.ha.fencing.methods'
 const FENCING_FAILS = { severity: 'error', as: 'fencing-fails', key } as const
 const METHOD_FAILS = { severity: 'warning', as: 'fencing-method-fails', key } as const
 
+/** A controller does not notice a repair, nor the return of a host after a few seconds. */
+const IF_OUTDATED =
+  '. If the cause is already gone, this warning ends with the next rehearsal, or when you restart that controller'
+
 export const FENCING_RULES = defineRules([
   {
     name: 'fencing-would-fail',
@@ -262,13 +266,14 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const rehearsed = proofs.flatMap(proof => {
     const why = describeFault(proof)
     const spare = leaseSpare ?? describeSpareMethod(proofs.filter(({ by }) => by === proof.by))
-    return why === undefined ? [] : [{ why, spare }]
+    return why === undefined ? [] : [{ why, spare, isReported: true }]
   })
   const tried = (valueOf(asked.failures) ?? []).map(why => ({
     why,
     spare: leaseSpare ?? asked.spare,
+    isReported: false,
   }))
-  const mistakes = asked.mistakes.map(why => ({ why, spare: undefined }))
+  const mistakes = asked.mistakes.map(why => ({ why, spare: undefined, isReported: false }))
   const all = [...mistakes, ...tried, ...rehearsed]
   // The last real method must stay: the others are to be removed too, and a controller needs one.
   const isLast = listMethods(view, node).filter(method => !fencesNothing(method)).length < 2
@@ -276,7 +281,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
     withoutSpare: all.flatMap(({ why, spare }) =>
       spare === undefined ? { ...about, why, remedy, gist: `${id} could not be fenced` } : [],
     ),
-    withSpare: all.flatMap(({ why, spare }) =>
+    withSpare: all.flatMap(({ why, spare, isReported }) =>
       spare === undefined
         ? []
         : {
@@ -285,8 +290,8 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
             remedy:
               forHadoop ??
               (isLast
-                ? `${correct}. If the cause is already gone, this warning ends with the next rehearsal, or when you restart that controller`
-                : 'correct this method too, or remove it from dfs.ha.fencing.methods'),
+                ? correct + IF_OUTDATED
+                : `correct this method too, or remove it from dfs.ha.fencing.methods${isReported ? IF_OUTDATED : ''}`),
           },
     ),
   }
