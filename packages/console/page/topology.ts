@@ -218,13 +218,21 @@ const FAULTS = {
 } as const
 
 function coordinationServers({ coordinationServers: all }: NameserviceStatus): readonly Part[] {
-  return all.map(({ address, software, mode, isDiskFull, isDiskHung, silence }) => ({
-    grade: mode === null || isDiskFull || isDiskHung ? 'missing' : 'well',
-    state: mode ?? (silence === undefined ? 'has no leader' : 'no answer'),
-    address,
-    software,
-    facts: [isDiskHung ? FAULTS.diskHung : isDiskFull ? FAULTS.diskFull : silence],
-  }))
+  return all.map(
+    ({ address, software, mode, isDiskFull, isDiskHung, silence, isReceivingSnapshot }) => ({
+      grade: mode === null || isDiskFull || isDiskHung ? 'missing' : 'well',
+      state:
+        mode ??
+        (isReceivingSnapshot
+          ? 'copies data'
+          : silence === undefined
+            ? 'has no leader'
+            : 'no answer'),
+      address,
+      software,
+      facts: [isDiskHung ? FAULTS.diskHung : isDiskFull ? FAULTS.diskFull : silence],
+    }),
+  )
 }
 
 function journalNodes({ journalNodes: all }: NameserviceStatus): readonly Part[] {

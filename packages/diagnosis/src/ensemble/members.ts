@@ -210,6 +210,7 @@ const PROBLEMS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boole
   [({ isDiskHung }) => isDiskHung, 'its disk does not answer'],
   [({ isDiskFull }) => isDiskFull, 'its disk is full'],
   [({ isForbidden }) => isForbidden, 'srvr is not in its 4lw.commands.whitelist'],
+  [({ isReceivingSnapshot }) => isReceivingSnapshot, "it still copies the leader's snapshot"],
   [({ mode }) => mode === undefined || mode === 'read-only', 'it has no leader to follow'],
 ]
 

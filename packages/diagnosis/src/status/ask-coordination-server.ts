@@ -25,7 +25,7 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const { isDiskFull, isDiskHung, isBlank, software } = readSrvr(
+  const { isDiskFull, isDiskHung, isBlank, isReceivingSnapshot, software } = readSrvr(
     word.kind === 'text' ? word.text : '',
   )
   const diskWait = word.kind === 'text' ? /^Disk wait: (\d+) ms$/m.exec(word.text)?.[1] : undefined
@@ -36,6 +36,7 @@ export async function askCoordinationServer(
     isDiskHung,
     diskWaitMs: diskWait === undefined ? undefined : Number(diskWait),
     isBlank,
+    isReceivingSnapshot,
     areTicketsOverdue: word.kind === 'text' && /^Tickets: overdue$/m.test(word.text),
     software,
   }

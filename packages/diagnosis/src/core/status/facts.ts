@@ -427,6 +427,8 @@ export interface CoordinationServerFacts {
   readonly areTicketsOverdue?: boolean
   /** True if the server has neither a leader nor any data. */
   readonly isBlank?: boolean
+  /** True while the server receives the leader's snapshot. Only Baton's server reports this. */
+  readonly isReceivingSnapshot?: boolean
   /**
    * The mode and the last zxid of the ZooKeeper server. The value is null if the server is running
    * but does not serve clients, because it has no leader.

@@ -9,6 +9,7 @@ import { withCause } from './consequences.ts'
 import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
 import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from './local-causes.ts'
+import { findOutlivedLock } from './lock-holder.ts'
 import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
@@ -42,7 +43,7 @@ export function explainHosts(view: View, findings: readonly Finding[]): readonly
   if (others.length > 0 && others.every(isSilent)) return explainCutOff(view, others, findings)
   return hosts.reduce((all, host) => {
     const explain = isSilent(host) ? explainSilentHost : explainStoppedHost
-    return explain(view, host, all)
+    return explainLivingHost(view, host, all) ?? explain(view, host, all)
   }, findings)
 }
 
@@ -85,6 +86,24 @@ function explainCutOff(
         : withCause({ ...one, remedy }, cutOff)
     }),
   ]
+}
+
+/** If a lock shows that the host is up, the finding about the outage has the advice for it. */
+function explainLivingHost(
+  view: View,
+  host: HostFacts,
+  findings: readonly Finding[],
+): readonly Finding[] | undefined {
+  const lost = view.nameNodes.filter(({ address }) => host.names.includes(hostOf(address)))
+  const outage = findings.find(({ rule }) => rule === 'active-hangs' || rule === 'no-active')
+  if (outage === undefined || !lost.some(node => findOutlivedLock(view, node))) return undefined
+  const components = listComponents(view, host)
+  const remedy = `first repair the path to ${host.names[0]}`
+  return findings.map(one =>
+    advisesRestart(one, components) || needsHostForRehearsal(view, one, lost)
+      ? withCause({ ...one, remedy }, outage)
+      : one,
+  )
 }
 
 function explainSilentHost(

@@ -1,6 +1,7 @@
 /** Reads from the controllers whether the standbys can take over, and finds out whether they should. */
 import { succeed } from '@baton/runtime'
 import {
+  canTakeHandover,
   considerRivals,
   findObstacle,
   findReasonToHandOver,
@@ -53,6 +54,20 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
     isHealthy: (valueOf(health) ?? '') === '',
   }
   return judgeTakeover(facts, false)
+}
+
+/**
+ * True if a standby could take over as soon as its controller has reached another coordination
+ * server. A controller tries them all within a session timeout, so after that it is cut off.
+ */
+export function isChangingServer(node: NameNodeFacts, facts: NameserviceFacts): boolean {
+  const takeover = takeoverBy(node, facts)
+  const report = reportOf(node.controller)
+  if (!takeover?.isChangingServer || !report || facts.election?.kind !== 'answered') return false
+  const { session, atMs, sessionSinceMs = atMs } = report
+  if (session.state !== 'connected' && atMs - sessionSinceMs > facts.sessionTimeoutMs) return false
+  const obstacles = takeover.obstacles.filter(({ kind }) => kind !== 'election')
+  return canTakeHandover({ ...takeover, obstacles })
 }
 
 /** Finds a third NameNode that may win the lock and fail, and that `node` could not fence then. */

@@ -167,6 +167,8 @@ export interface CoordinationServerStatus extends Silence {
   readonly isDiskFull: boolean
   /** True if the server does not count for a majority, because its disk does not answer. */
   readonly isDiskHung: boolean
+  /** Present while the server receives the leader's snapshot. Since 0.11. */
+  readonly isReceivingSnapshot?: true
   /** True if the server did not answer in time. */
   readonly isLate: boolean
 }
@@ -212,6 +214,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
         software = UNKNOWN_SOFTWARE,
         isDiskFull = false,
         isDiskHung = false,
+        isReceivingSnapshot,
       }) => {
         const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
         return {
@@ -221,6 +224,7 @@ export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
           zxid,
           isDiskFull,
           isDiskHung,
+          ...(isReceivingSnapshot && { isReceivingSnapshot }),
           isLate: isLate(answer),
           ...silenceField(view, answer),
         }

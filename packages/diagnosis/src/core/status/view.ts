@@ -6,7 +6,13 @@ import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './f
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 import { findForeignNameNodes, listHiddenDaemons } from './identity.ts'
 import { lacksMajority, refusesEdits, refusesNewWriter } from './journal-faults.ts'
-import { findDueHandover, findOverdue, takeoverBy, type DueHandover } from './readiness.ts'
+import {
+  findDueHandover,
+  findOverdue,
+  isChangingServer,
+  takeoverBy,
+  type DueHandover,
+} from './readiness.ts'
 import { findHindered, type Hindrance } from './takeover-quorums.ts'
 
 /** The collected answers of a nameservice, plus derived values that several status rules need. */
@@ -75,6 +81,8 @@ export function buildView(answers: NameserviceFacts): View {
     (takeoverBy(node, cluster)?.obstacles.length ?? 0) + (findOverdue(node) ? 1 : 0)
   const takesHandover = (node: NameNodeFacts): boolean => {
     const takeover = takeoverBy(node, cluster)
+    // During an outage, the question is whether a takeover will come, and not whether it could now.
+    if (active.length === 0 && isChangingServer(node, cluster)) return true
     return takeover !== undefined && canTakeHandover(takeover)
   }
   const foreign = findForeignNameNodes(cluster).map(({ node }) => node)

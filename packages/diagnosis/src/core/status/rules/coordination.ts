@@ -130,6 +130,10 @@ function explainOtherEnsemble(view: View): Pick<Found, 'why' | 'remedy'> {
 
 function adviseOnLostService(view: View): string {
   const { coordinationServers: servers } = view
+  const copying = servers.find(({ isReceivingSnapshot }) => isReceivingSnapshot)
+  if (copying !== undefined) {
+    return `wait: ${copying.address} is copying the leader's snapshot, and then counts for the majority. If that lasts, ${logsOfServers(view)}`
+  }
   const missing = servers.filter(({ answer }) => answer.kind === 'silent')
   if (missing.length > 0) return adviseStarts(view, 'server', missing, 'start the missing servers')
   const blank = servers.filter(({ isBlank }) => isBlank)
@@ -151,6 +155,27 @@ function adviseOnLostService(view: View): string {
     ` Otherwise give up the writes that only they had: create the file initialize in dataDir on ${hostsOf(chosen)},` +
     ` as the server's user, then ${restart} ("Lost majority" in deploy/backup.md)`
   )
+}
+
+function explainNotServing(
+  view: View,
+  { address, isBlank, isReceivingSnapshot }: CoordinationServerFacts,
+): Pick<Found, 'why' | 'remedy'> {
+  const log = commandForLog(view, 'server', [hostOf(address)])
+  if (isReceivingSnapshot) {
+    return {
+      why: "this coordination server is copying the leader's snapshot, and serves no clients until it has finished",
+      remedy: `wait, because a restart would begin the copy again. If it lasts, its log shows whether the copy is repeated: ${log}`,
+    }
+  }
+  // Apache's servers and Baton's older ones give the same answer while they copy.
+  const orCopies = view.coordinationServers.some(isServing)
+    ? ", or still copies the leader's data"
+    : ''
+  return {
+    why: `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader${orCopies}`,
+    remedy: `if that lasts, its log says why: ${log}`,
+  }
 }
 
 export const LOST_COORDINATION_RULES = defineRules([
@@ -276,7 +301,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
     find: view => {
       if (view.election?.kind === 'silent' && !isOnlySlow(view)) return []
       return view.coordinationServers.flatMap(member => {
-        const { address, answer, isBlank } = member
+        const { address, answer } = member
         if (answer.kind === 'silent') {
           const why = `this coordination server does not answer: ${answer.why}`
           // A service that is only slow could lose its majority by the restart.
@@ -290,9 +315,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
           ]
         }
         if (valueOf(answer) !== null || hasDiskFault(member)) return []
-        const why = `this coordination server is running, but has ${isBlank ? 'no data and ' : ''}no leader`
-        const remedy = `if that lasts, its log says why: ${commandForLog(view, 'server', [hostOf(address)])}`
-        return [{ ...about('server', address), why, remedy }]
+        return [{ ...about('server', address), ...explainNotServing(view, member) }]
       })
     },
   },

@@ -1,13 +1,17 @@
 /** Advice for a controller that runs, but does not make its standby active, or would not. */
+import { ageText } from '@baton/runtime'
 import { hasDiskFault, listProblems, reportOf } from '../answers.ts'
 import { commandForLog, commandOn } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
+import { isChangingServer } from '../readiness.ts'
 import type { View } from '../view.ts'
 
 export function adviseOnElection(view: View, node: NameNodeFacts): string {
   const { id, host, controller } = node
   const isKeptOut = controller?.takeover?.obstacles.some(({ kind }) => kind === 'election')
   if (!isKeptOut || view.coordinationServers.some(hasDiskFault)) return adviseSecondLook(view, node)
+  if (isChangingServer(node, view))
+    return `wait: the coordination server of its controller is silent, so the controller moves to another one, within ${ageText(view.sessionTimeoutMs)}. Check again then`
   const restart = commandOn(view, 'restart', 'zkfc', host)
   if (listProblems(controller).some(({ kind }) => kind === 'needsRestart')) {
     return `if the new settings of ${id} are right, ${restart}`

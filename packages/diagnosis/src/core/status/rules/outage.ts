@@ -18,8 +18,10 @@ import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../commands
 import { adviseFirstStart } from '../conversion.ts'
 import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts.ts'
 import { findProcess } from '../local-causes.ts'
+import { adviseOnOutlivedLock, describeOutlivedLock, findOutlivedLock } from '../lock-holder.ts'
+import type { OutlivedLock } from '../lock-holder.ts'
 import { runsInPods } from '../pods.ts'
-import { takeoverBy } from '../readiness.ts'
+import { isChangingServer, takeoverBy } from '../readiness.ts'
 import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import { listAnswers, type View } from '../view.ts'
 import {
@@ -369,7 +371,9 @@ function hanging(view: View): readonly NameNodeFacts[] {
 }
 
 function hangs(view: View, node: NameNodeFacts): Found {
-  const [candidate] = view.candidates
+  const outlived = findOutlivedLock(view, node)
+  if (outlived !== undefined) return cutOff(view, node, outlived)
+  const candidate = view.candidates[0] ?? view.others.find(one => isChangingServer(one, view))
   const isRejecting = whyNot(node.status) === TOO_BUSY.why
   const outside = isRejecting
     ? TOO_BUSY.why
@@ -388,7 +392,7 @@ function hangs(view: View, node: NameNodeFacts): Found {
   const otherwise =
     isWitnessed || there === undefined
       ? ''
-      : `. If it does not, ${there}, because ${node.id} may be silent only for this host`
+      : `. If ${isHostLost ? 'the lock stays longer, that controller lives:' : 'it does not,'} ${there}, because ${node.id} may be silent only for this host`
   const remedy =
     candidate === undefined || view.isNewWriterRefused
       ? (adviseOnObserver(view) ??
@@ -398,6 +402,17 @@ function hangs(view: View, node: NameNodeFacts): Found {
         : (afterFence ??
           `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}${otherwise}`)
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
+}
+
+function cutOff(view: View, node: NameNodeFacts, outlived: OutlivedLock): Found {
+  const { id } = node
+  return {
+    about: id,
+    why: `it has the active role, but answers neither this host nor the controller of ${outlived.witness.id}. Yet ${describeOutlivedLock(node, outlived)}`,
+    remedy: adviseOnOutlivedLock(view, node, outlived),
+    never: FORCED,
+    gist: `${id} does not answer, but keeps its lock`,
+  }
 }
 
 function describeEndOfWait(view: View, node: NameNodeFacts): string {
@@ -462,6 +477,8 @@ function adviseOnOutage(view: View): string | undefined {
   if (describeStrayLock(view) !== undefined) return undefined
   if (failing !== undefined) return adviseOnFailure(view, failing)
   const owner = nameNodes.find(({ id }) => id === asked?.lock?.namenodeId)
+  const outlived = owner && findOutlivedLock(view, owner)
+  if (owner && outlived) return adviseOnOutlivedLock(view, owner, outlived)
   // The lock of a controller that runs does not expire.
   const isHeld = owner?.status.kind === 'silent' && owner.controller?.answer.kind === 'answered'
   const afterFence = candidate && !isHeld ? adviseOnHadoopFence(view, candidate) : undefined

@@ -1,0 +1,52 @@
+/**
+ * Tells a lock that will expire from one whose holder lives. Both look the same from a host that
+ * does not reach the holder, until a session timeout has passed.
+ */
+import { ageText } from '@baton/runtime'
+import { reportOf } from './answers.ts'
+import { adviseStatusOn, firewallOf } from './commands.ts'
+import type { NameNodeFacts } from './facts.ts'
+import type { View } from './view.ts'
+
+/** A server checks for expired sessions once a tick, which is at most half a session timeout. */
+const TIMEOUTS_UNTIL_EXPIRY = 2
+
+export interface OutlivedLock {
+  /** The NameNode whose controller has watched the lock. */
+  readonly witness: NameNodeFacts
+  /** For how long the lock has stayed although the witness has not reached its holder. */
+  readonly forMs: number
+}
+
+/**
+ * Finds a controller that has seen the lock of `holder` outlive the session timeout. A new leader of
+ * the ensemble renews all sessions, but it also ends all connections. So only the time counts for
+ * which that controller has stayed connected.
+ */
+export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLock | undefined {
+  const { electionState, nameNodes, sessionTimeoutMs, atMs } = view
+  const lock = electionState?.lock
+  if (lock?.namenodeId !== holder.id || holder.controller?.answer.kind !== 'silent') return
+  const watched = nameNodes.flatMap(witness => {
+    const report = reportOf(witness.controller)
+    const silence = report?.silentNameNodes?.find(({ namenodeId }) => namenodeId === holder.id)
+    if (report === undefined || silence === undefined) return []
+    if (report.session.state !== 'connected') return []
+    const sinceMs = Math.max(silence.sinceMs, report.sessionSinceMs ?? Infinity)
+    return [{ witness, forMs: Math.min(report.atMs - sinceMs, atMs - lock.sinceMs) }]
+  })
+  return watched.find(({ forMs }) => forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutMs)
+}
+
+export function describeOutlivedLock({ id }: NameNodeFacts, { forMs }: OutlivedLock): string {
+  return `the lock of ${id} has stayed through ${ageText(forMs)} of silence, so its controller lives, and reaches the coordination service`
+}
+
+export function adviseOnOutlivedLock(
+  view: View,
+  { id, host }: NameNodeFacts,
+  { witness }: OutlivedLock,
+): string {
+  const there = adviseStatusOn(view, host) ?? `check whether clients reach ${id}`
+  return `do not wait for a takeover: ${id} keeps its lock, and may be serving clients. First ${there}. Then repair the path between ${witness.host} and ${host}: check ${firewallOf(view, host)} and the routes`
+}

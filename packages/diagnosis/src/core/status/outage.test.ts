@@ -1,0 +1,124 @@
+import { judgeTakeover } from '@baton/zkfc'
+import { expect, test } from 'vitest'
+import { asPiped } from '../../../../runtime/test/as-piped.ts'
+import { listCauses } from '../findings.ts'
+import { NO_ANSWER, REFUSED } from './facts.ts'
+import { buildStatus } from './status.ts'
+
+/* The hosts h1 to h3 as seen from h2. nn1 has the lock, and nothing answers on its host. */
+
+const NOW = 1_000_000
+const tell = value => ({ kind: 'answered', value })
+const ago = seconds => NOW - 1_000 * seconds
+const STANDBY = { state: 'standby', readyToBecomeActive: true }
+const FOLLOWER = tell({ mode: 'follower', zxid: '0x9' })
+const JOURNAL = tell({ lastTxid: 9, epoch: 2, isBehind: false })
+const REPORT = {
+  ...{ namenodeId: 'nn2', atMs: NOW, role: 'standby', health: { state: 'healthy' } },
+  ...{ session: { state: 'connected', id: '0x2' }, sessionSinceMs: ago(900) },
+  ...{ pauses: [], problems: [], fencingProofs: [], nameNode: { reported: 'standby' } },
+}
+
+/** `report` and `survey` change what the controller of nn2 reports, and what it has found. */
+function screenOf({ report = {}, survey = {}, silence = NO_ANSWER, lockedMs = 0, ...more } = {}) {
+  const controller = { ...REPORT, ...report }
+  const nameNode = { id: 'nn2', status: STANDBY, safeMode: '' }
+  const found = { nameNode, others: [], controller, unresolved: [] }
+  const breadcrumb = { ok: true, value: ['nn1'] }
+  const takeover = judgeTakeover({ ...found, breadcrumb, ...survey }, true)
+  const node = (n, status, answer) => ({
+    ...{ id: `nn${n}`, host: `h${n}`, address: `h${n}:8020`, status },
+    ...(n === 1
+      ? { health: status, lastTxid: status, safeMode: status }
+      : { health: tell(''), lastTxid: tell(9), safeMode: tell('') }),
+    fencing: { methods: ['sshfence'], mistakes: [], failures: tell([]) },
+    controller: { address: `h${n}:8019`, answer, ...(n === 2 && { takeover }) },
+  })
+  const members = (port, answer) =>
+    [1, 2, 3].map(n => ({ address: `h${n}:${port}`, answer: n === 1 ? silence : answer }))
+  const lock = {
+    namenodeId: 'nn1',
+    session: '0x1',
+    sinceMs: lockedMs,
+    controllerAddress: 'h1:8019',
+  }
+  const { verdict, findings } = asPiped(
+    buildStatus({
+      ...{ nameservice: 'ns', atMs: NOW, adviceOnRights: '', misconfigured: '' },
+      ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
+      nameNodes: [node(1, silence, silence), node(2, tell(STANDBY), tell(controller))],
+      election: tell({ isFormatted: true, lock, breadcrumb: 'nn1', pauses: [] }),
+      coordinationServers: members(2181, FOLLOWER),
+      journalNodes: members(8485, JOURNAL),
+      hosts: [1, 2, 3].map(n => ({ names: [`h${n}`], isLocal: n === 2 })),
+      ...more,
+    }),
+  )
+  const shown = listCauses(findings).map(({ why, remedy }) => `${why} -> ${remedy}`)
+  return [verdict.text, ...shown].join('\n')
+}
+
+const WAIT = /-> wait: nn2 takes over by itself, as soon as the lock of nn1 expires/
+const silentFor = seconds => ({ silentNameNodes: [{ namenodeId: 'nn1', sinceMs: ago(seconds) }] })
+
+test.each([NO_ANSWER, REFUSED])(
+  'a lock that has outlived the session timeout has a living holder ($cause)',
+  silence => {
+    const screen = screenOf({ report: silentFor(30), silence })
+    expect(screen.split('\n')[1]).toMatch(/-> do not wait.* run baton status on h1\..* h2 and h1/)
+    expect(screen).not.toMatch(/takes over|kill|power|systemctl|--daemon/)
+  },
+)
+
+test.each([
+  ['the silence is short', { report: silentFor(15) }],
+  ['the ensemble may have a new leader', { report: { ...silentFor(30), sessionSinceMs: ago(5) } }],
+  ['the lock is new', { report: silentFor(30), lockedMs: ago(5) }],
+  ['the controller is too old to tell', {}],
+])('the lock can still expire if %s', (_, facts) => {
+  const screen = screenOf(facts)
+  expect(screen).toMatch(WAIT)
+  expect(screen).toContain('If the lock stays longer, that controller lives')
+})
+
+const LATE_READ = { breadcrumb: { ok: false, reason: 'no answer' }, isReadLate: true }
+const disconnectedFor = seconds => ({
+  ...{ role: 'neutral', session: { state: 'disconnected', id: '0x2' } },
+  sessionSinceMs: ago(seconds),
+})
+
+test.each([
+  ['waits for its silent server', { survey: LATE_READ }],
+  ['tries the other servers', { report: disconnectedFor(3) }],
+])('the takeover still comes while the controller of the standby %s', (_, facts) => {
+  const screen = screenOf(facts)
+  expect(screen).toMatch(WAIT)
+  expect(screen).not.toMatch(/can take over|kill/)
+})
+
+test.each([
+  ['has found no server for a session timeout', { report: disconnectedFor(11) }],
+  ['may not read the breadcrumb', { survey: { breadcrumb: { ok: false, reason: 'noAuth' } } }],
+  ['also has a hung disk', { survey: { ...LATE_READ, hungPath: '/data' } }],
+  ['could not store the lock', { survey: { ...LATE_READ, blockingDisks: ['h3:2181'] } }],
+])('no takeover is promised if the controller of the standby %s', (_, facts) => {
+  expect(screenOf(facts)).not.toMatch(/takes over by itself/)
+})
+
+const serversWith = (...all) => all.map((one, at) => ({ address: `h${at + 1}:2181`, ...one }))
+const COPYING = { answer: tell(null), isBlank: true, isReceivingSnapshot: true }
+
+test('a server that receives a snapshot is making progress', () => {
+  const coordinationServers = serversWith({ answer: NO_ANSWER }, COPYING, { answer: FOLLOWER })
+  const screen = screenOf({ coordinationServers })
+  expect(screen).toMatch(/is copying the leader's snapshot.* -> wait/)
+  expect(screen).not.toContain('no leader')
+})
+
+test('nobody is told to give up data while the majority waits for a snapshot', () => {
+  const blank = { answer: tell(null), isBlank: true }
+  const coordinationServers = serversWith(blank, COPYING, { answer: tell(null) })
+  const screen = screenOf({ coordinationServers, election: NO_ANSWER })
+  expect(screen).toMatch(/-> wait: h2:2181 is copying the leader's snapshot/)
+  expect(screen).not.toContain('initialize')
+})
