@@ -12,7 +12,7 @@ const FIND_MS = 1_500
 /** Looks up hosts that will be needed after a failure, in which the name servers may fail too. */
 export function lookUpAhead(
   network: Pick<Network, 'resolve'>,
-  addresses: readonly Address[],
+  addresses: readonly Pick<Address, 'host'>[],
 ): void {
   // The connection to a host reports it if its name does not resolve.
   void Promise.allSettled(addresses.map(({ host }) => network.resolve(host)))

@@ -4,7 +4,6 @@ import type { ZooKeeper } from '@baton/client'
 import {
   askServiceStatus,
   COMMON_KEYS,
-  fatalJournalLookups,
   fetchCheckpoint,
   fetchIsManual,
   fetchNumber,
@@ -27,7 +26,7 @@ import {
   unlessOfPeer,
 } from '@baton/hadoop'
 import type { BacklogGuard, IpcClient, IpcConnection, WebAccess } from '@baton/hadoop'
-import { fail, maxOf, NetworkError, succeed, within } from '@baton/runtime'
+import { fail, maxOf, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
@@ -42,6 +41,7 @@ import type { Facts, Peer, Wanted } from '../core/survey/facts.ts'
 import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import type { HostsFile } from '../name-node/hosts-file.ts'
+import { findUnresolved, lookUp } from './journal-names.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 import type { LoadMeter } from './load-meter.ts'
@@ -76,6 +76,7 @@ export interface Sources extends Targets {
   readonly clientConnection: () => IpcConnection | undefined
   readonly journal: SurveyedQuorum | undefined
   readonly hostsFile: Pick<HostsFile, 'has'> | undefined
+  readonly searchDomains: readonly string[] | undefined
   readonly parentPath: string
   readonly loadMeter: Pick<LoadMeter, 'onSample'>
   readonly checkpointPeriodMs: number
@@ -304,24 +305,6 @@ function askFirstPeers(s: Sources, limitMs: number): Promise<readonly Peer[]> {
       return peer
     })
     Promise.all(asked).then(resolve, reject)
-  })
-}
-
-/** Baton goes on with a remembered address if the name servers fail, but a NameNode does not. */
-async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
-  const { clock, network } = s.runtime
-  const hosts = s.journal?.configured.map(({ host }) => host) ?? []
-  const asked = hosts.filter(host => s.hostsFile?.has(host) !== true)
-  const found = await Promise.all(asked.map(host => within(clock, limitMs, lookUp(s, host))))
-  const failed = network.slowLookups().flatMap(({ name, hasFailed }) => (hasFailed ? name : []))
-  const lost = asked.filter((host, at) => failed.includes(host) || found[at]?.length === 0)
-  return fatalJournalLookups(s.local.conf, hosts, host => lost.includes(host))
-}
-
-function lookUp({ runtime }: Sources, host: string): Promise<readonly string[]> {
-  return runtime.network.resolve(host, { isStrict: true }).catch((error: unknown) => {
-    if (!(error instanceof NetworkError)) throw error
-    return []
   })
 }
 

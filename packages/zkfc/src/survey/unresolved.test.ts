@@ -1,4 +1,5 @@
 import { Configuration } from '@baton/hadoop'
+import { NetworkError } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { survey } from './surveyor.ts'
 
@@ -32,3 +33,47 @@ test.each([
     expect(await survey(sources, { unresolved: 1000 })).toEqual({ unresolved })
   },
 )
+
+const [EAST, WEST] = ['jn1.east.test.', 'jn1.west.test.']
+const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
+
+/** Names without an answer are still being looked up, and an empty answer is a failure. */
+function askWithSearchList(answers, { members, listed = [] } = {}) {
+  const resolve = async host => {
+    const ips = answers[host] ?? (await new Promise(() => {}))
+    if (ips.length === 0) throw new NetworkError('ENOTFOUND', { host, port: 0 })
+    return ips
+  }
+  const clock = { after: (_, run) => clearTimeout.bind(undefined, setTimeout(run)) }
+  const keys = [['dfs.namenode.edits.qjournals.resolution-enabled', String(members !== undefined)]]
+  const sources = {
+    runtime: { clock, network: { resolve, slowLookups: () => [] } },
+    local: { conf: Configuration.fromEntries(keys) },
+    journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
+    hostsFile: { has: name => listed.includes(name) },
+    searchDomains: ['east.test', 'west.test'],
+  }
+  return survey(sources, { unresolved: 1000 })
+}
+
+test.each([
+  ['only the name without a dot resolves', { jn1: IPS, [EAST]: [], [WEST]: [], 'jn1.': [] }, LOST],
+  ['a later domain has the name', { [EAST]: [], [WEST]: IPS }, []],
+  ['the known name fails, and the others get no answer', { [WEST]: [] }, LOST],
+  ['all first lookups are still running', {}, []],
+])('a NameNode that completes names itself is judged by them if %s', async (_, ips, unresolved) => {
+  expect(await askWithSearchList(ips)).toEqual({ unresolved })
+})
+
+test('the hosts file helps such a NameNode only with a completed name', async () => {
+  const ask = name => askWithSearchList({ [WEST]: [] }, { listed: [name] })
+  expect(await ask('jn1')).toEqual({ unresolved: LOST })
+  expect(await ask(WEST)).toEqual({ unresolved: [] })
+})
+
+test('such a NameNode needs a majority of the JournalNodes for which one name stands', async () => {
+  const ask = answers =>
+    askWithSearchList({ jn1: IPS, ...answers }, { members: ['a.', 'b.', 'c.'] })
+  expect(await ask({ 'a.': [], 'b.': IPS, 'c.': IPS })).toEqual({ unresolved: [] })
+  expect(await ask({ 'a.': [], 'b.': [], 'c.': IPS })).toEqual({ unresolved: ['a.', 'b.'] })
+})
