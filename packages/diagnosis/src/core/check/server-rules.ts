@@ -3,7 +3,6 @@
  * different servers, and compare them with Hadoop's configuration.
  */
 import { parseConnectString } from '@baton/client'
-import { CONTROLLER_KEYS } from '@baton/hadoop'
 import { formatAddress, isLoopback, type Address } from '@baton/runtime'
 import { formatValuesByHost } from './difference-rules.ts'
 import { configDifference, isWildcard, serverText } from '@baton/server'
@@ -11,7 +10,7 @@ import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { findOddLines, mayBeSameHost, unlessAlike } from './host-spellings.ts'
-import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
+import { findFilesThatSet, listSessionTimeouts, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
 import { isTemporary } from './storage-rules.ts'
 
@@ -305,7 +304,6 @@ interface Quorum {
 }
 
 const QUORUM = 'ha.zookeeper.quorum'
-const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
 
 function quorums({ sites }: Pick<Files, 'sites'>): readonly Quorum[] {
   return sites.flatMap(({ conf }) => {
@@ -323,12 +321,12 @@ function quorums({ sites }: Pick<Files, 'sites'>): readonly Quorum[] {
 }
 
 function sessions({ sites }: Files): readonly { readonly found: Origin; readonly ms: number }[] {
-  return sites.flatMap(({ conf }) => {
-    const own = nameNodesOf(conf)[0]?.conf
-    if (own === undefined) return []
-    const found = { key: SESSION.key, files: findFilesThatSet(conf, SESSION.key) }
-    return [{ found, ms: own.read(SESSION) }]
-  })
+  return sites.flatMap(({ conf }) =>
+    listSessionTimeouts(conf).map(({ key, ms }) => ({
+      found: { key, files: findFilesThatSet(conf, key) },
+      ms,
+    })),
+  )
 }
 
 function formatServerIds({ servers }: QuorumVerifier): string {
