@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { named } from '@baton/diagnosis/findings'
 import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
 import { nodeClock } from '@baton/runtime/node'
@@ -223,7 +224,7 @@ function hostLost() {
       ...{ dataNodeCount: 12, staleDataNodeCount: 1, fencing: { outcome: 'partly', ageMs: 9_000 } },
       controller: member(n, 8019, { isAlive: n !== 1, lock }),
     })
-  const cause = { rule: 'host-silent', about: 'm1.example.com' }
+  const cause = { rule: 'host-silent', ...named([{ kind: 'host', id: 'm1.example.com' }]) }
   const consequence = about => ({
     ...{ rule: 'down', severity: 'error', about, why: 'it does not answer' },
     ...{ remedy: 'first bring it back', causedBy: cause },
