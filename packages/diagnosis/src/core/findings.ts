@@ -111,7 +111,7 @@ export function sortBySeverity<F extends Finding>(findings: readonly F[]): reado
   return SEVERITIES.flatMap(grade => findings.filter(({ severity }) => severity === grade))
 }
 
-export function toCause({ rule, about, subjects = [] }: Finding & Pick<Named, 'about'>): Cause {
+export function toCause({ rule, about, subjects }: Cause): Cause {
   return { rule, about, subjects }
 }
 

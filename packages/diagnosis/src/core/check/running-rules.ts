@@ -404,9 +404,9 @@ function blameHost(
     one => isAbout(one, 'host', hostOf(address)) || one.rule === 'host-cut-off',
   )
   // A daemon that is part of a lost majority has no finding of its own.
-  const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole.map(toCause)
+  const causes = own.length > 0 ? own.flatMap(({ causedBy }) => causedBy ?? []) : whole
   const cause = causes.find(({ rule }) =>
     [...HOST_RULES, ...IDENTITY_RULE_NAMES].some(name => name === rule),
   )
-  return cause === undefined ? {} : { causedBy: cause }
+  return cause === undefined ? {} : { causedBy: toCause(cause) }
 }

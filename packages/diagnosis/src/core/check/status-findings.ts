@@ -45,13 +45,7 @@ function chooseDisplay(
 }
 
 /** `baton check` prints a key where the status prints the component, so the text has to name that. */
-export function repeat({
-  about,
-  subjects = [],
-  why,
-  remedy,
-  never,
-}: SharedFound & Pick<Named, 'about'>): Found {
+export function repeat({ about, subjects, why, remedy, never }: SharedFound & Named): Found {
   return {
     key: '',
     files: [],

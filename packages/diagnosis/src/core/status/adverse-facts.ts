@@ -42,7 +42,7 @@ export function withAdverseFacts(view: View, finding: Finding): Finding {
 
 /** A NameNode and its controller count together. An outage and fencing involve all NameNodes. */
 function concerns(view: View, finding: Finding, { subject, address, node }: AskedDaemon): boolean {
-  const { subjects = [], severity, fencingOf } = finding
+  const { subjects, severity, fencingOf } = finding
   if (isAbout(finding, 'thisHost')) return true
   if (node !== undefined && (severity === 'critical' || fencingOf !== undefined)) return true
   if (node !== undefined && isAbout(finding, 'namenode', node.id)) return true

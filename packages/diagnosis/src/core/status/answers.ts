@@ -136,13 +136,6 @@ export function isUnresolved(answer: Answer<unknown>): boolean {
   return answer.kind === 'silent' && answer.isUnknownHost === true
 }
 
-/** The name by which findings refer to the controller of the NameNode `id`. */
-export function controllerName(id: string): string {
-  return `controller of ${id}`
-}
-
-export { aboutFencing } from '../subjects.ts'
-
 export function isServing(server: CoordinationServerFacts): boolean {
   const mode = valueOf(server.answer)?.mode
   return mode !== undefined && mode !== 'read-only' && !hasDiskFault(server)

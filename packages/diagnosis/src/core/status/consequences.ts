@@ -15,7 +15,6 @@ import { waitsForOtherProblems } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 import { deferTo } from './rules/safe-mode.ts'
 import { findUnguardedManual } from './rules/still-manual.ts'
-import { withSubjects } from './subjects.ts'
 import type { View } from './view.ts'
 
 interface Link {
@@ -52,8 +51,8 @@ const SYMPTOMS: readonly Finding['rule'][] = [
 const IDENTITY: Link = {
   causes: IDENTITY_RULE_NAMES,
   applies: (effect, cause) => {
-    const { rule, subjects = [] } = effect
-    const id = cause.subjects?.[0]?.id
+    const { rule, subjects } = effect
+    const id = cause.subjects[0]?.id
     if (cause.rule === 'id-of-other-host' && isAbout(effect, 'zkfc', id))
       return rule === 'controller-down'
     if (!SYMPTOMS.includes(rule)) return false
@@ -113,16 +112,7 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
 }
 
-export function markConsequences(view: View, given: readonly Finding[]): readonly Finding[] {
-  const findings = given.map(one => {
-    const cause = given.find(
-      ({ rule, about }) => rule === one.causedBy?.rule && about === one.causedBy.about,
-    )
-    return {
-      ...withSubjects(view, one),
-      ...(cause && { causedBy: toCause(withSubjects(view, cause)) }),
-    }
-  })
+export function markConsequences(view: View, findings: readonly Finding[]): readonly Finding[] {
   const marked = findings.map(one =>
     withCause(one, findLinked(view, findings, one) ?? findTwin(findings, one)),
   )

@@ -1,5 +1,5 @@
 /** Applies the status rules to a nameservice. Returns the problems found, the most severe first. */
-import { about, type About } from '../subjects.ts'
+import { about } from '../subjects.ts'
 import { locate } from './daemons.ts'
 import { applyRule, sortBySeverity, type Severity } from '../findings.ts'
 import { evidenceOf, whyNot } from './answers.ts'
@@ -12,7 +12,6 @@ import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import type { Found } from './rules/rule.ts'
 import { explainUnresolved } from './silent-daemons.ts'
-import { withSubjects } from './subjects.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
@@ -46,7 +45,7 @@ function judge(view: View): readonly Finding[] {
   const rules = RULES.filter(({ needsOwnElection }) => isOwnElection || !needsOwnElection)
   const found = rules
     .flatMap(rule => applyRule<RuleName, View, Found, Severity>(rule, view))
-    .map(one => withSubjects(view, one))
+    .map(one => locate(view, one))
   const isBlocked = view.candidates.length > 0 && found.some(preventsFailover)
   const remedy = 'correct the problems below, so that a standby can take over'
   const advised = found.map(one =>
@@ -58,7 +57,7 @@ function judge(view: View): readonly Finding[] {
 const START_ALL =
   'If everything really is down, start the coordination service and the JournalNodes, then the NameNodes, then the controllers'
 
-type Unlocated = Found & About & Pick<Finding, 'rule' | 'severity'>
+type Unlocated = Found & Pick<Finding, 'rule' | 'severity'>
 
 export const CUT_OFF: Unlocated = {
   rule: 'nothing-answers',

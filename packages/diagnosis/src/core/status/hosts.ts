@@ -4,9 +4,11 @@
  * cannot be reached, or that are working.
  */
 import { cmd } from '@baton/runtime'
-import { causeOf, controllerName, hostOf, isLate, isRefused } from './answers.ts'
+import { about, isAbout } from '../subjects.ts'
+import { causeOf, hostOf, isLate, isRefused } from './answers.ts'
 import { withCause } from './consequences.ts'
-import type { Answer, HostFacts, NameNodeFacts } from './facts.ts'
+import { listDaemons, locate, type AskedDaemon } from './daemons.ts'
+import type { Daemon, HostFacts, NameNodeFacts } from './facts.ts'
 import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from './local-causes.ts'
 import { findOutlivedLock } from './lock-holder.ts'
@@ -15,15 +17,6 @@ import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 import { adviseBeforeStart, explainUnresolved } from './silent-daemons.ts'
 import type { View } from './view.ts'
-
-interface Component {
-  /** The name by which findings refer to the component. */
-  readonly about: string
-  /** The name in a list of a host's daemons. */
-  readonly name: string
-  readonly address: string
-  readonly answer: Answer<unknown>
-}
 
 /** The rules that advise starting one silent component, in the order in which daemons start. */
 const RESTART_RULES: readonly Finding['rule'][] = [
@@ -61,7 +54,7 @@ function explainCutOff(
   const cutOff: Finding = {
     rule: 'host-cut-off',
     severity: worst.severity,
-    about: 'this host',
+    ...locate(view, about('thisHost')),
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
     remedy: runsInPods(view)
       ? ADVICE_ON_SILENT_PODS
@@ -118,7 +111,7 @@ function explainSilentHost(
   // The findings about the single daemons have the advice for a known cause.
   if (components.some(({ answer }) => findProcess(view, answer)?.fault)) return findings
   const [name = ''] = host.names
-  const lost = view.nameNodes.filter(({ id }) => components.some(({ about }) => about === id))
+  const lost = view.nameNodes.filter(one => components.some(({ node }) => node === one))
   const wait = findWaitForTakeover(view, lost, findings)
   const { state, check: usual } = describeSilence(view, host)
   const { why, remedy: check } = explainUnresolved(view, components) ?? {
@@ -128,7 +121,7 @@ function explainSilentHost(
   const silent: Finding = {
     rule: 'host-silent',
     severity: first.severity,
-    about: name,
+    ...locate(view, about('host', name)),
     why,
     remedy: wait === undefined ? check : `${adviseWhileHostIsLost(view, wait)}. Then ${check}`,
   }
@@ -201,7 +194,7 @@ function explainStoppedHost(
   const cause: Finding = {
     rule: 'host-stopped',
     severity: first.severity,
-    about: name,
+    ...locate(view, about('host', name)),
     why: `that ${podOf(view, name) ? 'pod' : 'host'} is up, but none of its ${components.length} daemons accepts connections (${listNames(components)})`,
     remedy: doubt + [...new Set(steps.map(({ remedy }) => remedy))].join('. Then '),
   }
@@ -211,44 +204,30 @@ function explainStoppedHost(
   })
 }
 
-function listNames(components: readonly Component[]): string {
-  return components.map(({ name }) => name).join(', ')
+const NOUNS: Readonly<Partial<Record<Daemon, string>>> = {
+  zkfc: 'its controller',
+  server: 'a coordination server',
+  journalnode: 'a JournalNode',
 }
 
-function advisesRestart({ rule, about }: Finding, components: readonly Component[]): boolean {
-  return RESTART_RULES.includes(rule) && components.some(one => one.about === about)
+function listNames(components: readonly AskedDaemon[]): string {
+  return components.map(({ daemon, name }) => NOUNS[daemon] ?? name).join(', ')
+}
+
+function advisesRestart(finding: Finding, components: readonly AskedDaemon[]): boolean {
+  if (!RESTART_RULES.includes(finding.rule)) return false
+  return components.some(({ subject }) => isAbout(finding, subject.kind, subject.id))
 }
 
 /** True if nothing came back from the host of a component, not even a refusal. */
-function isUnreached({ answer }: Component): boolean {
+function isUnreached({ answer }: AskedDaemon): boolean {
   return isLate(answer) || causeOf(answer) === 'unreachable'
 }
 
-function listComponents(view: View, { names }: HostFacts): readonly Component[] {
-  const { nameNodes, coordinationServers, journalNodes = [] } = view
-  const member =
-    (name: string) =>
-    ({ address, answer }: Pick<Component, 'address' | 'answer'>) => ({
-      about: address,
-      name,
-      address,
-      answer,
-    })
-  return [
-    ...nameNodes.flatMap(({ id, address, status, controller }) => [
-      { about: id, name: id, address, answer: status },
-      ...(controller
-        ? [
-            {
-              about: controllerName(id),
-              name: 'its controller',
-              address,
-              answer: controller.answer,
-            },
-          ]
-        : []),
-    ]),
-    ...coordinationServers.map(member('a coordination server')),
-    ...journalNodes.map(member('a JournalNode')),
-  ].filter(({ address }) => names.includes(hostOf(address)))
+/** Lists the daemons of a host, with its JournalNodes last. */
+function listComponents(view: View, { names }: HostFacts): readonly AskedDaemon[] {
+  const isLast = ({ daemon }: AskedDaemon): number => Number(daemon === 'journalnode')
+  return listDaemons(view)
+    .filter(({ subject }) => names.includes(subject.host ?? ''))
+    .toSorted((one, other) => isLast(one) - isLast(other))
 }

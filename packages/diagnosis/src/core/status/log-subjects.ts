@@ -41,7 +41,7 @@ export function findLogSubjects(facts: NameserviceFacts, finding: Finding): read
 
 /** Returns the subjects whose logs may explain a finding. */
 function listWanted(facts: NameserviceFacts, finding: Finding): readonly SubjectRef[] {
-  const { rule, severity, subjects = [], fencingOf } = finding
+  const { rule, severity, subjects, fencingOf } = finding
   const { logs, isAboutSetup } = ruleOf(finding)
   const id = subjects[0]?.id ?? ''
   // An overdue checkpoint sends the operator to the standby's host, which may see only this notice.

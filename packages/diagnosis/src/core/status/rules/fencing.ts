@@ -1,8 +1,8 @@
 /** Rules that check whether the old active NameNode could be fenced in a failover. */
 import { ageText, cmd, shellWord } from '@baton/runtime'
 import { fencesNothing, requiresOperator } from '@baton/zkfc'
+import { aboutFencing, about } from '../../subjects.ts'
 import {
-  aboutFencing,
   collectProofs,
   isBusy,
   reportOf,
@@ -127,7 +127,7 @@ export const FENCING_RULES = defineRules([
         const problem = reportOf(controller)?.lease?.freezeProblem
         if (problem === undefined || status.kind === 'silent') return []
         const why = `its controller cannot freeze it and therefore offers no lease: ${problem.cause}`
-        return [{ about: id, why, remedy: problem.remedy }]
+        return [{ ...about('namenode', id), why, remedy: problem.remedy }]
       }),
   },
   {
@@ -145,7 +145,7 @@ export const FENCING_RULES = defineRules([
             const lease = reportOf(controller)?.lease
             if (isBusy(node) && lease?.problem === null && lease.freezeProblem === undefined) {
               const remedy = `wait: a controller that has just started takes its lease once ${id} answers`
-              return { about: id, why, remedy }
+              return { ...about('namenode', id), why, remedy }
             }
             const isListDisputed = candidates.some(one => {
               const other = reportOf(one.controller)?.lease
@@ -158,7 +158,7 @@ export const FENCING_RULES = defineRules([
                 ? 'restart the controllers with the same dfs.namenode.shared.edits.dir'
                 : "run Baton's controller with a lease beside each NameNode")
             return {
-              about: id,
+              ...about('namenode', id),
               why,
               remedy: `${forLease}, or add a method that can switch the host off: deploy/fencing.md`,
             }
@@ -253,7 +253,6 @@ function isCoveredByLease(view: View, node: NameNodeFacts): boolean {
 
 function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const { id, fencing: asked } = node
-  const about = aboutFencing(id)
   const when = view.active.includes(node) ? '' : ' while it is active and has no lease'
   const forHadoop = adviseForHadoop(view, node)
   const correct = 'correct this cause, or dfs.ha.fencing.methods (no restart is needed)'
@@ -279,13 +278,15 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const isLast = listMethods(view, node).filter(method => !fencesNothing(method)).length < 2
   return {
     withoutSpare: all.flatMap(({ why, spare }) =>
-      spare === undefined ? { ...about, why, remedy, gist: `${id} could not be fenced` } : [],
+      spare === undefined
+        ? { ...aboutFencing(id), why, remedy, gist: `${id} could not be fenced` }
+        : [],
     ),
     withSpare: all.flatMap(({ why, spare, isReported }) =>
       spare === undefined
         ? []
         : {
-            ...about,
+            ...aboutFencing(id),
             why: `${why}. ${spare}`,
             remedy:
               forHadoop ??

@@ -1,9 +1,9 @@
 /** Rules that explain why no NameNode is serving clients. */
 import { ageText, cmd, maxOf } from '@baton/runtime'
 import { describeStep, isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
+import { about, isAbout, aboutFencing } from '../../subjects.ts'
 import { findOwnAction } from '../actions.ts'
 import {
-  aboutFencing,
   isDown,
   isRefused,
   isLate,
@@ -55,7 +55,15 @@ export const OUTAGE_RULES = defineRules([
         : 'all daemons refuse connections'
       const never =
         'use -format or -formatZK: the file system and the znodes of the controllers are still on the disks'
-      return [{ about: view.nameservice, why, remedy: adviseStartOrder(view), never, gist }]
+      return [
+        {
+          ...about('nameservice', view.nameservice),
+          why,
+          remedy: adviseStartOrder(view),
+          never,
+          gist,
+        },
+      ]
     },
   },
   {
@@ -67,7 +75,9 @@ export const OUTAGE_RULES = defineRules([
     find: view =>
       failuresIn(view)
         .flatMap(failure => unfenced(view, failure))
-        .filter(({ about }, at, all) => all.findIndex(one => one.about === about) === at),
+        .filter(
+          ({ fencingOf }, at, all) => all.findIndex(one => one.fencingOf === fencingOf) === at,
+        ),
   },
   {
     name: 'fencing-runs',
@@ -99,7 +109,7 @@ export const OUTAGE_RULES = defineRules([
     stopsSwitchover: true,
     find: view =>
       unreachable(view).map(node => ({
-        about: node.id,
+        ...about('namenode', node.id),
         why: `its controller says that it is active, but this host cannot reach it at ${node.address} (${whyNot(node.status)}). Clients may have the same problem`,
         remedy: adviseOnSilence(view, node),
         never: FORCED,
@@ -114,7 +124,7 @@ export const OUTAGE_RULES = defineRules([
     logs: 'controllers',
     find: view =>
       frozen(view).map(node => ({
-        about: node.id,
+        ...about('namenode', node.id),
         why: `its own controller froze it ${findOwnAction(node, 'freeze')?.when ?? 'and keeps it frozen'}. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now`,
         remedy: `restore the network of ${node.host}. Start JournalNodes or coordination servers only if another host finds them down too: from a host that is cut off, working daemons seem to be down. The NameNode then continues, or is killed if another one has taken over`,
         never: `resume it by hand (${cmd`kill -CONT`}): clients could read old data from it, or lose a change that it confirms`,
@@ -148,7 +158,7 @@ export const OUTAGE_RULES = defineRules([
       const then =
         view.election === undefined ? ', then check again' : '; a controller then acts by itself'
       const remedy = adviseOnOutage(view) ?? `correct the problems below${then}`
-      return [{ about: nameservice, why, remedy, never: FORCED }]
+      return [{ ...about('nameservice', nameservice), why, remedy, never: FORCED }]
     },
   },
 ])
@@ -316,12 +326,18 @@ function inTransition(view: View, { node, transition }: Transition): Found {
   const progress = progressText(view, transition)
   if (to === 'active') {
     const why = `it began to become active ${ageText(runningMs)} ago and is still reading edits. ${progress}`
-    return { about: id, why, remedy: `wait. ${limit}`, never: FORCED, gist: `${id} is catching up` }
+    return {
+      ...about('namenode', id),
+      why,
+      remedy: `wait. ${limit}`,
+      never: FORCED,
+      gist: `${id} is catching up`,
+    }
   }
   const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`
   const next = view.candidates[0]?.id ?? 'OTHER'
   const remedy = `wait. ${limit}. To fence it now, which may kill it: ${cmd`baton haadmin -failover ${id} ${next}`}`
-  return { about: id, why, remedy, never: FORCED, gist: `${id} is stepping down` }
+  return { ...about('namenode', id), why, remedy, never: FORCED, gist: `${id} is stepping down` }
 }
 
 function progressText(
@@ -401,13 +417,19 @@ function hangs(view: View, node: NameNodeFacts): Found {
         ? `${adviseOnSilence(view, node)}. Then ${candidate.id} takes over`
         : (afterFence ??
           `wait: ${candidate.id} takes over by itself, as soon as ${describeEndOfWait(view, node)}${otherwise}`)
-  return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
+  return {
+    ...about('namenode', node.id),
+    why,
+    remedy,
+    never: FORCED,
+    gist: `${node.id} does not answer`,
+  }
 }
 
 function cutOff(view: View, node: NameNodeFacts, outlived: OutlivedLock): Found {
   const { id } = node
   return {
-    about: id,
+    ...about('namenode', id),
     why: `it has the active role, but answers neither this host nor the controller of ${outlived.witness.id}. Yet ${describeOutlivedLock(node, outlived)}`,
     remedy: adviseOnOutlivedLock(view, node, outlived),
     never: FORCED,
@@ -448,10 +470,10 @@ export function findWaitForTakeover<Finding extends FindingOf<string>>(
   const isHeldUp = isJournalLost || view.pauses.length > 0 || failuresIn(view).length > 0
   if (old === undefined || !isUnderWay || isHeldUp) return undefined
   return findings.find(
-    ({ rule, about, fencingOf }) =>
-      (rule === 'no-active' && !waitsForOtherProblems(view)) ||
-      (rule === 'active-hangs' && about === old.id) ||
-      (rule === 'fencing-runs' && fencingOf === old.id),
+    one =>
+      (one.rule === 'no-active' && !waitsForOtherProblems(view)) ||
+      (one.rule === 'active-hangs' && isAbout(one, 'namenode', old.id)) ||
+      (one.rule === 'fencing-runs' && one.fencingOf === old.id),
   )
 }
 

@@ -3,17 +3,14 @@ import type { About, Named } from '../../subjects.ts'
 import type { View } from '../view.ts'
 
 /** What a rule returns. `locate` adds the nameservice and the host to its subjects. */
-export interface Found extends Omit<shared.Found, 'subjects'>, Partial<About> {
+export interface Found extends Omit<shared.Found, keyof Named>, About {
   /** The id of the NameNode whose fencing the finding is about. */
   readonly fencingOf?: string
   /** Why no standby can take over, in a few words: "nn2 is down". */
   readonly gist?: string
 }
 
-export type FindingOf<Name extends string> = shared.Finding<
-  Name,
-  Omit<Found, 'subjects'> & Partial<Named> & Pick<Named, 'about'>
->
+export type FindingOf<Name extends string> = shared.Finding<Name, Omit<Found, 'subjects'> & Named>
 type Rule<Name extends string> = shared.Rule<Name, View, Found> & RuleProperties
 
 /** Checks the type of a rule, and keeps its name as a type, from which `RuleName` is made. */
@@ -52,7 +49,7 @@ interface Member {
 }
 
 export type ChooseInCheck = (
-  finding: Partial<About> & { readonly severity: shared.Severity },
+  finding: About & { readonly severity: shared.Severity },
   status: {
     readonly coordinationServers: readonly (Member & { readonly mode: string | null })[]
     readonly journalNodes: readonly (Member & { readonly faults: readonly string[] })[]
@@ -61,7 +58,7 @@ export type ChooseInCheck = (
 
 /** `baton check` has a rule of its own for the daemons that do not answer. */
 export const showUnlessSilent: ChooseInCheck = (
-  { subjects = [] },
+  { subjects },
   { coordinationServers, journalNodes },
 ) =>
   [...coordinationServers, ...journalNodes].some(
