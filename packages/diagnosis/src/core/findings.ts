@@ -22,6 +22,8 @@ export interface Cause extends Named {
 /** What a rule says about a problem. A command adds the fields that locate the problem. */
 export interface Found extends Partial<Named> {
   readonly why: string
+  /** The words of daemons that `why` passes on. A screen does not repeat them among the facts. */
+  readonly quoted?: readonly string[]
   /** What else is known to be wrong with the affected daemons. No rule sets this. Since 0.10. */
   readonly facts?: readonly AdverseFact[]
   /** What the operator should do. It must be safe in every situation that matches the rule. */
@@ -165,7 +167,7 @@ export function listCauses<F extends Finding>(findings: readonly F[]): readonly 
     const hasLogs = group.some(one => one.logs ?? one.logHosts)
     const all = [first, ...group].flatMap(one => one.facts ?? [])
     const facts = all.filter(
-      ({ subjects, text }) => isNew(subjects, text) && !first.why.includes(text),
+      ({ subjects, text }) => isNew(subjects, text) && !first.quoted?.includes(text),
     )
     const cause = { ...first, ...(hasLogs && { logs, logHosts }), ...(all.length > 0 && { facts }) }
     if (group.length === 1) return cause

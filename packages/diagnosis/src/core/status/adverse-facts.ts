@@ -27,7 +27,7 @@ const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
   ['unit', readUnit],
 ]
 
-export function withAdverseFacts(view: View, finding: Finding): Finding {
+export function withAdverseFacts(view: View, { quoted: all = [], ...finding }: Finding): Finding {
   const daemons = listDaemons(view).filter(daemon => concerns(view, finding, daemon))
   const facts = [
     ...(daemons.some(({ answer }) => isUnresolved(answer)) ? [describeLookups(view)] : []),
@@ -37,7 +37,8 @@ export function withAdverseFacts(view: View, finding: Finding): Finding {
       ),
     ),
   ]
-  return facts.length === 0 ? finding : { ...finding, facts }
+  const quoted = all.filter(words => facts.some(({ text }) => text === words))
+  return { ...finding, ...(facts.length > 0 && { facts }), ...(quoted.length > 0 && { quoted }) }
 }
 
 /** A NameNode and its controller count together. An outage and fencing involve all NameNodes. */

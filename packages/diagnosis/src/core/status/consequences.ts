@@ -4,26 +4,28 @@
  * it appears when the first one is gone. `hosts.ts` marks the consequences of a lost host.
  */
 import { findSafeModeNeed, isUnhealthyInSafeMode } from '@baton/hadoop'
+import type { ControllerProblem } from '@baton/zkfc'
 import { haveSameSubjects, isAbout } from '../subjects.ts'
 import { findCause, toCause } from '../findings.ts'
 import { IDENTITY_RULE_NAMES } from '../rule-names.ts'
-import { isLate, listProblems, valueOf } from './answers.ts'
+import { isLate, valueOf } from './answers.ts'
 import { awaitsFirstEdits } from './conversion.ts'
 import type { NameNodeFacts } from './facts.ts'
 import { takeoverBy } from './readiness.ts'
+import { haveSameReason, type Reasoned } from './reasons.ts'
 import { waitsForOtherProblems } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
-import { deferTo } from './rules/safe-mode.ts'
 import { findUnguardedManual } from './rules/still-manual.ts'
 import type { View } from './view.ts'
+
+/** A finding has its reason until its cause is marked. */
+type Judged = Finding & Reasoned
 
 interface Link {
   /** The rules of the findings that may be the cause. */
   readonly causes: readonly Finding['rule'][]
-  readonly applies?: (effect: Finding, cause: Finding, view: View) => boolean
+  readonly applies?: (effect: Judged, cause: Judged, view: View) => boolean
 }
-
-const hasSameRemedy = (effect: Finding, cause: Finding): boolean => effect.remedy === cause.remedy
 
 /** The NameNodes and their controllers are started only when the journal exists. */
 const BLANK_JOURNAL: Link = {
@@ -91,14 +93,8 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
     { causes: ['fencing-by-people', 'active-without-controller', 'no-lease'] },
     { causes: ['cannot-freeze'], applies: haveSameSubjects },
   ],
-  'no-lease': [{ causes: ['not-ready'], applies: hasSameRemedy }],
-  'not-ready': [
-    {
-      causes: ['active-in-safe-mode'],
-      applies: (effect, cause) =>
-        hasSameRemedy(effect, cause) || effect.remedy === deferTo(cause.about),
-    },
-  ],
+  'no-lease': [{ causes: ['not-ready'], applies: isSameRefusal }],
+  'not-ready': [{ causes: ['active-in-safe-mode'], applies: endsWithSafeMode }],
   unhealthy: [
     {
       causes: ['active-in-safe-mode', 'active-cannot-serve', 'not-ready'],
@@ -112,10 +108,11 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
   'controller-problem': [{ causes: ['namenode-unknown'], applies: needsSameRestart }],
 }
 
-export function markConsequences(view: View, findings: readonly Finding[]): readonly Finding[] {
-  const marked = findings.map(one =>
-    withCause(one, findLinked(view, findings, one) ?? findTwin(findings, one)),
-  )
+export function markConsequences(view: View, findings: readonly Judged[]): readonly Finding[] {
+  const marked = findings.map(judged => {
+    const { reason: _, ...finding } = judged
+    return withCause(finding, findLinked(view, findings, judged) ?? findTwin(findings, judged))
+  })
   return markOutage(view, marked).map((one, _, all) => {
     const root = findRoot(all, one)
     return root === one ? one : { ...one, causedBy: toCause(root) }
@@ -134,7 +131,7 @@ function findRoot(findings: readonly Finding[], finding: Finding): Finding {
   return cause === undefined ? finding : findRoot(findings, cause)
 }
 
-function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
+function findLinked(view: View, findings: readonly Judged[], effect: Judged) {
   return [IDENTITY, SEPARATE_ENSEMBLES, ...(LINKS[effect.rule] ?? [])].flatMap(
     ({ causes, applies = () => true }) =>
       findings.filter(
@@ -143,12 +140,10 @@ function findLinked(view: View, findings: readonly Finding[], effect: Finding) {
   )[0]
 }
 
-/** Returns an earlier finding that says the same about another component. */
-function findTwin(findings: readonly Finding[], effect: Finding): Finding | undefined {
+/** Returns an earlier finding that has the same reason for another component. */
+function findTwin(findings: readonly Judged[], effect: Judged): Finding | undefined {
   if (!ruleOf(effect).isAboutSetup) return undefined
-  const first = findings.find(
-    one => one.rule === effect.rule && one.why === effect.why && hasSameRemedy(effect, one),
-  )
+  const first = findings.find(one => one.rule === effect.rule && haveSameReason(one, effect))
   return first && haveSameSubjects(first, effect) ? undefined : first
 }
 
@@ -205,9 +200,21 @@ function cannotCatchUp(effect: Finding, cause: Finding, view: View): boolean {
   return obstacles.some(({ kind }) => kind === 'journalNodes' || kind === 'edits')
 }
 
-function needsSameRestart(effect: Finding, cause: Finding, { nameNodes }: View): boolean {
-  const node = nameNodes.find(({ id }) => isAbout(effect, 'zkfc', id) && isAbout(cause, 'zkfc', id))
-  return listProblems(node?.controller).some(
-    ({ kind, text }) => kind === 'needsRestart' && text === effect.why,
-  )
+function needsSameRestart(effect: Judged, cause: Finding): boolean {
+  return isProblem(effect, 'needsRestart') && haveSameSubjects(effect, cause)
+}
+
+function isSameRefusal(effect: Judged, { reason }: Judged): boolean {
+  return isProblem(effect, 'journalRefusal') && reason?.kind === 'refusedByJournalNodes'
+}
+
+function isProblem({ reason }: Judged, kind: ControllerProblem['kind']): boolean {
+  return reason?.kind === 'controllerProblem' && reason.problem.kind === kind
+}
+
+/** True if the advice on the active NameNode's safe mode also ends that of a standby. */
+function endsWithSafeMode(effect: Judged, cause: Judged): boolean {
+  const { reason } = effect
+  const waitsForIt = reason?.kind === 'safeModeOfActive' && isAbout(cause, 'namenode', reason.id)
+  return waitsForIt || haveSameReason(effect, cause)
 }

@@ -13,6 +13,7 @@ import { collectFindings, CUT_OFF } from './findings.ts'
 import { findProcess } from './local-causes.ts'
 import { findOutlivedLock } from './lock-holder.ts'
 import { ADVICE_ON_SILENT_PODS, adviseOnUnreachedPod, podOf, runsInPods } from './pods.ts'
+import type { Reasoned } from './reasons.ts'
 import { adviseWhileHostIsLost, findWaitForTakeover } from './rules/outage.ts'
 import { ruleOf, type Finding } from './rules/index.ts'
 import { adviseBeforeStart, explainUnresolved } from './silent-daemons.ts'
@@ -156,16 +157,14 @@ function describeSilence(
 /** True if a rehearsal of fencing cannot succeed, because it goes to or from a lost NameNode. */
 function needsHostForRehearsal(
   { nameNodes }: View,
-  finding: Finding,
+  finding: Finding & Reasoned,
   lost: readonly NameNodeFacts[],
 ): boolean {
-  const { rule, fencingOf, why } = finding
+  const { rule, fencingOf, reason } = finding
   if (rule === 'fencing-not-tried')
     return nameNodes.every(node => node.id === fencingOf || lost.includes(node))
-  const target = lost.find(({ id }) => id === fencingOf)
-  return (
-    ruleOf(finding).isAboutRehearsal === true && target?.fencing.mistakes.includes(why) === false
-  )
+  if (!ruleOf(finding).isAboutRehearsal || reason?.kind === 'fencingMistake') return false
+  return lost.some(({ id }) => id === fencingOf)
 }
 
 /** Joins the advice for a host that is up but refuses all connections, as after a reboot. */

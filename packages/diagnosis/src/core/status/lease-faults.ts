@@ -3,10 +3,12 @@ import { LEASE_ADVICE } from '@baton/zkfc'
 import type { LeaseFault } from '@baton/zkfc'
 import { listProblems, reportOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
+import { quoteProblem, type Reasoned } from './reasons.ts'
 
-export interface FoundLeaseFault {
+export interface FoundLeaseFault extends Required<Reasoned> {
   readonly kind: LeaseFault | 'failed'
   readonly why: string
+  readonly quoted?: readonly string[]
   readonly remedy: string
 }
 
@@ -19,9 +21,15 @@ export function findLeaseFault({ host, controller }: NameNodeFacts): FoundLeaseF
   const { failure, freezeProblem } = reportOf(controller)?.lease ?? {}
   if (failure && freezeProblem === undefined) {
     const remedy = `on ${host}: ${failure.remedy}`
-    return { kind: 'failed', why: `the controller offers no lease: ${failure.cause}`, remedy }
+    const reason = { kind: 'leaseFailure', host, cause: failure.cause } as const
+    return {
+      kind: 'failed',
+      why: `the controller offers no lease: ${failure.cause}`,
+      remedy,
+      reason,
+    }
   }
-  return listProblems(controller).flatMap(({ kind, text: why }) =>
-    isLeaseFault(kind) ? { kind, why, remedy: LEASE_ADVICE[kind] } : [],
+  return listProblems(controller).flatMap(({ kind, text }) =>
+    isLeaseFault(kind) ? { kind, ...quoteProblem({ kind, text }), remedy: LEASE_ADVICE[kind] } : [],
   )[0]
 }

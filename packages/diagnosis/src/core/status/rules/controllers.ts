@@ -17,6 +17,7 @@ import {
 import { assumesBatonUnit, commandToRestart, restartThere, scriptTo } from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
+import { quoteProblem } from '../reasons.ts'
 import {
   adviseInsteadOfStart,
   adviseOnClosingServers,
@@ -92,7 +93,7 @@ export const CONTROLLER_RULES = defineRules([
           )
           .map(({ kind, text }) => ({
             ...about('zkfc', id),
-            why: text,
+            ...quoteProblem({ kind, text }),
             remedy:
               kind === 'needsRestart'
                 ? adviseOnChangedKeys(view, host, controller)
@@ -115,7 +116,8 @@ export const CONTROLLER_RULES = defineRules([
         // Other rules report JournalNodes and NameNodes that are down.
         if (fault.kind === 'journalSilence' && isNewWriterRefused) return []
         if (fault.kind === 'unknownProcess' && isDown(node.status)) return []
-        return [{ ...about('zkfc', node.id), why: fault.why, remedy: fault.remedy }]
+        const { kind: _, ...found } = fault
+        return [{ ...about('zkfc', node.id), ...found }]
       }),
   },
   {
@@ -127,9 +129,13 @@ export const CONTROLLER_RULES = defineRules([
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, controller }) =>
         listProblems(controller)
-          .flatMap(({ kind, text: why }) =>
+          .flatMap(({ kind, text }) =>
             isWebRefusal(kind)
-              ? { ...about('zkfc', id), why, remedy: WEB_REFUSAL_ADVICE[kind] }
+              ? {
+                  ...about('zkfc', id),
+                  ...quoteProblem({ kind, text }),
+                  remedy: WEB_REFUSAL_ADVICE[kind],
+                }
               : [],
           )
           .slice(0, 1),
@@ -163,6 +169,7 @@ export const CONTROLLER_RULES = defineRules([
           ...about('namenode', id),
           why: NO_ATTACH_SOCKET.cause,
           remedy: NO_ATTACH_SOCKET.remedy,
+          reason: { kind: 'ofRule' },
         })),
   },
 ])

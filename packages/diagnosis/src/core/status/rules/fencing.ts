@@ -15,6 +15,7 @@ import type { NameNodeFacts } from '../facts.ts'
 import { CREATE_KEY_FOR_HADOOP } from '../hadoop-ssh-keys.ts'
 import { findLeaseFault } from '../lease-faults.ts'
 import { FENCES_NOTHING } from '../fencing-words.ts'
+import { haveSameReason, type Reasoned } from '../reasons.ts'
 import type { View } from '../view.ts'
 import { defineRules, type Found } from './rule.ts'
 
@@ -49,12 +50,10 @@ export const FENCING_RULES = defineRules([
     stopsSwitchover: false,
     find: view => {
       const { others, active } = view
-      const said = new Set(
-        active.flatMap(node => fencing(view, node).withoutSpare).map(({ why }) => why),
-      )
+      const said = active.flatMap(node => fencing(view, node).withoutSpare)
       return others
         .flatMap(node => fencing(view, node).withoutSpare)
-        .filter(({ why }) => !said.has(why))
+        .filter(found => !said.some(one => haveSameReason(one, found)))
     },
   },
   {
@@ -127,7 +126,8 @@ export const FENCING_RULES = defineRules([
         const problem = reportOf(controller)?.lease?.freezeProblem
         if (problem === undefined || status.kind === 'silent') return []
         const why = `its controller cannot freeze it and therefore offers no lease: ${problem.cause}`
-        return [{ ...about('namenode', id), why, remedy: problem.remedy }]
+        const reason = { kind: 'cannotFreeze', problem } as const
+        return [{ ...about('namenode', id), why, remedy: problem.remedy, reason }]
       }),
   },
   {
@@ -160,6 +160,7 @@ export const FENCING_RULES = defineRules([
             return {
               ...about('namenode', id),
               why,
+              quoted: findLeaseFault(node)?.quoted ?? [],
               remedy: `${forLease}, or add a method that can switch the host off: deploy/fencing.md`,
             }
           }),
@@ -235,6 +236,12 @@ function whyNoLease({ active, others, journalNodes }: View): string | undefined 
   )
 }
 
+interface Fault extends Required<Reasoned> {
+  readonly why: string
+  /** Describes what could still fence the NameNode. */
+  readonly spare: string | undefined
+}
+
 /** The fencing problems of a NameNode, split by whether another method could still fence it. */
 interface FencingFaults {
   readonly withSpare: readonly Found[]
@@ -262,27 +269,34 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const leaseSpare = isCoveredByLease(view, node)
     ? `A failover would still work: the lease of its own controller is enough`
     : undefined
-  const rehearsed = proofs.flatMap(proof => {
+  const rehearsed = proofs.flatMap((proof): Fault | [] => {
     const why = describeFault(proof)
     const spare = leaseSpare ?? describeSpareMethod(proofs.filter(({ by }) => by === proof.by))
-    return why === undefined ? [] : [{ why, spare, isReported: true }]
+    const { by, method, text: error } = proof
+    return why === undefined
+      ? []
+      : { why, spare, reason: { kind: 'failedRehearsal', by, method, error } }
   })
-  const tried = (valueOf(asked.failures) ?? []).map(why => ({
+  const tried = (valueOf(asked.failures) ?? []).map((why): Fault => ({
     why,
     spare: leaseSpare ?? asked.spare,
-    isReported: false,
+    reason: { kind: 'failedRehearsal', error: why },
   }))
-  const mistakes = asked.mistakes.map(why => ({ why, spare: undefined, isReported: false }))
+  const mistakes = asked.mistakes.map((why): Fault => ({
+    why,
+    spare: undefined,
+    reason: { kind: 'fencingMistake', mistake: why },
+  }))
   const all = [...mistakes, ...tried, ...rehearsed]
   // The last real method must stay: the others are to be removed too, and a controller needs one.
   const isLast = listMethods(view, node).filter(method => !fencesNothing(method)).length < 2
   return {
-    withoutSpare: all.flatMap(({ why, spare }) =>
+    withoutSpare: all.flatMap(({ why, spare, reason }) =>
       spare === undefined
-        ? { ...aboutFencing(id), why, remedy, gist: `${id} could not be fenced` }
+        ? { ...aboutFencing(id), why, remedy, reason, gist: `${id} could not be fenced` }
         : [],
     ),
-    withSpare: all.flatMap(({ why, spare, isReported }) =>
+    withSpare: all.flatMap(({ why, spare, reason }) =>
       spare === undefined
         ? []
         : {
@@ -292,7 +306,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
               forHadoop ??
               (isLast
                 ? correct + IF_OUTDATED
-                : `correct this method too, or remove it from dfs.ha.fencing.methods${isReported ? IF_OUTDATED : ''}`),
+                : `correct this method too, or remove it from dfs.ha.fencing.methods${'by' in reason ? IF_OUTDATED : ''}`),
           },
     ),
   }

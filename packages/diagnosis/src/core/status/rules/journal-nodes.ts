@@ -192,6 +192,7 @@ export const JOURNAL_NODE_RULES = defineRules([
           why: 'this JournalNode has no HTTP/ principal for its host, so everybody who reaches its web port can read the edit log. That log contains the master keys of delegation tokens, with which a reader can act as other users',
           remedy:
             'add that principal to dfs.web.authentication.kerberos.keytab, or restrict the port with a firewall and set baton.journalnode.http.trust-user-name=true. Either takes effect at its next start',
+          reason: { kind: 'ofRule' },
         })),
   },
 ])

@@ -234,6 +234,7 @@ function unfenced(view: View, failing: Failing): readonly Found[] {
     {
       ...aboutFencing(id),
       why,
+      quoted: [reason],
       remedy: adviseOnFailure(view, failing),
       never: FORCED,
       gist: `${id} cannot be fenced`,

@@ -25,6 +25,7 @@ import {
   adviseOnSafeMode,
   adviseOnSilentDataNodes,
   IF_IT_LASTS,
+  type Advice,
 } from './safe-mode.ts'
 import { explainDifference } from '../../comparison/findings.ts'
 import { NEVER_FORMAT } from './identity.ts'
@@ -229,10 +230,9 @@ function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
     obstacles: [{ kind: 'safeMode', text: `it is ${state}` } as const],
   }
   return obstacles.flatMap(obstacle => {
-    const found = EXPLANATIONS[obstacle.kind]?.(view, node, obstacle)
-    return found === undefined
-      ? []
-      : [{ ...about('namenode', node.id), gist: obstacle.text, ...found }]
+    const { kind, text } = obstacle
+    const found = EXPLANATIONS[kind]?.(view, node, obstacle)
+    return found ? { ...about('namenode', node.id), gist: text, quoted: [text], ...found } : []
   })
 }
 
@@ -242,6 +242,8 @@ function explainJournalNodes(view: View, node: NameNodeFacts, { text }: Obstacle
   if (fault?.kind === 'journalRefusal') {
     return {
       why: 'the JournalNodes refuse its controller. If they refuse the NameNode too, which has the same user and host, it exits in a failover',
+      quoted: [],
+      reason: { kind: 'refusedByJournalNodes' },
       remedy: fault.remedy,
       never: `fail over before that: ${id} may exit`,
       gist: `the JournalNodes refuse the controller of ${id}`,
@@ -281,6 +283,7 @@ function explainSafeMode(view: View, node: NameNodeFacts, { text }: Obstacle): E
   }
   return {
     why: `it is not ready to become active: ${reason}`,
+    quoted: [reason],
     ...(message === '' ? wait : adviseOnSafeMode(view, node)),
     gist: `${node.id} is not ready`,
   }
@@ -301,7 +304,7 @@ function explainElection(view: View, node: NameNodeFacts, { text }: Obstacle): E
   return { why: `${text}, so it would not take over`, remedy }
 }
 
-function adviseOnActive(view: View, node: NameNodeFacts): Pick<Found, 'remedy' | 'never'> {
+function adviseOnActive(view: View, node: NameNodeFacts): Advice {
   const advice = adviseOnSafeMode(view, node)
   const { never } = forbidRiskyFailover(view)
   // The advice on newer blocks forbids a failover by itself.

@@ -1,16 +1,20 @@
 import type * as shared from '../../findings.ts'
 import type { About, Named } from '../../subjects.ts'
+import type { Reasoned } from '../reasons.ts'
 import type { View } from '../view.ts'
 
 /** What a rule returns. `locate` adds the nameservice and the host to its subjects. */
-export interface Found extends Omit<shared.Found, keyof Named>, About {
+export interface Found extends Omit<shared.Found, keyof Named>, About, Reasoned {
   /** The id of the NameNode whose fencing the finding is about. */
   readonly fencingOf?: string
   /** Why no standby can take over, in a few words: "nn2 is down". */
   readonly gist?: string
 }
 
-export type FindingOf<Name extends string> = shared.Finding<Name, Omit<Found, 'subjects'> & Named>
+export type FindingOf<Name extends string> = shared.Finding<
+  Name,
+  Omit<Found, 'subjects' | 'reason'> & Named
+>
 type Rule<Name extends string> = shared.Rule<Name, View, Found> & RuleProperties
 
 /** Checks the type of a rule, and keeps its name as a type, from which `RuleName` is made. */

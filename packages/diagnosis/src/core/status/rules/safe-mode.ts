@@ -11,7 +11,7 @@ import { runsInPods } from '../pods.ts'
 import type { View } from '../view.ts'
 import type { Found } from './rule.ts'
 
-type Advice = Pick<Found, 'remedy' | 'never'>
+export type Advice = Pick<Found, 'remedy' | 'never' | 'reason'>
 
 const LASTS = 'this safe mode does not end by itself'
 export const IF_IT_LASTS = 'If it lasts, see "Safe mode does not end" in deploy/runbook.md'
@@ -24,15 +24,17 @@ const dataNodesText = (count: number): string => `${count} DataNode${count === 1
 const leave = (node: NameNodeFacts): string => dfsadminOn(node, '-safemode leave')
 
 /** The advice for a standby whose turn comes after the active NameNode. */
-export const deferTo = (activeId: string): string =>
-  `first follow the advice on the safe mode of ${activeId}`
+function deferTo({ id }: NameNodeFacts): Advice {
+  const remedy = `first follow the advice on the safe mode of ${id}`
+  return { remedy, reason: { kind: 'safeModeOfActive', id } }
+}
 
 export function adviseOnSafeMode(view: View, node: NameNodeFacts): Advice {
   const message = messageOf(node)
   const cause = classifySafeMode(message)
   if (cause === 'blocksFromFuture') return adviseOnNewerBlocks(node)
   const guard = view.active.find(one => classifySafeMode(messageOf(one)) === 'blocksFromFuture')
-  if (guard !== undefined) return { remedy: deferTo(guard.id) }
+  if (guard !== undefined) return deferTo(guard)
   if (cause === 'startup') return adviseOnStart(view, node)
   if (hasUnreachableThreshold(message)) {
     const remedy = `${LASTS}, because dfs.namenode.safemode.threshold-pct is above 1. When it is no longer needed, correct that key, and run ${leave(node)}`
@@ -43,7 +45,7 @@ export function adviseOnSafeMode(view: View, node: NameNodeFacts): Advice {
     const inOrder = new Set([...view.active, ...view.nameNodes])
     const alike = [...inOrder].filter(one => messageOf(one) === message)
     const remedy = `${LASTS}, because somebody turned it on by hand. When it is no longer needed: ${alike.map(leave).join(', then ')}`
-    return { remedy }
+    return { remedy, reason: { kind: 'safeModeByHand', message } }
   }
   if (findSafeModeNeed(message) === 'space') return adviseOnFullDisk(node)
   if (node.dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
@@ -84,6 +86,7 @@ function adviseOnStart(view: View, node: NameNodeFacts): Advice {
   if (need === undefined)
     return {
       remedy: `wait: enough blocks are reported, and safe mode ends after dfs.namenode.safemode.extension. ${IF_IT_LASTS}`,
+      reason: { kind: 'safeModeExtension' },
     }
   if (dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
   if (dataNodes !== undefined && view.nameNodes.some(one => heardBy(one) > heardBy(node)))
@@ -93,10 +96,11 @@ function adviseOnStart(view: View, node: NameNodeFacts): Advice {
   if (dataNodes?.unreportedCount !== undefined)
     return {
       remedy: `wait while the number of reported blocks grows: the report of ${dataNodesText(dataNodes.unreportedCount)} is still to come. ${IF_IT_LASTS}`,
+      reason: { kind: 'pendingBlockReports', count: dataNodes.unreportedCount },
     }
   const [active] = view.active.filter(one => one !== node)
   if (active !== undefined && classifySafeMode(messageOf(active)) === 'startup')
-    return { remedy: deferTo(active.id) }
+    return deferTo(active)
   if (need === 'dataNodes') {
     return {
       remedy: `${LASTS} while fewer DataNodes are live than dfs.namenode.safemode.min.datanodes. Start those that are missing. Only if they were removed for good: lower that key, and run ${leave(node)}`,

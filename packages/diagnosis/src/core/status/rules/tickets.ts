@@ -1,5 +1,6 @@
 import { about } from '../../subjects.ts'
 import { hostOf, listProblems, valueOf } from '../answers.ts'
+import { quoteProblem } from '../reasons.ts'
 import { defineRule, type Found } from './rule.ts'
 
 export const TICKET_RULE = defineRule({
@@ -11,7 +12,11 @@ export const TICKET_RULE = defineRule({
     ...nameNodes.flatMap(({ id, host, controller }) =>
       listProblems(controller)
         .filter(({ kind }) => kind === 'ticketsOverdue')
-        .map(({ text }) => ({ ...about('zkfc', id), why: text, remedy: remedyOn(host) })),
+        .map(problem => ({
+          ...about('zkfc', id),
+          ...quoteProblem(problem),
+          remedy: remedyOn(host),
+        })),
     ),
     ...journalNodes
       .filter(({ answer }) => valueOf(answer)?.areTicketsOverdue)

@@ -9,6 +9,7 @@ import { adviseStatusOn, firewallOf } from '../commands.ts'
 import { describeDenials, isDenied, isSuperuser, isVerdictDenied, listDenials } from '../denials.ts'
 import { findBlockedUploader } from '../evidence.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
+import type { Reasoned } from '../reasons.ts'
 import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
 
@@ -93,6 +94,10 @@ function adviseOnMissingAnswer(
   return `this command cannot see its DataNodes and its lag${upload}. Set ${key} (or https-address) to its web port, because the default is that of Hadoop 3. If the key is right, check ${firewallOf(view, host)}`
 }
 
+function withheld(questions: readonly string[], error: string): Reasoned {
+  return { reason: { kind: 'withheld', questions, error } }
+}
+
 export const NOTICE_RULES = defineRules([
   {
     name: 'not-told',
@@ -117,9 +122,19 @@ export const NOTICE_RULES = defineRules([
           const why = whyNot(node[first[0]])
           const remedy = adviseOnMissingAnswer(view, node, node[first[0]])
           const names = missing.map(([, name]) => name).join(' and ')
-          return [
-            { ...about('namenode', node.id), why: `could not get its ${names} (${why})`, remedy },
-          ]
+          const cause = causeOf(node[first[0]])
+          // The advice for other causes differs between the NameNodes.
+          const isShared = cause === 'denied' || isWebRefusal(cause)
+          return {
+            ...about('namenode', node.id),
+            why: `could not get its ${names} (${why})`,
+            remedy,
+            ...(isShared &&
+              withheld(
+                missing.map(([key]) => key),
+                why,
+              )),
+          }
         }),
   },
   {
@@ -172,6 +187,7 @@ export const NOTICE_RULES = defineRules([
                     ? `it was not asked, because ${answer.why}`
                     : `it is running, but does not report its state: ${answer.why}`,
                 remedy: 'nothing: the verdict does not depend on it',
+                ...withheld(['state'], answer.why),
               },
             ],
       ),
@@ -189,7 +205,7 @@ export const NOTICE_RULES = defineRules([
         const why = `it counts as working, but a restart, a full disk or the files of another cluster would go unnoticed: ${reason}`
         const remedy =
           'check again. If this lasts, let this host and user read /jmx at dfs.journalnode.http-address (or https-address, with the stores in ssl-client.xml). A standby needs that port too, to download edits'
-        return [{ ...about('journalnode', address), why, remedy }]
+        return [{ ...about('journalnode', address), why, remedy, ...withheld(['metrics'], reason) }]
       }),
   },
   {
