@@ -135,7 +135,12 @@ export interface EventDetails {
    */
   breadcrumbKept: { readonly isUnanswered?: true }
   gracefulFenceStarted: { readonly target: NodeName }
-  gracefulFenceEnded: { readonly target: NodeName; readonly ok: boolean }
+  gracefulFenceEnded: {
+    readonly target: NodeName
+    readonly ok: boolean
+    /** Since 0.11. */
+    readonly unreached?: Unreached
+  }
   fencingStarted: { readonly target: NodeName; readonly methodCount: number }
   fencingAttempt: {
     readonly target: NodeName
@@ -240,6 +245,9 @@ export interface FailoverStep {
 }
 
 export type EventKind = keyof EventDetails
+
+/** `portClosed`: the host has refused the connection. `hostSilent`: it is silent, and its lease has run out. */
+export type Unreached = 'portClosed' | 'hostSilent'
 
 /** Why an activation has failed. */
 export type FailureKind =

@@ -1,6 +1,6 @@
 import type { ProgressSample, ServiceState, ServiceStatus } from '@baton/hadoop'
 import type { Pause, PauseRecord, PauseRequest } from './pause-requests.ts'
-import type { EventDetails, EventKind } from './events.ts'
+import type { EventDetails, EventKind, Unreached } from './events.ts'
 import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
 import type { ProcessIdentity } from './name-node/process-identity.ts'
 import type { NameNodeSample } from './name-node/hang-verdict.ts'
@@ -202,6 +202,8 @@ export interface Fenced {
   readonly lacksTickets?: boolean
   /** True if the NameNode has refused to step down only because automatic failover is off in it. */
   readonly isManual?: boolean
+  /** Why a request to step down has not reached the NameNode, if that is known. */
+  readonly unreached?: Unreached
 }
 
 /** An RPC request that this controller serves. The core replies with an `answer` effect. */

@@ -259,7 +259,8 @@ export class FenceIo {
         .slowLookups()
         .some(lookup => lookup.name === node.host && lookup.isWithdrawn === true)
       const unresolved = code === 'unknownHost' || (isUnreachable && isWithdrawn)
-      return { ok: false, text: describeError(error), unresolved, isUnreachable }
+      const closed = code === 'refused' && ({ unreached: 'portClosed' } as const)
+      return { ok: false, text: describeError(error), unresolved, isUnreachable, ...closed }
     }
   }
 

@@ -62,7 +62,14 @@ export class OldActiveFencing {
   }
 
   /** Returns undefined if the result belongs to an operation that was aborted. */
-  onFenced({ id, ok, text, unresolved, lacksTickets }: Fenced): FenceVerdict | undefined {
+  onFenced({
+    id,
+    ok,
+    text,
+    unresolved,
+    lacksTickets,
+    unreached,
+  }: Fenced): FenceVerdict | undefined {
     const s = this.state
     const [node, ...others] = s.targets
     if (node === undefined || id !== s.id || id === 0) return undefined
@@ -70,7 +77,14 @@ export class OldActiveFencing {
     s.id = 0
     this.#record.add(s.isGraceful ? 'gracefulFence' : 'fencing', durationMs)
     const kind = s.isGraceful ? 'gracefulFenceEnded' : 'fencingEnded'
-    this.#context.event({ kind, target: nodeName(node), ok, cause: text, durationMs })
+    this.#context.event({
+      kind,
+      target: nodeName(node),
+      ok,
+      cause: text,
+      durationMs,
+      ...(unreached && { unreached }),
+    })
     // A NameNode that has moved is listed twice: with its address from the breadcrumb, and then
     // with its address from the configuration. Fencing of the old address is skipped if its host
     // name no longer resolves and the operator has chosen to trust the configured address.

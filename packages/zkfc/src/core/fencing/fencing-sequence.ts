@@ -263,20 +263,25 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     context.sendOnce('stepDown')
     if (old.host !== 'answers') old.pollHost()
     if (this.lease.seemsExpired() && old.host === 'silent') {
-      return this.#onStepDownFailed({ text: HOST_IS_SILENT })
+      return this.#onStepDownFailed({ text: HOST_IS_SILENT, unreached: 'hostSilent' })
     }
     if (context.isDue(sinceMs + limitMs)) {
       this.#onStepDownFailed({ text: `no answer within ${limitMs} ms` })
     }
   }
 
-  #onStepDownFailed({ text, unresolved = false, isManual }: Omit<FencingResult, 'ok'>): void {
+  #onStepDownFailed({
+    text,
+    unresolved = false,
+    isManual,
+    unreached,
+  }: Omit<FencingResult, 'ok'>): void {
     const { context, old } = this
     context.forget('stepDown')
     old.onStepDownFailed()
     this.state.takeover = this.#findTakeover()
     this.#enter('checkingLock')
-    const why = { text, unresolved, ...(isManual && { isManual }) }
+    const why = { text, unresolved, ...(isManual && { isManual }), ...(unreached && { unreached }) }
     context.emit({ kind: 'fenced', id: this.state.id, ok: false, ...why })
   }
 

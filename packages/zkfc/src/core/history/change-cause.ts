@@ -4,7 +4,6 @@
  * from what the next controller saw.
  */
 import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
-import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
 import { ANSWER_AGE_MS, because, earliestOf, isResignation } from './outage-recorder.ts'
 
 /** Finds the first event of a kind. With `by`, only the controller of that NameNode counts. */
@@ -121,7 +120,7 @@ function lockFree(
   const freed = `the controller of ${from} released the lock`
   if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
   const asked = find(events, 'gracefulFenceEnded')
-  if (asked?.cause === HOST_IS_SILENT) return `the host of ${from} was down or cut off`
+  if (asked?.unreached === 'hostSilent') return `the host of ${from} was down or cut off`
   const answer = asked?.ok === true ? 'did' : `did not: ${asked?.cause}`
   const answered = asked === undefined ? '' : `; ${from} was asked to step down, and ${answer}`
   return `${freed}, died or was cut off${answered}`

@@ -1,6 +1,6 @@
 import { durationText } from '@baton/runtime'
 import { timeOfDay, type ControllerEvent, type EventKind } from '../events.ts'
-import { HOST_IS_SILENT, methodsThatActed } from '../fencing/fence-results.ts'
+import { methodsThatActed } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
 import { find } from './change-cause.ts'
 import { isServingAgain } from './role-changes.ts'
@@ -50,9 +50,9 @@ export function describeClientWait(change: RoleChange): string | undefined {
   if (from === to || endedAt === undefined || fencedBy === undefined) return undefined
   const hasAnswered =
     fencedBy.startsWith('sshfence') ||
-    asked?.cause?.includes('ECONNREFUSED') ||
+    asked?.unreached === 'portClosed' ||
     find(events, 'electionLeft', from)
-  if (hasAnswered && asked?.cause !== HOST_IS_SILENT) return undefined
+  if (hasAnswered && asked?.unreached !== 'hostSilent') return undefined
   const until = timeOfDay(endedAt + CLIENT_WAIT_MS)
   return `Applications without the client agent do not notice a silent host, and may wait for ${from} for two more minutes (until ${until}), or for 16 minutes before Hadoop 3.4`
 }

@@ -15,6 +15,17 @@ test.each([
   expect(upgradeEvent({ kind: 'failoverEnded', ok: false, cause: text }).failure).toBe(failure)
 })
 
+test.each([
+  ['its host does not answer, and its lease has run out', 'hostSilent'],
+  ['could not connect to nn1:8020: ECONNREFUSED', 'portClosed'],
+  ['no answer within 5000 ms', undefined],
+])(
+  'an older request to step down that ended with "%s" gets its typed cause',
+  (cause, unreached) => {
+    expect(upgradeEvent({ kind: 'gracefulFenceEnded', ok: false, cause }).unreached).toBe(unreached)
+  },
+)
+
 test('the message for a NameNode that is active already keeps the words that older releases know', () => {
   const { kind, text } = alreadyActive('NameNode at nn1')
   expect(upgradeEvent({ kind, text })).toEqual({ kind, text, isAlreadyActive: true })

@@ -1,12 +1,13 @@
 /*
- * Adds the typed causes to events and reports of controllers that wrote only a sentence. This is
- * the only code that recognizes a message of the controller by its words.
+ * Adds the typed causes to events and reports of controllers that wrote only a sentence. No other
+ * code draws a conclusion from the words of a controller. `sent-advice.ts` in the package `hadoop`
+ * only finds the commands in them.
  *
  * In a cluster that is being upgraded, the older programs read the new events in the same way. So
  * the messages that contain these words must keep them.
  */
 import type { ControllerEvent, FailureKind } from '../events.ts'
-import { LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
+import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
 import type { Pause } from '../pause-requests.ts'
 import { OutageRecorder } from './outage-recorder.ts'
@@ -27,6 +28,10 @@ function failureIn(text = ''): FailureKind | undefined {
 }
 
 export function upgradeEvent(event: ControllerEvent): ControllerEvent {
+  if (event.kind === 'gracefulFenceEnded' && event.unreached === undefined) {
+    if (event.cause === HOST_IS_SILENT) return { ...event, unreached: 'hostSilent' }
+    if (event.cause?.includes('ECONNREFUSED')) return { ...event, unreached: 'portClosed' }
+  }
   if (event.kind !== 'decision' && event.kind !== 'failoverEnded') return event
   const text = event.kind === 'decision' ? event.text : event.cause
   if (event.kind === 'decision' && text?.endsWith('is active already: it is not told again')) {

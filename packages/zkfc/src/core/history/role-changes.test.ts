@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { alreadyActive } from '../events.ts'
-import { HOST_IS_SILENT } from '../fencing/fence-results.ts'
 import { describeChange } from './describe-change.ts'
 import { addOutages } from './older-formats.ts'
 import { roleChanges } from './role-changes.ts'
@@ -47,7 +46,12 @@ const NN2_TAKES_OVER = [
 const FENCING_FAILS = [
   [9000, 'nn2', 'lockAcquired'],
   [9002, 'nn2', 'breadcrumbRead', { own: false, names: NN1 }],
-  [9100, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, cause: REFUSED }],
+  [
+    9100,
+    'nn2',
+    'gracefulFenceEnded',
+    { target: NN1, ok: false, cause: REFUSED, unreached: 'portClosed' },
+  ],
   [9200, 'nn2', 'fencingAttempt', attempt('sshfence', false, 'no route to host')],
   [
     9300,
@@ -187,7 +191,12 @@ const CASES = [
       ...FENCING_FAILS,
       [12_000, 'nn2', 'lockAcquired'],
       [12_001, 'nn2', 'breadcrumbRead', { own: false, names: NN1 }],
-      [12_002, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, cause: REFUSED }],
+      [
+        12_002,
+        'nn2',
+        'gracefulFenceEnded',
+        { target: NN1, ok: false, cause: REFUSED, unreached: 'portClosed' },
+      ],
       [12_500, 'nn2', 'fencingAttempt', attempt('shell(power-off)', true, 'exit code 0')],
       [13_000, 'nn2', 'activationEnded', { outcome: 'active' }],
       [13_001, 'nn2', 'failoverEnded', { ok: true, steps: [], from: NN1 }],
@@ -732,12 +741,12 @@ test.each([
 })
 
 test.each([
-  [HOST_IS_SILENT, 'lease', true],
-  ['no answer within 5000 ms', 'shell(power-off)', true],
-  ['no answer within 5000 ms', 'sshfence', false],
-  [REFUSED, 'shell(power-off)', false],
-])('after "%s" and %s, a warning of waiting applications is %s', (cause, method, isWarned) => {
-  const text = lastChange([...NN1_ACTIVE, ...takeover({ ok: false, cause }, method)])
+  ['hostSilent', 'lease', true],
+  [undefined, 'shell(power-off)', true],
+  [undefined, 'sshfence', false],
+  ['portClosed', 'shell(power-off)', false],
+])('after "%s" and %s, a warning of waiting applications is %s', (unreached, method, isWarned) => {
+  const text = lastChange([...NN1_ACTIVE, ...takeover({ ok: false, unreached }, method)])
   expect(/without the client agent .* \(until 00:03:10 UTC\)/.test(text)).toBe(isWarned)
 })
 
@@ -748,7 +757,7 @@ test.each([
   const rows = [
     ...NN1_ACTIVE,
     ...FENCING_FAILS.slice(0, 2),
-    [9100, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, cause: HOST_IS_SILENT }],
+    [9100, 'nn2', 'gracefulFenceEnded', { target: NN1, ok: false, unreached: 'hostSilent' }],
     [bootAt, 'nn1', 'controllerStarted'],
     [
       bootAt + 5,
