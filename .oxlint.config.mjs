@@ -62,7 +62,7 @@ const FOLDERS = {
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',
-  'diagnosis/core': 'spare',
+  'diagnosis/core': 'spare spare-text',
   host: 'access secrets units daemons configuration resources boot collection logs node',
   setup: 'operations adopt init node',
   console: 'web',

@@ -60,7 +60,8 @@ export const AREA_TESTS: Readonly<Record<string, readonly string[]>> = {
   'adopt-refusals': [
     'setup/src/adopt/plan.test.ts',
     'setup/src/adopt/quorum.test.ts',
-    'diagnosis/src/core/spare/verdicts.test.ts',
+    'diagnosis/src/core/spare/majority.test.ts',
+    'diagnosis/src/core/spare-text/verdicts.test.ts',
     'diagnosis/src/core/status/server-lists.test.ts',
     'diagnosis/src/core/status/forecast.test.ts',
     'setup/src/adopt/site-services.test.ts',

@@ -1,5 +1,4 @@
 /** The view of a cluster by which the loss of one host is judged. `isHere` means "on that host". */
-import { cmd } from '@baton/runtime'
 
 /** The order of an adoption. The controller is last, because it may kill the NameNode. */
 export const PARTS = ['journalnode', 'server', 'namenode', 'zkfc'] as const
@@ -8,14 +7,10 @@ export type Part = (typeof PARTS)[number]
 export const QUORUMS = ['journalnode', 'server'] as const
 export type QuorumPart = (typeof QUORUMS)[number]
 
-export const NOUNS: Readonly<Record<Part, string>> = {
-  journalnode: 'JournalNode',
-  server: 'coordination server',
-  namenode: 'NameNode',
-  zkfc: 'controller',
-}
-
-/** A JournalNode or a coordination server. `fault` and `doubt` complete a sentence about it. */
+/**
+ * A JournalNode or a coordination server. `fault` and `doubt` complete a sentence about it, which is
+ * only quoted: a verdict depends on whether they are present, never on their words.
+ */
 export interface Member {
   readonly address: string
   readonly isHere: boolean
@@ -142,55 +137,3 @@ export interface ClusterView {
   /** The host's JournalNode runs, but has not listed its journals, so it may keep further ones. */
   readonly mayKeepMore?: boolean
 }
-
-export interface Loss {
-  /**
-   * - `stop`: an operator stops the parts for an unknown time.
-   * - `fence`: a fencing method is tested, and may switch the host off.
-   * - `restart`: `baton adopt` replaces a daemon. It rolls the edit log first, and then asks again.
-   * - `rescue`: like `restart`, but HDFS need not serve, because the restart may be the remedy.
-   * - `takeover`: the active NameNode fails, and `successor` is to replace it.
-   * - `hostLoss`: like `takeover`, but its whole host is lost.
-   */
-  readonly purpose: 'stop' | 'fence' | 'restart' | 'rescue' | 'takeover' | 'hostLoss'
-  readonly successor?: string
-  /** The host is a node of Kubernetes, which may also run one member of each quorum. */
-  readonly isNodeUnknown?: boolean | undefined
-  readonly parts: readonly Part[]
-  /** Everything on the host stops, also its DataNodes. */
-  readonly isWholeHost?: boolean
-  /** The kinds of the daemons in the host's process table, one for each process. */
-  readonly running?: readonly string[]
-}
-
-/** Programs such as the playbooks decide by these words, so they must keep their meaning. */
-type ObstacleKind =
-  /** The stop would cost a quorum its majority, or might. */
-  | 'majority'
-  /** The host has the active NameNode. */
-  | 'active'
-  /** The daemon's files do not show the cluster. */
-  | 'unseen'
-  /** `adopt` cannot handle this daemon, but its stop would harm no other daemon. */
-  | 'unsupported'
-  /** The host has the last live DataNode. */
-  | 'datanode'
-
-export interface Obstacle {
-  readonly kind?: ObstacleKind
-  readonly nameservice?: string
-  readonly text: string
-  readonly remedy: string
-  /** Replaces a remedy that refers to `baton status`, in that command. Empty if its findings suffice. */
-  readonly remedyInStatus?: string
-  /** Present if no fault was seen, but the caller could not make a check. */
-  readonly risk?: 'unverified'
-  /** The quorum that the obstacle concerns. */
-  readonly part?: QuorumPart
-  /** What would be left of a majority that is certain to fail, as in "1 of 3 JournalNodes". */
-  readonly left?: string
-  /** A clause that says what is unknown, if the loss might be harmless. */
-  readonly doubt?: string
-}
-
-export const SEE_STATUS = `Repair what ${cmd`baton status`} reports, and run this command again.`

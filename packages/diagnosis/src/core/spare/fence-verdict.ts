@@ -1,70 +1,62 @@
 /** Decides whether an operator may fence a NameNode as a test. Any method may switch its host off. */
 import type { Identity } from '@baton/hadoop'
-import { fail, succeed, type Result } from '@baton/runtime'
-import {
-  NOUNS,
-  PARTS,
-  SEE_STATUS,
-  type ClusterView,
-  type Loss,
-  type NameNodeView,
-} from './cluster.ts'
-import { adviseDetour } from './observers.ts'
-import { findObstacles, listAssumptions } from './obstacles.ts'
-import { ADVICE_ON_RIGHTS } from './roles.ts'
+import { PARTS } from './cluster.ts'
+import type { ClusterView, NameNodeView, ObserverView, Part } from './cluster.ts'
+import type { Loss } from './loss.ts'
+import { findAssumptions, findReasons } from './needs.ts'
+import type { Reason, Remark } from './reasons.ts'
 
-export interface FenceScope {
-  /** The other daemons that are known to run on the target's host. */
-  readonly beside: readonly string[]
-  readonly assumptions: readonly string[]
+/** Another daemon that is known to run on the target's host. */
+export type Neighbor =
+  | { readonly daemon: Part; readonly address: string }
+  | { readonly daemon: 'datanode' }
+
+export type FenceRefusal =
+  | { readonly type: 'active' | 'aboutToBeActive' }
+  | { readonly type: 'observer'; readonly observer: ObserverView }
+  /** `target` is undefined if the nameservice has no such NameNode. */
+  | { readonly type: 'notKnownAsStandby'; readonly target: NameNodeView | undefined }
+  | { readonly type: 'busy'; readonly busy: string }
+  | { readonly type: 'hostNeeded'; readonly reason: Reason; readonly loss: Loss }
+
+export interface FencePermit {
+  readonly type: 'permitted'
+  readonly beside: readonly Neighbor[]
+  readonly assumptions: readonly Remark[]
 }
 
-/** Fails with the sentences against the test. */
-export function judgeTestFence(
+export function decideTestFence(
   cluster: ClusterView,
-  { nameserviceId, namenodeId: id }: Identity,
-): Result<FenceScope> {
+  { nameserviceId, namenodeId }: Identity,
+): FencePermit | FenceRefusal {
   const nodes = cluster.nameservices.find(({ name }) => name === nameserviceId)?.nameNodes ?? []
-  const target = nodes.find(node => node.id === id)
-  if (target?.state === 'active') return fail(`${id} is the active NameNode. Name a standby.`)
-  if (target?.observer)
-    return fail(
-      `${id} is an observer, from which clients may read. ${adviseDetour(target.observer)}`,
-    )
-  if (target?.state !== 'standby') {
-    const remedy = target?.denial ? ADVICE_ON_RIGHTS.fence : SEE_STATUS
-    const why = target?.fault ?? `is ${target?.state ?? 'in another cluster'}`
-    return fail(`${id} is not known to be a standby: it ${why}. ${remedy}`)
-  }
-  if (target.controller?.holdsLock) return fail(`${id} is about to become active. Name a standby.`)
+  const target = nodes.find(({ id }) => id === namenodeId)
+  if (target?.state === 'active') return { type: 'active' }
+  if (target?.observer) return { type: 'observer', observer: target.observer }
+  if (target?.state !== 'standby') return { type: 'notKnownAsStandby', target }
+  if (target.controller?.holdsLock) return { type: 'aboutToBeActive' }
   // The state of a busy NameNode may be that of an unfinished transition.
   const busy = nodes.find(({ isBusy }) => isBusy)
-  if (busy !== undefined) return fail(`${busy.id} is busy. Try again later.`)
+  if (busy !== undefined) return { type: 'busy', busy: busy.id }
   const loss: Loss = {
     purpose: 'fence',
     parts: PARTS,
     isWholeHost: true,
     isNodeUnknown: cluster.isInPods,
   }
-  const [obstacle] = findObstacles(cluster, loss)
-  if (obstacle === undefined) {
-    const assumptions = listAssumptions(cluster, loss)
-    return succeed({ beside: listBeside(cluster, target), assumptions })
-  }
-  const { nameservice = 'HDFS', text, remedy } = obstacle
-  return fail(`${nameservice} may need the host of ${id}. ${text} ${remedy}`)
+  const [reason] = findReasons(cluster, loss)
+  if (reason !== undefined) return { type: 'hostNeeded', reason, loss }
+  const assumptions = findAssumptions(cluster, loss)
+  return { type: 'permitted', beside: listBeside(cluster, target), assumptions }
 }
 
-function listBeside({ nameservices }: ClusterView, target: NameNodeView): readonly string[] {
-  const name = (noun: string, all: readonly Pick<NameNodeView, 'address' | 'isHere'>[] = []) =>
-    all.filter(one => one.isHere && one !== target).map(({ address }) => `the ${noun} ${address}`)
-  const names = nameservices.flatMap(one => [
-    ...name(NOUNS.namenode, one.nameNodes),
-    ...name(NOUNS.server, one.server),
-    ...name(NOUNS.journalnode, one.journalnode),
-    ...(one.dataNodes?.some(({ isHere }) => isHere)
-      ? ['a DataNode, whose replicas were not judged']
-      : []),
+function listBeside({ nameservices }: ClusterView, target: NameNodeView): readonly Neighbor[] {
+  const select = (daemon: Part, all: readonly Pick<NameNodeView, 'address' | 'isHere'>[] = []) =>
+    all.filter(one => one.isHere && one !== target).map(({ address }) => ({ daemon, address }))
+  return nameservices.flatMap((one): readonly Neighbor[] => [
+    ...select('namenode', one.nameNodes),
+    ...select('server', one.server),
+    ...select('journalnode', one.journalnode),
+    ...(one.dataNodes?.some(({ isHere }) => isHere) ? [{ daemon: 'datanode' } as const] : []),
   ])
-  return [...new Set(names)]
 }

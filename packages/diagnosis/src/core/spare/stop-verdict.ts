@@ -1,31 +1,26 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
-import { cmd } from '@baton/runtime'
-import { NOUNS, PARTS, QUORUMS } from './cluster.ts'
-import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal, Part } from './cluster.ts'
-import { describeReturn } from './observers.ts'
-import { findObstacles, listAssumptions } from './obstacles.ts'
+import { PARTS, QUORUMS } from './cluster.ts'
+import type { ClusterView, NameNodeView, Nameservice, OtherJournal, Part } from './cluster.ts'
+import type { Loss } from './loss.ts'
+import { findAssumptions, findReasons } from './needs.ts'
+import type { Count, Reason, Remark } from './reasons.ts'
 import { canTakeOver, listActive, stopsRole } from './roles.ts'
-import { tally, type Quorum } from './tally.ts'
+import { countLeft, tally, type Quorum } from './tally.ts'
 
 export interface StopRequest extends Required<Pick<Loss, 'running'>> {
   /** Empty for the whole host. */
   readonly named: readonly Part[]
 }
 
-export interface StopVerdict {
-  /** The parts that were judged. */
-  readonly parts: readonly Part[]
-  readonly obstacles: readonly Obstacle[]
-  /** What remains of each nameservice and journal, as sentences. Empty if there is an obstacle. */
-  readonly remaining: readonly string[]
-  /** The limits of the answer, as sentences. */
-  readonly notJudged: readonly string[]
+export interface StopDecision {
+  readonly loss: Loss
+  readonly reasons: readonly Reason[]
+  /** What remains of each nameservice and journal. Empty if there is a reason against the stop. */
+  readonly remaining: readonly Remark[]
+  readonly notJudged: readonly Remark[]
 }
 
-const REPLICAS = `This host has a DataNode. The replicas of its blocks were not judged: see ${cmd`hdfs fsck /`}`
-
-export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
-  const { named, running } = request
+export function decideStop(cluster: ClusterView, { named, running }: StopRequest): StopDecision {
   const isWholeHost = named.length === 0
   const parts = PARTS.filter(part =>
     isWholeHost ? countHere(cluster, part) > 0 || running.includes(part) : named.includes(part),
@@ -37,25 +32,25 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
     running,
     isNodeUnknown: isWholeHost && cluster.isInPods,
   }
-  const obstacles = [...findUnnamed(cluster, loss), ...findObstacles(cluster, loss)]
-  const ofReplicas = hasDataNode(cluster, loss) ? [REPLICAS] : []
-  if (obstacles.length > 0) return { parts, obstacles, remaining: [], notJudged: ofReplicas }
+  const reasons = [...findUnnamed(cluster, loss), ...findReasons(cluster, loss)]
+  const ofReplicas: readonly Remark[] = hasDataNode(cluster, loss) ? [{ type: 'replicas' }] : []
+  if (reasons.length > 0) return { loss, reasons, remaining: [], notJudged: ofReplicas }
   const journals = parts.includes('journalnode') ? cluster.otherJournals : []
   const nameNodes = parts.includes('namenode')
     ? cluster.nameservices.flatMap(one => one.nameNodes)
     : []
   const remaining = [
-    ...cluster.nameservices.map(one => describeRest(one, loss)),
-    ...journals.flatMap(one => (one.writer === 'abandoned' ? [] : describeJournal(one, loss))),
-    ...nameNodes.flatMap(describeReturn),
+    ...cluster.nameservices.map(one => findRest(one, loss)),
+    ...journals.flatMap(one => findRestOfJournal(one, loss)),
+    ...nameNodes.flatMap(findReturn),
   ]
   const notJudged = [
     ...ofReplicas,
     ...listLimits(cluster, loss),
-    ...listAssumptions(cluster, loss),
-    ...journals.flatMap(describeUnjudged),
+    ...findAssumptions(cluster, loss),
+    ...journals.flatMap(findUnjudged),
   ]
-  return { parts, obstacles, remaining, notJudged }
+  return { loss, reasons, remaining, notJudged }
 }
 
 /** Counts the daemons of this kind that the cluster names with an address of this host. */
@@ -80,31 +75,24 @@ function countHere(
 }
 
 /** The stop of a daemon that the cluster does not name would count for nothing. */
-function findUnnamed(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
+function findUnnamed(cluster: ClusterView, loss: Loss): readonly Reason[] {
   const { parts, isWholeHost, running = [] } = loss
-  const unnamed = (noun: string): Obstacle => ({
-    kind: 'unseen',
-    text: `The site files name no ${noun} with an address of this host.`,
-    remedy:
-      "Run this command on the host that is to stop, with the site files of its NameNodes. If they use a translated address, give this host's own with -D.",
-  })
+  const kind = 'unseen'
   // An unnamed ZooKeeper may belong to another application. `tally` counts it as a lost member.
   const expected = parts.filter(part => !isWholeHost || part !== 'server')
   const missing = expected.filter(part => countHere(cluster, part) === 0)
-  if (missing.length > 0) return missing.map(part => unnamed(NOUNS[part]))
+  if (missing.length > 0) return missing.map(daemon => ({ type: 'unnamedDaemon', kind, daemon }))
   const isKnown = hasDataNode(cluster, loss) || parts.some(part => countHere(cluster, part) > 0)
-  if (!isKnown) return [unnamed('part of HDFS')]
+  if (!isKnown) return [{ type: 'unnamedHost', kind }]
   // A host may run daemons of several clusters. Named parts mean the JournalNode of these files.
   const counted = parts.filter(
     part => part === 'namenode' || (part === 'journalnode' && isWholeHost),
   )
-  return counted.flatMap((part): readonly Obstacle[] => {
-    const count = running.filter(kind => kind === part).length
-    if (count <= countHere(cluster, part)) return []
-    const text = `This host runs ${count} ${NOUNS[part]}s, and not all belong to a nameservice with a standby in the site files.`
-    const remedy =
-      'Use site files that name all of them. Or stop the others first, which is an outage for a nameservice without a standby.'
-    return [{ kind: 'unseen', text, remedy }]
+  return counted.flatMap((daemon): readonly Reason[] => {
+    const count = running.filter(one => one === daemon).length
+    return count > countHere(cluster, daemon)
+      ? [{ type: 'surplusDaemons', kind, daemon, count }]
+      : []
   })
 }
 
@@ -113,48 +101,49 @@ function hasDataNode({ nameservices }: ClusterView, { running = [] }: Loss): boo
   return running.includes('datanode') || listed.some(({ isHere }) => isHere)
 }
 
-function describeRest(nameservice: Nameservice, loss: Loss): string {
+function findRest(nameservice: Nameservice, loss: Loss): Remark {
   const { name, nameNodes } = nameservice
-  const standbys = nameNodes.filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
+  const standbys = nameNodes
+    .filter(node => canTakeOver(node) && !(stopsRole(loss) && node.isHere))
+    .map(({ id }) => id)
   const counts = QUORUMS.flatMap(part => {
     const members = nameservice[part]
     const list = nameservice.lists?.find(one => one.part === part && one.party === 'server')
-    return members ? describeCount({ part, members, list }, loss) : []
+    return members ? countRest({ part, members, list }, loss) : []
   })
-  const rest = [standbys.map(({ id }) => `the standby ${id}`).join(', ') || 'no standby', ...counts]
-  return `${name}: ${listActive(nameservice)[0]?.id} stays active, with ${rest.join(', ')}.`
+  return { type: 'nameserviceLeft', name, active: listActive(nameservice)[0]?.id, standbys, counts }
 }
 
-function describeJournal({ id, members }: OtherJournal, loss: Loss): string {
-  return `The journal ${id} keeps ${describeCount({ part: 'journalnode', members }, loss)}.`
+function findRestOfJournal({ id, members, writer }: OtherJournal, loss: Loss): readonly Remark[] {
+  if (writer === 'abandoned') return []
+  return [{ type: 'journalLeft', id, count: countRest({ part: 'journalnode', members }, loss) }]
 }
 
-function describeCount(quorum: Quorum, loss: Loss): string {
-  const { leftCount, voterCount } = tally(quorum, loss)
-  return `${leftCount} of ${voterCount} ${NOUNS[quorum.part]}s`
+function countRest(quorum: Quorum, loss: Loss): Count {
+  const counted = tally(quorum, loss)
+  return { part: quorum.part, leftCount: countLeft(counted), voterCount: counted.voters.length }
 }
 
-function listLimits(cluster: ClusterView, loss: Loss): readonly string[] {
-  const hidden = cluster.nameservices.flatMap(listActive).filter(node => node.isHealthHidden)
-  const servers = cluster.nameservices.flatMap(({ server = [] }) => server)
-  const limits = [
-    loss.isNodeUnknown === true &&
-      `Whether the active NameNode's pod shares this node was not judged: see ${cmd`kubectl get pods -o wide`}`,
-    loss.parts.includes('server') &&
-      servers.some(({ isHere, isLeader }) => isHere && isLeader) &&
-      'The other coordination servers will have to elect a leader. Whether they reach each other was not judged.',
-    hidden.length > 0 &&
-      `The health check of ${hidden.map(({ id }) => id).join(' and ')} was not made, because this caller may not run it.`,
-    loss.parts.includes('journalnode') &&
-      cluster.mayKeepMore === true &&
-      "This caller cannot read /jmx of this host's JournalNode. If it keeps further journals, they were not judged.",
+/** Notes if this host's NameNode would not be an observer after its stop. */
+function findReturn({ id, isHere, observer }: NameNodeView): readonly Remark[] {
+  if (!isHere || observer === undefined || observer.startsAsObserver) return []
+  return [{ type: 'observerReturns', id, observer }]
+}
+
+function listLimits({ nameservices, mayKeepMore }: ClusterView, loss: Loss): readonly Remark[] {
+  const ids = nameservices.flatMap(listActive).flatMap(node => (node.isHealthHidden ? node.id : []))
+  const servers = nameservices.flatMap(({ server = [] }) => server)
+  const hasLeader = servers.some(({ isHere, isLeader }) => isHere && isLeader)
+  const limits: readonly (Remark | false)[] = [
+    loss.isNodeUnknown === true && { type: 'activePod' },
+    loss.parts.includes('server') && hasLeader && { type: 'election' },
+    ids.length > 0 && { type: 'healthHidden', ids },
+    loss.parts.includes('journalnode') && mayKeepMore === true && { type: 'furtherJournals' },
   ]
-  return limits.filter(text => text !== false)
+  return limits.filter(limit => limit !== false)
 }
 
-function describeUnjudged({ id, writer }: OtherJournal): readonly string[] {
+function findUnjudged({ id, writer }: OtherJournal): readonly Remark[] {
   if (writer === 'asked') return []
-  return writer === 'abandoned'
-    ? [`The journal ${id} counts as abandoned, and was not judged.`]
-    : [`No NameNode of the journal ${id} was found, so only its known JournalNodes were asked.`]
+  return [{ type: writer === 'abandoned' ? 'abandonedJournal' : 'journalWithoutWriter', id }]
 }

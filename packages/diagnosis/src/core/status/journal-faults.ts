@@ -5,7 +5,7 @@
  */
 import { majorityOf } from '@baton/journal'
 import { maxOf, type Software } from '@baton/runtime'
-import { isQuorum } from '../spare/lists.ts'
+import { isMajority } from '../spare/majority.ts'
 import { valueOf } from './answers.ts'
 import type { Answer, JournalFacts, JournalFault, JournalNodeFacts, Namespace } from './facts.ts'
 import { isInMajority, isSameNamespace } from './identity.ts'
@@ -211,5 +211,5 @@ export function refusesNewWriter(node: JournalNodeFacts): boolean {
 
 /** True if the members for which `isOut` is true leave no majority. */
 export function lacksMajority<T>(members: readonly T[], isOut: (member: T) => boolean): boolean {
-  return members.some(isOut) && !isQuorum(members.map(member => !isOut(member)))
+  return members.some(isOut) && !isMajority(members.map(member => !isOut(member)))
 }

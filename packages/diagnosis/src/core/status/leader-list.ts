@@ -11,7 +11,8 @@ import { readQuorumRule } from '@baton/server/membership'
 import { valueOf } from './answers.ts'
 import type { CoordinationServerFacts } from './facts.ts'
 import type { MemberList } from '../spare/cluster.ts'
-import { describeList, groupLists, isQuorum } from '../spare/lists.ts'
+import { describeList, groupLists } from '../spare/lists.ts'
+import { isQuorum } from '../spare/majority.ts'
 
 type Servers = readonly CoordinationServerFacts[]
 

@@ -3,7 +3,7 @@ import { asPiped } from '../../../../runtime/test/as-piped.ts'
 import { hostOf } from './answers.ts'
 import { NO_ANSWER, REFUSED } from './facts.ts'
 import { chooseConfig } from './leader-list.ts'
-import { findObstacles, listAssumptions } from '../spare/obstacles.ts'
+import { findObstacles, listAssumptions } from '../spare-text/verdicts.ts'
 import { listServerLists } from './server-lists.ts'
 import { viewServers } from './server-members.ts'
 

@@ -1,10 +1,11 @@
 /** Presents the facts of the status to `core/spare`, which judges them as it judges a stop. */
 import type { UnreachedMember } from '@baton/zkfc'
 import { PARTS } from '../spare/cluster.ts'
-import type { ClusterView, Loss, Member, Obstacle } from '../spare/cluster.ts'
-import { findObstacles, listAssumptions } from '../spare/obstacles.ts'
+import type { ClusterView, Member } from '../spare/cluster.ts'
+import type { Loss } from '../spare/loss.ts'
+import { findObstacles, listAssumptions, type Obstacle } from '../spare-text/verdicts.ts'
 import { viewServers } from './server-members.ts'
-import { tally } from '../spare/tally.ts'
+import { holds, tally } from '../spare/tally.ts'
 import { isServing, valueOf } from './answers.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { refusesNewWriter } from './journal-faults.ts'
@@ -85,11 +86,9 @@ export function lacksServerQuorum(
   const list = facts.lists?.find(({ party }) => party === 'server')
   // Without the rule, only a server that serves shows that there is a quorum.
   if (list?.unknown?.isUnparsable) return members.every(({ fault }) => fault !== undefined)
-  const { out, holds } = tally(
-    { part: 'server', members, list },
-    { purpose: 'takeover', parts: [] },
-  )
-  return out.length > 0 && !holds(({ isUnsure }) => isUnsure)
+  const counted = tally({ part: 'server', members, list }, { purpose: 'takeover', parts: [] })
+  const unsure = counted.out.filter(({ isUnsure }) => isUnsure)
+  return counted.out.length > 0 && !holds(counted, unsure)
 }
 
 /** A denial is a fact about the caller, so a member that denies it counts. A new writer needs no proof of an edit. */

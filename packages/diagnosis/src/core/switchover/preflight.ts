@@ -3,7 +3,7 @@ import { cmd } from '@baton/runtime'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
-import { isQuorum } from '../spare/lists.ts'
+import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/daemons.ts'
 import { transitionCommand } from '../status/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
@@ -390,7 +390,7 @@ function journalCheck(nodes: NameserviceStatus['journalNodes']): Check {
 
 function countJournalNodes(counts: readonly boolean[]): Check {
   const value = `${counts.filter(Boolean).length} of ${counts.length}`
-  return { name: 'JournalNodes', value, isOk: isQuorum(counts) }
+  return { name: 'JournalNodes', value, isOk: isMajority(counts) }
 }
 
 function choose(value: boolean | null, yes: string, no: string): string {

@@ -1,6 +1,6 @@
 /** The rule for a JournalNode or a coordination server that this host reaches, but a standby's does not. */
 import { cmd } from '@baton/runtime'
-import { NOUNS } from '../../spare/cluster.ts'
+import { NOUNS } from '../../spare-text/words.ts'
 import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../blocked-links.ts'
 import { firewallOf } from '../commands.ts'

@@ -2,7 +2,8 @@
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import type { MemberList } from '../../spare/cluster.ts'
-import { groupLists, nameParties } from '../../spare/lists.ts'
+import { groupLists } from '../../spare/lists.ts'
+import { nameParties } from '../../spare-text/words.ts'
 import type { View } from '../view.ts'
 import { defineRules } from './rule.ts'
 

@@ -1,48 +1,47 @@
 /**
  * Decides whether a cluster can spare a host, or some of its daemons. `baton status`, `ok-to-stop`,
- * `adopt` and `fence test --really` all ask `findObstacles`. What is not seen to remain counts as
+ * `adopt` and `fence test --really` all ask `findReasons`. What is not seen to remain counts as
  * lost. No controller asks, so nothing here keeps one from attempting a failover.
  */
-import { cmd } from '@baton/runtime'
-import { ABANDONED_JOURNALS } from '../known-keys.ts'
-import { NOUNS, QUORUMS } from './cluster.ts'
-import type { ClusterView, Loss, Nameservice, Obstacle, OtherJournal } from './cluster.ts'
-import { describeAssumed } from './lists.ts'
-import { requireMajority } from './majority.ts'
-import { keepElection, keepQuorum, keepRivals, selectLists, type QuorumNeed } from './quorums.ts'
+import { QUORUMS, type ClusterView, type Nameservice } from './cluster.ts'
+import { isExternal } from './external-hosts.ts'
+import { traitsOf, type Loss, type Purpose } from './loss.ts'
+import { keepElection, keepQuorum, keepRivals, selectQuorums, type QuorumNeed } from './quorums.ts'
+import type { Reason, Remark } from './reasons.ts'
 import {
   keepActive,
   keepLastDataNode,
   keepSingleNameNodes,
   keepState,
   keepSuccessor,
-} from './roles.ts'
-import {
   listActive,
   requireFinalized,
   requireHealthCheck,
   requireOneActive,
   requireService,
 } from './roles.ts'
-import { isExternal } from './external-hosts.ts'
+import { requireMajority } from './shortfall.ts'
 
 interface Need {
-  readonly of: readonly Loss['purpose'][]
+  readonly of: readonly Purpose[]
   /** A quorum in the list of each such party that remains. */
-  readonly quorum?: QuorumNeed
+  readonly quorum?: Pick<QuorumNeed, 'part' | 'party'> & {
+    /** The purposes for which the quorum must hold even if it loses no member. */
+    readonly evenIfUntouched?: readonly Purpose[]
+  }
   readonly inNameservice?: (
     nameservice: Nameservice,
     loss: Loss,
     cluster: ClusterView,
-  ) => readonly Obstacle[]
-  readonly inCluster?: (cluster: ClusterView, loss: Loss) => readonly Obstacle[]
+  ) => readonly Reason[]
+  readonly inCluster?: (cluster: ClusterView, loss: Loss) => readonly Reason[]
 }
 
 const STOPS = ['stop', 'fence'] as const
 const PLANNED = [...STOPS, 'restart', 'rescue'] as const
 const FAILURES = ['takeover', 'hostLoss'] as const
 
-/** What a "yes" needs. `Loss` explains the purposes. */
+/** What a "yes" needs. `Purpose` explains the purposes. */
 const NEEDS: Readonly<Record<string, Need>> = {
   'The site files lead to both quorums': { of: STOPS, inNameservice: requireMembers },
   'The active NameNode keeps a majority of its JournalNodes': {
@@ -82,80 +81,88 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'Each other journal keeps its majority': { of: PLANNED, inCluster: keepJournals },
 }
 
-const QUORUM_KEYS = { journalnode: 'dfs.namenode.shared.edits.dir', server: 'ha.zookeeper.quorum' }
-const ONE_PER_NODE =
-  'The nodes of the pods are unknown, so each node was taken to run at most one daemon of each kind.'
-
-export function findObstacles(cluster: ClusterView, loss: Loss): readonly Obstacle[] {
+/** Returns the reasons against the loss. The answer is "yes" if there are none. */
+export function findReasons(cluster: ClusterView, loss: Loss): readonly Reason[] {
   return [
     ...cluster.nameservices.flatMap(one => judgeNameservice(one, loss, cluster)),
     ...listNeeds(loss).flatMap(({ inCluster }) => inCluster?.(cluster, loss) ?? []),
   ]
 }
 
-/** Returns the sentences that name the scope of a "yes". */
-export function listAssumptions({ nameservices }: ClusterView, loss: Loss): readonly string[] {
-  const needs = listNeeds(loss).flatMap(({ quorum }) => quorum ?? [])
-  const assumed = nameservices.flatMap(one =>
-    describeAssumed(
-      needs.flatMap(need => selectLists(need, one, loss)).flatMap(list => list ?? []),
-    ),
-  )
-  if (!loss.isNodeUnknown) return [...new Set(assumed)]
-  const external = QUORUMS.filter(part => nameservices.some(one => isExternal(one[part]))).map(
-    part => `By its host name, each ${NOUNS[part]} was taken to run outside Kubernetes.`,
-  )
-  return [...new Set(assumed), ONE_PER_NODE, ...external]
+/** Returns what a "yes" assumes in the place of facts that the daemons have not told. */
+export function findAssumptions({ nameservices }: ClusterView, loss: Loss): readonly Remark[] {
+  const ofLists = nameservices.flatMap(one => findAssumedLists(one, loss))
+  if (!loss.isNodeUnknown) return ofLists
+  const external = QUORUMS.filter(part => nameservices.some(one => isExternal(one[part])))
+  return [
+    ...ofLists,
+    { type: 'onePerNode' },
+    ...external.map((part): Remark => ({ type: 'externalHosts', part })),
+  ]
 }
 
 function listNeeds({ purpose }: Loss): readonly Need[] {
   return Object.values(NEEDS).filter(({ of }) => of.includes(purpose))
 }
 
+function forLoss(quorum: NonNullable<Need['quorum']>, { purpose }: Loss): QuorumNeed {
+  return { ...quorum, evenIfUntouched: quorum.evenIfUntouched?.includes(purpose) === true }
+}
+
 function judgeNameservice(
   nameservice: Nameservice,
   loss: Loss,
   cluster: ClusterView,
-): readonly Obstacle[] {
+): readonly Reason[] {
   const found = listNeeds(loss).flatMap(({ quorum, inNameservice }) =>
     quorum
-      ? keepQuorum(quorum, nameservice, loss)
+      ? keepQuorum(forLoss(quorum, loss), nameservice, loss)
       : (inNameservice?.(nameservice, loss, cluster) ?? []),
   )
   // Without an active NameNode, `requireOneActive` names the cause of an unchecked majority.
-  const isExplained =
-    STOPS.some(one => one === loss.purpose) && listActive(nameservice).length === 0
-  // Most parties have the same list, so each quorum gets one obstacle: a seen fault, if there is one.
+  const isExplained = traitsOf(loss).isLasting && listActive(nameservice).length === 0
+  // Most parties have the same list, so each quorum gets one reason: a seen fault, if there is one.
   const chosen = QUORUMS.map(part => {
     const own = found.filter(one => one.part === part)
     return own.find(({ risk }) => risk === undefined) ?? (isExplained ? undefined : own[0])
   })
   return found
     .filter(one => one.part === undefined || chosen.includes(one))
-    .map(obstacle => ({ ...obstacle, nameservice: nameservice.name }))
+    .map(reason => ({ ...reason, nameservice: nameservice.name }))
 }
 
-function requireMembers(nameservice: Nameservice): readonly Obstacle[] {
-  return QUORUMS.filter(part => nameservice[part]?.length === 0).map(part => ({
+function findAssumedLists(nameservice: Nameservice, loss: Loss): readonly Remark[] {
+  const lists = listNeeds(loss)
+    .flatMap(({ quorum }) =>
+      quorum ? selectQuorums(forLoss(quorum, loss), nameservice, loss) : [],
+    )
+    .flatMap(({ list }) => list ?? [])
+  const unread = lists.filter(({ unknown }) => unknown && !unknown.isUnparsable)
+  const configured = [...new Set(unread.map(({ part }) => part))].map((part): Remark => ({
+    type: 'configuredList',
+    part,
+    lists: unread.filter(list => list.part === part),
+  }))
+  const ofFollowers = lists
+    .filter(({ shown }) => shown !== undefined)
+    .map(({ name }): Remark => ({ type: 'followersList', leader: name }))
+  return [...configured, ...ofFollowers]
+}
+
+function requireMembers(nameservice: Nameservice): readonly Reason[] {
+  return QUORUMS.filter(part => nameservice[part]?.length === 0).map(missing => ({
+    type: 'noMembers',
     kind: 'unseen',
-    text: `${QUORUM_KEYS[part]} is missing or cannot be used, so no ${NOUNS[part]} was asked.`,
-    remedy: `Use the NameNodes' site files, and run ${cmd`baton check`}.`,
+    missing,
   }))
 }
 
-function keepJournals({ otherJournals }: ClusterView, loss: Loss): readonly Obstacle[] {
-  return otherJournals.flatMap(one => keepJournal(one, loss))
-}
-
-function keepJournal({ id, members, writer }: OtherJournal, loss: Loss): readonly Obstacle[] {
-  if (writer === 'abandoned' || !loss.parts.includes('journalnode')) return []
-  const wayOut =
-    writer === 'unknown'
-      ? ` If no NameNode uses that journal any more, add ${id} to ${ABANDONED_JOURNALS.key}.`
-      : ''
-  return requireMajority({ part: 'journalnode', members }, loss).map(obstacle => ({
-    ...obstacle,
-    text: `The JournalNode also keeps the journal ${id}. ${obstacle.text}`,
-    remedy: `${obstacle.remedy} For that journal, commands need its NameNodes' site files.${wayOut}`,
-  }))
+function keepJournals({ otherJournals }: ClusterView, loss: Loss): readonly Reason[] {
+  if (!loss.parts.includes('journalnode')) return []
+  return otherJournals
+    .filter(({ writer }) => writer !== 'abandoned')
+    .flatMap(journal => {
+      const reasons = requireMajority({ part: 'journalnode', members: journal.members }, loss)
+      return reasons.map(reason => ({ ...reason, journal }))
+    })
 }

@@ -2,13 +2,12 @@
 import { expect, test } from 'vitest'
 import { hostOf } from '../status/answers.ts'
 import { REFUSED } from '../status/facts.ts'
-import { judgeTestFence } from './fence-verdict.ts'
+import { judgeTestFence } from './fence-text.ts'
 import { viewJournalNodes } from '../spare-view/journal-members.ts'
 import { pairWithChannels } from '../spare-view/journal-seats.ts'
 import { viewNameNode } from '../spare-view/name-node-view.ts'
-import { findObstacles } from './obstacles.ts'
 import { viewServers } from '../status/server-members.ts'
-import { judgeStop } from './stop-verdict.ts'
+import { findObstacles, judgeStop } from './verdicts.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 const answered = value => ({ kind: 'answered', value })

@@ -1,0 +1,54 @@
+/** The answer of `baton fence test --really` in sentences. */
+import type { Identity } from '@baton/hadoop'
+import { fail, succeed, unreachable, type Result } from '@baton/runtime'
+import type { ClusterView } from '../spare/cluster.ts'
+import { decideTestFence, type FenceRefusal, type Neighbor } from '../spare/fence-verdict.ts'
+import { wordReason } from './reason-text.ts'
+import { wordRemarks } from './remark-text.ts'
+import { adviseDetour, NOUNS, SEE_STATUS, VOICES } from './words.ts'
+
+export interface FenceScope {
+  /** The other daemons that are known to run on the target's host. */
+  readonly beside: readonly string[]
+  readonly assumptions: readonly string[]
+}
+
+/** Fails with the sentences against the test. */
+export function judgeTestFence(cluster: ClusterView, target: Identity): Result<FenceScope> {
+  const decision = decideTestFence(cluster, target)
+  if (decision.type !== 'permitted') return fail(wordRefusal(decision, target.namenodeId))
+  return succeed({
+    beside: [...new Set(decision.beside.map(nameNeighbor))],
+    assumptions: wordRemarks(decision.assumptions),
+  })
+}
+
+function wordRefusal(refusal: FenceRefusal, id: string): string {
+  switch (refusal.type) {
+    case 'active':
+      return `${id} is the active NameNode. Name a standby.`
+    case 'aboutToBeActive':
+      return `${id} is about to become active. Name a standby.`
+    case 'observer':
+      return `${id} is an observer, from which clients may read. ${adviseDetour(refusal.observer)}`
+    case 'notKnownAsStandby': {
+      const { denial, fault, state = 'in another cluster' } = refusal.target ?? {}
+      const remedy = denial ? VOICES.fence.onRights : SEE_STATUS
+      return `${id} is not known to be a standby: it ${fault ?? `is ${state}`}. ${remedy}`
+    }
+    case 'busy':
+      return `${refusal.busy} is busy. Try again later.`
+    case 'hostNeeded': {
+      const { text, remedy } = wordReason(refusal.reason, refusal.loss)
+      return `${refusal.reason.nameservice ?? 'HDFS'} may need the host of ${id}. ${text} ${remedy}`
+    }
+    default:
+      return unreachable(refusal)
+  }
+}
+
+function nameNeighbor(neighbor: Neighbor): string {
+  return neighbor.daemon === 'datanode'
+    ? 'a DataNode, whose replicas were not judged'
+    : `the ${NOUNS[neighbor.daemon]} ${neighbor.address}`
+}

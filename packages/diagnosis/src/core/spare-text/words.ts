@@ -1,0 +1,98 @@
+/** The names and the pieces of advice that several sentences share. */
+import { cmd } from '@baton/runtime'
+import type { MemberList, ObserverView, Part } from '../spare/cluster.ts'
+import type { Purpose } from '../spare/loss.ts'
+
+export interface Advice {
+  readonly remedy: string
+  /** Replaces a remedy that refers to `baton status`, in that command. Empty if its findings suffice. */
+  readonly remedyInStatus?: string
+}
+
+/** The words for one reason. */
+export interface Words extends Advice {
+  readonly text: string
+  /** What would be left of a majority that is certain to fail, as in "1 of 3 JournalNodes". */
+  readonly left?: string
+  /** A clause that says what is unknown, if the loss might be harmless. */
+  readonly doubt?: string
+}
+
+export const NOUNS: Readonly<Record<Part, string>> = {
+  journalnode: 'JournalNode',
+  server: 'coordination server',
+  namenode: 'NameNode',
+  zkfc: 'controller',
+}
+
+export const SEE_STATUS = `Repair what ${cmd`baton status`} reports, and run this command again.`
+
+export const COMPLETE_CHANGE: Advice = {
+  remedy: `Complete the change of the list: ${cmd`baton status`} names the daemons to restart.`,
+  remedyInStatus: '',
+}
+
+/** The words that depend on the command that has asked. */
+interface Voice {
+  /** Points at the host that is to be lost, or at its daemon. */
+  readonly pointer: string
+  readonly sameHost: string
+  readonly onRights: string
+  /** Continues the advice to wait. */
+  readonly insteadOfWaiting: string
+  /** Continues the advice on the last DataNode. */
+  readonly toAcceptOutage: string
+  /** Replaces the advice on how the active role could leave the host. */
+  readonly onActive?: string
+  /** Replaces the advice on a member that only may run on the host. */
+  readonly onHidden?: (noun: string) => string
+}
+
+const PLAIN: Voice = {
+  pointer: 'this',
+  sameHost: 'this host',
+  onRights:
+    "Allow the daemon's account in security.ha.service.protocol.acl, or let it read /jmx of the NameNodes. With Kerberos, check its keytab and the KDC.",
+  insteadOfWaiting: '',
+  toAcceptOutage: '',
+}
+
+const ADOPT: Voice = {
+  ...PLAIN,
+  onActive: `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`,
+}
+
+export const VOICES: Readonly<Record<Purpose, Voice>> = {
+  stop: {
+    ...PLAIN,
+    onRights: `Use the account of this host's NameNode or JournalNode: ${cmd`sudo -u hdfs baton ok-to-stop`}`,
+    insteadOfWaiting: ', or add --wait 300',
+    toAcceptOutage: ' To accept that outage, name the other parts of this host instead.',
+    onHidden: noun => `If no ${noun} of this cluster stops, name only the other parts.`,
+  },
+  fence: {
+    ...PLAIN,
+    pointer: 'that',
+    sameHost: 'the same host',
+    onRights: `Use the NameNode's account: put ${cmd`sudo -u hdfs`} before this command.`,
+    insteadOfWaiting: ', and run this command again while a client writes',
+  },
+  restart: ADOPT,
+  rescue: ADOPT,
+  takeover: PLAIN,
+  hostLoss: PLAIN,
+}
+
+export function nameParty({ party, name }: MemberList): string {
+  return { namenode: name, zkfc: `the controller of ${name}`, server: `the server ${name}` }[party]
+}
+
+export function nameParties(lists: readonly MemberList[]): string {
+  const names = lists.map(nameParty)
+  return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : names.join()
+}
+
+/** Returns the advice for a command that works only on a standby. */
+export function adviseDetour({ toStandby, toObserver }: ObserverView): string {
+  return `As the HDFS superuser, run ${toStandby}, which is safe for an observer. Then repeat this command, and afterwards run ${toObserver}`
+}

@@ -1,6 +1,0 @@
-export { NOUNS, PARTS } from './cluster.ts'
-export type { ClusterView, Member, MemberList, NameNodeView, Obstacle, Part } from './cluster.ts'
-export { judgeTestFence, type FenceScope } from './fence-verdict.ts'
-export { findObstacles, listAssumptions } from './obstacles.ts'
-export { UPGRADING } from './roles.ts'
-export { judgeStop, type StopVerdict } from './stop-verdict.ts'

@@ -1,0 +1,72 @@
+/** Finds out why one list of members would have no quorum. */
+import type { Member } from './cluster.ts'
+import type { Loss } from './loss.ts'
+import type { Reason } from './reasons.ts'
+import { holds, tally, type Quorum, type Tally, type Voter } from './tally.ts'
+
+/**
+ * - `layout`: there would be no quorum even if all other members worked.
+ * - `joining`, `cutOff`, `refusing`: the members with that flag of `Member` would be enough.
+ * - `unsureServer`: a list names a server that cannot be relied on.
+ * - `fault`: a member must be repaired.
+ */
+export type Cause = 'layout' | 'joining' | 'cutOff' | 'refusing' | 'unsureServer' | 'fault'
+
+/**
+ * The unknown fact that might save the quorum.
+ *
+ * - `node`: whether a member shares the node of Kubernetes.
+ * - `members`: whether the members with `isUnsure` work.
+ * - `controller`: it may fence without the JournalNodes, and may know servers that it has not told.
+ */
+export type Unknown = 'node' | 'members' | 'controller'
+
+export interface Shortfall {
+  readonly tally: Tally
+  readonly cause: Cause
+  /** Undefined if the quorum is certain to fail. */
+  readonly unknown: Unknown | undefined
+  /** The tally if no member shares the node of Kubernetes. */
+  readonly onOwnNode: Tally
+  /** Other parties have another list. */
+  readonly isInChange: boolean
+}
+
+export function requireMajority(
+  quorum: Quorum,
+  loss: Loss,
+  isInChange = false,
+): readonly Reason<'noQuorum'>[] {
+  const counted = tally(quorum, loss)
+  if (holds(counted)) return []
+  const cause = findCause(counted)
+  const onOwnNode = tally(quorum, { ...loss, isNodeUnknown: false })
+  const shortfall = {
+    tally: counted,
+    cause,
+    unknown: findUnknown(onOwnNode),
+    onOwnNode,
+    isInChange,
+  }
+  const risk = cause === 'refusing' && ({ risk: 'unverified' } as const)
+  return [{ type: 'noQuorum', kind: 'majority', part: quorum.part, ...shortfall, ...risk }]
+}
+
+function findCause(counted: Tally): Cause {
+  const { part, out } = counted
+  if (!holds(counted, out)) return 'layout'
+  if (holds(counted, having('isJoining', out))) return 'joining'
+  if (holds(counted, having('isCutOff', out))) return 'cutOff'
+  if (holds(counted, having('isRefusing', out))) return 'refusing'
+  return part === 'server' && having('isUnsure', out).length > 0 ? 'unsureServer' : 'fault'
+}
+
+function findUnknown(onOwnNode: Tally): Unknown | undefined {
+  if (holds(onOwnNode)) return 'node'
+  if (holds(onOwnNode, having('isUnsure', onOwnNode.out))) return 'members'
+  return onOwnNode.list?.party === 'zkfc' ? 'controller' : undefined
+}
+
+function having(flag: keyof Member & `is${string}`, voters: readonly Voter[]): readonly Voter[] {
+  return voters.filter(voter => voter[flag])
+}
