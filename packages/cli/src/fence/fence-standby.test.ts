@@ -1,6 +1,7 @@
 import { NamespaceProtocol } from '@baton/reference-namenode'
 import { afterEach, beforeAll, expect, test } from 'vitest'
-import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
+import { NAMESERVICE } from '../../../../test/simulated/worlds/controllers/cluster-conf.ts'
+import { SECOND_SITE, ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { runOn } from '../../test/simulated-site.ts'
 // Otherwise the simulation would keep running while the command loads its handler.
 import './run-test.ts'
@@ -12,6 +13,18 @@ beforeAll(async () => {
 afterEach(() => cluster.call('h1', NamespaceProtocol.rollEdits))
 
 const restartJournalNode = () => cluster.start('h3', 'journalnode')
+
+test('a refusal for the sake of another nameservice advises a command for that one', async () => {
+  const entries = [...SECOND_SITE, ['dfs.nameservices', `${NAMESERVICE},second`]]
+  const site = entries.map(entry => `-D ${entry.join('=')}`).join(' ')
+  const ran = await runOn(cluster, 'h1', `${site} fence test h2 -ns ${NAMESERVICE} --really`, {
+    io: { readLine: async () => 'n' },
+  })
+  expect(ran).toMatchObject({
+    rc: 1,
+    stdout: expect.stringMatching(/second may need the host of h2.*baton status -ns second/s),
+  })
+})
 
 test.each([
   { words: 'h2 --really', answer: 'n', rc: 1, said: 'you did not agree' },

@@ -2,10 +2,10 @@
  * `baton fence test --really`: fences a standby. The methods run in this process, with the rights of
  * its user. No daemon takes part, so nobody can request this over the network.
  */
-import { judgeTestFence, type FenceScope } from '@baton/diagnosis/spare'
+import { judgeTestFence, type FenceScope, type FenceVerdict } from '@baton/diagnosis/spare'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
-import { cmd, fail, formatAddress, NetworkError, sleep, type Result } from '@baton/runtime'
+import { cmd, formatAddress, NetworkError, sleep } from '@baton/runtime'
 import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
@@ -29,7 +29,7 @@ export async function fenceStandby(
   const { io, conf } = site
   requireOffered(conf, ['rpc'])
   const scope = await judge(site, subject)
-  if (!scope.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${scope.reason}`)
+  if (!scope.ok) return report.conclude(EXIT.problem, `Nothing was fenced: ${scope.reason}`, scope)
   if (!(await confirm(io, buildQuestion(subject, scope.value)))) {
     return report.conclude(EXIT.problem, 'Nothing was fenced: you did not agree.')
   }
@@ -63,7 +63,11 @@ async function runMethods(
     const again = await judge(site, subject)
     signal.throwIfAborted()
     if (!again.ok)
-      return report.conclude(EXIT.problem, `Method ${trial.number} was not run: ${again.reason}`)
+      return report.conclude(
+        EXIT.problem,
+        `Method ${trial.number} was not run: ${again.reason}`,
+        again,
+      )
     const { outcome } = await report.measure(subject, trial, async () => {
       const { ok, cause, output } = await trial.fence(signal)
       signal.throwIfAborted()
@@ -91,7 +95,7 @@ async function runMethods(
   )
 }
 
-async function judge(site: TestSite, subject: Subject): Promise<Result<FenceScope>> {
+async function judge(site: TestSite, subject: Subject): Promise<FenceVerdict> {
   const { target, from, address } = subject
   const options = { conf: site.conf, beside: formatAddress(address) }
   let cluster = await viewCluster(site.io, options)
@@ -101,9 +105,8 @@ async function judge(site: TestSite, subject: Subject): Promise<Result<FenceScop
   }
   const verdict = judgeTestFence(cluster, target)
   if (!verdict.ok || from !== undefined) return verdict
-  return fail(
-    `no controller on this host would fence ${target.namenodeId}. Run this on another NameNode's host.`,
-  )
+  const reason = `no controller on this host would fence ${target.namenodeId}. Run this on another NameNode's host.`
+  return { ok: false, reason, nameservice: site.nameservice }
 }
 
 /** Compares a method's success with the cluster: the standby must be gone, and no other NameNode. */

@@ -71,10 +71,14 @@ export class TestReport {
     return result
   }
 
-  /** Prints the conclusion, and returns the exit code. */
-  conclude(exitCode: number, conclusion: string): number {
+  /** Prints the conclusion, and returns the exit code. Its commands address the nameservice of `subject`. */
+  conclude(
+    exitCode: number,
+    conclusion: string,
+    subject: { readonly nameservice: string | undefined } = this.#site,
+  ): number {
     const { io, conf, nameservice } = this.#site
-    const text = commandCompleter(conf, nameservice)(conclusion)
+    const text = commandCompleter(conf, subject.nameservice)(conclusion)
     if (this.#isJson)
       printJson(io, { nameservice, methods: this.#methods, isOk: exitCode === 0, text })
     this.#print([text])

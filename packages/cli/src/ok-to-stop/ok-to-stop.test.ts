@@ -20,7 +20,7 @@ test('a waiting ok-to-stop gives a complete command for the active role, and no 
     nameservice: 'b',
   }
   expect(asPiped(describeWait(conf, { ...active, kind: 'active' }))).toMatch(
-    /^Waiting: nn1 is active\. First run baton .*switchover.* b\n$/,
+    /^Waiting for b: nn1 is active\. First run baton .*switchover.* b\n$/,
   )
   const behind = { text: 'A JournalNode lags behind.', remedy: 'Wait.' }
   expect(describeWait(conf, behind)).toBe('Waiting: A JournalNode lags behind.\n')

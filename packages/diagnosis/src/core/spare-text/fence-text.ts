@@ -1,6 +1,6 @@
 /** The answer of `baton fence test --really` in sentences. */
 import type { Identity } from '@baton/hadoop'
-import { fail, succeed, unreachable, type Result } from '@baton/runtime'
+import { unreachable } from '@baton/runtime'
 import type { ClusterView } from '../spare/cluster.ts'
 import { decideTestFence, type FenceRefusal, type Neighbor } from '../spare/fence-verdict.ts'
 import { wordReason } from './reason-text.ts'
@@ -13,14 +13,25 @@ export interface FenceScope {
   readonly assumptions: readonly string[]
 }
 
-/** Fails with the sentences against the test. */
-export function judgeTestFence(cluster: ClusterView, target: Identity): Result<FenceScope> {
+export type FenceVerdict =
+  | { readonly ok: true; readonly value: FenceScope }
+  | {
+      readonly ok: false
+      /** The sentences against the test. */
+      readonly reason: string
+      /** The nameservice that their commands must address. It need not be that of the target. */
+      readonly nameservice: string | undefined
+    }
+
+export function judgeTestFence(cluster: ClusterView, target: Identity): FenceVerdict {
   const decision = decideTestFence(cluster, target)
-  if (decision.type !== 'permitted') return fail(wordRefusal(decision, target.namenodeId))
-  return succeed({
-    beside: [...new Set(decision.beside.map(nameNeighbor))],
-    assumptions: wordRemarks(decision.assumptions),
-  })
+  if (decision.type === 'permitted') {
+    const beside = [...new Set(decision.beside.map(nameNeighbor))]
+    return { ok: true, value: { beside, assumptions: wordRemarks(decision.assumptions, cluster) } }
+  }
+  const nameservice =
+    decision.type === 'hostNeeded' ? decision.reason.nameservice : target.nameserviceId
+  return { ok: false, reason: wordRefusal(decision, target.namenodeId), nameservice }
 }
 
 function wordRefusal(refusal: FenceRefusal, id: string): string {

@@ -14,6 +14,7 @@ export const UPGRADING: Words = {
 }
 
 const QUORUM_KEYS = { journalnode: 'dfs.namenode.shared.edits.dir', server: 'ha.zookeeper.quorum' }
+const GET_TICKET = `This host has no NameNode or JournalNode whose keytab Baton could use. Run ${cmd`kinit`} for a principal that may read /jmx of the NameNodes and the JournalNodes, and then this command under the same account.`
 const IF_UNPARSABLE =
   'Compare group.N and weight.N in zoo.cfg with the running servers yourself. Baton can count them if each group has only voters.'
 const IF_UNREAD: Readonly<Record<QuorumPart, string>> = {
@@ -72,9 +73,9 @@ const WORDS: { readonly [T in keyof ReasonDetails]: (reason: Reason<T>, loss: Lo
   }),
   upgrading: () => UPGRADING,
   notServing: ({ id, why }) => ({ text: `${id} is active, but ${why}.`, remedy: SEE_STATUS }),
-  stateDenied: ({ denial }, { purpose }) => ({
+  stateDenied: ({ denial, needsTicket }, { purpose }) => ({
     text: `This caller may not ask which NameNode is active (${denial}).`,
-    remedy: VOICES[purpose].onRights,
+    remedy: needsTicket ? GET_TICKET : VOICES[purpose].onRights,
   }),
   healthDenied: ({ id }, { purpose }) => ({
     text: `This caller may not run the health check of ${id}.`,

@@ -1,5 +1,6 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
-import { cmd } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
+import type { ClusterView } from '../spare/cluster.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'
 
@@ -12,14 +13,14 @@ const SENTENCES: { readonly [T in keyof RemarkDetails]: (remark: Remark<T>) => s
   observerReturns: ({ id, observer }) =>
     `The observer ${id} would return as a standby, unless it is started with -observer. To make it an observer again, run as the HDFS superuser: ${observer.toObserver}`,
 
-  replicas: () =>
-    `This host has a DataNode. The replicas of its blocks were not judged: see ${cmd`hdfs fsck /`}`,
+  replicas: ({ nameservices }) =>
+    `This host has a DataNode. The replicas of its blocks were not judged: see ${adviseFsck(nameservices)}`,
   activePod: () =>
     `Whether the active NameNode's pod shares this node was not judged: see ${cmd`kubectl get pods -o wide`}`,
   election: () =>
     'The other coordination servers will have to elect a leader. Whether they reach each other was not judged.',
-  healthHidden: ({ ids }) =>
-    `The health check of ${ids.join(' and ')} was not made, because this caller may not run it.`,
+  healthHidden: ({ id }) =>
+    `The health check of ${id} was not made, because this caller may not run it.`,
   furtherJournals: () =>
     "This caller cannot read /jmx of this host's JournalNode. If it keeps further journals, they were not judged.",
   abandonedJournal: ({ id }) => `The journal ${id} counts as abandoned, and was not judged.`,
@@ -37,12 +38,27 @@ const SENTENCES: { readonly [T in keyof RemarkDetails]: (remark: Remark<T>) => s
 }
 
 /** Nameservices that share their quorums may have the same remark, which is said once. */
-export function wordRemarks(remarks: readonly Remark[]): readonly string[] {
-  return [...new Set(remarks.map(wordRemark))]
+export function wordRemarks(
+  remarks: readonly Remark[],
+  { nameservices }: ClusterView,
+): readonly string[] {
+  const isFederated = nameservices.length > 1
+  const sentences = remarks.map(remark =>
+    isFederated && remark.nameservice
+      ? `${remark.nameservice}: ${wordRemark(remark)}`
+      : wordRemark(remark),
+  )
+  return [...new Set(sentences)]
 }
 
 function wordRemark<T extends keyof RemarkDetails>(remark: Remark<T>): string {
   return SENTENCES[remark.type](remark)
+}
+
+/** A DataNode keeps blocks of all nameservices, but `fsck` checks only one. */
+function adviseFsck(nameservices: readonly string[]): string {
+  if (nameservices.length <= 1) return cmd`hdfs fsck /`
+  return nameservices.map(name => cmd`hdfs fsck -fs hdfs://${shellWord(name)} /`).join(' and ')
 }
 
 function wordCount({ part, leftCount, voterCount }: Count): string {

@@ -209,9 +209,42 @@ test.each([
 })
 
 test('a test fence is refused if the host has the active NameNode of another nameservice', () => {
-  expect(fence({}, { ...SWAPPED, all: { name: 'b' } }).reason).toMatch(
-    /^b may need.*active NameNode/,
-  )
+  expect(fence({}, { ...SWAPPED, all: { name: 'b' } })).toMatchObject({
+    reason: expect.stringMatching(/^b may need.*active NameNode/),
+    nameservice: 'b',
+  })
+  expect(fence(SWAPPED, { all: { name: 'b' } }).nameservice).toBe('a')
+})
+
+test('in a federation, a yes says of which nameservice a NameNode is', () => {
+  const lists = [
+    {
+      part: 'server',
+      party: 'zkfc',
+      name: 'nn1',
+      addresses: ['h1:1', 'h2:1'],
+      unknown: { isLasting: true },
+    },
+  ]
+  const view = cluster({}, { nn1: { health: DENIED }, nn2: OBSERVER, all: { name: 'b', lists } })
+  const { remaining, notJudged } = asPiped(judgeStop(view, { named: [], running: ['datanode'] }))
+  expect([...remaining.slice(2), ...notJudged]).toEqual([
+    expect.stringMatching(/^b: The observer nn2/),
+    expect.stringContaining('hdfs fsck -fs hdfs://a / and hdfs fsck -fs hdfs://b /'),
+    expect.stringMatching(/^b: The health check of nn1/),
+    expect.stringMatching(/^b: .*from the controller of nn1/),
+  ])
+})
+
+test.each([
+  ["a DataNode's host", true, { here: 'h9' }, /Run kinit/],
+  ["a DataNode's host", false, { here: 'h9' }, /sudo -u hdfs/],
+  ["a JournalNode's host", true, { nn2: TRANSLATED }, /sudo -u hdfs/],
+  ["a NameNode's host", true, { jn2: TRANSLATED }, /sudo -u hdfs/],
+])('on %s, with Kerberos %s, a denial names what helps', (_, usesKerberos, changes, remedy) => {
+  const view = { ...cluster({ nn: NOT_TOLD, ...changes }), usesKerberos }
+  const { obstacles } = asPiped(judgeStop(view, { named: [], running: ['datanode'] }))
+  expect(obstacles).toMatchObject([{ remedy: expect.stringMatching(remedy) }])
 })
 
 test.each([

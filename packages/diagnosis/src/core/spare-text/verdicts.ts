@@ -27,7 +27,7 @@ export function findObstacles(cluster: ClusterView, loss: Loss): readonly Obstac
 
 /** Returns the sentences that name the scope of a "yes". */
 export function listAssumptions(cluster: ClusterView, loss: Loss): readonly string[] {
-  return wordRemarks(findAssumptions(cluster, loss))
+  return wordRemarks(findAssumptions(cluster, loss), cluster)
 }
 
 export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdict {
@@ -35,8 +35,8 @@ export function judgeStop(cluster: ClusterView, request: StopRequest): StopVerdi
   return {
     parts: loss.parts,
     obstacles: reasons.map(reason => toObstacle(reason, loss)),
-    remaining: wordRemarks(remaining),
-    notJudged: wordRemarks(notJudged),
+    remaining: wordRemarks(remaining, cluster),
+    notJudged: wordRemarks(notJudged, cluster),
   }
 }
 

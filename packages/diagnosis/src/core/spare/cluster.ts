@@ -132,6 +132,7 @@ export interface ClusterView {
   readonly nameservices: readonly Nameservice[]
   readonly otherJournals: readonly OtherJournal[]
   readonly singleNameNodes?: readonly SingleNameNode[]
+  readonly usesKerberos?: boolean
   /** The NameNodes run in pods of Kubernetes, whose addresses do not show their nodes. */
   readonly isInPods?: boolean
   /** The host's JournalNode runs, but has not listed its journals, so it may keep further ones. */

@@ -138,11 +138,12 @@ function findAssumedLists(nameservice: Nameservice, loss: Loss): readonly Remark
     )
     .flatMap(({ list }) => list ?? [])
   const unread = lists.filter(({ unknown }) => unknown && !unknown.isUnparsable)
-  const configured = [...new Set(unread.map(({ part }) => part))].map((part): Remark => ({
-    type: 'configuredList',
-    part,
-    lists: unread.filter(list => list.part === part),
-  }))
+  const configured = [...new Set(unread.map(({ part }) => part))].map((part): Remark => {
+    const own = unread.filter(list => list.part === part)
+    const isShared = own.every(({ party }) => party === 'server')
+    const scope = !isShared && { nameservice: nameservice.name }
+    return { type: 'configuredList', part, lists: own, ...scope }
+  })
   const ofFollowers = lists
     .filter(({ shown }) => shown !== undefined)
     .map(({ name }): Remark => ({ type: 'followersList', leader: name }))

@@ -51,7 +51,8 @@ export interface ReasonDetails {
   readonly safeMode: object
   readonly upgrading: object
   readonly notServing: OfNameNode & { readonly why: string }
-  readonly stateDenied: { readonly denial: string }
+  /** `needsTicket`: the host has no keytab with which the command could log in by itself. */
+  readonly stateDenied: { readonly denial: string; readonly needsTicket: boolean }
   readonly healthDenied: OfNameNode
   readonly activeHere: OfNameNode & { readonly handover: Handover }
   readonly successorHere: OfNameNode
@@ -90,10 +91,10 @@ export interface RemarkDetails {
   readonly observerReturns: OfNameNode & { readonly observer: ObserverView }
 
   // What was not judged
-  readonly replicas: object
+  readonly replicas: { readonly nameservices: readonly string[] }
   readonly activePod: object
   readonly election: object
-  readonly healthHidden: { readonly ids: readonly string[] }
+  readonly healthHidden: OfNameNode
   readonly furtherJournals: object
   readonly abandonedJournal: { readonly id: string }
   readonly journalWithoutWriter: { readonly id: string }
@@ -106,5 +107,9 @@ export interface RemarkDetails {
 }
 
 export type Remark<Type extends keyof RemarkDetails = keyof RemarkDetails> = {
-  [T in Type]: { readonly type: T } & RemarkDetails[T]
+  [T in Type]: {
+    readonly type: T
+    /** Present if the remark names NameNodes, whose ids are unique only in their nameservice. */
+    readonly nameservice?: string
+  } & RemarkDetails[T]
 }[Type]

@@ -1,9 +1,13 @@
 /** The checks of NameNodes and DataNodes that the table in `needs.ts` names. */
 import type { ClusterView, NameNodeView, Nameservice } from './cluster.ts'
-import type { Loss } from './loss.ts'
+import { traitsOf, type Loss } from './loss.ts'
 import type { Handover, Reason } from './reasons.ts'
 
-export function requireOneActive(nameservice: Nameservice): readonly Reason[] {
+export function requireOneActive(
+  nameservice: Nameservice,
+  loss: Loss,
+  cluster: ClusterView,
+): readonly Reason[] {
   const { nameNodes } = nameservice
   const [active, second] = listActive(nameservice)
   if (second !== undefined) return [{ type: 'severalActive' }]
@@ -11,9 +15,21 @@ export function requireOneActive(nameservice: Nameservice): readonly Reason[] {
   if (active !== undefined || nameNodes.length === 0) return []
   const denial = nameNodes.find(node => node.denial !== undefined)?.denial
   const reason: Reason =
-    denial === undefined ? { type: 'noActive' } : { type: 'stateDenied', denial }
+    denial === undefined
+      ? { type: 'noActive' }
+      : { type: 'stateDenied', denial, needsTicket: needsTicket(cluster, loss) }
   const isBlind = nameNodes.every(({ state, isHere }) => !state && !isHere)
   return [isBlind ? { ...reason, risk: 'unverified' } : reason]
+}
+
+/** A command logs in by itself only with the keytab of a NameNode or a JournalNode of its host. */
+function needsTicket({ usesKerberos, nameservices }: ClusterView, loss: Loss): boolean {
+  if (!usesKerberos || traitsOf(loss).isRemote) return false
+  const owners = nameservices.flatMap(({ nameNodes, journalnode = [] }) => [
+    ...nameNodes,
+    ...journalnode,
+  ])
+  return !owners.some(({ isHere }) => isHere)
 }
 
 export function requireService(nameservice: Nameservice): readonly Reason[] {

@@ -1,6 +1,6 @@
 /** The answer of `baton ok-to-stop`: which parts stop, what remains, and what was not judged. */
 import { PARTS, QUORUMS } from './cluster.ts'
-import type { ClusterView, NameNodeView, Nameservice, OtherJournal, Part } from './cluster.ts'
+import type { ClusterView, Nameservice, OtherJournal, Part } from './cluster.ts'
 import type { Loss } from './loss.ts'
 import { findAssumptions, findReasons } from './needs.ts'
 import type { Count, Reason, Remark } from './reasons.ts'
@@ -33,16 +33,16 @@ export function decideStop(cluster: ClusterView, { named, running }: StopRequest
     isNodeUnknown: isWholeHost && cluster.isInPods,
   }
   const reasons = [...findUnnamed(cluster, loss), ...findReasons(cluster, loss)]
-  const ofReplicas: readonly Remark[] = hasDataNode(cluster, loss) ? [{ type: 'replicas' }] : []
+  const names = cluster.nameservices.map(({ name }) => name)
+  const ofReplicas: readonly Remark[] = hasDataNode(cluster, loss)
+    ? [{ type: 'replicas', nameservices: names }]
+    : []
   if (reasons.length > 0) return { loss, reasons, remaining: [], notJudged: ofReplicas }
   const journals = parts.includes('journalnode') ? cluster.otherJournals : []
-  const nameNodes = parts.includes('namenode')
-    ? cluster.nameservices.flatMap(one => one.nameNodes)
-    : []
   const remaining = [
     ...cluster.nameservices.map(one => findRest(one, loss)),
     ...journals.flatMap(one => findRestOfJournal(one, loss)),
-    ...nameNodes.flatMap(findReturn),
+    ...(parts.includes('namenode') ? cluster.nameservices.flatMap(findReturn) : []),
   ]
   const notJudged = [
     ...ofReplicas,
@@ -125,19 +125,26 @@ function countRest(quorum: Quorum, loss: Loss): Count {
 }
 
 /** Notes if this host's NameNode would not be an observer after its stop. */
-function findReturn({ id, isHere, observer }: NameNodeView): readonly Remark[] {
-  if (!isHere || observer === undefined || observer.startsAsObserver) return []
-  return [{ type: 'observerReturns', id, observer }]
+function findReturn({ name: nameservice, nameNodes }: Nameservice): readonly Remark[] {
+  return nameNodes.flatMap(({ id, isHere, observer }): readonly Remark[] => {
+    if (!isHere || observer === undefined || observer.startsAsObserver) return []
+    return [{ type: 'observerReturns', nameservice, id, observer }]
+  })
+}
+
+function findHiddenHealth(nameservice: Nameservice): readonly Remark[] {
+  return listActive(nameservice)
+    .filter(({ isHealthHidden }) => isHealthHidden)
+    .map(({ id }) => ({ type: 'healthHidden', nameservice: nameservice.name, id }))
 }
 
 function listLimits({ nameservices, mayKeepMore }: ClusterView, loss: Loss): readonly Remark[] {
-  const ids = nameservices.flatMap(listActive).flatMap(node => (node.isHealthHidden ? node.id : []))
   const servers = nameservices.flatMap(({ server = [] }) => server)
   const hasLeader = servers.some(({ isHere, isLeader }) => isHere && isLeader)
   const limits: readonly (Remark | false)[] = [
     loss.isNodeUnknown === true && { type: 'activePod' },
     loss.parts.includes('server') && hasLeader && { type: 'election' },
-    ids.length > 0 && { type: 'healthHidden', ids },
+    ...nameservices.flatMap(findHiddenHealth),
     loss.parts.includes('journalnode') && mayKeepMore === true && { type: 'furtherJournals' },
   ]
   return limits.filter(limit => limit !== false)
