@@ -1,14 +1,13 @@
 /** The rows in the table of `baton journal compare`. */
 import type { Compared } from '@baton/journal/differences'
 
-const SAME = 'the same'
-
 interface Row {
   readonly first: Compared
   readonly last: Compared
   readonly count: number
   readonly nodes: string
   readonly verdict: string
+  readonly isSame: boolean
 }
 
 /** With `isBrief`, one row stands for consecutive finalized segments whose copies are all equal. */
@@ -16,7 +15,7 @@ export function listRows(segments: readonly Compared[], isBrief: boolean): reado
   const rows: Row[] = []
   for (const segment of segments) {
     const nodes = segment.parts.map(({ journalNode }) => journalNode).join(', ')
-    const row = { first: segment, last: segment, count: 1, nodes, verdict: judge(segment) }
+    const row = { first: segment, last: segment, count: 1, nodes, ...judge(segment) }
     const before = rows.at(-1)
     if (isBrief && before !== undefined && continues(row, before)) {
       rows[rows.length - 1] = { ...before, last: segment, count: before.count + 1 }
@@ -26,7 +25,7 @@ export function listRows(segments: readonly Compared[], isBrief: boolean): reado
 }
 
 function continues(row: Row, before: Row): boolean {
-  const areEqual = [row, before].every(one => one.verdict === SAME && !one.last.isInProgress)
+  const areEqual = [row, before].every(one => one.isSame && !one.last.isInProgress)
   return areEqual && row.nodes === before.nodes && row.first.firstTxid === before.last.lastTxid + 1
 }
 
@@ -36,7 +35,7 @@ function describeRange({ first, last, count }: Row): string {
   return last.isInProgress ? `${range}, in progress` : range
 }
 
-function judge({ parts }: Compared): string {
+function judge({ parts }: Compared): Pick<Row, 'verdict' | 'isSame'> {
   const read = parts.filter(({ digest }) => digest !== undefined)
   const whole = read.filter(({ problem }) => problem === undefined)
   const unreadCount = parts.length - read.length
@@ -47,6 +46,7 @@ function judge({ parts }: Compared): string {
     ...(damagedCount > 0 ? [`DAMAGED on ${damagedCount}`] : []),
     ...(versionCount > 1 ? [`DIFFERENT (${versionCount} versions)`] : []),
   ]
-  if (wrong.length > 0) return wrong.join(', ')
-  return parts.length === 1 ? 'only one copy' : SAME
+  if (wrong.length > 0) return { verdict: wrong.join(', '), isSame: false }
+  const isSame = parts.length !== 1
+  return { verdict: isSame ? 'the same' : 'only one copy', isSame }
 }
