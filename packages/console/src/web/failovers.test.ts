@@ -1,5 +1,7 @@
+import { Configuration } from '@baton/hadoop'
+import { cmd, unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
-import { buildConsoleHistory } from './failovers.ts'
+import { buildConsoleHistory, withCompleteCommands } from './failovers.ts'
 
 const NN1 = { namenodeId: 'nn1', address: 'nn1:8020' }
 const buildEvents = rows =>
@@ -118,5 +120,19 @@ test('the periods in which each NameNode was active do not include the outages b
   expect(historyFrom([...NN1_ACTIVE, ...FENCED, ...stays]).turns).toEqual([
     { nameservice, namenode: 'nn1', fromMs: 9, untilMs: 5000 },
     { nameservice, namenode: 'nn2', fromMs: 6250, untilMs: null },
+  ])
+})
+
+test('the advice on a stall and on another cluster names its nameservice', () => {
+  const history = {
+    failovers: [],
+    stalls: [{ nameserviceId: 'b', advice: cmd`baton switchover` }],
+    heard: [{ nameservice: 'far', nameNodes: [{ advice: 'run `baton retry`' }] }],
+  }
+  const conf = Configuration.fromEntries([['dfs.nameservices', 'a,b']])
+  const { stalls, heard } = withCompleteCommands(history, conf)
+  expect([stalls[0].advice, heard[0].nameNodes[0].advice].map(unmarked)).toEqual([
+    'baton switchover -ns b',
+    'run `baton retry -ns far`',
   ])
 })

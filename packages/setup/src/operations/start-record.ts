@@ -1,6 +1,5 @@
 /** Records how a daemon was started, verifies that this would work again, and does it. */
 import { dirname, resolve } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 import { findLostClassPathEntry } from '@baton/host/daemons/class-path'
 import { must, waitFor } from '@baton/host/access/commands'
 import {
@@ -186,8 +185,9 @@ async function unitProblems(
     if (!(found.mode & 0o111)) return [`${name} runs ${program}, which is not executable.`]
   }
   const effects = await sideEffectsOf(host, record, 'start')
+  const reported = known.map(one => JSON.stringify(one))
   return effects
-    .filter(effect => !known.some(one => isDeepStrictEqual(one, effect)))
+    .filter(effect => !reported.includes(JSON.stringify(effect)))
     .map(({ text, remedy }) => `${text} ${remedy}`)
 }
 

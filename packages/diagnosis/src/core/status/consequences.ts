@@ -109,14 +109,17 @@ const LINKS: Readonly<Partial<Record<Finding['rule'], readonly Link[]>>> = {
 }
 
 export function markConsequences(view: View, findings: readonly Judged[]): readonly Finding[] {
-  const marked = findings.map(judged => {
-    const { reason: _, ...finding } = judged
-    return withCause(finding, findLinked(view, findings, judged) ?? findTwin(findings, judged))
-  })
+  const marked = findings.map(one =>
+    withCause(withoutReason(one), findLinked(view, findings, one) ?? findTwin(findings, one)),
+  )
   return markOutage(view, marked).map((one, _, all) => {
     const root = findRoot(all, one)
     return root === one ? one : { ...one, causedBy: toCause(root) }
   })
+}
+
+function withoutReason({ reason: _, ...finding }: Judged): Finding {
+  return finding
 }
 
 /** Marks `effect` as a consequence of `cause`, unless it already has a cause. */

@@ -111,13 +111,13 @@ export const CONTROLLER_RULES = defineRules([
     stopsSwitchover: false,
     find: ({ nameNodes, isNewWriterRefused }) =>
       nameNodes.flatMap(node => {
-        const fault = findLeaseFault(node)
-        if (fault === undefined) return []
+        const found = findLeaseFault(node)
+        if (found === undefined) return []
+        const { kind, ...fault } = found
         // Other rules report JournalNodes and NameNodes that are down.
-        if (fault.kind === 'journalSilence' && isNewWriterRefused) return []
-        if (fault.kind === 'unknownProcess' && isDown(node.status)) return []
-        const { kind: _, ...found } = fault
-        return [{ ...about('zkfc', node.id), ...found }]
+        if (kind === 'journalSilence' && isNewWriterRefused) return []
+        if (kind === 'unknownProcess' && isDown(node.status)) return []
+        return [{ ...about('zkfc', node.id), ...fault }]
       }),
   },
   {
