@@ -69,7 +69,12 @@ async function openSegment() {
 test('a segment grows by whole steps, and only when its edits do not fit', async () => {
   const { append, take } = await openSegment()
   for (const count of [92, 1, 10]) await append(count, true)
-  expect(take()).toEqual(['writeDurably 8 +92', 'writeDurably 100 +100', 'writeDurably 101 +10'])
+  expect(take()).toEqual([
+    'writeDurably 8 +92',
+    'write 100 +100',
+    'writeDurably 100 +1',
+    'writeDurably 101 +10',
+  ])
 })
 
 test.each([

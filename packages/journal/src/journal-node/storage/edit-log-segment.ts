@@ -14,6 +14,14 @@ import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 /** A segment file grows in steps of this size (Java `MIN_PREALLOCATION_LENGTH`). */
 export const GROWTH_BYTES = 1024 * 1024
 
+/**
+ * Linux caches a file in pieces as large as the writes that created them, and each later write and
+ * sync visits every block of its piece. So the padding for small batches is written in small parts.
+ */
+const PADDING_PART_BYTES = 32 * 1024
+/** Larger batches fill the padding too soon to make up for the additional writes. */
+const SMALL_BATCH_BYTES_MAX = 1024
+
 export interface SegmentOptions {
   readonly firstTxid: number
   readonly layoutVersion: number
@@ -69,8 +77,10 @@ export class EditLogSegment {
     try {
       let bytes = records
       if (end > this.#sizeBytes) {
+        const before = this.#sizeBytes
         this.#sizeBytes = Math.ceil(end / this.#growthBytes) * this.#growthBytes
-        bytes = padded(records, this.#sizeBytes - at)
+        if (records.length > SMALL_BATCH_BYTES_MAX) bytes = padded(records, this.#sizeBytes - at)
+        else await this.#padInParts(before)
       }
       await (isSynced ? this.#file.writeDurably(at, bytes) : this.#file.write(at, bytes))
       this.#endBytes = end
@@ -82,6 +92,12 @@ export class EditLogSegment {
     if (loss === undefined) return
     await this.abandon()
     throw new DiskDoubt(loss)
+  }
+
+  async #padInParts(from: number): Promise<void> {
+    const part = new Uint8Array(PADDING_PART_BYTES).fill(OP_INVALID)
+    for (let at = from; at < this.#sizeBytes; at += part.length)
+      await this.#file.write(at, part.subarray(0, this.#sizeBytes - at))
   }
 
   /** False if the file was deleted, moved or replaced. Throws a `DiskError` if that is unknown. */

@@ -147,6 +147,21 @@ test('JNStorage refuses edits on a full disk, and accepts them again once there 
   expect(stored.segments.map(({ lastTxid }) => lastTxid)).toEqual([1, 401])
 })
 
+test.each([3, 400])(
+  'a batch of %i edits that makes the segment grow is durable together with the new padding',
+  async count => {
+    const world = formatted()
+    world.growthBytes = 100_000
+    const { storage } = await world.open()
+    const firstCount = Math.floor((100_000 - encodeHeader(-67).length) / op(1).length)
+    await world.perform(storage, create(1), append(1, firstCount), append(firstCount + 1, count))
+    world.crash()
+    const wanted = Buffer.alloc(200_000, 0xff)
+    wanted.set(file(1, firstCount + count))
+    expect(wanted.equals(world.disk.peek(IN_PROGRESS_1))).toBe(true)
+  },
+)
+
 test('JNStorage truncates edits whose sync failed, and keeps working', async () => {
   const world = formatted()
   const { storage } = await world.open()
