@@ -46,16 +46,15 @@ export function readOp(bytes: Uint8Array, at: number): OpAt {
   if (left === 0) return { kind: 'cut', bytes: OP_BYTES_MIN }
   if (bytes[at] === OP_INVALID) return { kind: 'padding' }
   if (left < OP_BYTES_MIN) return { kind: 'cut', bytes: OP_BYTES_MIN }
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, left)
   const txid = txidAt(bytes, at)
-  const opBytes = view.getUint32(1) + UNCOUNTED_BYTES
+  const opBytes = (int32At(bytes, at + 1) >>> 0) + UNCOUNTED_BYTES
   if (opBytes < OP_BYTES_MIN || opBytes > OP_BYTES_MAX) {
     return { kind: 'damaged', why: `has an op of ${opBytes} bytes` }
   }
   if (opBytes > left) return { kind: 'cut', bytes: opBytes }
   const end = at + opBytes
   const found = CRC32.buf(bytes.subarray(at, end - 4), 0)
-  if (found !== view.getInt32(opBytes - 4)) {
+  if (found !== int32At(bytes, end - 4)) {
     return { kind: 'damaged', why: wrongChecksum(txid) }
   }
   return { kind: 'op', txid, end }
@@ -63,8 +62,14 @@ export function readOp(bytes: Uint8Array, at: number): OpAt {
 
 /** Returns the txid of the op at offset `at`. */
 export function txidAt(bytes: Uint8Array, at: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, OP_BYTES_MIN)
-  return view.getInt32(5) * UINT32 + view.getUint32(9)
+  return int32At(bytes, at + 5) * UINT32 + (int32At(bytes, at + 9) >>> 0)
+}
+
+/** Reads a big-endian number. To create a `DataView` for each op would take longer. */
+function int32At(bytes: Uint8Array, at: number): number {
+  let value = 0
+  for (let next = at; next < at + 4; next += 1) value = (value << 8) | (bytes[next] ?? 0)
+  return value
 }
 
 export function wrongChecksum(txid: number): string {

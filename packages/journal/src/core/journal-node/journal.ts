@@ -9,7 +9,7 @@
  * Calls are carried out one after the other. Each is a list of storage operations and decisions
  * (`journal-plan.ts`); it is answered when all of them are done.
  */
-import { assert } from '@baton/runtime'
+import { assert, Fifo } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
 import { JournalContext } from './journal-context.ts'
 import { JournalError } from './journal-error.ts'
@@ -38,7 +38,7 @@ interface Running {
   readonly ticket: number
   /** The epoch of the writer that made the call, or undefined if the request carries no epoch. */
   readonly epoch: number | undefined
-  /** The remaining steps of the call. */
+  /** The remaining steps of the call. The next one is the last, because `pop` is cheaper than `shift`. */
   readonly steps: Step[]
   operation: StorageOperation | undefined
 }
@@ -53,7 +53,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   readonly wakeAt = Number.POSITIVE_INFINITY
   readonly #context: JournalContext
   #running: Running | undefined
-  readonly #waiting: Waiting[] = []
+  readonly #waiting = new Fifo<Waiting>()
 
   constructor(id: string, directory: string, stored: StoredJournal) {
     this.#context = new JournalContext(id, directory, toJournalState(stored))
@@ -123,7 +123,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       this.#context.client = client
       // If a disk error kept an accepted recovery from installing its segment, install that segment
       // before the call changes anything else.
-      const steps = [finishHalfDone, (j: JournalContext) => planCall(j, call)]
+      const steps = [(j: JournalContext) => planCall(j, call), finishHalfDone]
       this.#running = { ticket, epoch: epochOf(call), steps, operation: undefined }
       this.#proceed(this.#running)
     }
@@ -137,7 +137,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       'a storage operation must be running when an outcome arrives',
     )
     running.operation = undefined
-    running.steps.unshift(j => onOutcome(j, operation, outcome))
+    running.steps.push(j => onOutcome(j, operation, outcome))
     this.#proceed(running)
   }
 
@@ -160,10 +160,11 @@ export class Journal implements Core<JournalInput, JournalEffect> {
 
   #nextStep(steps: Step[]): Exclude<Step, Decision> {
     for (;;) {
-      const step = steps.shift() ?? DONE
+      const step = steps.pop() ?? DONE
       if (typeof step !== 'function') return step
       try {
-        for (const next of (step(this.#context) ?? []).toReversed()) steps.unshift(next)
+        const plan = step(this.#context) ?? []
+        for (let at = plan.length - 1; at >= 0; at--) steps.push(plan[at] as Step)
       } catch (error) {
         if (!(error instanceof JournalError)) throw error
         return { kind: 'refuse', error }
