@@ -18,9 +18,13 @@ export function encodeFrame(...messages: readonly Uint8Array[]): Uint8Array {
   return frame
 }
 
-/** Allocates a frame for a body of `bodyBytes`, and fills in its 4-byte length. */
+/**
+ * Allocates a frame for a body of `bodyBytes`, and fills in its 4-byte length. The caller must write
+ * every byte of the body. The frame comes from Node's pool, because a socket would first have to move
+ * a small `Uint8Array` out of the heap.
+ */
 export function allocateFrame(bodyBytes: number): Uint8Array {
-  const frame = new Uint8Array(LENGTH_BYTES + bodyBytes)
+  const frame = Buffer.allocUnsafe(LENGTH_BYTES + bodyBytes)
   for (let at = 0; at < LENGTH_BYTES; at += 1) frame[at] = bodyBytes >>> (24 - 8 * at)
   return frame
 }

@@ -40,7 +40,8 @@ export class FrameCutter {
    */
   push(bytes: Uint8Array): void {
     if (this.#start === this.#end) {
-      this.#buffer = bytes
+      // Each call is cut into several views, and those of a `Buffer` take longer to create.
+      this.#buffer = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
       this.#start = 0
       this.#end = bytes.length
       return

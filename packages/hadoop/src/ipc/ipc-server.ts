@@ -236,6 +236,7 @@ export class IpcServer {
    * again.
    */
   #wakeHeld(): void {
+    if (this.#held.size === 0) return
     for (const waiting of [...this.#held]) {
       if (this.#callsInFlight >= this.#limits.callsInFlightMax) return
       this.#held.delete(waiting)

@@ -91,16 +91,21 @@ interface FieldPlan extends Kind {
   readonly tag: number
   readonly isList: boolean
   readonly isRequired: boolean
+  /** The field's bit in a set of fields. To look its name up in a message takes much longer. */
+  readonly bit: number
 }
 
 interface Plan {
   /** The fields, in the order in which they are written. */
   readonly fields: readonly FieldPlan[]
   readonly byTag: readonly (FieldPlan | undefined)[]
+  readonly lists: readonly FieldPlan[]
+  readonly requiredBits: number
 }
 
 function buildPlan({ fields }: DescMessage): Plan {
-  const plans = fields.map(field => {
+  assert(fields.length <= 32, 'a message must have a bit for each of its fields')
+  const plans = fields.map((field, at) => {
     const kind = selectKind(field)
     const isList = field.fieldKind === 'list'
     const isRequired = field.presence === FeatureSet_FieldPresence.LEGACY_REQUIRED
@@ -110,11 +115,13 @@ function buildPlan({ fields }: DescMessage): Plan {
       tag: (field.number << 3) | kind.wireType,
       isList,
       isRequired,
+      bit: 1 << at,
     }
   })
   const byTag: FieldPlan[] = []
   for (const plan of plans) byTag[plan.tag] = plan
-  return { fields: plans, byTag }
+  const requiredBits = plans.reduce((bits, one) => (one.isRequired ? bits | one.bit : bits), 0)
+  return { fields: plans, byTag, lists: plans.filter(({ isList }) => isList), requiredBits }
 }
 
 function selectKind(field: DescField): Kind {
@@ -164,20 +171,18 @@ function readQuickly(plan: Plan, bytes: Uint8Array): Fields | undefined {
 
 function readFields(plan: Plan, reader: WireReader, end: number): Fields | undefined {
   const values: Record<string, unknown> = {}
+  let seenBits = 0
   while (reader.at < end) {
     const field = plan.byTag[reader.varint()]
     if (field === undefined) return undefined
-    const known = values[field.name]
     const value = field.read(reader)
     if (value === undefined) return undefined
-    if (known === undefined) values[field.name] = field.isList ? [value] : value
-    else if (Array.isArray(known)) known.push(value)
+    if ((seenBits & field.bit) === 0) values[field.name] = field.isList ? [value] : value
+    else if (field.isList) (values[field.name] as unknown[]).push(value)
     else return undefined
+    seenBits |= field.bit
   }
-  if (reader.at !== end) return undefined
-  for (const { name, isList, isRequired } of plan.fields) {
-    if (isList) values[name] ??= []
-    else if (isRequired && values[name] === undefined) return undefined
-  }
+  if (reader.at !== end || (plan.requiredBits & ~seenBits) !== 0) return undefined
+  for (const { name } of plan.lists) values[name] ??= []
   return values
 }
