@@ -1,5 +1,6 @@
 import type { Clock } from './clock.ts'
 import type { Disk, DiskFile, DiskLock, OpenMode } from './disk.ts'
+import { Fifo } from './fifo.ts'
 
 export interface UnfinishedOperation {
   /** The name of the method of `Disk` or `DiskFile`. */
@@ -27,8 +28,8 @@ type Watch = <T>(kind: string, path: string, operation: Promise<T>) => Promise<T
 export class WatchedDisk implements Disk {
   readonly #disk: Disk
   readonly #clock: Pick<Clock, 'now'>
-  /** A Set iterates in the order of insertion, so the first entry is the oldest. */
-  readonly #unfinished = new Set<Started>()
+  /** A Set would allocate a new table each time it becomes empty, which is after most writes. */
+  readonly #unfinished = new Fifo<Started>()
 
   constructor(disk: Disk, clock: Pick<Clock, 'now'>) {
     this.#disk = disk
@@ -37,22 +38,22 @@ export class WatchedDisk implements Disk {
 
   /** Returns undefined if the disk is idle. */
   oldestUnfinished(): UnfinishedOperation | undefined {
-    const [oldest] = this.#unfinished
+    const oldest = this.#unfinished.peek()
     if (oldest === undefined) return undefined
     return { kind: oldest.kind, path: oldest.path, ageMs: this.#clock.now() - oldest.atMs }
   }
 
   readonly #watch: Watch = (kind, path, operation) => {
     const started = { kind, path, atMs: this.#clock.now() }
-    this.#unfinished.add(started)
+    this.#unfinished.push(started)
     // `finally` would do the same with two more promises for each operation.
     return operation.then(
       value => {
-        this.#unfinished.delete(started)
+        this.#unfinished.remove(started)
         return value
       },
       (error: unknown) => {
-        this.#unfinished.delete(started)
+        this.#unfinished.remove(started)
         throw error
       },
     )

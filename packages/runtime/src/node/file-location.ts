@@ -27,6 +27,8 @@ const CHECKS_PER_STAT = 100
 
 export class FileLocation {
   readonly #path: string
+  /** The dot makes `stat` fail if this process may no longer enter the directory. */
+  readonly #directory: string
   readonly #handle: FileHandle
   readonly #file: Identity
   /** The place at which `stat` last found the file. */
@@ -35,6 +37,7 @@ export class FileLocation {
 
   constructor(path: string, handle: FileHandle, { dev, ino }: Identity) {
     this.#path = path
+    this.#directory = `${parentDirectory(path)}/.`
     this.#handle = handle
     this.#file = { dev, ino }
   }
@@ -56,15 +59,18 @@ export class FileLocation {
   #findLocation(): Location | undefined {
     const name = findName(this.#handle)
     if (name === undefined) return undefined
-    // The dot makes `stat` fail if this process may no longer enter the directory.
-    return { name, directory: statIfThere(`${parentDirectory(this.#path)}/.`) }
+    return { name, directory: statIfThere(this.#directory) }
   }
 }
+
+/** The target of `/proc/self`. It is not `process.pid` if `/proc` is that of another pid namespace. */
+let ownId: string | undefined
 
 /** Returns undefined if the file's name was removed, or if the kernel does not tell it. */
 function findName({ fd }: FileHandle): string | undefined {
   try {
-    const name = readlinkSync(`/proc/self/fd/${fd}`)
+    ownId ??= readlinkSync('/proc/self')
+    const name = readlinkSync(`/proc/${ownId}/fd/${fd}`)
     return name.endsWith(' (deleted)') ? undefined : name
   } catch {
     return undefined // `/proc` is missing or forbidden. The caller then uses `stat`.

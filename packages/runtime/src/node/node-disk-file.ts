@@ -130,20 +130,13 @@ export class NodeDiskFile implements DiskFile {
     return this.#inOrder(() => this.#writeDurably(at, bytes))
   }
 
-  async #writeDurably(at: number, bytes: Uint8Array): Promise<void> {
+  #writeDurably(at: number, bytes: Uint8Array): Promise<void> {
     if (this.#syncError !== undefined) throw this.#syncError
-    if (!this.#isDirty && !this.#isDurableHandleSought) await this.#openForDurableWrites()
+    if (!this.#isDirty && !this.#isDurableHandleSought)
+      return this.#openForDurableWrites().then(() => this.#writeDurably(at, bytes))
     const handle = this.#isDirty ? undefined : this.#durableHandle
-    if (handle === undefined) {
-      await this.#writeAll(at, bytes)
-      await this.#sync()
-      return
-    }
-    try {
-      await writeAll(handle, at, bytes)
-    } catch (error) {
-      this.#onSyncError(error)
-    }
+    if (handle === undefined) return this.#writeAll(at, bytes).then(() => this.#sync())
+    return writeAll(handle, at, bytes).catch(this.#onSyncError)
   }
 
   /**
