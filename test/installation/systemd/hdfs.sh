@@ -17,9 +17,10 @@ case $1 in
   dfs) class=fs.FsShell ;;
   dfsadmin) class=hdfs.tools.DFSAdmin ;;
   haadmin) class=hdfs.tools.DFSHAAdmin ;;
+  getconf) class=hdfs.tools.GetConf ;;
   fsck) class=hdfs.tools.DFSck ;;
   version) class=util.VersionInfo ;;
-  *) echo "usage: hdfs namenode|datanode|dfs|dfsadmin|haadmin|fsck ARGUMENTS" >&2; exit 2 ;;
+  *) echo "usage: hdfs namenode|datanode|dfs|dfsadmin|haadmin|getconf|fsck ARGUMENTS" >&2; exit 2 ;;
 esac
 own_flags=HDFS_${1^^}_OPTS
 # The JVM uses the archive only if the class path begins with the jars.

@@ -1,5 +1,6 @@
 /** The procedures of deploy/backup.md. */
 import { expect } from 'vitest'
+import type { SystemdHost } from '../../../systemd/host.ts'
 import { untilPort } from '../java-pair.ts'
 import { NAMENODE_UNIT } from '../operator.ts'
 import { backup } from './manual-section.ts'
@@ -17,27 +18,31 @@ const ADOPTED = {
   '-u baton': '-u zookeeper',
   '-o baton -g baton': '-o zookeeper -g zookeeper',
   '/etc/baton/zoo.cfg': ZOO_CFG,
+  '/var/lib/baton-server': '/srv/hadoop/zk',
 }
-const asServer = (command: string): string => `cd /srv/hadoop; sudo -u zookeeper ${command}`
 
-export async function backUpAndRestore({ pair }: ObserverSite): Promise<void> {
+type Site = Pick<ObserverSite, 'pair'>
+
+export async function backUpAndRestore({ pair }: Site): Promise<void> {
   const [host] = pair.hosts
-  const daily = backup('Backup and restore')
   await host.mustRun('install -d -o hdfs /backup/hdfs')
-  await withTicket(host, daily('-fetchImage'))
-  await host.mustRun('test -s /backup/hdfs/fsimage_*[0-9]')
+  await withTicket(host, backup('Backup and restore')('-fetchImage'))
+  await host.mustRun('test -s /backup/hdfs/mycluster/fsimage_*[0-9]')
 
-  await host.mustRun(backup('Back up the coordination service')('install', ADOPTED))
+  const save = backup('Back up the coordination service')
+  await host.mustRun(save('install', ADOPTED))
   await host.mustRun('baton zkcli create /kept before')
-  await host.mustRun(`cd /srv/hadoop; ${daily('server backup', ADOPTED)}`)
+  await host.mustRun(`cd /srv/hadoop; ${save('server backup', ADOPTED)}`)
   const file = await host.mustRun('ls /backup/zk/snapshot.*')
   await host.mustRun('baton zkcli set /kept after')
 
-  for (const one of pair.hosts) await one.mustRun('systemctl stop baton-server')
+  const restore = backup('Restore a backup')
+  for (const one of pair.hosts) await one.mustRun(restore('stop baton-server'))
   const values = { ...ADOPTED, '/backup/zk/snapshot.500000123.gz': file }
-  await host.mustRun(asServer(backup('Restore a backup')('server restore', values)))
-  for (const one of pair.hosts) await one.mustRun('systemctl start baton-server')
+  await host.mustRun(`cd /srv/hadoop; ${restore('server restore', values)}`)
+  for (const one of pair.hosts) await one.mustRun(restore('start baton-server'))
   expect(await untilDone(host, 'baton zkcli get /kept')).toContain('before')
+  await host.mustRun(restore('rm -r', ADOPTED))
 }
 
 export async function rebuildLostMajority({ pair }: ObserverSite): Promise<void> {
@@ -47,6 +52,14 @@ export async function rebuildLostMajority({ pair }: ObserverSite): Promise<void>
   await second.mustRun('systemctl start baton-server')
   expect(await untilDone(second, 'baton zkcli get /kept')).toContain('before')
   await third.mustRun('systemctl start baton-server')
+}
+
+/** Leaves only the saved image in a NameNode's directory. */
+export async function putImageBack(host: SystemdHost, nameservice: string, directory: string) {
+  const image = await host.mustRun(`cd /backup/hdfs/${nameservice}; ls fsimage_*[0-9]`)
+  const values = { NAMESERVICE: nameservice, fsimage_TXID: image }
+  const commands = backup('Start from an old image')('md5sum', values)
+  await host.mustRun(`cd ${directory}/current; sudo -u hdfs sh`, commands)
 }
 
 /** Stops HDFS. The JournalNodes' edits reach back to the backup, so no file may be lost. */
@@ -62,9 +75,7 @@ export async function startFromOldImage(site: ObserverSite): Promise<void> {
   for (const one of pair.hosts) await one.mustRun(`systemctl stop ${NAMENODE_UNIT}`)
   for (const one of dataNodes) await one.mustRun('systemctl stop hadoop-hdfs-datanode')
 
-  const image = await host.mustRun('cd /backup/hdfs; ls fsimage_*[0-9]')
-  await host.mustRun(`cd /srv/hadoop/dfs/name/current; find . -type f ! -name VERSION -delete
-    sudo -u hdfs sh -ec 'cp /backup/hdfs/${image} .; ${start('md5sum', { fsimage_TXID: image })}'`)
+  await putImageBack(host, 'mycluster', '/srv/hadoop/dfs/name')
   const guard = `<property><name>${start('min.datanodes')}</name><value>2</value></property>`
   await site.edit('</configuration>', `${guard}</configuration>`, [host])
   await host.mustRun(`systemctl start ${NAMENODE_UNIT}`)

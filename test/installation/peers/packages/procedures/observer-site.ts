@@ -36,7 +36,7 @@ const OBSERVER_KEYS = {
 /** Runs a command while hdfs has the ticket that the manual names, and confirms its question. */
 export function withTicket(host: SystemdHost, command: string, service = 'nn'): Promise<string> {
   const kinit = DAILY('kinit', { KEYTAB: keytabOf(service), 'nn/': `${service}/`, REALM })
-  return host.mustRun(`${kinit}; trap 'sudo -u hdfs kdestroy' EXIT; echo Y | ${command}`)
+  return host.mustRun(`${kinit}; trap 'sudo -u hdfs kdestroy' EXIT; echo Y | { ${command}; }`)
 }
 
 export function untilDone(host: SystemdHost, command: string): Promise<string> {
