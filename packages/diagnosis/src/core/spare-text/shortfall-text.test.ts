@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { requireMajority } from '../spare/shortfall.ts'
+import { requireMajority } from '../spare/quorums.ts'
 import { wordShortfall } from './shortfall-text.ts'
 
 test.each([{}, { isJoining: true }, { isCutOff: true }, { isRefusing: true }])(

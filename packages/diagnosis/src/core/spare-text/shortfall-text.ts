@@ -3,6 +3,7 @@ import { cmd } from '@baton/runtime'
 import type { QuorumPart } from '../spare/cluster.ts'
 import { weightsIn } from '../spare/lists.ts'
 import type { Loss } from '../spare/loss.ts'
+import type { Reason } from '../spare/reasons.ts'
 import type { Cause, Shortfall } from '../spare/shortfall.ts'
 import { countLeft, countLost, type Tally, type Voter } from '../spare/tally.ts'
 import { COMPLETE_CHANGE, nameParty, NOUNS, SEE_STATUS, VOICES } from './words.ts'
@@ -50,7 +51,7 @@ const ADVICE: Readonly<Record<Cause, (tally: Tally, loss: Loss) => Advice>> = {
   fault: () => ({ remedy: SEE_STATUS, remedyInStatus: '' }),
 }
 
-export function wordShortfall(shortfall: Shortfall, loss: Loss): Words {
+export function wordShortfall(shortfall: Reason<'noQuorum'>, loss: Loss): Words {
   const { tally, cause, isInChange } = shortfall
   const { part, list } = tally
   const isOfClient = part === 'server' && list?.party === 'zkfc'

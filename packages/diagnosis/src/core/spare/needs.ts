@@ -6,7 +6,14 @@
 import { QUORUMS, type ClusterView, type Nameservice } from './cluster.ts'
 import { isExternal } from './external-hosts.ts'
 import { traitsOf, type Loss, type Purpose } from './loss.ts'
-import { keepElection, keepQuorum, keepRivals, selectQuorums, type QuorumNeed } from './quorums.ts'
+import {
+  keepElection,
+  keepQuorum,
+  keepRivals,
+  requireMajority,
+  selectQuorums,
+  type QuorumNeed,
+} from './quorums.ts'
 import type { Reason, Remark } from './reasons.ts'
 import {
   keepActive,
@@ -20,7 +27,6 @@ import {
   requireOneActive,
   requireService,
 } from './roles.ts'
-import { requireMajority } from './shortfall.ts'
 
 interface Need {
   readonly of: readonly Purpose[]

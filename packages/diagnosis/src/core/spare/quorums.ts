@@ -3,7 +3,7 @@ import type { MemberList, Nameservice, QuorumPart } from './cluster.ts'
 import { groupLists, isDisputed } from './lists.ts'
 import { traitsOf, type Loss } from './loss.ts'
 import type { Reason } from './reasons.ts'
-import { requireMajority } from './shortfall.ts'
+import { findShortfall } from './shortfall.ts'
 import { countLost, holds, tally, type Quorum } from './tally.ts'
 
 export interface QuorumNeed {
@@ -71,6 +71,17 @@ function judgeQuorum(quorum: Quorum, loss: Loss, isInChange: boolean): readonly 
   const isAssumed = list.unknown.isLasting && !list.unknown.isUnparsable && !isInChange
   if (isAssumed || !needsList(quorum, loss, isInChange)) return []
   return [{ type: 'unreadList', ...UNJUDGED, part, list, isInChange }]
+}
+
+export function requireMajority(
+  quorum: Quorum,
+  loss: Loss,
+  isInChange = false,
+): readonly Reason<'noQuorum'>[] {
+  const shortfall = findShortfall(quorum, loss)
+  if (shortfall === undefined) return []
+  const marks = shortfall.cause === 'refusing' ? UNJUDGED : ({ kind: 'majority' } as const)
+  return [{ type: 'noQuorum', ...marks, part: quorum.part, ...shortfall, isInChange }]
 }
 
 /** True if the answer depends on a list that its party has not told. */

@@ -31,6 +31,11 @@ export type Handover =
   | { readonly way: 'noOtherHost' | 'noneReady' | 'manual' | 'switchover' | 'switchoverInPod' }
   | { readonly way: 'onlyObservers'; readonly observer: ObserverView }
 
+interface InChange {
+  /** Other parties have another list. */
+  readonly isInChange: boolean
+}
+
 interface OfNameNode {
   readonly id: string
 }
@@ -39,8 +44,8 @@ interface OfNameNode {
 export interface ReasonDetails {
   // The quorums
   readonly noMembers: { readonly missing: QuorumPart }
-  readonly noQuorum: Shortfall & { readonly journal?: OtherJournal }
-  readonly unreadList: { readonly list: MemberList; readonly isInChange: boolean }
+  readonly noQuorum: Shortfall & InChange & { readonly journal?: OtherJournal }
+  readonly unreadList: InChange & { readonly list: MemberList }
   readonly unconfirmedLeader: { readonly leader: string }
   readonly noElection: object
   readonly blockingRival: OfNameNode

@@ -1,7 +1,6 @@
 /** Finds out why one list of members would have no quorum. */
 import type { Member } from './cluster.ts'
 import type { Loss } from './loss.ts'
-import type { Reason } from './reasons.ts'
 import { holds, tally, type Quorum, type Tally, type Voter } from './tally.ts'
 
 /**
@@ -28,28 +27,14 @@ export interface Shortfall {
   readonly unknown: Unknown | undefined
   /** The tally if no member shares the node of Kubernetes. */
   readonly onOwnNode: Tally
-  /** Other parties have another list. */
-  readonly isInChange: boolean
 }
 
-export function requireMajority(
-  quorum: Quorum,
-  loss: Loss,
-  isInChange = false,
-): readonly Reason<'noQuorum'>[] {
+/** Returns undefined if the quorum survives the loss. */
+export function findShortfall(quorum: Quorum, loss: Loss): Shortfall | undefined {
   const counted = tally(quorum, loss)
-  if (holds(counted)) return []
-  const cause = findCause(counted)
+  if (holds(counted)) return undefined
   const onOwnNode = tally(quorum, { ...loss, isNodeUnknown: false })
-  const shortfall = {
-    tally: counted,
-    cause,
-    unknown: findUnknown(onOwnNode),
-    onOwnNode,
-    isInChange,
-  }
-  const risk = cause === 'refusing' && ({ risk: 'unverified' } as const)
-  return [{ type: 'noQuorum', kind: 'majority', part: quorum.part, ...shortfall, ...risk }]
+  return { tally: counted, cause: findCause(counted), unknown: findUnknown(onOwnNode), onOwnNode }
 }
 
 function findCause(counted: Tally): Cause {
