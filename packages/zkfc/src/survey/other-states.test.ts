@@ -15,7 +15,7 @@ test('a NameNode that hangs in its activation is not active, although its web po
       await sleep(runtime.clock, 1_000)
       throw new IpcError('timeout', address, 'no answer')
     }
-    const sources = { runtime, others, access, ipc: { call }, guards: new Map() }
+    const sources = { runtime, others, access, ipc: { call }, guards: new Map(), onContact() {} }
     facts = await survey(sources, { otherStates: 1_000 })
   })
   await sim.runUntil(() => facts !== undefined)
