@@ -128,6 +128,6 @@ test.each(IS_FULL ? Object.keys(FAULTS) : ['an outage during a pause', 'a lost h
       await followAdvice(site, broken, site.hostOf(asking, 'nn1'), FAULTS[fault])
     })
     const runs = IS_FULL ? { numRuns: 2 } : { seed: 1, numRuns: 1 }
-    await fc.assert(holds, { ...runs, endOnFailure: true })
+    await fc.assert(holds, { ...runs, endOnFailure: true, interruptAfterTimeLimit: undefined })
   },
 )
