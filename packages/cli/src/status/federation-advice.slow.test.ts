@@ -54,8 +54,6 @@ const COMMAND = new RegExp(
   'g',
 )
 
-const listCommands = texts => [...new Set(texts.join('\n').match(COMMAND))]
-
 async function followAdvice(site, broken: string, from: string, fault) {
   const json = async line => JSON.parse((await site.baton(from, `${line} --json`)).stdout)
   const hosts = IDS.map(id => site.hostOf(broken, id))
@@ -86,18 +84,21 @@ async function followAdvice(site, broken: string, from: string, fault) {
   const { nameserviceId, advice } = await json('explain')
   expect((await site.baton(from, 'explain')).stdout).toMatch(new RegExp(`^${nameserviceId}: `))
   const waiting = (await json('explain --why-not')).findings
-  const commands = listCommands([
+  const texts = [
     ...found.map(({ remedy }) => remedy),
     ...waiting.filter(one => one.nameserviceId === broken).map(one => one.advice),
     ...(nameserviceId === broken ? advice : []),
-  ])
+  ].join('\n')
   const names = [broken, ...hosts].join('|')
   const selection = new RegExp(`(-ns |nameservice.id=|-fs hdfs://)(${names})\\b`)
+  const commands = new Set(texts.match(COMMAND))
   // A daemon that is started on a host finds its nameservice by its address.
-  for (const command of commands.filter(one => one !== 'baton zkfc')) {
+  commands.delete('baton zkfc')
+  for (const command of commands) {
     expect(command).toMatch(selection)
     if (command.startsWith('hdfs ')) continue
-    const { rc, stdout, stderr } = await site.baton(from, command.slice('baton '.length))
+    const [, host = from] = new RegExp(`${command} on (m\\d)`).exec(texts) ?? []
+    const { rc, stdout, stderr } = await site.baton(host, command.slice('baton '.length))
     // The exit code of a report says what it has found.
     if (/ (status|check|-checkHealth) /.test(command))
       expect(stdout + stderr).toMatch(new RegExp(names))

@@ -65,7 +65,7 @@ const ROWS: readonly Row[] = [
         `the coordination service has lost ${missing.path}, the znode of the election. Without it ` +
         'there is no failover, and the active NameNode stays active',
       advice:
-        '`baton zkfc -formatZK` on one host creates it again, and the controllers continue by themselves',
+        '`baton zkfc -formatZK` on its host creates it again, and the controllers continue by themselves',
     },
   ({ health, namenodeId }) =>
     health !== undefined &&

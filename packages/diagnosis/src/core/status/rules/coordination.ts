@@ -262,16 +262,17 @@ export const LOST_COORDINATION_RULES = defineRules([
       const { electionState: election, nameservice } = view
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
       const gist = 'the znode of the controllers is missing'
+      const elsewhere = nameFormatHosts(view)
       if (isParentAwaited(view)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
-        const remedy = `${cmd`baton zkfc -formatZK`} on one host: the controllers continue by themselves`
+        const remedy = `${cmd`baton zkfc -formatZK`}${elsewhere ?? ' on one host'}: the controllers continue by themselves`
         return [{ ...about('server'), why, remedy, gist }]
       }
       const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
       const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : ` (Hadoop's own: ${cmd`hdfs zkfc -formatZK`})`}`
       const why = `it has no znode for the controllers of ${nameservice}`
       const remedy =
-        `if the nameservice is new: ${format}. Otherwise compare its name, ha.zookeeper.quorum and` +
+        `if the nameservice is new: ${format}${elsewhere ?? ''}. Otherwise compare its name, ha.zookeeper.quorum and` +
         ' ha.zookeeper.parent-znode with the files of all NameNodes. If one is misspelt, correct it, and do not format.' +
         " If all are right, check the servers' dataDir. Only if that data is lost: stop the controllers, format as above, and start the controller of the last active NameNode first"
       return [{ ...about('server'), why, remedy, gist }]
@@ -351,3 +352,10 @@ export const COORDINATION_SERVER_RULES = defineRules([
     },
   },
 ])
+
+/** Only the host of one of its NameNodes can format a nameservice. Undefined if this may be one. */
+function nameFormatHosts({ nameNodes, hosts }: View): string | undefined {
+  const own = nameNodes.map(({ host }) => host)
+  const isOwn = hosts?.some(one => one.isLocal && one.names.some(name => own.includes(name)))
+  return isOwn === false ? ` on ${[...new Set(own)].join(' or ')}` : undefined
+}
