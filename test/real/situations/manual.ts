@@ -31,7 +31,7 @@ const INSTRUCTIONS: Readonly<Record<string, Run>> = {
   // These hosts have no Observer.
   'An Observer returns as a standby': () => {},
   'restart the last NameNode': restartOldStandby,
-  'When a standby is ready, run `sudo -u hdfs baton switchover`': (_, third) => switchOver(third),
+  'a standby can take over, run `sudo -u hdfs baton switchover`': (_, third) => switchOver(third),
   'If it is active, run `baton switchover`': async (_, third) => {
     if (await isActive(third)) await switchOver(third)
   },
