@@ -352,3 +352,18 @@ test.each([
     findings: [{ remedy: expect.stringContaining(remedy) }],
   })
 })
+
+test.each([
+  [['jn-3:1'], 'journal-too-few-copies', /^keep nn1 running/],
+  [['jn-1:1', 'jn-2:1', 'jn-3:1'], 'journal-out-of-sync', /^let nn2 take over/],
+])('if only jn-3 has the edits of a NameNode with the list %j, %s', (addresses, rule, remedy) => {
+  const lagging = tell({ lastTxid: 2, epoch: 1, isBehind: true, faults: ['outOfSync'] })
+  const journalNodes = members('jn', '+++').map((node, at) =>
+    at < 2 ? { ...node, answer: lagging } : node,
+  )
+  const lists = [{ part: 'journalnode', party: 'namenode', name: 'nn1', addresses }]
+  const critical = status({ journalNodes, lists }).findings.filter(
+    ({ severity }) => severity === 'critical',
+  )
+  expect(critical).toMatchObject([{ rule, remedy: expect.stringMatching(remedy) }])
+})

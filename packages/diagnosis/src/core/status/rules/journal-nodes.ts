@@ -56,11 +56,28 @@ export const LOST_JOURNAL_RULES = defineRules([
     check: showJournalFault,
     stopsSwitchover: true,
     find: view =>
-      (needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []).map(active => ({
-        ...about('journalnode'),
-        why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
-        remedy: adviseNewWriter(view, active),
-      })),
+      listOutOfSync(view)
+        .filter(active => !writesToOwnList(view, active))
+        .map(active => ({
+          ...about('journalnode'),
+          why: `too few accept the edits of ${active.id}, so it shuts down at its next write${nameFaults(view)}`,
+          remedy: adviseNewWriter(view, active),
+        })),
+  },
+  {
+    name: 'journal-too-few-copies',
+    // A successor with the whole list may recover from a majority that lacks the edits.
+    severity: 'critical',
+    check: showJournalFault,
+    stopsSwitchover: true,
+    find: view =>
+      listOutOfSync(view)
+        .filter(active => writesToOwnList(view, active))
+        .map(({ id }) => ({
+          ...about('journalnode'),
+          why: `${id} runs with a list of its own, and most JournalNodes lack its edits. A failover or a restart can lose them${nameFaults(view)}`,
+          remedy: `keep ${id} running, and follow "A NameNode writes to too few JournalNodes" in deploy/runbook.md`,
+        })),
   },
   {
     name: 'journal-refuses-writer',
@@ -224,6 +241,22 @@ function needsOnlyNewWriter(view: View): boolean {
   const { journalNodes = [], isJournalLost, isNewWriterRefused } = view
   const allAnswer = journalNodes.every(({ answer }) => answer.kind !== 'silent')
   return isJournalLost && !isNewWriterRefused && allAnswer
+}
+
+/** Returns the active NameNode if most JournalNodes do not take its edits, but would take another's. */
+function listOutOfSync(view: View): readonly NameNodeFacts[] {
+  return needsOnlyNewWriter(view) ? view.active.slice(0, 1) : []
+}
+
+/** True if the NameNode goes on confirming edits, because its own list still has a majority. */
+function writesToOwnList({ lists = [], journalNodes = [] }: View, { id }: NameNodeFacts): boolean {
+  const own = lists.find(
+    ({ part, party, name }) => part === 'journalnode' && party === 'namenode' && name === id,
+  )
+  if (own === undefined || own.unknown !== undefined) return false
+  const isOut = (address: string): boolean =>
+    journalNodes.some(node => node.address === address && refusesEdits(node))
+  return !lacksMajority(own.addresses, isOut)
 }
 
 function nameFaults({ journalNodes = [] }: View): string {
