@@ -6,8 +6,9 @@ import { TakeoverCluster } from '../../../../test/simulated/worlds/controllers/t
 
 const CRUMB = `${PARENT}/ActiveBreadCrumb`
 
-async function start() {
-  const cluster = new TakeoverCluster({ seed: 1, nodes: ['nn1', 'nn2'], first: 'nn1', count() {} })
+async function start(options = {}) {
+  const nodes = ['nn1', 'nn2']
+  const cluster = new TakeoverCluster({ seed: 1, nodes, first: 'nn1', count() {}, ...options })
   onTestFinished(() => cluster.dispose())
   await cluster.start()
   await cluster.untilCalm()
@@ -84,4 +85,18 @@ test('a controller names the JournalNode that it does not reach, until the link 
   })
   cluster.sim.network.healAll()
   expect((await askAsCommand(cluster)).unreached).toEqual([])
+})
+
+test.each([
+  ['dfs.namenode.edits.dir.minimum', '${only.the.namenode.has.this}'],
+  ['dfs.namenode.edits.dir.required', '${a}'],
+])('a value of %s that the controller cannot read does not end it', async (key, value) => {
+  const cluster = await start({
+    entries: [
+      [key, value],
+      ['a', 'a${b}'],
+      ['b', 'b${a}'],
+    ],
+  })
+  expect(await askAsCommand(cluster)).toMatchObject({ isPossible: true, obstacles: [] })
 })

@@ -1,6 +1,7 @@
 /** Fetches the facts that `core/readiness/preconditions.ts` judges. It runs only when a command asks. */
 import { askWord, withTls } from '@baton/client'
-import { fetchText, nameNodeAttribute, NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
+import { ConfigurationError, fetchText, nameNodeAttribute } from '@baton/hadoop'
+import { NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
 import { formatAddress, within } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
@@ -41,7 +42,9 @@ export class PreconditionCheck {
   // A query that hangs is not repeated, so it occupies at most one thread, handler or request.
   readonly #askServers = shared(() => findUnreachedServers(this.#sources))
   readonly #askJournalNodes = shared(() => findUnreachedJournalNodes(this.#sources))
-  readonly #askDirectories = shared(() => readEditDirectories(this.#sources))
+  readonly #askDirectories = shared(() =>
+    readEditDirectories(this.#sources).catch(unlessOfSiteFile),
+  )
   readonly #askVersions = shared(() => this.#readVersions())
   readonly #askZnodes = shared(async () => {
     const client = this.#sources.client()
@@ -139,4 +142,9 @@ async function readEditDirectories(s: PreconditionSources): Promise<EditDirector
     inUse.push({ path, isRequired: required.includes(path), fault })
   }
   return { inUse, countMin: conf.getInt('dfs.namenode.edits.dir.minimum', 1) }
+}
+
+/** The controller's start does not check the NameNode's own keys, whose variables it may not know. */
+function unlessOfSiteFile(error: unknown): undefined {
+  if (!(error instanceof ConfigurationError)) throw error
 }
