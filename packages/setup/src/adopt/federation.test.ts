@@ -87,3 +87,14 @@ test('a NameNode is not adopted while the other NameNode of its host is down', a
     { text: 'The site files give this host several NameNodes.', kind: 'unsupported' },
   ])
 })
+
+test('a host with two ZooKeepers is advised to adopt its NameNode only while that is a standby', async () => {
+  const cluster = new FakeCluster()
+  cluster.host.spawn(javaCommand('server'))
+  const command = 'run as root: baton adopt journalnode namenode zkfc'
+  expect(await next(federate(cluster, { sales: [2, 1] }))).toBe(`On this host, ${command}`)
+  expect(await next(federate(cluster, { sales: [1, 2] }))).toMatch(/^On host2, then on host3, /)
+  expect(await next(federate(cluster, { sales: [1, 2] }, [2, 3]))).toContain(
+    `${SWITCHOVER} -ns sales". Then, on this host, ${command}`,
+  )
+})

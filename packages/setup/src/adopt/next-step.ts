@@ -68,14 +68,18 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   const { isUndo, undone, refused } = progress
   const left = listLeft(view, isUndo)
   const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
+  const activeHere = view.groups.filter(group => listActive(group).some(({ isHere }) => isHere))
+  const accepted = undone.filter(part => !refused.includes(part))
+  const needsSwitchover =
+    activeHere.length > 0 && accepted.some(part => part === 'namenode' || part === 'zkfc')
   // An undo leaves a daemon alone that Baton has not adopted.
-  const isWorkHere = refused.length === 0 && (undone.length > 0 || (!isUndo && leftHere.length > 0))
-  if (refused.length > 0) {
+  const hasWork = undone.length > 0 || (!isUndo && leftHere.length > 0)
+  const isWorkHere = refused.length === 0 ? hasWork : needsSwitchover
+  if (refused.length > 0 && !needsSwitchover) {
     const byHand = leftHere.filter(part => refused.includes(part))
     const step = stepBesideRefused({ ...progress, undone: [...undone, ...byHand] })
     if (step !== undefined) return step
   }
-  const activeHere = view.groups.filter(group => listActive(group).some(({ isHere }) => isHere))
   const command = runAdopt('all', isUndo)
   if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
 
@@ -95,7 +99,8 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   const groups = isWorkHere ? activeHere : hosts.flatMap(activeOn)
   const switchovers = groups.map(group => `"${switchoverOf(group, asker)}"`).join(' and ')
   const last = isWorkHere ? 'this host' : hosts.join(', then on ')
-  return `On a NameNode's host, run ${switchovers}. Then, on ${last}, ${command}`
+  const parts = isWorkHere && refused.length > 0 ? accepted.join(' ') : 'all'
+  return `On a NameNode's host, run ${switchovers}. Then, on ${last}, ${runAdopt(parts, isUndo)}`
 }
 
 function listLeft(view: View, isUndo: boolean): readonly Omit<Placed, 'isBaton'>[] {
