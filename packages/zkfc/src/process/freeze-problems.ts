@@ -41,15 +41,15 @@ export const FREEZE_PROBLEMS = {
       'runs with another group or in another PID namespace',
     remedy: "run the controller with the NameNode's user and group, and in the same container",
   },
-  otherUser: (own: string, nameNode: string) => ({
+  otherUser: (own: string, nameNode: string, unit: string) => ({
     cause: `the NameNode runs as user ${nameNode}, but the controller runs as user ${own}`,
-    remedy: `run the controller as the same user (systemctl edit baton-zkfc: User=${nameNode}; in a pod: runAsUser)`,
+    remedy: `run the controller as the same user (systemctl edit ${unit}: User=${nameNode}; in a pod: runAsUser)`,
   }),
-  otherGroup: (own: string, nameNode: string) => ({
+  otherGroup: (own: string, nameNode: string, unit: string) => ({
     cause:
       `the NameNode runs with group ${nameNode}, but the controller runs with group ${own}, so ` +
       "Linux hides the NameNode's open files from it",
-    remedy: `run the controller with the same group (systemctl edit baton-zkfc: Group=${nameNode}; in a pod: runAsGroup)`,
+    remedy: `run the controller with the same group (systemctl edit ${unit}: Group=${nameNode}; in a pod: runAsGroup)`,
   }),
   protectedProcess: (pid: number) => ({
     cause: `Linux hides the open files of the NameNode's process ${pid}, although user and group match`,
@@ -79,6 +79,9 @@ export const FREEZE_PROBLEMS = {
 /** Matches the command line of Hadoop's NameNode and of `baton reference-namenode`. */
 const NAMENODE_COMMAND = /\0(-Dproc_namenode|[\w.]+\.NameNode|reference-namenode)\0/
 
+/** On a host with several NameNodes, each controller runs in its own copy of Baton's unit. */
+const CONTROLLER_UNIT = /\/([\w@.-]*zkfc[\w@.-]*)\.service$/m
+
 /**
  * Explains why the controller cannot find the process that owns the NameNode's listening socket.
  * `socketUid` is the user who created the socket. Linux shows the open files of a process only to
@@ -96,9 +99,10 @@ export async function explainUnseenOwner(
   const own = await read('/proc/self/status')
   const [ownUid = 0] = numbersOf('Uid', own)
   const [ownGid = 0] = numbersOf('Gid', own)
+  const unit = CONTROLLER_UNIT.exec(await read('/proc/self/cgroup'))?.[1] ?? 'baton-zkfc'
   const otherUser = async (): Promise<FreezeProblem> => {
     const users = await read('/etc/passwd')
-    return FREEZE_PROBLEMS.otherUser(nameIn(users, ownUid), nameIn(users, socketUid))
+    return FREEZE_PROBLEMS.otherUser(nameIn(users, ownUid), nameIn(users, socketUid), unit)
   }
   if (ownUid !== socketUid && ownUid !== 0) return otherUser()
   for (const pid of pids) {
@@ -114,7 +118,7 @@ export async function explainUnseenOwner(
     const [gid = ownGid] = numbersOf('Gid', status)
     if (gid === ownGid) return FREEZE_PROBLEMS.protectedProcess(pid)
     const groups = await read('/etc/group')
-    return FREEZE_PROBLEMS.otherGroup(nameIn(groups, ownGid), nameIn(groups, gid))
+    return FREEZE_PROBLEMS.otherGroup(nameIn(groups, ownGid), nameIn(groups, gid), unit)
   }
   const isHiding = ownUid !== 0 && / \/proc .*\bhidepid=/.test(await read('/proc/self/mountinfo'))
   return isHiding ? FREEZE_PROBLEMS.hidden : FREEZE_PROBLEMS.otherPidNamespace

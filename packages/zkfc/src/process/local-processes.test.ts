@@ -187,6 +187,15 @@ describe('finding the NameNode process in /proc', () => {
     },
   )
 
+  test.each([
+    ['system.slice/baton-zkfc-logs.service', 'baton-zkfc-logs'],
+    ['system.slice/cron.service', 'baton-zkfc'],
+  ])('a controller in %s advises to give the unit %s another group', async (cgroup, unit) => {
+    const files = { '/proc/100/status': ids(1000, 5), '/proc/self/cgroup': `0::/${cgroup}\n` }
+    const { problem } = await new ProcessScan(world({ ...UNREADABLE, ...files })).inspect([PORT])
+    expect(problem?.remedy).toContain(`systemctl edit ${unit}: Group=5`)
+  })
+
   test('a process is found only if it listens on all of the requested ports', async () => {
     const both = { '/proc/net/tcp': row('00000000:1F54', '0A', 4711) + row('0:1F55', '0A', 4712) }
     expect(await new ProcessScan(world(both)).listener([PORT, 8021])).toBeUndefined()
