@@ -1,6 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
-import { readZkfcConfig } from './config.ts'
+import { readZkfcConfig, stateDirectories } from './config.ts'
 import type { ZkfcConfig } from './config.ts'
 import { filesDisk } from '../../../hadoop/test/conf/files-disk.ts'
 
@@ -22,6 +22,12 @@ test('the state directory may be given as a file: URI', async () => {
   )
   // Hadoop's controller ignores this key, so an invalid value must not prevent the start.
   expect((await read({ 'hadoop.tmp.dir': 'file://srv/tmp' })).stateDirectory).toBe('/tmp/baton')
+})
+
+test("commands also look for a controller's state where the unit of each nameservice keeps it", () => {
+  const find = names => stateDirectories(Configuration.fromEntries([['dfs.nameservices', names]]))
+  expect(find('sales,logs')).toContain('/var/lib/baton-zkfc-logs')
+  expect(find('logs')).not.toContain('/var/lib/baton-zkfc-logs')
 })
 
 test('the transitionToActive timeout counts as set by the operator even if the configured value equals the default', async () => {

@@ -7,6 +7,7 @@ import {
   FRAME_KEYS,
   getIndirect,
   getIndirectPassword,
+  getNameServiceIds,
   httpPolicy,
   openWebClientTls,
   ProblemCollector,
@@ -133,11 +134,18 @@ export function readZkfcSettings(
 /** The state directory that the shipped systemd unit passes to the controller. */
 const UNIT_STATE_DIRECTORY = '/var/lib/baton-zkfc'
 
+/** In a federation, the copy of that unit for a nameservice adds its name: see deploy/federation.md. */
+function unitDirectories(conf: Configuration): readonly string[] {
+  const all = getNameServiceIds(conf)
+  const ofCopies = all.length > 1 ? all.map(name => `${UNIT_STATE_DIRECTORY}-${name}`) : []
+  return [UNIT_STATE_DIRECTORY, ...ofCopies]
+}
+
 /** Lists the directories in which a controller with this configuration may keep its state. */
 export function stateDirectories(conf: Configuration): readonly string[] {
   const ofAll = conf.getPath(STATE_DIRECTORY.key)
   const others =
-    ofAll === undefined ? [UNIT_STATE_DIRECTORY, `${temporaryDirectory(conf)}/baton`] : [ofAll]
+    ofAll === undefined ? [...unitDirectories(conf), `${temporaryDirectory(conf)}/baton`] : [ofAll]
   // The key for the state directory may also be set with a suffix that names one nameservice or one
   // NameNode. Collect those values too.
   const own = [...conf.keys()]
