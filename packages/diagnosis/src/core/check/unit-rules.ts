@@ -4,6 +4,7 @@
  * cluster has a standby again.
  */
 import { cmd, restartsAfterFailure } from '@baton/runtime'
+import { MOVE_ONE_OF_SEVERAL } from '../status/commands.ts'
 import type { Rule } from './findings.ts'
 
 export interface Unit {
@@ -29,10 +30,6 @@ interface Supervision {
   readonly units: readonly Unit[]
   readonly processes: readonly DetachedNameNode[]
 }
-
-/** `baton adopt` refuses such a host, and a unit may belong to the other NameNode. */
-const MOVE_ONE_OF_SEVERAL =
-  'while it is a standby, restart it in a unit of its own. See "Several NameNodes on one host" in deploy/federation.md'
 
 export const UNIT_RULES: readonly Rule<Supervision>[] = [
   {

@@ -2,7 +2,7 @@
  * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
  * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
-import { cmd } from '@baton/runtime'
+import { cmd, shellWord } from '@baton/runtime'
 import { hostOf } from './answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
 import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
@@ -57,6 +57,18 @@ export function hasRival(view: Setup, daemon: Daemon, host: string | undefined):
   const isHere = (name: string) => hosts.some(one => one.isLocal && one.names.includes(name))
   if (setup?.hasSeveralNameNodes && (host === undefined || isHere(host))) return true
   return host === undefined ? sharedHosts.length > 0 : sharedHosts.includes(host)
+}
+
+/** `baton adopt` refuses such a host, and a unit may belong to the other NameNode. */
+export const MOVE_ONE_OF_SEVERAL =
+  'while it is a standby, restart it in a unit of its own. See "Several NameNodes on one host" in deploy/federation.md'
+
+/** On a host with several NameNodes, `hdfs namenode` fails or takes another one unless it is told. */
+export function commandToBootstrap(view: Setup, host: string, options = ''): string {
+  const selection = hasRival(view, 'namenode', host)
+    ? ` -D dfs.nameservice.id=${shellWord(view.nameservice ?? 'NAMESERVICE')}`
+    : ''
+  return cmd`hdfs namenode${selection} -bootstrapStandby${options}`
 }
 
 /**

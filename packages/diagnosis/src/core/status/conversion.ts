@@ -10,7 +10,7 @@ import { locate } from './daemons.ts'
 import { about } from '../subjects.ts'
 import { causeOf, hostOf, isRefused, reportOf, valueOf } from './answers.ts'
 import type { NameNodeFacts } from './facts.ts'
-import { runsJava } from './commands.ts'
+import { runsJava, commandToBootstrap } from './commands.ts'
 import { runsInPods } from './pods.ts'
 import { adviseStarts } from './rules/members.ts'
 import type { FindingOf } from './rules/rule.ts'
@@ -117,6 +117,6 @@ export function adviseBootstrap(view: View, node: NameNodeFacts): string {
   if (view.active.length !== 1 || isSetUp || wasActive) return ''
   return (
     `if ${id} has never run: "step standby" of ${cmd`baton init`} on ${host}, or by hand,` +
-    ` ${cmd`hdfs namenode -bootstrapStandby -nonInteractive`} before you start it. Otherwise, `
+    ` ${commandToBootstrap(view, host, ' -nonInteractive')} before you start it. Otherwise, `
   )
 }

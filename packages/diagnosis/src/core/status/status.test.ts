@@ -1238,6 +1238,22 @@ test('baton status warns of a NameNode that nothing would restart', () => {
   expect(status.findings).toMatchObject([{ severity: 'warning', about: 'nn2', remedy }])
 })
 
+test('advice for a host with several NameNodes names no command that fails there', () => {
+  const sharedHosts = [nameNode('nn2', 'standby').host]
+  const advise = nn2 =>
+    buildStatus({ ...well, sharedHosts, nameNodes: [nn1, nn2] }).findings.map(one => one.remedy)
+  const standby = nameNode('nn2', 'standby', told('nn2', { isUnsupervised: true }))
+  expect(advise(standby)).toEqual([expect.stringContaining('in a unit of its own')])
+  const neverRun = {
+    ...standby,
+    status: REFUSED,
+    controller: { ...standby.controller, answer: REFUSED },
+  }
+  expect(advise(neverRun).join()).toContain(
+    `hdfs namenode -D dfs.nameservice.id=${well.nameservice} -bootstrapStandby`,
+  )
+})
+
 test('baton status names the JVM flag without which a deadlock cannot be proven', () => {
   const standby = told('nn2', { lacksAttachSocket: true })
   const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })

@@ -14,7 +14,14 @@ import {
   valueOf,
   whyNot,
 } from '../answers.ts'
-import { assumesBatonUnit, commandToRestart, restartThere, scriptTo } from '../commands.ts'
+import {
+  assumesBatonUnit,
+  commandToRestart,
+  hasRival,
+  MOVE_ONE_OF_SEVERAL,
+  restartThere,
+  scriptTo,
+} from '../commands.ts'
 import type { Answer, NameNodeFacts } from '../facts.ts'
 import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
 import { quoteProblem } from '../reasons.ts'
@@ -147,13 +154,13 @@ export const CONTROLLER_RULES = defineRules([
     check: 'notice',
     stopsSwitchover: false,
     logs: 'none',
-    find: ({ nameNodes }) =>
-      nameNodes
+    find: view =>
+      view.nameNodes
         .filter(one => one.status.kind !== 'silent' && reportOf(one.controller)?.isUnsupervised)
         .map(({ id, host, status }) => ({
           ...about('namenode', id),
           why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. It may exit or be killed in a failover, and then it stays down`,
-          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${cmd`baton switchover`}, and then ` : ''}on ${host}: ${cmd`sudo baton adopt namenode`}`,
+          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${cmd`baton switchover`}, and then ` : ''}on ${host}: ${hasRival(view, 'namenode', host) ? MOVE_ONE_OF_SEVERAL : cmd`sudo baton adopt namenode`}`,
         })),
   },
   {

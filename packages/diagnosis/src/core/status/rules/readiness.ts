@@ -5,7 +5,7 @@ import type { Obstacle } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { isBusy, reportOf, valueOf } from '../answers.ts'
-import { firewallOf, commandToRestart } from '../commands.ts'
+import { firewallOf, commandToBootstrap, commandToRestart } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
 import { podOf } from '../pods.ts'
@@ -204,9 +204,9 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     remedy: `on ${host}: read dmesg, and repair that disk or the rights of the directory. If you have to unmount the disk, restart ${id} afterwards`,
     never: `fail over before that: ${id} would exit`,
   }),
-  upgrade: (_, { id, host }, { text }) => ({
+  upgrade: (view, { id, host }, { text }) => ({
     why: `${text}, so the upgraded DataNodes cannot register with it`,
-    remedy: `on ${host}: stop ${id}, run ${cmd`hdfs namenode -bootstrapStandby`} as its user, and start it again. Then restart the DataNodes that it does not list`,
+    remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(view, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
     never: `fail over before that, or start ${id} with -upgrade`,
   }),
   electionAcl: (_, { id, host }, { text }) => ({
