@@ -1254,6 +1254,15 @@ test('advice for a host with several NameNodes names no command that fails there
   )
 })
 
+test("the subject of a finding on the leader's list is that server, with its host", () => {
+  const addresses = well.coordinationServers.map(({ address }) => address)
+  const list = { part: 'server', party: 'server', name: addresses[0], addresses }
+  const { findings } = buildStatus({ ...well, lists: [{ ...list, shown: list }] })
+  expect(findings.find(({ rule }) => rule === 'leader-list-unconfirmed')?.subjects).toMatchObject([
+    { kind: 'server', id: list.name, host: list.name.split(':')[0] },
+  ])
+})
+
 test('baton status names the JVM flag without which a deadlock cannot be proven', () => {
   const standby = told('nn2', { lacksAttachSocket: true })
   const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })

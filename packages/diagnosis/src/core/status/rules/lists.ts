@@ -82,7 +82,7 @@ export const LIST_RULES = defineRules([
       lists
         .filter(({ shown }) => shown !== undefined)
         .map(({ name }) => ({
-          ...about('host', name),
+          ...about('server', name),
           why: 'this leader shows another list of servers than all its followers. Apache ZooKeeper shows the list from an old snapshot until it has followed once, so the list of the followers was judged. If the leader was not restarted after the change, it still runs with the old list',
           remedy: 'restart this server with the zoo.cfg of its followers, which settles both cases',
         })),
