@@ -75,6 +75,17 @@ test('an ACL that has permitted a write is not tried again', async () => {
   expect((await countTxnsOfCheck()) - (await countTxnsOfCheck())).toBe(1)
 })
 
+test("the trial of an ACL does not block the session while the server's disk hangs", async () => {
+  const cluster = await start()
+  await reserve(cluster, PARENT, ['nn1', 'nn2'])
+  cluster.sim.host('zk').disk.hang()
+  await cluster.sim.runFor(10_000)
+  const { obstacles } = await askAsCommand(cluster)
+  expect(obstacles).toMatchObject([{ text: expect.stringContaining('hangs or is full') }])
+  await cluster.sim.runFor(4_000)
+  expect((await askAsCommand(cluster)).obstacles).toEqual(obstacles)
+})
+
 test('a controller names the JournalNode that it does not reach, until the link is back', async () => {
   const cluster = await start()
   const host = JOURNAL_HOSTS[2]

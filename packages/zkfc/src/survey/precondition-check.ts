@@ -20,7 +20,7 @@ import type { Sources } from './surveyor.ts'
 
 export interface PreconditionSources extends Pick<
   Sources,
-  'runtime' | 'local' | 'others' | 'ipc' | 'access' | 'journal' | 'client'
+  'runtime' | 'local' | 'others' | 'ipc' | 'access' | 'journal' | 'client' | 'blockingDisks'
 > {
   readonly config: Pick<ZkfcConfig, 'parentPath' | 'acl' | 'tls'>
   readonly servers: () => readonly Address[]
@@ -53,7 +53,7 @@ export class PreconditionCheck {
 
   constructor(sources: PreconditionSources) {
     this.#sources = sources
-    this.#writeAccess = new WriteAccess(sources.config)
+    this.#writeAccess = new WriteAccess({ ...sources.config, blockingDisks: sources.blockingDisks })
   }
 
   async run(): Promise<Preconditions> {

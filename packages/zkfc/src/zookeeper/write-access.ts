@@ -3,6 +3,7 @@
  * as whom it sees the controller, and whether it checks ACLs at all. So the controller sends those
  * writes in a `multi` that must fail, and sees which operation fails first. The server logs such a
  * `multi`, so it is sent only if an ACL is not open to everybody, and once for each state of the ACLs.
+ * It is not sent while the servers' disks hang or are full, because it would block the session.
  */
 import { CreateMode, Perms, ZooKeeperError } from '@baton/client'
 import type { ACL, Stat, ZooKeeper } from '@baton/client'
@@ -20,15 +21,24 @@ interface Guarded {
   readonly stat: Stat
 }
 
+interface Options {
+  readonly parentPath: string
+  readonly acl: readonly ACL[]
+  /** See `findBlockingDisks`. */
+  readonly blockingDisks: () => Promise<readonly string[]>
+}
+
 export class WriteAccess {
   readonly #parentPath: string
   readonly #acl: readonly ACL[]
+  readonly #blockingDisks: Options['blockingDisks']
   /** For each session and znode, the state of the ACL under which a write was permitted. */
   readonly #permitted = new WeakMap<ZooKeeper, Map<string, string>>()
 
-  constructor({ parentPath, acl }: { readonly parentPath: string; readonly acl: readonly ACL[] }) {
+  constructor({ parentPath, acl, blockingDisks }: Options) {
     this.#parentPath = parentPath
     this.#acl = acl
+    this.#blockingDisks = blockingDisks
   }
 
   /** Returns the path of a znode whose ACL forbids such a write, if there is known to be one. */
@@ -54,6 +64,7 @@ export class WriteAccess {
     this.#permitted.set(client, permitted)
     const state = `${guarded.stat.czxid} ${guarded.stat.aversion}`
     if (permitted.get(path) === state) return false
+    if ((await this.#blockingDisks()).length > 0) return false
     try {
       // The check needs only the right to read, without which the controller cannot take over either.
       await write.check(path, NO_VERSION).commit()
