@@ -422,6 +422,20 @@ test.each([
   expect((await check()).findings.map(({ rule }) => rule)).not.toContain('standalone-in-quorum')
 })
 
+test.each([
+  ['nn1', '192.0.2.1', []],
+  ['nn1', '192.0.2.11', ['standalone-in-quorum']],
+  ['zk2', '192.0.2.1', ['standalone-in-quorum']],
+])('a standalone zoo.cfg in %s, checked on %s, gives the errors %j', async (host, ip, rules) => {
+  for (const id of [1, 2, 3]) rmSync(join(root, `zk${id}`), { recursive: true })
+  mkdirSync(join(root, host), { recursive: true })
+  writeFileSync(join(root, host, 'zoo.cfg'), 'dataDir=/data/zk\nclientPort=2181\n')
+  const io = { localAddresses: () => [ip] }
+  const { stdout } = await run(['check', '--offline', '--json', root], { io })
+  const errors = JSON.parse(stdout).findings.filter(({ severity }) => severity === 'error')
+  expect(errors.map(({ rule }) => rule)).toEqual(rules)
+})
+
 test('baton check reports files with passwords that other users of the host can read', async () => {
   const password = join(root, 'password')
   writeFileSync(password, 'x')

@@ -78,7 +78,8 @@ export async function readFiles(
     await readSite(draft, location, { conf: location.path, overrides: [] }, false)
   }
   await readServers(draft, distinct(zooCfgs))
-  return { ...draft, addresses: await resolveHosts(await io.runtime(), listHosts(draft)) }
+  const addresses = await resolveHosts(await io.runtime(), listHosts(draft))
+  return { ...draft, addresses, localAddresses: io.localAddresses() }
 }
 
 async function findOwnZooCfg({ io, disk }: Draft, start?: ServerStart): Promise<NamedPath[]> {

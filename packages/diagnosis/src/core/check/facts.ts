@@ -47,6 +47,8 @@ export interface Files {
   readonly sites: readonly Site[]
   readonly servers: readonly Server[]
   readonly addresses: HostAddresses
+  /** The IP addresses of this host. */
+  readonly localAddresses?: readonly string[]
   /** The mistakes in the files `myid`. */
   readonly refusals: readonly Refusal[]
   /** Errors and warnings from reading the files. */

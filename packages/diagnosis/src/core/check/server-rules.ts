@@ -9,7 +9,7 @@ import { configDifference, isWildcard, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { findOddLines, mayBeSameHost, unlessAlike } from './host-spellings.ts'
+import { findOddLines, isSameHost, mayBeSameHost, unlessAlike } from './host-spellings.ts'
 import { findFilesThatSet, listSessionTimeouts, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
 import { isTemporary } from './storage-rules.ts'
@@ -267,20 +267,26 @@ function findUnlisted({ servers, addresses }: Files, all: readonly Address[]): r
   return unlisted.length > new Set(nameless.map(({ sid }) => sid)).size ? unlisted : []
 }
 
-/** Returns the standalone servers that `ha.zookeeper.quorum` may name beside another server. */
-function findStandalone({ servers, addresses }: Files, all: readonly Address[]): readonly Server[] {
+/** Returns the standalone servers that `ha.zookeeper.quorum` names beside another server. */
+function findStandalone(files: Files, all: readonly Address[]): readonly Server[] {
+  const { servers, addresses, localAddresses = [] } = files
   const mayBeSame = (one: Address, other: Address): boolean =>
     one.port === other.port && mayBeSameHost(addresses, one.host, other.host)
   const distinct = all.filter((one, at) => !all.slice(0, at).some(other => mayBeSame(one, other)))
   // If there is a member's file for each address, a further file belongs to another service.
   if (distinct.length < 2 || members(servers).length >= distinct.length) return []
-  return servers.filter(({ config: { quorum, clientAddress } }) => {
-    // Without an address of its own, the file does not say to which host it belongs.
-    const isAnyHost = isWildcard(clientAddress.host) || isLoopback(clientAddress.host)
-    const isListed = all.some(one =>
-      isAnyHost ? one.port === clientAddress.port : mayBeSame(one, clientAddress),
+  const isOneForEach = servers.length === distinct.length
+  return servers.filter(({ name, isHere, config: { quorum, clientAddress } }) => {
+    if (quorum !== undefined) return false
+    if (!isWildcard(clientAddress.host) && !isLoopback(clientAddress.host))
+      return all.some(one => mayBeSame(one, clientAddress))
+    // The file does not name its host, and any host may have an unused one from a package.
+    const hosts = [name, ...(isHere ? localAddresses : [])]
+    return all.some(
+      ({ host, port }) =>
+        port === clientAddress.port &&
+        (isOneForEach || hosts.some(own => isSameHost(addresses, own, host))),
     )
-    return quorum === undefined && isListed
   })
 }
 
