@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { intercept } from '../intercept.ts'
-import { ZKFC_PORT } from './cluster-conf.ts'
+import { SESSION_TIMEOUT_MS, ZKFC_PORT } from './cluster-conf.ts'
 import { TakeoverCluster } from './takeover-cluster.ts'
 
 /* What the standby's controller reports while one link of its host is cut, and afterwards. */
@@ -44,6 +44,7 @@ test('a controller names a silent NameNode, and repeats its failed rehearsal aft
   await sim.runFor(115_000)
   const during = await cluster.askReport('nn2')
   expect(during).toMatchObject({
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
     silentNameNodes: [{ namenodeId: 'nn1' }],
     fencingProofs: [{ outcome: 'failed' }],
   })

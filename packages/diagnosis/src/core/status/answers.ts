@@ -2,6 +2,7 @@
 import { requiresOperator } from '@baton/zkfc'
 import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, CoordinationServerFacts, Evidence, NameNodeFacts } from './facts.ts'
+import type { NameserviceFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
   return (controller && valueOf(controller.answer)) ?? undefined
@@ -156,4 +157,12 @@ export function hostOf(address: string): string {
 
 export function portOf(address: string): number {
   return Number(address.split(':').at(-1))
+}
+
+/** The caller's files may lack the longer session timeout with which a controller runs. */
+export function sessionTimeoutOf(
+  { controller }: NameNodeFacts,
+  { sessionTimeoutMs }: Pick<NameserviceFacts, 'sessionTimeoutMs'>,
+): number {
+  return Math.max(sessionTimeoutMs, reportOf(controller)?.sessionTimeoutMs ?? 0)
 }

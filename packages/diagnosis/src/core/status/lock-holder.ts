@@ -3,7 +3,7 @@
  * does not reach the holder, until a session timeout has passed.
  */
 import { ageText } from '@baton/runtime'
-import { reportOf } from './answers.ts'
+import { reportOf, sessionTimeoutOf } from './answers.ts'
 import { adviseStatusOn, firewallOf } from './commands.ts'
 import type { NameNodeFacts } from './facts.ts'
 import type { View } from './view.ts'
@@ -24,7 +24,7 @@ export interface OutlivedLock {
  * which that controller has stayed connected.
  */
 export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLock | undefined {
-  const { electionState, nameNodes, sessionTimeoutMs, atMs } = view
+  const { electionState, nameNodes, atMs } = view
   const lock = electionState?.lock
   if (lock?.namenodeId !== holder.id || holder.controller?.answer.kind !== 'silent') return
   const watched = nameNodes.flatMap(witness => {
@@ -33,9 +33,12 @@ export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLoc
     if (report === undefined || silence === undefined) return []
     if (report.session.state !== 'connected') return []
     const sinceMs = Math.max(silence.sinceMs, report.sessionSinceMs ?? Infinity)
-    return [{ witness, forMs: Math.min(report.atMs - sinceMs, atMs - lock.sinceMs) }]
+    const forMs = Math.min(report.atMs - sinceMs, atMs - lock.sinceMs)
+    return forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutOf(witness, view)
+      ? [{ witness, forMs }]
+      : []
   })
-  return watched.find(({ forMs }) => forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutMs)
+  return watched[0]
 }
 
 export function describeOutlivedLock({ id }: NameNodeFacts, { forMs }: OutlivedLock): string {

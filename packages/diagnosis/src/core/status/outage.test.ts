@@ -73,6 +73,10 @@ test.each([NO_ANSWER, REFUSED])(
 test.each([
   ['the silence is short', { report: silentFor(15) }],
   ['the ensemble may have a new leader', { report: { ...silentFor(30), sessionSinceMs: ago(5) } }],
+  [
+    'the controllers have a longer timeout',
+    { report: { ...silentFor(30), sessionTimeoutMs: 40_000 } },
+  ],
   ['the lock is new', { report: silentFor(30), lockedMs: ago(5) }],
   ['the controller is too old to tell', {}],
 ])('the lock can still expire if %s', (_, facts) => {
@@ -90,6 +94,7 @@ const disconnectedFor = seconds => ({
 test.each([
   ['waits for its silent server', { survey: LATE_READ }],
   ['tries the other servers', { report: disconnectedFor(3) }],
+  ['has a longer timeout', { report: { ...disconnectedFor(15), sessionTimeoutMs: 30_000 } }],
 ])('the takeover still comes while the controller of the standby %s', (_, facts) => {
   const screen = screenOf(facts)
   expect(screen).toMatch(WAIT)

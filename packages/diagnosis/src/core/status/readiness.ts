@@ -13,7 +13,15 @@ import {
   mayLackDataNodesOf,
 } from '@baton/zkfc'
 import type { Obstacle, SafeModeRisk, ServingFacts, TakeoverVerdict } from '@baton/zkfc'
-import { hostOf, isBusy, isLate, isUnresolved, reportOf, valueOf } from './answers.ts'
+import {
+  hostOf,
+  isBusy,
+  isLate,
+  isUnresolved,
+  reportOf,
+  sessionTimeoutOf,
+  valueOf,
+} from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 
 type Cluster = Pick<NameserviceFacts, 'nameNodes' | 'election' | 'journalNodes'>
@@ -65,7 +73,8 @@ export function isChangingServer(node: NameNodeFacts, facts: NameserviceFacts): 
   const report = reportOf(node.controller)
   if (!takeover?.isChangingServer || !report || facts.election?.kind !== 'answered') return false
   const { session, atMs, sessionSinceMs = atMs } = report
-  if (session.state !== 'connected' && atMs - sessionSinceMs > facts.sessionTimeoutMs) return false
+  const isOverdue = atMs - sessionSinceMs > sessionTimeoutOf(node, facts)
+  if (session.state !== 'connected' && isOverdue) return false
   const obstacles = takeover.obstacles.filter(({ kind }) => kind !== 'election')
   return canTakeHandover({ ...takeover, obstacles })
 }

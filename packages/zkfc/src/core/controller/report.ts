@@ -54,6 +54,8 @@ export interface ControllerReport {
   readonly session: { readonly state: string; readonly id: string | null }
   /** `session` has not changed since this time. Since 0.9. */
   readonly sessionSinceMs?: number
+  /** The timeout that the server has granted to the session, or 0 without one. Since 0.11. */
+  readonly sessionTimeoutMs?: number
   /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
   readonly lockHolder: string | null
   /** Why the NameNode is or is not active, and what the operator can do. */
@@ -319,6 +321,7 @@ export class Reporter {
       task,
       session: { state: session.link, id: session.isIdentified ? session.name : null },
       sessionSinceMs: Math.round(wallTime() - this.#followSession()),
+      sessionTimeoutMs: session.timeoutMs,
       lockHolder: election.isActive ? namenodeId : (otherHolder ?? null),
       why: { sinceMs: since, ...why },
       ...(breadcrumb && { breadcrumb }),
