@@ -42,14 +42,22 @@ export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLoc
 }
 
 export function describeOutlivedLock({ id }: NameNodeFacts, { forMs }: OutlivedLock): string {
-  return `the lock of ${id} has stayed through ${ageText(forMs)} of silence, so its controller lives, and reaches the coordination service`
+  return `the lock of ${id} has stayed through ${ageText(forMs)} of silence, so its controller has gone on reaching the coordination service`
 }
 
+/**
+ * The witness knows only that the NameNode is silent. That NameNode may hang, so that its controller
+ * will give the lock up, and its host may have been lost since. Both end in a takeover.
+ */
 export function adviseOnOutlivedLock(
   view: View,
   { id, host }: NameNodeFacts,
   { witness }: OutlivedLock,
 ): string {
   const there = adviseStatusOn(view, host) ?? `check whether clients reach ${id}`
-  return `do not wait for a takeover: ${id} keeps its lock, and may be serving clients. First ${there}. Then repair the path between ${witness.host} and ${host}: check ${firewallOf(view, host)} and the routes`
+  return (
+    `do not just wait: ${id} keeps its lock, and may be serving clients. First ${there}.` +
+    ` If it serves, no takeover comes, so repair the path between ${witness.host} and ${host}: check ${firewallOf(view, host)} and the routes.` +
+    ` If it hangs, or its host has only just failed, it can still lose the lock, so check again in ${ageText(view.healthTimeoutMs)}`
+  )
 }

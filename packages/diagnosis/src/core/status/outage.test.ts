@@ -65,10 +65,18 @@ test.each([NO_ANSWER, REFUSED])(
   'a lock that has outlived the session timeout has a living holder ($cause)',
   silence => {
     const screen = screenOf({ report: silentFor(30), silence })
-    expect(screen.split('\n')[1]).toMatch(/-> do not wait.* run baton status on h1\..* h2 and h1/)
+    expect(screen.split('\n')[1]).toMatch(
+      /-> do not just wait.* run baton status on h1\..* h2 and h1/,
+    )
     expect(screen).not.toMatch(/takes over|kill|power|systemctl|--daemon/)
   },
 )
+
+test('no takeover is ruled out, because the silence may be a hang beside a living controller', () => {
+  const screen = screenOf({ report: silentFor(30) })
+  expect(screen).toContain('If it serves, no takeover comes')
+  expect(screen).toMatch(/If it hangs, .* can still lose the lock, so check again in 45 s/)
+})
 
 test.each([
   ['the silence is short', { report: silentFor(15) }],
