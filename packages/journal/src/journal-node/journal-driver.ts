@@ -236,7 +236,8 @@ export class JournalDriver {
       try {
         await this.#opened.storage.close()
         const opened = await open()
-        if (this.#isClosed) return await opened.storage.close()
+        await this.storage.checkReloaded(opened.core.state)
+        if (this.#isClosed || this.storage.isGone) return await opened.storage.close()
         const { proposed } = this.state
         this.#opened = opened
         this.#run = this.#createRunner(opened)

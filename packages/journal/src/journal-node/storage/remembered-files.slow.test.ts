@@ -60,6 +60,23 @@ describe('on all JournalNodes at once', () => {
     },
   )
 
+  test('an older copy that arrives after a failed write does not admit a fenced writer', async () => {
+    const { cluster, writer } = await start()
+    const next = await cluster.writer()
+    await next.run(journal => journal.recoverUnfinalizedSegments())
+    await next.segment(11, 12)
+    const host = cluster.sim.host('jn1')
+    host.disk.remove(`/edits/j/current/${inProgressName(11)}`, '', host)
+    await next.write(13)
+    await cluster.sim.runFor(300)
+    for (const name of ['last-promised-epoch', 'last-writer-epoch'])
+      host.disk.put(`/edits/j/current/${name}`, Buffer.from('1\n'))
+    await cluster.sim.runFor(3_000)
+    expect(cluster.nodes.get('jn1').node.journals.get('j').outOfUse).toContain('directory is gone')
+    await next.write(14)
+    await expect(writer.write(11)).rejects.toThrow()
+  })
+
   test('a journal without an open segment survives the loss of its small files too', async () => {
     const { cluster, writer, remove, states } = await start()
     await writer.run(journal => journal.finalizeLogSegment(6, 10))
