@@ -2086,7 +2086,7 @@ test('a journal that cannot be opened is moved away only if the other JournalNod
   const remedyWith = second =>
     buildStatus({ ...well, journalNodes: [damaged, second, journalNodes[2]] }).findings[0].remedy
   expect(remedyWith(journalNodes[1])).toMatch(
-    /damaged, move the directory .* Then systemctl restart/,
+    /damaged .*, move the directory .* Then systemctl restart/,
   )
   expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* damaged, move nothing/)
 })
@@ -2108,7 +2108,7 @@ test('a conflict of segments is named, and no failover is promised without contr
     journalNodes: [refusing, restarted, journalNodes[2]],
   })
   expect(findings[0].why).toContain(`${refusing.address} cannot use its journal (${why})`)
-  expect(findings[0].remedy).toContain('a segment that was copied in. Only if a file is damaged')
+  expect(findings[0].remedy).toContain('Only if a file is damaged or was restored from a backup')
   expect(verdict.text).toBe('nn1 is active, but cannot write. nn2 can take over, by hand')
 })
 

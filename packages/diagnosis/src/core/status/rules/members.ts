@@ -39,7 +39,7 @@ function adviseOnUnusableJournal(view: View, { address, answer }: Member): strin
     ? adviseNewJournal(view, hostOf(address))
     : `move nothing, because it may hold the only copy of an edit: first bring back the other JournalNodes`
   const error = hasCopies ? 'the cause' : `the cause (${whyNot(answer)})`
-  return `on ${hostOf(address)}: correct ${error}, such as a mount, a permission or a segment that was copied in. Only if a file is damaged, ${onDamage}. Then ${restart}`
+  return `on ${hostOf(address)}: correct ${error}, such as a mount, a permission or a segment that was copied in. Only if a file is damaged or was restored from a backup, ${onDamage}. Then ${restart}`
 }
 
 export function adviseRecovery(view: View, daemon: Daemon, member: Member): string {
