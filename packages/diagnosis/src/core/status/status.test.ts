@@ -2088,7 +2088,7 @@ test('a journal that cannot be opened is moved away only if the other JournalNod
   expect(remedyWith(journalNodes[1])).toMatch(
     /damaged .*, move the directory .* Then systemctl restart/,
   )
-  expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* damaged, move nothing/)
+  expect(remedyWith(journalNode(2, silent))).toMatch(/VERSION is empty.* backup, move nothing/)
 })
 
 test('a JournalNode that rejects the ticket gets advice on its keytab, not on its journal', () => {
