@@ -137,7 +137,7 @@ async function readEditDirectories(s: PreconditionSources): Promise<EditDirector
     .map(uri => uri.replace(/^file:(?:\/\/)?|\/+$/g, ''))
   const inUse = []
   for (const [path, type] of Object.entries(active ?? {})) {
-    if (!String(type).includes('EDITS')) continue
+    if (typeof type !== 'string' || !type.includes('EDITS')) continue
     const fault = await s.whyUnwritable(`${path}/current`)
     inUse.push({ path, isRequired: required.includes(path), fault })
   }
