@@ -3,7 +3,11 @@ import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
-import { createJvmCounterReader, createProcLocalProcesses, whyUnwritable } from '@baton/zkfc/node'
+import {
+  createDirectoryCheck,
+  createJvmCounterReader,
+  createProcLocalProcesses,
+} from '@baton/zkfc/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { UsageError } from '@baton/runtime/command-errors'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
@@ -68,7 +72,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
       readJvmCounters: createJvmCounterReader(disk),
-      whyUnwritable,
+      whyUnwritable: createDirectoryCheck(disk),
       stdout: io.stdout,
       stderr: io.stderr,
       readLine: io.readLine,

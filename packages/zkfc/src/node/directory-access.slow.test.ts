@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { NodeDisk } from '@baton/runtime/node'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { whyUnwritable } from './directory-access.ts'
+import { createDirectoryCheck, whyUnwritable } from './directory-access.ts'
 
 const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
 const isRoot = process.getuid() === 0
@@ -24,6 +25,18 @@ test('a missing directory is a fault only while the process runs', async () => {
   expect(await whyUnwritable(process.pid, `${top}/relative`)).toBeUndefined()
   expect(await whyUnwritable(process.pid, `${top}/link/missing`)).toBe('the directory is gone')
   expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
+})
+
+test('the check takes none of the threads that a hung disk must leave free', async () => {
+  const missing = `${makeDirectory()}/missing`
+  const disk = new NodeDisk({ freeThreadCount: Infinity })
+  let recover
+  void disk.inThread(() => new Promise(resolve => (recover = resolve)))
+  const checked = createDirectoryCheck(disk)(process.pid, missing)
+  const later = whyUnwritable(process.pid, missing).then(() => whyUnwritable(process.pid, missing))
+  expect(await Promise.race([checked, later.then(() => 'waits')])).toBe('waits')
+  recover()
+  expect(await checked).toBe('the directory is gone')
 })
 
 test.runIf(mayMount)('a directory is judged by the mounts of the other process', async () => {

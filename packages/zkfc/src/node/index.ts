@@ -1,3 +1,3 @@
 export { createProcLocalProcesses } from './proc-local-processes.ts'
 export { createJvmCounterReader } from './jvm-counter-file.ts'
-export { whyUnwritable } from './directory-access.ts'
+export { createDirectoryCheck } from './directory-access.ts'
