@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { busyOutageText, estimateBusyOutage, outageText } from './expected-outage.ts'
+import {
+  busyOutageText,
+  estimateBusyOutage,
+  outageText,
+  expectedOutage,
+} from './expected-outage.ts'
 
 const once = ms => ({ ms, leastMs: ms, mostMs: ms, count: 1 })
 
@@ -41,4 +46,19 @@ test.each([
 
 test('a quiet cluster keeps the forecast from its earlier switchovers', () => {
   expect(estimateBusyOutage([activated(300, undefined)], { behindTxns: 2400 })).toBeUndefined()
+})
+
+test("the time that a NameNode has spent under Hadoop's controller is no outage", () => {
+  // Baton's controller last saw nn1 active at 1 s. Hadoop's ran there until after the switchover.
+  const events = [
+    [100_000, 'nn2', 'lockHeldByOther'],
+    [186_000, 'nn2', 'gracefulFailoverRequested'],
+    [186_300, 'nn2', 'lockAcquired'],
+    [186_310, 'nn2', 'breadcrumbRead', { own: false }],
+    [187_000, 'nn2', 'activationEnded', { outcome: 'active' }],
+    [187_010, 'nn2', 'failoverEnded', { ok: true, steps: [] }],
+    [240_000, 'nn1', 'controllerStarted', { earlier: { activeAtMs: 1000 } }],
+  ].map(([at, namenodeId, kind, more]) => ({ at, nameserviceId: 'ns', namenodeId, kind, ...more }))
+
+  expect(expectedOutage(events, { ns: ['nn1', 'nn2'] }, 'ns')).toMatchObject({ mostMs: 700 })
 })

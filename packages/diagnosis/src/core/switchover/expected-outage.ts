@@ -35,7 +35,9 @@ export function expectedOutage(
   const known = roleChanges(events, nodes)
     .filter(change => change.nameserviceId === nameservice && change.from !== change.to)
     .filter(change => change.events.some(({ kind }) => kind === 'gracefulFailoverRequested'))
-    .flatMap(({ withoutActive }) => withoutActive?.durationMs ?? [])
+    .flatMap(({ withoutActive }) => withoutActive ?? [])
+    // The upper bound can include all the time in which Hadoop's controller ran on the other host.
+    .map(({ precision, leastMs, durationMs }) => (precision === 'between' ? leastMs : durationMs))
     .slice(-LAST_MAX)
     .sort((a, b) => a - b)
   const [leastMs] = known
