@@ -66,7 +66,10 @@ test.each([
     ...{ nameNodes: [], journalNodes: [], coordinationServers: [], atMs },
     actions: [{ kind: 'kill', atMs: 0, namenodeId: 'nn1', text: 'nn1 was killed' }],
   }
-  expect(renderBrief([status], { columns: 100 }).join().includes('nn1 was killed')).toBe(isShown)
+  const shows = one => renderBrief([one], { columns: 100 }).join().includes('nn1 was killed')
+  expect(shows(status)).toBe(isShown)
+  const afterLaterFailover = [{ id: 'nn2', controller: { lock: { sinceMs: 300_000 } } }]
+  expect(shows({ ...status, atMs: 600_000, nameNodes: afterLaterFailover })).toBe(false)
 })
 
 test('an unreadable journal is mentioned once', () => {

@@ -132,7 +132,11 @@ function renderRest(
   ]
 }
 
-function mayExplainFault(action: AutomaticAction, { atMs, findings }: NameserviceStatus): boolean {
+function mayExplainFault(action: AutomaticAction, status: NameserviceStatus): boolean {
+  const { atMs, findings, nameNodes } = status
+  const isFromEarlierFailover = nameNodes.some(
+    ({ controller }) => (controller?.lock?.sinceMs ?? 0) > action.atMs + NEW_ACTION_MS,
+  )
   const ageMs = atMs - action.atMs
   const subjects = findings.filter(isPresentFault).flatMap(finding => finding.subjects ?? [])
   const isRelated = subjects.some(({ kind, id }) =>
@@ -140,7 +144,7 @@ function mayExplainFault(action: AutomaticAction, { atMs, findings }: Nameservic
       ? id === null || id === action.namenodeId
       : kind === 'nameservice' || kind === 'host',
   )
-  return ageMs < (isRelated ? RECENT_ACTION_MS : NEW_ACTION_MS)
+  return ageMs < (isRelated && !isFromEarlierFailover ? RECENT_ACTION_MS : NEW_ACTION_MS)
 }
 
 /** Sums up the daemons that have reported their state, and that no fault concerns. */
