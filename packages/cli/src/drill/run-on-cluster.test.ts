@@ -26,8 +26,8 @@ function statusWith({ outcome = 'ready', standby = {} }) {
   return {
     ...{ nameservice: 'mycluster', verdict: { outcome }, findings: [], hostLoss: null },
     nameNodes: [
-      { ...healthy, id: 'nn1', state: 'active' },
-      { ...healthy, id: 'nn2', state: 'standby', ...standby },
+      { ...healthy, id: 'nn1', address: 'nn1:8020', state: 'active' },
+      { ...healthy, id: 'nn2', address: 'nn2:8020', state: 'standby', ...standby },
     ],
     coordinationServers: [{ address: 'zk1', mode: 'leader', zxid: '0x1' }],
     journalNodes: [{ address: 'jn1', lastTxid: 7, epoch: 1, faults: [] }],

@@ -76,7 +76,7 @@ test.each([
 })
 
 test('a script does not shorten the wait for a valid lease if the successor is in safe mode', async () => {
-  const { nn1 } = await start()
+  const { nn1 } = await start({}, TakeoverCluster)
   await HINDRANCES.safeMode(cluster, 'nn2')
   cluster.cutOff(['nn1'], [...JOURNAL_HOSTS, 'client'])
   await untilActive('nn2', 90_000)
