@@ -44,7 +44,12 @@ export class JustifiedKillChecker {
         if (seen.call === 'transitionToActive') this.#processOf(seen.to).activationPort = seen.port
         return
       case 'rejectedAsTooBusy':
-        if (seen.by === seen.node) this.#processOf(seen.node).rejectedPorts?.add(seen.port)
+        if (seen.by !== seen.node) return
+        this.#processOf(seen.node).rejectedPorts?.add(seen.port)
+        this.#processOf(seen.node).rejectedMs = now
+        return
+      case 'stateAsked':
+        if (seen.by === seen.node) this.#processOf(seen.node).askedMs = now
         return
       case 'transitionReceived':
         return this.#onTransition(seen)
@@ -62,7 +67,7 @@ export class JustifiedKillChecker {
         this.#processOf(seen.node).isActivationOver = true
         return
       case 'fenceStarted':
-        this.#processOf(seen.target).askedToStepDownBy = undefined
+        Object.assign(this.#processOf(seen.target), { askedToStepDownBy: undefined, fencedMs: now })
         return
       case 'paused':
       case 'pauseOver':
@@ -173,6 +178,9 @@ export class JustifiedKillChecker {
     // Hadoop's controller would fence this NameNode too, because no step-down has reached it since.
     if (process.rejectedPorts.has(process.activationPort))
       return this.#cluster.excuse(RISKS.rejectedActivation)
+    const { askedMs = -Infinity, rejectedMs, fencedMs } = process
+    if (askedMs < steppedDownMs && rejectedMs > steppedDownMs && fencedMs > steppedDownMs)
+      return this.#cluster.excuse(RISKS.unheardStepDown)
     const isInDoubt = process.wasFrozenInDoubt && isUnrecorded
     return isInDoubt && this.#cluster.excuse(RISKS.unrecordedStepDown)
   }
