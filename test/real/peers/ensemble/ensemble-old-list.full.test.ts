@@ -13,7 +13,7 @@ test.each([
   { whitelist: 'srvr,conf', againstStop: [] },
   { whitelist: 'srvr', againstStop: [expect.stringMatching(/^Restart that leader/)] },
 ])(
-  'with the whitelist $whitelist, a follower may be adopted after five servers have become three',
+  'with the whitelist $whitelist, the loss of a follower is judged after five servers have become three',
   async ({ whitelist, againstStop }) => {
     const teardown = new Teardown()
     onTestFinished(() => teardown.run())
@@ -44,7 +44,7 @@ test.each([
     const nameservices = [{ name: 'a', nameNodes, server: members, lists }]
     const ask = purpose =>
       findObstacles({ nameservices, otherJournals: [] }, { purpose, parts: ['server'] })
-    expect(ask('restart')).toEqual([])
+    expect(ask('restart').map(({ remedy }) => remedy)).toEqual(againstStop)
     expect(ask('stop').map(({ remedy }) => remedy)).toEqual(againstStop)
   },
 )

@@ -92,10 +92,10 @@ function needsList(quorum: Quorum, loss: Loss, isInChange: boolean): boolean {
   return needsEachList === 'always' || (needsEachList === 'inChange' && isInChange)
 }
 
-/** A lasting stop must be harmless even if the leader does run with the list that it shows. */
+/** A loss must be harmless even if the leader does run with the list that it shows. */
 function keepShownList(quorum: Quorum, loss: Loss): readonly Reason[] {
   const { part, list } = quorum
-  if (list === undefined || !traitsOf(loss).isLasting) return []
+  if (list === undefined) return []
   const leader = quorum.members.find(({ address }) => address === list.name)
   if ((leader?.isHere && loss.parts.includes(part)) || holds(tally(quorum, loss))) return []
   return [{ type: 'unconfirmedLeader', ...UNJUDGED, part, leader: list.name }]

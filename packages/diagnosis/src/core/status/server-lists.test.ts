@@ -127,12 +127,12 @@ describe('a leader that forbids conf, and may show the list from an old snapshot
       expect(said).toMatch(/of 5 in the list of the server h1/)
   })
 
-  test('keeps only a lasting stop from costing the shown list its majority', () => {
+  test('keeps every command from costing the shown list its majority', () => {
     const shrunk = [FIVE, THREE, THREE]
     const restart = expect.stringMatching(/not judged.*Restart that leader/)
-    expect(judge(shrunk, 'h2', false)).toEqual([restart, restart, '', '', ''])
+    expect(judge(shrunk, 'h2', false)).toEqual(Array(5).fill(restart))
     const loss = { purpose: 'restart', parts: ['server'] }
-    expect(listAssumptions(cluster(shrunk, 'h2', false), loss)).toEqual([
+    expect(listAssumptions(cluster([MOVED, THREE, THREE], 'h2', false), loss)).toEqual([
       expect.stringContaining('h1:2181 was taken to run with the list of its followers'),
     ])
   })
