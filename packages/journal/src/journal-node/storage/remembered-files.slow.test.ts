@@ -209,6 +209,18 @@ describe('under faults', () => {
     })
   })
 
+  test('a directory with a new inode, VERSION and its segments survives without an epoch file', async () => {
+    const parts = await start({ isOpen: false })
+    replace(parts, { VERSION: parts.world.disk.peek(`${CURRENT}/VERSION`) })
+    await parts.check(15)
+    expect(parts.storage.isGone).toBe(false)
+    const write = { kind: 'saveWriterEpoch', epoch: 3 }
+    expect(await parts.world.perform(parts.storage, write)).toEqual({ kind: 'done' })
+    parts.remove(inProgressName(4))
+    await parts.check(15)
+    expect(parts.storage.isGone).toBe(true)
+  })
+
   test('a full disk only delays the repair', async () => {
     const { world, storage, check, clean } = await start()
     clean()
