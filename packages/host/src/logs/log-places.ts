@@ -123,8 +123,8 @@ function journalOf(
   own: Recognized | undefined,
 ): LogPlaces['journal'] {
   if (unit !== undefined) {
-    // Of a process that exits at once, journald may know only the identifier. But the copy of a unit
-    // for another nameservice may have the same one.
+    // If a process exits at once, journald may record only its identifier, and not its unit. Another
+    // nameservice's copy of the unit may use the same identifier.
     const identified = isDistinct ? ['+', `SYSLOG_IDENTIFIER=${unit.name}`] : []
     const matches = [`_SYSTEMD_UNIT=${unit.name}.service`, ...identified]
     return { place: `journalctl -u ${unit.name}`, matches }

@@ -155,7 +155,7 @@ async function surveyPart(
   }
 }
 
-/** Of several NameNodes, only one that alone shares the controller's site files is known to be its own. */
+/** Returns the controller's NameNode. Among several, that is the only one with the same site files. */
 function nameNodeBeside({ conf }: Daemon, all: readonly Daemon[]): Daemon | undefined {
   const candidates = all.length > 1 ? all.filter(one => one.conf === conf) : all
   return candidates.length === 1 ? candidates[0] : undefined
