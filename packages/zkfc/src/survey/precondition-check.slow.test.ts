@@ -62,17 +62,34 @@ test.each([PARENT, CRUMB])('only a command learns that the ACL of %s is closed',
   expect((await askAsCommand(cluster)).isPossible).toBe(true)
 })
 
-test('an ACL that has permitted a write is not tried again', async () => {
+test.each([
+  ['permitted', ['nn1', 'nn2']],
+  ['denied', ['nn1']],
+])('a write that an ACL has %s is not tried again with the next command', async (_, hosts) => {
   const cluster = await start()
-  await reserve(cluster, PARENT, ['nn1', 'nn2'])
-  const countTxnsOfCheck = async () => {
-    const zxid = () =>
-      withClient(cluster, async zk => (await zk.setData('/', new Uint8Array(0))).mzxid)
+  await reserve(cluster, PARENT, hosts)
+  const zxid = () =>
+    withClient(cluster, async zk => (await zk.setData('/', new Uint8Array(0))).mzxid)
+  const countTxnsOf = async run => {
     const first = await zxid()
-    await askAsCommand(cluster)
+    await run(cluster)
     return Number((await zxid()) - first)
   }
-  expect((await countTxnsOfCheck()) - (await countTxnsOfCheck())).toBe(1)
+  const idleCount = await countTxnsOf(() => {})
+  // The trial opens a session, sends its `multi`, and closes the session.
+  expect(await countTxnsOf(askAsCommand)).toBe(idleCount + 3)
+  expect(await countTxnsOf(askAsCommand)).toBe(idleCount)
+})
+
+test('the trial of an ACL does not block the session if no server reports its hung disk', async () => {
+  const cluster = await start()
+  await reserve(cluster, PARENT, ['nn1', 'nn2'])
+  const messages = []
+  cluster.sim.onLog = ({ message }) => messages.push(message)
+  cluster.sim.host('zk').disk.hang()
+  await askAsCommand(cluster)
+  await cluster.sim.runFor(12_000)
+  expect(messages.filter(message => message.startsWith('session disconnected'))).toEqual([])
 })
 
 test("the trial of an ACL does not block the session while the server's disk hangs", async () => {

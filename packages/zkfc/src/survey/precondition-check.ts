@@ -4,7 +4,6 @@ import { ConfigurationError, fetchText, nameNodeAttribute } from '@baton/hadoop'
 import { NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
 import { formatAddress, within } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
-import type { ZkfcConfig } from '../config/config.ts'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import { hasMissedUpgrade } from '../core/readiness/preconditions.ts'
 import type {
@@ -15,14 +14,16 @@ import type {
 import { TAKEOVER_CHECK_MS } from '../core/readiness/takeover.ts'
 import type { UnreachedMember } from '../core/readiness/takeover.ts'
 import { decodeJson } from '../storage/stored-json.ts'
-import { WriteAccess } from '../zookeeper/write-access.ts'
+import { WriteAccess, type WriteAccessConfig } from '../zookeeper/write-access.ts'
+import type { SessionRuntime } from '../zookeeper/zk-session-io.ts'
 import type { Sources } from './surveyor.ts'
 
 export interface PreconditionSources extends Pick<
   Sources,
-  'runtime' | 'local' | 'others' | 'ipc' | 'access' | 'journal' | 'client' | 'blockingDisks'
+  'local' | 'others' | 'ipc' | 'access' | 'journal' | 'client'
 > {
-  readonly config: Pick<ZkfcConfig, 'parentPath' | 'acl' | 'tls'>
+  readonly runtime: SessionRuntime
+  readonly config: WriteAccessConfig
   readonly servers: () => readonly Address[]
   /** The id of the NameNode whose controller holds the lock. */
   readonly lockHolder: () => string | null
@@ -39,7 +40,7 @@ export class PreconditionCheck {
   readonly #sources: PreconditionSources
   readonly #writeAccess: WriteAccess
   #versionsDueMs = -Infinity
-  // A query that hangs is not repeated, so it occupies at most one thread, handler or request.
+  // A query that hangs is not repeated, so it occupies at most one process, handler or request.
   readonly #askServers = shared(() => findUnreachedServers(this.#sources))
   readonly #askJournalNodes = shared(() => findUnreachedJournalNodes(this.#sources))
   readonly #askDirectories = shared(() =>
@@ -53,7 +54,7 @@ export class PreconditionCheck {
 
   constructor(sources: PreconditionSources) {
     this.#sources = sources
-    this.#writeAccess = new WriteAccess({ ...sources.config, blockingDisks: sources.blockingDisks })
+    this.#writeAccess = new WriteAccess(sources.runtime, sources.config)
   }
 
   async run(): Promise<Preconditions> {
