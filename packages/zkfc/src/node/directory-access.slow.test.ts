@@ -1,9 +1,16 @@
 import { once } from 'node:events'
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { NodeDisk } from '@baton/runtime/node'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { createDirectoryCheck, whyUnwritable } from './directory-access.ts'
+import { whyUnwritable } from './directory-access.ts'
 
 const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
 const isRoot = process.getuid() === 0
@@ -27,17 +34,23 @@ test('a missing directory is a fault only while the process runs', async () => {
   expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
 })
 
-test('the check takes none of the threads that a hung disk must leave free', async () => {
-  const missing = `${makeDirectory()}/missing`
-  const disk = new NodeDisk({ freeThreadCount: Infinity })
-  let recover
-  void disk.inThread(() => new Promise(resolve => (recover = resolve)))
-  const checked = createDirectoryCheck(disk)(process.pid, missing)
-  const later = whyUnwritable(process.pid, missing).then(() => whyUnwritable(process.pid, missing))
-  expect(await Promise.race([checked, later.then(() => 'waits')])).toBe('waits')
-  recover()
-  expect(await checked).toBe('the directory is gone')
-})
+/** A FUSE file system whose server never answers blocks each access, as a lost NFS server does. */
+test.runIf(mayMount && existsSync('/dev/fuse'))(
+  'a hung directory does not keep the checking process from exiting',
+  async () => {
+    const top = makeDirectory()
+    const options = 'fd=3,rootmode=40000,user_id=0,group_id=0'
+    const script = `exec 3<>/dev/fuse && mount -ci -t fuse -o ${options} hung "$0" && echo && exec cat`
+    const child = execa('unshare', ['-m', 'sh', '-c', script, `${top}/name`], { reject: false })
+    onTestFinished(() => void child.kill())
+    await once(child.stdout, 'data')
+    const program = `
+      const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+      console.log(String(await whyUnwritable(${child.pid}, '${top}/name/current')))`
+    const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
+    expect((await execa(process.execPath, flags)).stdout).toBe('undefined')
+  },
+)
 
 test.runIf(mayMount)('a directory is judged by the mounts of the other process', async () => {
   const top = makeDirectory()
