@@ -16,13 +16,19 @@ export function qualifiesNames(conf: Configuration): boolean {
 
 /**
  * Returns the domains with which Hadoop completes a name, or undefined if it leaves that to the
- * system's resolver. A JVM reads them once, and does without a file that it cannot read.
+ * system's resolver. The variable `LOCALDOMAIN` replaces the list in /etc/resolv.conf.
  */
 export async function readSearchDomains(
   conf: Configuration,
   disk: Disk,
 ): Promise<readonly string[] | undefined> {
   if (!qualifiesNames(conf)) return undefined
+  const list = conf.environment('LOCALDOMAIN') || (await readSearchLine(disk))
+  return list.split(/\s+/).flatMap(domain => domain.replace(/^\.|\.$/g, '') || [])
+}
+
+/** A JVM reads the search list once, and does without a file that it cannot read. */
+async function readSearchLine(disk: Disk): Promise<string> {
   const bytes = await readFile(disk, '/etc/resolv.conf', RESOLV_CONF_BYTES_MAX).catch(
     (error: unknown) => {
       if (!(error instanceof DiskError)) throw error
@@ -33,7 +39,7 @@ export async function readSearchDomains(
     .decode(bytes)
     .matchAll(/^[ \t]*(?:search|domain)[ \t]([^#;\n]*)/gm)
   const [, last = ''] = [...lines].at(-1) ?? []
-  return last.split(/\s+/).flatMap(domain => domain.replace(/^\.|\.$/g, '') || [])
+  return last
 }
 
 /** Returns the names that Hadoop looks up for `host`, in their order, until one of them resolves. */
