@@ -46,6 +46,20 @@ test.each([
   expect(await webPrincipal(host, { ...site('kerberos'), gssapi, network })).toEqual(expected)
 })
 
+test.each([
+  ['n1.test:8020', []],
+  ['web1.test:8020', ['10.0.0.1']],
+])('with the RPC address %s, a web port needs the reverse lookups %j', async (rpc, expected) => {
+  const conf = site('kerberos').conf.with([
+    ['dfs.namenode.rpc-address.c.n1', rpc],
+    ['dfs.namenode.https-address.c.n1', 'Web1.test:9871'],
+  ])
+  const reverse = vi.fn(async ip => ip)
+  const network = { resolve: async () => ['10.0.0.1'], reverse }
+  await webPrincipal('web1.test', { conf, gssapi: new PlayedGssapi(), network })
+  expect(reverse.mock.calls.flat()).toEqual(expected)
+})
+
 test('a command waits for its tickets only up to the limit', async () => {
   const [options, gssapi] = [site('simple'), new PlayedGssapi()]
   gssapi.firstStep = () => new Promise(() => {})

@@ -6,6 +6,9 @@ import { qualifiesNames } from '../conf/qualified-names.ts'
 import { configuredFirst, principalAt } from './server-principal.ts'
 import { asksForWebTicket, configuredWebPrincipal } from './web-log-in.ts'
 
+const WEB_ADDRESS_KEYS = /^dfs\.namenode\.https?-address/
+const RPC_ADDRESS_KEYS = /^dfs\.namenode\.(?:service)?rpc-address/
+
 interface Options {
   readonly conf: Configuration
   readonly gssapi: Gssapi
@@ -48,7 +51,7 @@ export async function webPrincipal(
   { conf, gssapi, network }: Pick<Options, 'conf' | 'gssapi' | 'network'>,
 ): Promise<ServiceNames> {
   const isIp = isIpLiteral(host)
-  const looksUp = isIp || completesHostNames(gssapi)
+  const looksUp = isIp || (completesHostNames(gssapi) && !isSeparateWebHost(conf, host))
   const canonical = (looksUp ? await canonicalHostName(host, network) : host).toLowerCase()
   const name = isIp ? canonical : host.toLowerCase()
   const ofName = serviceNames(gssapi, `HTTP/${name}`, canonical)
@@ -61,4 +64,17 @@ export async function webPrincipal(
     realmFirst(names, conf.getTrimmed('dfs.namenode.kerberos.principal')),
     principalAt(configuredWebPrincipal(conf, 'namenode') ?? '', fullName),
   )
+}
+
+/**
+ * True for a name with a dot at which the NameNodes have web ports, but no RPC port. It is taken as
+ * complete. Hadoop's RPC needs no reverse lookups in such a network, so nothing may answer them.
+ */
+function isSeparateWebHost(conf: Configuration, host: string): boolean {
+  const prefix = `${host.toLowerCase()}:`
+  const isIn = (keys: RegExp): boolean =>
+    [...conf.keys()].some(
+      key => keys.test(key) && conf.getRaw(key)?.trim().toLowerCase().startsWith(prefix),
+    )
+  return host.includes('.') && isIn(WEB_ADDRESS_KEYS) && !isIn(RPC_ADDRESS_KEYS)
 }
