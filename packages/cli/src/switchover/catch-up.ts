@@ -2,6 +2,7 @@
 import {
   hasCaughtUp,
   isCostlyLag,
+  isHostSilent,
   planCatchUp,
   readCheckpointLimits,
   readTailingPeriods,
@@ -117,7 +118,7 @@ export class CatchUp {
     const { clock } = runtime
     const { id } = this.#target
     const startMs = clock.now()
-    let [last, checkedMs, shownMs] = [first, 0, 0]
+    let [last, checkedMs, heardMs, shownMs] = [first, 0, 0, 0]
     for (;;) {
       await sleep(clock, SAMPLE_EVERY_MS, interrupted)
       interrupted.throwIfAborted()
@@ -142,9 +143,10 @@ export class CatchUp {
       // A silent web port is the first sign of a NameNode that is gone.
       if (waitedMs - checkedMs >= (sample ? STATUS_EVERY_MS : STATUS_IN_DOUBT_EVERY_MS)) {
         const status = await watch.poll({ isPatient: false, mayDump: false })
-        const objection = whyNotWait(status, this.#ids)
-        if (objection !== undefined) return objection
         checkedMs = clock.now() - startMs
+        if (!isHostSilent(status, id)) heardMs = checkedMs
+        const objection = whyNotWait(status, this.#ids, checkedMs - heardMs)
+        if (objection !== undefined) return objection
       }
     }
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasCaughtUp, planCatchUp, whyNotWait } from './catch-up.ts'
+import { hasCaughtUp, isHostSilent, planCatchUp, whyNotWait } from './catch-up.ts'
 
 const DEFAULTS = { rollMs: 120_000, sleepMs: 60_000 }
 const lag = (behindTxns, more = {}) => ({
@@ -46,7 +46,6 @@ const controllerSees = state => ({ isAlive: true, report: { health: { state } } 
 
 test.each([
   [{ refusesConnections: true }, 'nn2 refuses connections'],
-  [{ controller: { isAlive: false } }, 'neither nn2 nor its controller answers'],
   [{ controller: controllerSees('notResponding') }, 'nn2 does not answer its own controller'],
   [{ controller: controllerSees('healthy') }, undefined],
   [{ controller: { isAlive: true, report: null } }, undefined],
@@ -56,6 +55,19 @@ test.each([
     { id: 'nn2', state: null, ...facts },
   ]
   expect(whyNotWait({ nameNodes, findings: [] }, { from: 'nn1', to: 'nn2' })).toBe(why)
+})
+
+test.each([
+  [7000, undefined],
+  [16_000, 'neither nn2 nor its controller answers'],
+])('whether a host that has been silent for %i ms ends the wait: %s', (silentMs, why) => {
+  const nameNodes = [
+    { id: 'nn1', state: 'active' },
+    { id: 'nn2', state: null, controller: { isAlive: false } },
+  ]
+  const status = { nameNodes, findings: [] }
+  expect(['nn1', 'nn2'].map(id => isHostSilent(status, id))).toEqual([false, true])
+  expect(whyNotWait(status, { from: 'nn1', to: 'nn2' }, silentMs)).toBe(why)
 })
 
 test('a load that is four times slower than assumed still ends the wait', () => {

@@ -13,6 +13,8 @@ import { ruleOf } from '../status/rules/index.ts'
 import type { NameNodeStatus, NameserviceStatus } from '../status/status.ts'
 
 const SAVING_MS_MIN = 2_000
+/** A host that stalls for a shorter time is not taken to be gone. */
+const SILENCE_MS_MAX = 15_000
 /** The time for noticing the end of the load, and for repeating the checks. */
 const CHECKS_MS = 1_000
 /** A load can take this many times as long as the last one. */
@@ -78,10 +80,21 @@ export function hasCaughtUp(
   return !isCostlyLag(behindTxns, speed) || behindTxns <= writtenTxnsPerMs * (loadMs + CHECKS_MS)
 }
 
-/** Says why the cluster's state allows no wait. Clients that are not served would wait too. */
+/** True if neither the NameNode `id` nor its controller answers. */
+export function isHostSilent({ nameNodes }: NameserviceStatus, id: string): boolean {
+  return nameNodes.some(
+    node => node.id === id && node.state === null && node.controller?.isAlive === false,
+  )
+}
+
+/**
+ * Says why the cluster's state allows no wait. Clients that are not served would wait too.
+ * `silentMs` is the time for which `isHostSilent` has been true for the target.
+ */
 export function whyNotWait(
   { nameNodes, findings }: NameserviceStatus,
   ids: { readonly from: string; readonly to: string },
+  silentMs = 0,
 ): string | undefined {
   const [from, to] = [ids.from, ids.to].map(id => nameNodes.find(node => node.id === id))
   if (from?.state !== 'active') return `${ids.from} does not answer as active`
@@ -91,6 +104,7 @@ export function whyNotWait(
     from.controller?.report?.silence ||
     findings.some(one => isAbout(one, 'namenode', from.id) && ruleOf(one).affectsOnlyClients)
   if (isFailing) return `${from.id} fails to serve its clients`
+  if (silentMs > SILENCE_MS_MAX) return `neither ${ids.to} nor its controller answers`
   return to && whyNotTarget(to)
 }
 
@@ -98,7 +112,6 @@ export function whyNotWait(
 function whyNotTarget({ id, state, ...node }: NameNodeStatus): string | undefined {
   if (state !== null) return state === 'standby' ? undefined : `${id} is ${state}`
   if (node.refusesConnections) return `${id} refuses connections`
-  if (node.controller?.isAlive === false) return `neither ${id} nor its controller answers`
   const isGivenUp = node.controller?.report?.health.state === 'notResponding'
   return isGivenUp ? `${id} does not answer its own controller` : undefined
 }
