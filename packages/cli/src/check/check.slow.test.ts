@@ -436,6 +436,12 @@ test.each([
   expect(errors.map(({ rule }) => rule)).toEqual(rules)
 })
 
+test('an unused standalone zoo.cfg does not stand in for the file of a listed server', async () => {
+  rmSync(join(root, 'zk3'), { recursive: true })
+  writeFileSync(join(root, 'nn1/zoo.cfg'), 'dataDir=/var/lib/zookeeper\nclientPort=2181\n')
+  expect((await check()).findings.filter(({ severity }) => severity === 'error')).toEqual([])
+})
+
 test('baton check reports files with passwords that other users of the host can read', async () => {
   const password = join(root, 'password')
   writeFileSync(password, 'x')

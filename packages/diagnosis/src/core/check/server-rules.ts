@@ -275,7 +275,6 @@ function findStandalone(files: Files, all: readonly Address[]): readonly Server[
   const distinct = all.filter((one, at) => !all.slice(0, at).some(other => mayBeSame(one, other)))
   // If there is a member's file for each address, a further file belongs to another service.
   if (distinct.length < 2 || members(servers).length >= distinct.length) return []
-  const isOneForEach = servers.length === distinct.length
   return servers.filter(({ name, isHere, config: { quorum, clientAddress } }) => {
     if (quorum !== undefined) return false
     if (!isWildcard(clientAddress.host) && !isLoopback(clientAddress.host))
@@ -284,8 +283,7 @@ function findStandalone(files: Files, all: readonly Address[]): readonly Server[
     const hosts = [name, ...(isHere ? localAddresses : [])]
     return all.some(
       ({ host, port }) =>
-        port === clientAddress.port &&
-        (isOneForEach || hosts.some(own => isSameHost(addresses, own, host))),
+        port === clientAddress.port && hosts.some(own => isSameHost(addresses, own, host)),
     )
   })
 }
