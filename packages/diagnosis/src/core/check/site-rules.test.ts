@@ -49,3 +49,11 @@ test('sshfence alone is reported if one nameservice has no lease', () => {
   expect(find('ssh-alone', keys)).toEqual([])
   expect(find('ssh-alone', { ...keys, 'baton.zkfc.lease.ms.sales': '0' })).toHaveLength(1)
 })
+
+test.each([
+  ['', 0],
+  ['file:///mnt/edits', 1],
+])('if one nameservice has the shared edits "%s", sshfence alone gets %i warnings', (uri, count) => {
+  const keys = { 'dfs.ha.fencing.methods': 'sshfence', 'dfs.namenode.shared.edits.dir.logs': uri }
+  expect(find('ssh-alone', keys)).toHaveLength(count)
+})

@@ -551,8 +551,11 @@ export function isLocal(host: string): boolean {
   return isLoopbackOrAny(host)
 }
 
-/** `own` is the configuration of one NameNode. */
+/** `own` is the configuration of one NameNode. If it lacks its shared edits, those of the others decide. */
 function hasLease(own: Configuration): boolean {
-  const isOnJournal = own.getTrimmed(SHARED_EDITS)?.startsWith('qjournal:') === true
+  const keys = own.getTrimmed(SHARED_EDITS)
+    ? [SHARED_EDITS]
+    : [...own.keys()].filter(key => key.startsWith(SHARED_EDITS))
+  const isOnJournal = keys.some(key => own.getTrimmed(key)?.startsWith('qjournal:') === true)
   return isOnJournal && own.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0'
 }
