@@ -1,4 +1,5 @@
 /** Reduces the status of a cluster to what an adoption needs. */
+import { haveSameNameNodes } from '@baton/diagnosis/check'
 import { getNameServiceIds, NamenodeProtocol, type Configuration } from '@baton/hadoop'
 import { messageOf, parseAddress } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
@@ -26,7 +27,12 @@ export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Pr
   })
   const own = await findOwnNameNodes(io, await io.runtime(), conf)
   const isFederated = getNameServiceIds(conf).length > 1
-  const groups = nameservices.map(({ name, nameNodes, journalnode = [], lists }) => ({
+  // A second name for the same NameNodes would pass for a second NameNode on this host.
+  const ownName = conf.getTrimmed('dfs.nameservice.id') ?? ''
+  const distinct = nameservices.filter(
+    ({ name }) => name === ownName || !haveSameNameNodes(conf, name, ownName),
+  )
+  const groups = distinct.map(({ name, nameNodes, journalnode = [], lists }) => ({
     ...(isFederated && { nameservice: name }),
     nameNodes: nameNodes.map(node => ({
       ...node,
@@ -35,7 +41,7 @@ export async function viewHdfs(io: CliIo, conf: Configuration, login: Login): Pr
     members: journalnode,
     lists,
   }))
-  const servers = nameservices[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
+  const servers = distinct[0]?.server?.filter(({ isUnlisted }) => !isUnlisted) ?? []
   return { groups, otherJournals, servers }
 }
 

@@ -2,6 +2,7 @@
 import { dirname } from 'node:path'
 import { addressOf, getNameNodeIds, getNameServiceIds, suffixed } from '@baton/hadoop'
 import { ConfigurationError, type Configuration } from '@baton/hadoop'
+import { haveSameNameNodes } from '../core/check/name-nodes.ts'
 
 export interface UnitText {
   /** The name without `.service`. */
@@ -19,7 +20,9 @@ const NAME_STEMS = ['namenode-', 'namenode@', 'zkfc-', 'zkfc@']
 /** Lists the host of each NameNode of this cluster's other nameservices, also of those without HA. */
 export function listOtherNameNodeHosts(conf: Configuration, own: string): readonly string[] {
   const internal = conf.getTrimmedStrings('dfs.internal.nameservices')
-  const others = (internal.length > 0 ? internal : getNameServiceIds(conf)).filter(id => id !== own)
+  const others = (internal.length > 0 ? internal : getNameServiceIds(conf)).filter(
+    id => id !== own && !haveSameNameNodes(conf, id, own),
+  )
   return others.flatMap(name => {
     const ids = getNameNodeIds(conf, name)
     return (ids.length > 0 ? ids : ['']).flatMap(id =>

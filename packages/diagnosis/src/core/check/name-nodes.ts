@@ -8,6 +8,7 @@ import {
   getNameNodeIds,
   getNameServiceIds,
   promoteKeys,
+  suffixed,
   type Configuration,
   type Identity,
 } from '@baton/hadoop'
@@ -35,6 +36,16 @@ export function nameNodesOf(conf: Configuration): readonly NameNode[] {
 
 export function nameservicesOf(conf: Configuration): readonly string[] {
   return [...new Set(nameNodesOf(conf).map(({ nameserviceId }) => nameserviceId))]
+}
+
+/** True if both nameservices have the same RPC addresses, as when a former name is kept for clients. */
+export function haveSameNameNodes(conf: Configuration, one: string, other: string): boolean {
+  const [ofOne = [], ofOther = []] = [one, other].map(name =>
+    getNameNodeIds(conf, name)
+      .flatMap(id => conf.getTrimmed(suffixed('dfs.namenode.rpc-address', name, id)) ?? [])
+      .toSorted(),
+  )
+  return ofOne.length > 0 && ofOne.join() === ofOther.join()
 }
 
 /** Lists the session time-outs of the controllers that use the first nameservice's ensemble. */

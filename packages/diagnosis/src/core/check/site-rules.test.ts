@@ -53,7 +53,19 @@ test('sshfence alone is reported if one nameservice has no lease', () => {
 test.each([
   ['', 0],
   ['file:///mnt/edits', 1],
-])('if one nameservice has the shared edits "%s", sshfence alone gets %i warnings', (uri, count) => {
-  const keys = { 'dfs.ha.fencing.methods': 'sshfence', 'dfs.namenode.shared.edits.dir.logs': uri }
-  expect(find('ssh-alone', keys)).toHaveLength(count)
+])(
+  'if one nameservice has the shared edits "%s", sshfence alone gets %i warnings',
+  (uri, count) => {
+    const keys = { 'dfs.ha.fencing.methods': 'sshfence', 'dfs.namenode.shared.edits.dir.logs': uri }
+    expect(find('ssh-alone', keys)).toHaveLength(count)
+  },
+)
+
+test('a second name for the same NameNodes causes no clash of ports', () => {
+  const alias = {
+    'dfs.namenode.rpc-address.logs.nn1': 'sales1:8020',
+    'dfs.namenode.rpc-address.logs.nn2': 'shared:8020',
+    'dfs.ha.zkfc.port.logs': '8019',
+  }
+  expect(find('port-twice', alias)).toEqual([])
 })

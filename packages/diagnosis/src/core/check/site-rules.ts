@@ -40,6 +40,7 @@ import type { Found, Rule } from './findings.ts'
 import {
   about,
   findFilesThatSet,
+  haveSameNameNodes,
   isSet,
   nameNodesOf,
   nameservicesOf,
@@ -461,9 +462,10 @@ interface Listener {
 
 /** Lists every address that the files assign to a daemon. */
 function listListeners(conf: Configuration): readonly Listener[] {
-  const isFederated = nameservicesOf(conf).length > 1
+  const nameservices = nameservicesOf(conf)
   const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
-    const name = isFederated ? `${namenodeId} of ${nameserviceId}` : namenodeId
+    const first = nameservices.find(one => haveSameNameNodes(conf, one, nameserviceId))
+    const name = nameservices.length > 1 ? `${namenodeId} of ${first}` : namenodeId
     const at = (base: string): string => suffixed(base, nameserviceId, namenodeId)
     if (!isSet(conf, at(RPC_ADDRESS))) return []
     const keyOf = (base: string): string => effectiveKey(conf, base, nameserviceId, namenodeId)
