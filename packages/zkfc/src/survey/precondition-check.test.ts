@@ -1,7 +1,19 @@
 import { Configuration } from '@baton/hadoop'
 import { nodeClock } from '@baton/runtime/node'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { PreconditionCheck } from './precondition-check.ts'
+
+const createCheck = (text, whyUnwritable, clock = nodeClock) =>
+  new PreconditionCheck({
+    runtime: { clock },
+    config: {},
+    local: { conf: Configuration.fromEntries([]) },
+    others: [],
+    access: { recent: { read: async () => ({ bean: { NameDirStatuses: text } }) } },
+    servers: () => [],
+    client: () => undefined,
+    whyUnwritable,
+  })
 
 test.each([
   ['{"active":{"/name":"IMAGE_AND_EDITS","/image":"IMAGE"}}', ['/name']],
@@ -10,16 +22,19 @@ test.each([
   ['{"active":"EDITS"}', []],
   ['<html>', []],
 ])('if the web port names the directories %s, those with edits are %j', async (text, paths) => {
-  const check = new PreconditionCheck({
-    runtime: { clock: nodeClock },
-    config: {},
-    local: { conf: Configuration.fromEntries([]) },
-    others: [],
-    access: { recent: { read: async () => ({ bean: { NameDirStatuses: text } }) } },
-    servers: () => [],
-    client: () => undefined,
-    whyUnwritable: async () => undefined,
-  })
+  const check = createCheck(text, async () => undefined)
   const { editDirectories } = await check.run()
   expect(editDirectories.inUse.map(({ path }) => path)).toEqual(paths)
+})
+
+test.each([
+  ['a writable directory every 10 s', undefined, 3],
+  ['an unwritable directory with each question', 'read-only file system', 30],
+])('while the console asks every second, the controller checks %s', async (_, fault, count) => {
+  let nowMs = 0
+  const clock = Object.create(nodeClock, { now: { value: () => nowMs } })
+  const whyUnwritable = vi.fn(async () => fault)
+  const check = createCheck('{"active":{"/name":"IMAGE_AND_EDITS"}}', whyUnwritable, clock)
+  for (; nowMs < 30_000; nowMs += 1000) await check.run()
+  expect(whyUnwritable).toHaveBeenCalledTimes(count)
 })

@@ -5,7 +5,7 @@ import { NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
 import { formatAddress, within } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import { hasMissedUpgrade } from '../core/readiness/preconditions.ts'
+import { hasMissedUpgrade, lacksDirectories } from '../core/readiness/preconditions.ts'
 import type {
   EditDirectories,
   Preconditions,
@@ -33,19 +33,22 @@ export interface PreconditionSources extends Pick<
 
 const NAME_DIRECTORIES = nameNodeAttribute('NameNodeInfo', 'NameDirStatuses')
 const LIMITS = { rpcTimeoutMs: TAKEOVER_CHECK_MS, connectTimeoutMs: TAKEOVER_CHECK_MS }
-/** `versionRequest` waits for the namespace lock, so the console must not send it with each poll. */
-const VERSIONS_AGAIN_MS = 10_000
+/**
+ * The console asks every second, so a costly check that has found no obstacle rests for this time.
+ * `versionRequest` waits for the namespace lock. The check of the directories adds a line to the
+ * NameNode's log, and starts a process.
+ */
+const AGAIN_MS = 10_000
 
 export class PreconditionCheck {
   readonly #sources: PreconditionSources
   readonly #writeAccess: WriteAccess
+  #directoriesDueMs = -Infinity
   #versionsDueMs = -Infinity
   // A query that hangs is not repeated, so it occupies at most one process, handler or request.
   readonly #askServers = shared(() => findUnreachedServers(this.#sources))
   readonly #askJournalNodes = shared(() => findUnreachedJournalNodes(this.#sources))
-  readonly #askDirectories = shared(() =>
-    readEditDirectories(this.#sources).catch(unlessOfSiteFile),
-  )
+  readonly #askDirectories = shared(() => this.#readDirectories())
   readonly #askVersions = shared(() => this.#readVersions())
   readonly #askZnodes = shared(async () => {
     const client = this.#sources.client()
@@ -69,6 +72,16 @@ export class PreconditionCheck {
     return { unreached: [...journalNodes, ...servers], editDirectories, versions, closedZnode }
   }
 
+  /** An obstacle is never remembered, so that its repair counts at once. */
+  async #readDirectories(): Promise<EditDirectories | undefined> {
+    const { clock } = this.#sources.runtime
+    if (clock.now() < this.#directoriesDueMs) return undefined
+    const directories = await readEditDirectories(this.#sources).catch(unlessOfSiteFile)
+    if (directories === undefined || !lacksDirectories(directories))
+      this.#directoriesDueMs = clock.now() + AGAIN_MS
+    return directories
+  }
+
   /** A missed upgrade is never remembered, so that its repair counts at once. */
   async #readVersions(): Promise<StorageVersions | undefined> {
     const { runtime, local, others, lockHolder } = this.#sources
@@ -81,7 +94,7 @@ export class PreconditionCheck {
       ? { ownCTime: own.cTime, activeCTime: other.cTime, activeId: active.ref.namenodeId }
       : undefined
     if (versions !== undefined && !hasMissedUpgrade(versions))
-      this.#versionsDueMs = runtime.clock.now() + VERSIONS_AGAIN_MS
+      this.#versionsDueMs = runtime.clock.now() + AGAIN_MS
     return versions
   }
 

@@ -64,12 +64,16 @@ export function addPreconditions(
 }
 
 /** Hadoop 3.4.3 `JournalSet.mapJournalsAndReportErrors` and `NameNodeResourcePolicy`. */
-function checkDirectories(id: string, { inUse, countMin }: EditDirectories): readonly Obstacle[] {
+export function lacksDirectories({ inUse, countMin }: EditDirectories): boolean {
   const faulty = inUse.filter(({ fault }) => fault !== undefined)
   const redundant = inUse.filter(({ isRequired }) => !isRequired)
   const leftCount = redundant.filter(({ fault }) => fault === undefined).length
-  const isFatal = faulty.some(({ isRequired }) => isRequired || leftCount < countMin)
-  if (!isFatal) return []
+  return faulty.some(({ isRequired }) => isRequired || leftCount < countMin)
+}
+
+function checkDirectories(id: string, directories: EditDirectories): readonly Obstacle[] {
+  if (!lacksDirectories(directories)) return []
+  const faulty = directories.inUse.filter(({ fault }) => fault !== undefined)
   const paths = faulty.map(({ path, fault }) => `${path} (${fault})`).join(' or ')
   return [{ kind: 'nameDirectories', text: `${id} cannot write to ${paths}` }]
 }
