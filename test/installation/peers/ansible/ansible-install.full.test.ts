@@ -14,6 +14,7 @@ const HOSTS = {
   older: { baton_package: 'baton-ha-0.8.0-linux-amd64.tar.gz' },
   renamed: { baton_package: 'baton.deb' },
   none: {},
+  empty: { baton_package: null },
 }
 
 test('the playbooks warn only if a host keeps an older Baton than baton_package', async () => {

@@ -6,7 +6,7 @@ baton_install_commands:
   .rpm: dnf install --assumeyes {{ baton_file }}
   .gz: tar -C /usr/local --strip-components=1 -xzf {{ baton_file }} && /usr/local/lib/baton-ha/setup.sh
 # Empty if the name of the package has no version.
-baton_package_version: "{{ baton_package | basename | regex_findall('[0-9]+[.][0-9]+[.][0-9]+') | first | default('') }}"
+baton_package_version: "{{ baton_package | default('', true) | basename | regex_findall('[0-9]+[.][0-9]+[.][0-9]+') | first | default('') }}"
 baton_installed_version: "{{ baton_installed.stdout | regex_findall('[0-9]+[.][0-9]+[.][0-9]+') | first | default('') }}"
 
 # Names and commands.
