@@ -5,10 +5,10 @@
  */
 import { authToLocal, isKerberosOn, ProblemCollector } from '@baton/hadoop'
 import { readCallPorts, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
-import { lookUpAhead, NetworkError, type Address } from '@baton/runtime'
+import { NetworkError, type Address } from '@baton/runtime'
 import { readZkfcConfig, readZkfcSettings } from '../config/config.ts'
 import type { Targets } from '../config/ha-service-target.ts'
-import { listJournalNames } from '../survey/journal-names.ts'
+import { lookUpCompletedNames } from '../survey/journal-names.ts'
 import { whyNoLogin } from '../zookeeper/zookeeper-login.ts'
 import { createFencers, logIn, resolveTargets } from './start-checks.ts'
 import type { Prepared, ZkfcOptions } from './zkfc-parts.ts'
@@ -23,12 +23,7 @@ export async function prepareController(options: Options): Promise<Prepared> {
   const kerberos = await logIn(targets, runtime, true, journalNodes.journal?.journalNodes)
   try {
     const config = await readZkfcConfig(targets.local.conf, identity.nameserviceId, runtime)
-    // Without an earlier answer, a silent name server would look like a slow one.
-    const names = listJournalNames({ ...targets, ...journalNodes, ...config })
-    lookUpAhead(
-      runtime.network,
-      names.filter(name => name.endsWith('.')).map(host => ({ host })),
-    )
+    lookUpCompletedNames(runtime, { ...targets, ...journalNodes, ...config })
     // Only the lease needs these ports, so without it a mistake in them is harmless.
     if (journalNodes.journal && config.leaseMs > 0) readCallPorts(targets.local.conf, identity)
     return { targets, ...journalNodes, kerberos, config, rpcPort: readRpcPort(options, targets) }

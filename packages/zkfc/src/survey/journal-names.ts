@@ -4,7 +4,7 @@
  */
 import { COMMON_KEYS, fatalJournalLookups, namesToLookUp } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { NetworkError, within } from '@baton/runtime'
+import { lookUpAhead, NetworkError, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 
@@ -28,10 +28,27 @@ interface Lookup {
   readonly names: readonly string[]
 }
 
+/** A remembered address arrives sooner than this. */
+const REMEMBERED_MS = 200
+const FIRST_LOOKUP_MS = 10_000
+
 /** Returns all names that the NameNode may pass to its resolver for the JournalNodes. */
 export function listJournalNames(sources: JournalNames): readonly string[] {
   const { configured, members } = planLookups(sources)
   return [...configured, ...members].flatMap(({ names }) => names)
+}
+
+/** Looks up the completed names. Without an earlier answer, a silent name server would look like a slow one. */
+export function lookUpCompletedNames(runtime: Sources['runtime'], sources: JournalNames): void {
+  const { configured, members } = planLookups(sources)
+  for (const { names } of [...configured, ...members]) {
+    void listNeeded(runtime, names, FIRST_LOOKUP_MS).then(needed =>
+      lookUpAhead(
+        runtime.network,
+        needed.filter(name => name.endsWith('.')).map(host => ({ host })),
+      ),
+    )
+  }
 }
 
 /** Returns the JournalNodes whose names would end the NameNode, as a message should name them. */
@@ -56,10 +73,12 @@ export async function findUnresolved(s: Sources, limitMs: number): Promise<reado
 
 /** Returns the addresses that a JVM would get now for this name, which may be none. */
 export function lookUp({ runtime }: Sources, name: string): Promise<readonly string[]> {
-  return runtime.network.resolve(name, { isStrict: true }).catch((error: unknown) => {
-    if (!(error instanceof NetworkError)) throw error
-    return []
-  })
+  return runtime.network.resolve(name, { isStrict: true }).catch(unlessUnresolved)
+}
+
+function unlessUnresolved(error: unknown): readonly string[] {
+  if (!(error instanceof NetworkError)) throw error
+  return []
 }
 
 /**
@@ -85,9 +104,26 @@ function planLookups({ local, journal, searchDomains }: JournalNames): {
   }
 }
 
+/**
+ * Returns only the first name if it has an address. The NameNode then asks for no other, and the name
+ * servers of the other domains may never answer.
+ */
+async function listNeeded(
+  { clock, network }: Sources['runtime'],
+  names: readonly string[],
+  limitMs: number,
+): Promise<readonly string[]> {
+  const [first, ...others] = names
+  if (first === undefined || others.length === 0) return names
+  const ips = await within(clock, limitMs, network.resolve(first).catch(unlessUnresolved))
+  const isWithdrawn = network.slowLookups().some(one => one.name === first && one.isWithdrawn)
+  return ips !== undefined && ips.length > 0 && !isWithdrawn ? [first] : names
+}
+
 /** True if one name has failed and none resolves. A first lookup that is only slow proves nothing. */
-async function isLost(s: Sources, names: readonly string[], limitMs: number): Promise<boolean> {
-  if (names.some(name => s.hostsFile?.has(name))) return false
+async function isLost(s: Sources, all: readonly string[], limitMs: number): Promise<boolean> {
+  if (all.some(name => s.hostsFile?.has(name))) return false
+  const names = all.length > 1 ? await listNeeded(s.runtime, all, REMEMBERED_MS) : all
   const { clock, network } = s.runtime
   const asked = names.map(name => within(clock, limitMs, lookUp(s, name)))
   let hasOneFailed = false

@@ -38,8 +38,9 @@ const [EAST, WEST] = ['jn1.east.test.', 'jn1.west.test.']
 const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
 
 /** Names without an answer are still being looked up, and an empty answer is a failure. */
-function askWithSearchList(answers, { members, listed = [] } = {}) {
+function askWithSearchList(answers, { members, listed = [], asked = new Set(), slow = [] } = {}) {
   const resolve = async host => {
+    asked.add(host)
     const ips = answers[host] ?? (await new Promise(() => {}))
     if (ips.length === 0) throw new NetworkError('ENOTFOUND', { host, port: 0 })
     return ips
@@ -47,7 +48,7 @@ function askWithSearchList(answers, { members, listed = [] } = {}) {
   const clock = { after: (_, run) => clearTimeout.bind(undefined, setTimeout(run)) }
   const keys = [['dfs.namenode.edits.qjournals.resolution-enabled', String(members !== undefined)]]
   const sources = {
-    runtime: { clock, network: { resolve, slowLookups: () => [] } },
+    runtime: { clock, network: { resolve, slowLookups: () => slow } },
     local: { conf: Configuration.fromEntries(keys) },
     journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
     hostsFile: { has: name => listed.includes(name) },
@@ -63,6 +64,15 @@ test.each([
   ['all first lookups are still running', {}, []],
 ])('a NameNode that completes names itself is judged by them if %s', async (_, ips, unresolved) => {
   expect(await askWithSearchList(ips)).toEqual({ unresolved })
+})
+
+test.each([
+  ['has an address', [], [EAST]],
+  ['has lost its record', [{ name: EAST, isWithdrawn: true }], [EAST, WEST, 'jn1.']],
+])('the names that are looked up if the first one %s', async (_, slow, names) => {
+  const asked = new Set()
+  await askWithSearchList({ [EAST]: IPS }, { asked, slow })
+  expect([...asked]).toEqual(names)
 })
 
 test('the hosts file helps such a NameNode only with a completed name', async () => {
