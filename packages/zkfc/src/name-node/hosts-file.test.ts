@@ -106,6 +106,16 @@ test.for([
 })
 
 test.for([
+  ['does not resolve', { a: [] }, [`${A} a service`]],
+  ['has a further address', { a: [A, B] }, [`${A} a service`]],
+  ['belongs to another host', { a: [B] }, [`${A} service`]],
+  ['is that of another JournalNode', { [A]: 'unknown' }, [`${A} service`]],
+])('a single address is listed if its full name %s', async ([, changed, lines]) => {
+  const { read } = await start({ records: { service: [A], [A]: 'a', ...changed } })
+  expect(await read()).toBe([OWN, ...lines].join('\n'))
+})
+
+test.for([
   ['would read only its first line', { files: { 'host.conf': '# multi on\n' } }],
   ['has not been found', { isFound: false }],
 ])('a name with several addresses stays out if the NameNode %s', async ([, options]) => {

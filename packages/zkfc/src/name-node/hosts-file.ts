@@ -74,8 +74,8 @@ export class HostsFile {
 
   /**
    * Returns a line for each address of `host`, or none. The full name comes first, so that a reverse
-   * lookup gives the same principal as with the DNS. The lines define that name too, so it must
-   * resolve to exactly the addresses that they give it.
+   * lookup gives the same principal as with the DNS. The lines define that name too, so they must
+   * not contradict the DNS about it.
    */
   async #formatEntries(host: string): Promise<string> {
     const { runtime } = this.#options
@@ -88,8 +88,14 @@ export class HostsFile {
       if (fullName === undefined || isIpLiteral(fullName)) return ''
       const given = ips.filter((_, other) => fullNames[other] === fullName)
       const found = (await findAddresses(runtime, fullName)).toSorted()
-      if (found.join() !== given.join()) return ''
-      return `${[...new Set([ips[at], fullName, host])].join(' ')}\n`
+      // A single address often has a full name without a record, or one with further addresses.
+      const isOnlyReverse = ips.length === 1 && !this.#hosts.includes(fullName)
+      const fits = isOnlyReverse
+        ? found.length === 0 || given.every(ip => found.includes(ip))
+        : found.join() === given.join()
+      if (fits) return `${[...new Set([ips[at], fullName, host])].join(' ')}\n`
+      // Without its line, the NameNode would exit if it became active while the name servers are down.
+      return ips.length === 1 ? `${ips[at]} ${host}\n` : ''
     })
     const all = await Promise.all(lines)
     return all.includes('') ? '' : all.join('')
