@@ -56,7 +56,7 @@ function openDisk(...paths) {
 
 async function openSegment() {
   const world = openDisk()
-  const options = { firstTxid: 1, layoutVersion: -67, growthBytes: 100 }
+  const options = { firstTxid: 1, layoutVersion: -67, growthBytes: 100, clock: { now: () => 0 } }
   const segment = await EditLogSegment.create(world.disk, '/j/edits', options)
   expect(world.take()).toEqual(['open /j/edits create', 'write 0 +100', 'sync', 'syncDirectory /j'])
   return {
@@ -75,6 +75,24 @@ test('a segment grows by whole steps, and only when its edits do not fit', async
     'writeDurably 100 +1',
     'writeDurably 101 +10',
   ])
+})
+
+test.each([
+  [0, ['write 98304 +32768', 'write 131072 +32768', 'write 163840 +32768']],
+  [10, ['write 98304 +32768', 'write 131072 +65536']],
+])('if a write takes %i ms, the padding for a small batch is %j', async (writeMs, writes) => {
+  const { disk, take } = openDisk()
+  const calls = []
+  const now = () => {
+    for (const call of take()) calls.push(call)
+    return calls.length * writeMs
+  }
+  const options = { firstTxid: 1, layoutVersion: -67, growthBytes: 98304, clock: { now } }
+  const segment = await EditLogSegment.create(disk, '/j/edits', options)
+  await segment.append(new Uint8Array(98304 - 8), true)
+  take()
+  await segment.append(new Uint8Array(1), true)
+  expect([...calls, ...take()]).toEqual([...writes, 'writeDurably 98304 +1'])
 })
 
 test.each([

@@ -7,7 +7,7 @@
  * reopened and truncated to the length that the last successful sync made durable.
  */
 import { DiskError, parentDirectory, withFile } from '@baton/runtime'
-import type { Disk, DiskFile } from '@baton/runtime'
+import type { Clock, Disk, DiskFile } from '@baton/runtime'
 import { encodeHeader, OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 
@@ -21,11 +21,17 @@ export const GROWTH_BYTES = 1024 * 1024
 const PADDING_PART_BYTES = 32 * 1024
 /** Larger batches fill the padding too soon to make up for the additional writes. */
 const SMALL_BATCH_BYTES_MAX = 1024
+/**
+ * The parts should only reach the cache. If they have taken this long, as on a file system that is
+ * mounted with `sync`, the rest of the padding is written at once.
+ */
+const PARTS_MS_MAX = 5
 
 export interface SegmentOptions {
   readonly firstTxid: number
   readonly layoutVersion: number
   readonly growthBytes: number
+  readonly clock: Pick<Clock, 'now'>
 }
 
 export class EditLogSegment {
@@ -38,6 +44,7 @@ export class EditLogSegment {
   #durableBytes: number
   #sizeBytes: number
   readonly #growthBytes: number
+  readonly #clock: SegmentOptions['clock']
 
   private constructor(disk: Disk, file: DiskFile, headerBytes: number, options: SegmentOptions) {
     this.#disk = disk
@@ -45,6 +52,7 @@ export class EditLogSegment {
     this.path = file.path
     this.firstTxid = options.firstTxid
     this.#growthBytes = options.growthBytes
+    this.#clock = options.clock
     this.#endBytes = headerBytes
     this.#durableBytes = headerBytes
     this.#sizeBytes = options.growthBytes
@@ -95,9 +103,13 @@ export class EditLogSegment {
   }
 
   async #padInParts(from: number): Promise<void> {
-    const part = new Uint8Array(PADDING_PART_BYTES).fill(OP_INVALID)
-    for (let at = from; at < this.#sizeBytes; at += part.length)
-      await this.#file.write(at, part.subarray(0, this.#sizeBytes - at))
+    const lateMs = this.#clock.now() + PARTS_MS_MAX
+    let left = new Uint8Array(this.#sizeBytes - from).fill(OP_INVALID)
+    while (left.length > 0) {
+      const part = this.#clock.now() < lateMs ? left.subarray(0, PADDING_PART_BYTES) : left
+      await this.#file.write(this.#sizeBytes - left.length, part)
+      left = left.subarray(part.length)
+    }
   }
 
   /** False if the file was deleted, moved or replaced. Throws a `DiskError` if that is unknown. */
