@@ -2,7 +2,7 @@
  * Predicts whether our NameNode can resolve its JournalNodes when it becomes active. Baton goes on
  * with a remembered address if the name servers fail, but a NameNode does not.
  */
-import { COMMON_KEYS, fatalJournalLookups, namesToLookUp } from '@baton/hadoop'
+import { COMMON_KEYS, fatalJournalLookups, namesToLookUp, readSearchDomains } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { lookUpAhead, NetworkError, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
@@ -18,7 +18,7 @@ export interface JournalNames {
 }
 
 interface Sources extends JournalNames {
-  readonly runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'network'>
   readonly hostsFile: Pick<HostsFile, 'has'> | undefined
 }
 
@@ -31,6 +31,8 @@ interface Lookup {
 /** A remembered address arrives sooner than this. */
 const REMEMBERED_MS = 200
 const FIRST_LOOKUP_MS = 10_000
+/** The time for reading /etc/resolv.conf. */
+const READ_MS = 200
 
 /** Returns all names that the NameNode may pass to its resolver for the JournalNodes. */
 export function listJournalNames(sources: JournalNames): readonly string[] {
@@ -53,6 +55,20 @@ export function lookUpCompletedNames(runtime: Sources['runtime'], sources: Journ
 
 /** Returns the JournalNodes whose names would end the NameNode, as a message should name them. */
 export async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
+  const found = await findFatalNames(s, limitMs)
+  if (found.length === 0 || !(await hasSearchListChanged(s))) return found
+  // The NameNode may have been restarted with the new list, so only the configured names can be judged.
+  return findFatalNames({ ...s, searchDomains: undefined }, limitMs)
+}
+
+async function hasSearchListChanged({ runtime, local, searchDomains }: Sources): Promise<boolean> {
+  if (searchDomains === undefined) return false
+  const read = readSearchDomains(local.conf, runtime.disk)
+  const present = await within(runtime.clock, READ_MS, read)
+  return present !== undefined && present.join(' ') !== searchDomains.join(' ')
+}
+
+async function findFatalNames(s: Sources, limitMs: number): Promise<readonly string[]> {
   const { configured, members } = planLookups(s)
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
     const areLost = await Promise.all(lookups.map(({ names }) => isLost(s, names, limitMs)))

@@ -67,7 +67,7 @@ export interface SurveyedQuorum {
 }
 
 export interface Sources extends Targets {
-  readonly runtime: Pick<Runtime, 'clock' | 'network'>
+  readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'network'>
   readonly ipc: IpcClient
   readonly access: WebAccess
   /** By the URL of a NameNode's web port. */

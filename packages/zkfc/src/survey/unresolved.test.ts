@@ -38,7 +38,13 @@ const [EAST, WEST] = ['jn1.east.test.', 'jn1.west.test.']
 const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
 
 /** Names without an answer are still being looked up, and an empty answer is a failure. */
-function askWithSearchList(answers, { members, listed = [], asked = new Set(), slow = [] } = {}) {
+function askWithSearchList(answers, options = {}) {
+  const { members, listed = [], asked = new Set(), slow = [] } = options
+  const resolvConf = Buffer.from(options.resolvConf ?? 'search east.test west.test\n')
+  const disk = {
+    stat: async () => ({ size: resolvConf.length }),
+    open: async () => ({ read: async () => resolvConf, close: async () => {} }),
+  }
   const resolve = async host => {
     asked.add(host)
     const ips = answers[host] ?? (await new Promise(() => {}))
@@ -46,9 +52,12 @@ function askWithSearchList(answers, { members, listed = [], asked = new Set(), s
     return ips
   }
   const clock = { after: (_, run) => clearTimeout.bind(undefined, setTimeout(run)) }
-  const keys = [['dfs.namenode.edits.qjournals.resolution-enabled', String(members !== undefined)]]
+  const keys = [
+    ['dfs.namenode.edits.qjournals.resolution-enabled', String(members !== undefined)],
+    ['hadoop.security.token.service.use_ip', 'false'],
+  ]
   const sources = {
-    runtime: { clock, network: { resolve, slowLookups: () => slow } },
+    runtime: { clock, disk, network: { resolve, slowLookups: () => slow } },
     local: { conf: Configuration.fromEntries(keys) },
     journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
     hostsFile: { has: name => listed.includes(name) },
@@ -74,6 +83,18 @@ test.each([
   await askWithSearchList({ [EAST]: IPS }, { asked, slow })
   expect([...asked]).toEqual(names)
 })
+
+test.each([
+  [IPS, []],
+  [[], ['jn1']],
+])(
+  'after a change of the search list, only the configured name counts, here with the addresses %j',
+  async (ips, unresolved) => {
+    const answers = { jn1: ips, [EAST]: [], [WEST]: [], 'jn1.': [] }
+    const found = await askWithSearchList(answers, { resolvConf: 'search north.test\n' })
+    expect(found).toEqual({ unresolved })
+  },
+)
 
 test('the hosts file helps such a NameNode only with a completed name', async () => {
   const ask = name => askWithSearchList({ [WEST]: [] }, { listed: [name] })
