@@ -34,6 +34,18 @@ test('a missing directory is a fault only while the process runs', async () => {
   expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
 })
 
+test('the checking process survives if it has too few file descriptors to start a child', async () => {
+  const program = `
+    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    const { openSync } = await import('node:fs')
+    const { throws } = await import('node:assert')
+    throws(() => { for (;;) openSync('/dev/null') }, { code: 'EMFILE' })
+    console.log(String(await whyUnwritable(process.pid, '${makeDirectory()}/missing')))`
+  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
+  const { stdout } = await execa('sh', ['-c', 'ulimit -n 512 && exec "$@"', 'sh', ...node])
+  expect(stdout).toBe('undefined')
+})
+
 /** A FUSE file system whose server never answers blocks each access, as a lost NFS server does. */
 test.runIf(mayMount && existsSync('/dev/fuse'))(
   'a hung directory does not keep the checking process from exiting',
