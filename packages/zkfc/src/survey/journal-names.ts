@@ -121,7 +121,7 @@ function planLookups({ local, journal, searchDomains }: JournalNames): {
 }
 
 /**
- * Returns only the first name if it has an address. The NameNode then asks for no other, and the name
+ * Returns only the first name if it still resolves. The NameNode then asks for no other, and the name
  * servers of the other domains may never answer.
  */
 async function listNeeded(
@@ -132,8 +132,10 @@ async function listNeeded(
   const [first, ...others] = names
   if (first === undefined || others.length === 0) return names
   const ips = await within(clock, limitMs, network.resolve(first).catch(unlessUnresolved))
-  const isWithdrawn = network.slowLookups().some(one => one.name === first && one.isWithdrawn)
-  return ips !== undefined && ips.length > 0 && !isWithdrawn ? [first] : names
+  const isOnlyRemembered = network
+    .slowLookups()
+    .some(one => one.name === first && (one.isWithdrawn || one.hasFailed))
+  return ips !== undefined && ips.length > 0 && !isOnlyRemembered ? [first] : names
 }
 
 /** True if one name has failed and none resolves. A first lookup that is only slow proves nothing. */

@@ -84,6 +84,13 @@ test.each([
   expect([...asked]).toEqual(names)
 })
 
+test('a later domain counts if the name server of the first one has begun to fail', async () => {
+  const slow = [{ name: EAST, hasFailed: true }]
+  const ask = ips => askWithSearchList({ [EAST]: IPS, [WEST]: ips }, { slow })
+  expect(await ask(IPS)).toEqual({ unresolved: [] })
+  expect(await ask([])).toEqual({ unresolved: LOST })
+})
+
 test.each([
   [IPS, []],
   [[], ['jn1']],
