@@ -108,9 +108,9 @@ export function testMixedEnsemble(word: string, leader: number): void {
     if (other === undefined) throw new Error('too few servers')
     const before = new Side(ensemble.server(ownSid).client.port)
     const old = await before.connect('old', { timeoutMs: 20_000 })
-    // The two writes need different xids. As in ZooKeeper, a learner that lags takes a txn with the
-    // same session and xid for the answer to its own request.
-    await old.do(exists('/mixed'))
+    // The stale write needs an xid that none of the four requests of `moved` has. As in ZooKeeper, a
+    // learner that lags takes a txn with the same session and xid for the answer to its own request.
+    for (let xid = 1; xid <= 4; xid++) await old.do(exists('/mixed'))
     const moved = clientOf(teardown, other, { id: old.sessionId, password: old.password })
     await moved.setData('/mixed', Buffer.from('moved'))
     expect(await old.do(setData('/mixed', 'stale'))).toBeUndefined()
