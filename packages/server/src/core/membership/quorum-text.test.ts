@@ -33,8 +33,11 @@ test.each([
   expect(readQuorumText(text)).toBeUndefined()
 })
 
-test('an observer in a group is left out of the rule only if it has no weight', () => {
-  const lines = 'server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\nweight.2=3\n'
+test.each([
+  ['an observer', 'server.3=c:1:2:observer\n'],
+  ['a removed server', ''],
+])('%s in a group is left out of the rule only if it has no weight', (_, third) => {
+  const lines = `server.1=a:1:2\nserver.2=b:1:2\n${third}weight.2=3\n`
   expect(readQuorumRule(`${lines}group.1=1:2:3\nweight.3=0`).text).toBe(
     readQuorumText(`${lines}group.1=1:2`).text,
   )

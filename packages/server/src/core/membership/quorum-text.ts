@@ -46,13 +46,13 @@ export function readQuorumText(text: string): QuorumVerifier | undefined {
 
 /**
  * Like `readQuorumText`, for commands that judge a running ensemble. Apache ZooKeeper also accepts
- * an observer in a group. With the weight 0, that observer changes no quorum, and is left out.
+ * an observer or a removed server in a group. With the weight 0, it changes no quorum, and is left out.
  */
 export function readQuorumRule(text: string): QuorumVerifier | undefined {
   const read = parseMembershipText(text)
   if (read === undefined) return undefined
-  const idle = read.servers.filter(({ sid, observer }) => observer && read.weights.get(sid) === 0)
-  const counts = (sid: number): boolean => !idle.some(one => one.sid === sid)
+  const counts = (sid: number): boolean =>
+    read.weights.get(sid) !== 0 || read.servers.some(one => one.sid === sid && !one.observer)
   return toVerifier({
     ...read,
     groups: new Map([...read.groups].map(([group, sids]) => [group, sids.filter(counts)])),
