@@ -1,6 +1,7 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
 # soon. The description of each alert says what to do.
 # If this Prometheus watches several clusters, give the targets of each the label `cluster`.
+# All targets of one cluster need the same value, or no alert compares its NameNodes.
 groups:
   - name: baton
     rules:
