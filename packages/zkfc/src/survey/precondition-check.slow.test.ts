@@ -41,7 +41,10 @@ function reserve(cluster, path, hosts) {
   return withClient(cluster, client => client.setACL(path, acl))
 }
 
-test.each([PARENT, CRUMB])('only a command learns that the ACL of %s is closed', async path => {
+test.each([
+  [PARENT, 'electionAcl'],
+  [CRUMB, 'breadcrumbAcl'],
+])('only a command learns that the ACL of %s is closed', async (path, kind) => {
   const cluster = await start()
   await reserve(cluster, path, ['nn1', 'nn2'])
   const read = () =>
@@ -53,7 +56,7 @@ test.each([PARENT, CRUMB])('only a command learns that the ACL of %s is closed',
   await reserve(cluster, path, ['nn1'])
   expect(await askAsCommand(cluster)).toMatchObject({
     isPossible: false,
-    obstacles: [{ kind: 'electionAcl', text: expect.stringContaining(`${path} does not`) }],
+    obstacles: [{ kind, text: expect.stringContaining(`${path} does not`) }],
   })
   // The other controllers decide by this answer.
   expect(await cluster.askTakeover('nn2')).toMatchObject({ isPossible: true, obstacles: [] })

@@ -12,6 +12,7 @@ import type { ACL, Stat } from '@baton/client'
 import { silentLogger } from '@baton/runtime'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig, ZooKeeperAccess } from '../config/config.ts'
+import type { ClosedZnode } from '../core/readiness/preconditions.ts'
 import { CRUMB_NAME } from './election-znodes.ts'
 import type { SessionRuntime } from './zk-session-io.ts'
 
@@ -53,17 +54,20 @@ export class WriteAccess {
   }
 
   /**
-   * Returns the path of a znode whose ACL forbids such a write, if there is known to be one. `client`
+   * Returns a znode whose ACL forbids such a write, if there is known to be one. `client`
    * is the session of the election, and only reads the ACLs.
    */
-  async findClosedZnode(client: ZooKeeper): Promise<string | undefined> {
+  async findClosedZnode(client: ZooKeeper): Promise<ClosedZnode | undefined> {
     const { parentPath: parent, acl } = this.#config
     const crumb = `${parent}/${CRUMB_NAME}`
     const create: AddWrite = to =>
       to.create(`${parent}/${TRIAL_NAME}`, NO_DATA, { acl, mode: CreateMode.ephemeral })
     const update: AddWrite = to => to.setData(crumb, NO_DATA, { version: NO_VERSION })
-    if (await this.#isDenied(client, parent, Perms.create, create)) return parent
-    return (await this.#isDenied(client, crumb, Perms.write, update)) ? crumb : undefined
+    if (await this.#isDenied(client, parent, Perms.create, create))
+      return { kind: 'electionAcl', path: parent }
+    if (await this.#isDenied(client, crumb, Perms.write, update))
+      return { kind: 'breadcrumbAcl', path: crumb }
+    return undefined
   }
 
   async #isDenied(client: ZooKeeper, path: string, perm: number, add: AddWrite): Promise<boolean> {

@@ -341,6 +341,7 @@ test.each([
   ['nameDirectories', 'repair that disk'],
   ['upgrade', '-bootstrapStandby'],
   ['electionAcl', 'setAcl'],
+  ['breadcrumbAcl', 'setAcl'],
 ])('a switchover refuses a standby with the obstacle %s, and names the remedy', (kind, remedy) => {
   const nameNodes = [1, 2].map(nameNode)
   const obstacles = [{ kind, text: 'nn2 would fail' }]
@@ -351,6 +352,17 @@ test.each([
     isReady: false,
     findings: [{ remedy: expect.stringContaining(remedy) }],
   })
+})
+
+test.each([
+  [['breadcrumbAcl'], true],
+  [['breadcrumbAcl', 'journalNodes'], false],
+  [['electionAcl'], false],
+])('a switchover without fencing agrees to the obstacles %j: %s', (kinds, isReady) => {
+  const nameNodes = [1, 2].map(nameNode)
+  const obstacles = kinds.map(kind => ({ kind, text: 'nn2 would fail' }))
+  Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
+  expect(preflight(status({ nameNodes }), 'nn2', [])).toMatchObject({ isReady })
 })
 
 test.each([

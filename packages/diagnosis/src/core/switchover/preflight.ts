@@ -79,13 +79,17 @@ export function preflight(
   }
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
   if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
+  // After fencing, the breadcrumb is still there.
+  const afterStepDown = allowFencing ? undefined : withoutBreadcrumb(target)
   const checks = [
-    ...runChecks(status, from, target, { pauses, allowLag }),
-    ...checkTakeover(nameNodes, target),
+    ...runChecks(status, from, afterStepDown ?? target, { pauses, allowLag }),
+    ...checkTakeover(nameNodes, afterStepDown ?? target),
     ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
   ]
-  const isBlocked = findings.some(one => stopsSwitchover(one, allowFencing))
+  const isBlocked = findings
+    .filter(({ rule }) => afterStepDown === undefined || rule !== 'not-ready')
+    .some(one => stopsSwitchover(one, allowFencing))
   return {
     nameservice: status.nameservice,
     from,
@@ -98,6 +102,17 @@ export function preflight(
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
+}
+
+/**
+ * A step-down deletes the breadcrumb, and the target then creates its own. Returns the target as it is
+ * then, or undefined unless the ACL of the breadcrumb is its only obstacle.
+ */
+function withoutBreadcrumb(target: NameNodeStatus): NameNodeStatus | undefined {
+  const { takeover } = target
+  const kinds = takeover?.obstacles.map(({ kind }) => kind).filter(kind => kind !== 'fencing')
+  if (!takeover || kinds?.length !== 1 || kinds[0] !== 'breadcrumbAcl') return undefined
+  return { ...target, isReady: true, obstacle: null, takeover: { ...takeover, obstacles: [] } }
 }
 
 function stopsSwitchover(finding: Finding, allowsFencing: boolean): boolean {

@@ -6,7 +6,8 @@
  * | obstacle        | the takeover would fail or serve no data, because                          |
  * | nameDirectories | the NameNode cannot begin a segment in its own directories, so it exits    |
  * | upgrade         | the NameNode has missed an upgrade, so the DataNodes cannot register there |
- * | electionAcl     | an ACL forbids the controller to create the lock or to write the breadcrumb |
+ * | electionAcl     | an ACL forbids the controller to create the lock                           |
+ * | breadcrumbAcl   | an ACL forbids it to overwrite the breadcrumb, which a step-down deletes   |
  *
  * A member that the controller does not reach is no obstacle by itself. The forecast counts it as lost.
  */
@@ -18,8 +19,13 @@ export interface Preconditions {
   readonly unreached: readonly UnreachedMember[]
   readonly editDirectories: EditDirectories | undefined
   readonly versions: StorageVersions | undefined
-  /** The znode whose ACL forbids a write that a takeover needs. */
-  readonly closedZnode: string | undefined
+  readonly closedZnode: ClosedZnode | undefined
+}
+
+/** A znode whose ACL forbids a write that a takeover needs. */
+export interface ClosedZnode {
+  readonly kind: 'electionAcl' | 'breadcrumbAcl'
+  readonly path: string
 }
 
 /** The directories in which the running NameNode keeps its own copy of the edits. */
@@ -93,8 +99,8 @@ function checkUpgrade(id: string, versions: StorageVersions): readonly Obstacle[
   return [{ kind: 'upgrade', text }]
 }
 
-function checkAcl(id: string, closedZnode: string | undefined): readonly Obstacle[] {
+function checkAcl(id: string, closedZnode: ClosedZnode | undefined): readonly Obstacle[] {
   if (closedZnode === undefined) return []
-  const text = `the ACL of ${closedZnode} does not let the controller of ${id} write`
-  return [{ kind: 'electionAcl', text }]
+  const text = `the ACL of ${closedZnode.path} does not let the controller of ${id} write`
+  return [{ kind: closedZnode.kind, text }]
 }

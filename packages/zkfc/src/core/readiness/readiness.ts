@@ -49,6 +49,7 @@ export interface Obstacle {
     | 'nameDirectories'
     | 'upgrade'
     | 'electionAcl'
+    | 'breadcrumbAcl'
     | 'unknownNameNode'
     | 'manualFailover'
     | 'rights'

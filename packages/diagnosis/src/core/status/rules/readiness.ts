@@ -209,10 +209,8 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(view, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
     never: `fail over before that, or start ${id} with -upgrade`,
   }),
-  electionAcl: (_, { id, host }, { text }) => ({
-    why: `${text}, so it could not take over`,
-    remedy: `give the controller of ${id} all rights to that znode with setAcl in ${cmd`baton zkcli`}. If the ACL is right, correct ha.zookeeper.auth or the controller's login on ${host}, and restart that controller`,
-  }),
+  electionAcl: explainAcl,
+  breadcrumbAcl: explainAcl,
   unknownNameNode: (view, { host }, { text }) =>
     view.active.length === 0
       ? undefined
@@ -234,6 +232,13 @@ function explainObstacles(view: View, node: NameNodeFacts): readonly Found[] {
     const found = EXPLANATIONS[kind]?.(view, node, obstacle)
     return found ? { ...about('namenode', node.id), gist: text, quoted: [text], ...found } : []
   })
+}
+
+function explainAcl(_: View, { id, host }: NameNodeFacts, { text }: Obstacle): Explanation {
+  return {
+    why: `${text}, so it could not take over`,
+    remedy: `give the controller of ${id} all rights to that znode with setAcl in ${cmd`baton zkcli`}. If the ACL is right, correct ha.zookeeper.auth or the controller's login on ${host}, and restart that controller`,
+  }
 }
 
 function explainJournalNodes(view: View, node: NameNodeFacts, { text }: Obstacle): Explanation {
