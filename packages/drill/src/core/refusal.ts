@@ -16,7 +16,7 @@ export function requireReadiness(status: NameserviceStatus, plan: Preflight): vo
   // A drill needs a stricter check than a planned switchover, because it may kill or suspend the
   // active NameNode. If the standby then failed to take over, the cluster would have no working
   // NameNode. So the drill also requires that `baton status` predicts a successful failover.
-  if (status.verdict.outcome !== 'ready' || !plan.isReady) {
+  if (status.verdict.outcome !== 'ready' || !plan.isReady || plan.to.isReady === false) {
     throw new Refusal('a drill needs a cluster in which a failover would work')
   }
   if (state !== 'standby' || isHealthy !== true) {

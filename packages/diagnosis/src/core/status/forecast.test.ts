@@ -356,6 +356,7 @@ test.each([
 
 test.each([
   [['breadcrumbAcl'], true],
+  [['breadcrumbAcl', 'lag'], true],
   [['breadcrumbAcl', 'journalNodes'], false],
   [['electionAcl'], false],
 ])('a switchover without fencing agrees to the obstacles %j: %s', (kinds, isReady) => {
@@ -363,6 +364,21 @@ test.each([
   const obstacles = kinds.map(kind => ({ kind, text: 'nn2 would fail' }))
   Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
   expect(preflight(status({ nameNodes }), 'nn2', [])).toMatchObject({ isReady })
+})
+
+test('a switchover refuses a closed breadcrumb that the old controller would not delete', () => {
+  const nameNodes = [1, 2].map(nameNode)
+  const obstacles = [{ kind: 'breadcrumbAcl', text: 'nn2 would fail' }]
+  Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
+  const lock = { namenodeId: 'nn1' }
+  const election = tell({ isFormatted: true, lock, breadcrumb: 'nn2', pauses: [] })
+  expect(preflight(status({ nameNodes, election }), 'nn2', []).isReady).toBe(false)
+
+  const underHadoop = status({ nameNodes })
+  underHadoop.nameNodes[0].controller.report = null
+  expect(preflight(underHadoop, 'nn2', []).checks).toContainEqual(
+    expect.objectContaining({ name: 'takeover by nn2', isOk: false }),
+  )
 })
 
 test.each([

@@ -80,7 +80,8 @@ export function preflight(
   const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
   if (target === undefined) return { obstacle: `no NameNode can take over from ${from.id}` }
   // After fencing, the breadcrumb is still there.
-  const afterStepDown = allowFencing ? undefined : withoutBreadcrumb(target)
+  const afterStepDown =
+    !allowFencing && deletesBreadcrumb(status, from) ? withoutBreadcrumb(target) : undefined
   const checks = [
     ...runChecks(status, from, afterStepDown ?? target, { pauses, allowLag }),
     ...checkTakeover(nameNodes, afterStepDown ?? target),
@@ -105,12 +106,23 @@ export function preflight(
 }
 
 /**
- * A step-down deletes the breadcrumb, and the target then creates its own. Returns the target as it is
- * then, or undefined unless the ACL of the breadcrumb is its only obstacle.
+ * A controller deletes only its own breadcrumb. Hadoop's also leaves it if the step-down takes over 5 s,
+ * and the target then fences the old NameNode.
+ */
+function deletesBreadcrumb({ findings }: NameserviceStatus, from: NameNodeStatus): boolean {
+  const isOwn = findings.every(({ rule }) => rule !== 'breadcrumb-of-other')
+  return isOwn && Boolean(from.controller?.report)
+}
+
+/**
+ * Returns the target as it is when the breadcrumb has been deleted, and it can create its own. Returns
+ * undefined unless the ACL of the breadcrumb is its only obstacle. A lag and fencing have their own checks.
  */
 function withoutBreadcrumb(target: NameNodeStatus): NameNodeStatus | undefined {
   const { takeover } = target
-  const kinds = takeover?.obstacles.map(({ kind }) => kind).filter(kind => kind !== 'fencing')
+  const kinds = takeover?.obstacles
+    .map(({ kind }) => kind)
+    .filter(kind => kind !== 'lag' && kind !== 'fencing')
   if (!takeover || kinds?.length !== 1 || kinds[0] !== 'breadcrumbAcl') return undefined
   return { ...target, isReady: true, obstacle: null, takeover: { ...takeover, obstacles: [] } }
 }
