@@ -1,7 +1,7 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
 # soon. The description of each alert says what to do.
 # If this Prometheus watches several clusters, give the targets of each the label `cluster`.
-# All targets of one cluster need the same value, or no alert compares its NameNodes.
+# All targets of one cluster need the same value, or alerts may not compare its NameNodes.
 groups:
   - name: baton
     rules:
@@ -38,7 +38,12 @@ groups:
           summary: 'No NameNode of {{ $labels.nameservice }} is active: clients cannot write'
           description: 'Run baton status, and follow "HDFS is down" in deploy/runbook.md.'
       - alert: BatonTwoActiveNameNodes
-        expr: sum by (cluster, nameservice) (baton_zkfc_namenode_active) > 1
+        # The second part compares controllers that each have a value of `cluster` to themselves.
+        expr: >-
+          sum by (cluster, nameservice) (baton_zkfc_namenode_active) > 1
+          or sum by (nameservice) (
+            baton_zkfc_namenode_active and on (cluster) count by (cluster) (up{job="baton-zkfc"}) == 1
+          ) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -92,6 +97,7 @@ groups:
           description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
         # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
+        # The part after `or` compares controllers that each have a value of `cluster` to themselves.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
           and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1
@@ -99,6 +105,14 @@ groups:
           unless on (cluster, nameservice) (
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")
             unless on (cluster, nameservice, namenode) baton_zkfc_can_take_over
+          )
+          or count by (nameservice) (
+            baton_zkfc_can_take_over and on (cluster) count by (cluster) (up{job="baton-zkfc"}) == 1
+          ) > 1
+          unless on (nameservice) (baton_zkfc_can_take_over == 1 or baton_zkfc_paused == 1)
+          unless on (nameservice) (
+            label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")
+            unless on (nameservice, namenode) baton_zkfc_can_take_over
           )
         for: 10m
         labels: { severity: warning }

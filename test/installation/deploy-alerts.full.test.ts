@@ -102,7 +102,7 @@ const CASES = [
 
 function seriesOf(controllers, cluster) {
   return Object.entries(controllers).flatMap(([id, metrics]) =>
-    Object.entries(metrics).map(([signature, value]) => {
+    Object.entries({ up: 1, ...metrics }).map(([signature, value]) => {
       const [name, labels = ''] = signature.split(' ')
       const series =
         name === 'up'
@@ -140,10 +140,23 @@ const ALONE = CASES.map(one => testOf({ '': one }))
 const BESIDE_OTHERS = CASES.flatMap(one =>
   NEIGHBORS.map(other => testOf({ 'cluster="east",': one, 'cluster="west",': other })),
 )
+/** One cluster whose controllers have different labels. Its alerts have no `cluster`. */
+const SPLIT = [
+  ['a split, healthy cluster', STANDBY, []],
+  ['a split cluster with two active NameNodes', ACTIVE, ['TwoActiveNameNodes', 'NoStandby']],
+  ['a split cluster with an unfit standby', UP, ['NoStandby']],
+].map(([name, nn2, alerts]) =>
+  testOf({
+    '': [name, {}, alerts],
+    'cluster="east",': ['nn1', { nn1: ACTIVE }, []],
+    'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE } }, []],
+  }),
+)
 
 test.each([
   ['are silent on healthy clusters, and fire in outages', ALONE],
   ['keep clusters apart whose nameservices have the same name', BESIDE_OTHERS],
+  ['compare two controllers that have different values of the label cluster', SPLIT],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
   onTestFinished(remove)
