@@ -53,7 +53,7 @@ import { quorumAddressBy } from '../core/membership/list-difference.ts'
 import { FALSE_ALARM_PAUSE_MS, HostTimeoutOffer } from '../core/zab/host-timeout.ts'
 import { Following } from './following.ts'
 import { Leading } from './leading.ts'
-import type { Advice } from '../core/membership/list-advice.ts'
+import { adviceAtStart, type Advice } from '../core/membership/list-advice.ts'
 import { computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import type { MembershipTracker } from '../core/membership/membership-tracker.ts'
@@ -236,7 +236,9 @@ export class QuorumPeer {
   }
 
   async start(): Promise<void> {
-    const { quorumNetwork, quorum } = this.#context
+    const { quorumNetwork, quorum, logger } = this.#context
+    const advice = adviceAtStart(this.#lists.own, quorum.verifier)
+    if (advice !== undefined) logger.warn({}, advice)
     const { quorum: address } = quorumBindAddresses(quorum)
     this.#listener = await quorumNetwork.listen(address, link => this.#onLearner(link))
     try {

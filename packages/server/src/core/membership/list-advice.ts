@@ -2,6 +2,7 @@
  * Log messages that guide an operator through a change of the membership by rolling restarts. Each
  * says what the state is and what to do next. The rules are in `served-memberships.ts`.
  */
+import { configDifference } from './list-difference.ts'
 import { sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 import { jointMemberships } from './served-memberships.ts'
@@ -27,6 +28,19 @@ export interface Advice {
   readonly text: string
   /** True if the operator still has to act. */
   readonly isDue: boolean
+}
+
+/**
+ * Returns a warning for a starting server whose zoo.cfg (`configured`) is overridden by the result
+ * of a `reconfig` (`own`). The operator may not expect that (`changed-membership-file.ts`).
+ */
+export function adviceAtStart(own: QuorumVerifier, configured: QuorumVerifier): string | undefined {
+  if (configDifference(own.text, configured.text) === undefined) return undefined
+  return (
+    `this server ignores its configured list of servers, because a reconfig replaced that list with ${formatVoters(own)}. ` +
+    'Write the lines that "baton check" prints into zoo.cfg. To return to the configured list instead, ' +
+    'use "baton ensemble", because restarts cannot do that'
+  )
 }
 
 /** Returns what a new leader logs for the operator while the membership changes. */

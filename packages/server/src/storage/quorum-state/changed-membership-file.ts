@@ -15,6 +15,10 @@
  * zoo.cfg, zoo.cfg applies again, and the change is made by restarts
  * (`core/membership/served-memberships.ts`).
  *
+ * If zoo.cfg later gets the first configuration back, the second applies again, and the server warns
+ * at its start. The server cannot tell whether the operator wants that old list, or has undone an
+ * edit by restoring the previous zoo.cfg. In the second case, the old list would count retired servers.
+ *
  * After a second `reconfig`, a third configuration follows: the one that the last change replaced.
  */
 import { readFile, replaceFile } from '@baton/runtime'
