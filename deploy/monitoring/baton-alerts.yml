@@ -5,6 +5,15 @@
 groups:
   - name: baton
     rules:
+      - record: nameservice:baton_split_by_label:present
+        # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
+        # centers: one of them has a value to itself, and no NameNode's id occurs twice.
+        expr: >-
+          group by (nameservice) (
+            count by (cluster, nameservice) (baton_zkfc_namenode_active) == 1
+            unless on (cluster) up{job="baton-zkfc"} == 0
+          )
+          unless on (nameservice) count by (nameservice, namenode) (baton_zkfc_namenode_active) > 1
       - alert: BatonStatusCritical
         expr: max by (cluster, nameservice, rule, about) (baton_status_findings{severity="critical"})
         for: 1m
@@ -38,12 +47,9 @@ groups:
           summary: 'No NameNode of {{ $labels.nameservice }} is active: clients cannot write'
           description: 'Run baton status, and follow "HDFS is down" in deploy/runbook.md.'
       - alert: BatonTwoActiveNameNodes
-        # The second part compares controllers that each have a value of `cluster` to themselves.
         expr: >-
           sum by (cluster, nameservice) (baton_zkfc_namenode_active) > 1
-          or sum by (nameservice) (
-            baton_zkfc_namenode_active and on (cluster) count by (cluster) (up{job="baton-zkfc"}) == 1
-          ) > 1
+          or sum by (nameservice) (baton_zkfc_namenode_active) > 1 and nameservice:baton_split_by_label:present
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -97,7 +103,7 @@ groups:
           description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
         # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
-        # The part after `or` compares controllers that each have a value of `cluster` to themselves.
+        # The part after `or` repeats the rule for a nameservice that the label `cluster` splits.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
           and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1
@@ -106,9 +112,7 @@ groups:
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")
             unless on (cluster, nameservice, namenode) baton_zkfc_can_take_over
           )
-          or count by (nameservice) (
-            baton_zkfc_can_take_over and on (cluster) count by (cluster) (up{job="baton-zkfc"}) == 1
-          ) > 1
+          or count by (nameservice) (baton_zkfc_can_take_over) > 1 and nameservice:baton_split_by_label:present
           unless on (nameservice) (baton_zkfc_can_take_over == 1 or baton_zkfc_paused == 1)
           unless on (nameservice) (
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")

@@ -145,18 +145,26 @@ const SPLIT = [
   ['a split, healthy cluster', STANDBY, []],
   ['a split cluster with two active NameNodes', ACTIVE, ['TwoActiveNameNodes', 'NoStandby']],
   ['a split cluster with an unfit standby', UP, ['NoStandby']],
-].map(([name, nn2, alerts]) =>
-  testOf({
-    '': [name, {}, alerts],
-    'cluster="east",': ['nn1', { nn1: ACTIVE }, []],
-    'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE } }, []],
-  }),
+].flatMap(([name, nn2, alerts]) =>
+  [{}, { nn3: { ...OBSERVER, ...sees('nn2', 'standby') } }].map(observer =>
+    testOf({
+      '': [name, {}, alerts],
+      'cluster="east",': ['nn1', { nn1: ACTIVE, ...observer }, []],
+      'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE } }, []],
+    }),
+  ),
 )
+const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
+/** Two clusters that could be taken for a split one, because a controller reports alone. */
+const NOT_SPLIT = [
+  [MIGRATING, MIGRATING],
+  [['a cluster with other ids', { nn8: ACTIVE, nn9: LOST }, ['ControllerDown']], NEIGHBORS[0]],
+].map(([east, west]) => testOf({ 'cluster="east",': east, 'cluster="west",': west }))
 
 test.each([
   ['are silent on healthy clusters, and fire in outages', ALONE],
-  ['keep clusters apart whose nameservices have the same name', BESIDE_OTHERS],
-  ['compare two controllers that have different values of the label cluster', SPLIT],
+  ['keep clusters apart whose nameservices have the same name', [...BESIDE_OTHERS, ...NOT_SPLIT]],
+  ['compare controllers that have different values of the label cluster', SPLIT],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
   onTestFinished(remove)
