@@ -71,7 +71,12 @@ async function hasSearchListChanged({ runtime, local, searchDomains }: Sources):
 async function findFatalNames(s: Sources, limitMs: number): Promise<readonly string[]> {
   const { configured, members } = planLookups(s)
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
-    const areLost = await Promise.all(lookups.map(({ names }) => isLost(s, names, limitMs)))
+    const areLost = await Promise.all(
+      lookups.map(
+        async one =>
+          (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s, one, limitMs)),
+      ),
+    )
     return lookups.filter((_, at) => areLost[at])
   }
   const [lost, lostMembers] = await Promise.all([findLost(configured), findLost(members)])
@@ -152,6 +157,30 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
     else if (ips !== undefined) return false
   }
   return hasOneFailed
+}
+
+/**
+ * True if our search list may be the only reason why the completed names fail. The NameNode has another
+ * list if it runs with `-Ddns.search`, or if /etc/resolv.conf changed before this controller started.
+ * The signs are that no completed name has ever existed, and that none is the host's full name.
+ */
+async function mayHaveOtherDomain(
+  s: Sources,
+  { host, names }: Lookup,
+  limitMs: number,
+): Promise<boolean> {
+  const { clock, network } = s.runtime
+  const isUnanswered = network.slowLookups().some(one => one.hasFailed && names.includes(one.name))
+  if (isUnanswered || names.includes(host)) return false
+  const remembered = await Promise.all(
+    names.map(name => within(clock, REMEMBERED_MS, network.resolve(name).catch(unlessUnresolved))),
+  )
+  if (remembered.some(ips => ips !== undefined && ips.length > 0)) return false
+  const [ip] = (await within(clock, limitMs, lookUp(s, host))) ?? []
+  if (ip === undefined) return false
+  const fullName = ((await within(clock, limitMs, network.reverse(ip))) ?? ip).toLowerCase()
+  if (!fullName.startsWith(`${host.toLowerCase()}.`)) return !host.includes('.')
+  return names.every(name => name.toLowerCase() !== `${fullName}.`)
 }
 
 function describeLookup({ host, names: [first] }: Lookup): string {

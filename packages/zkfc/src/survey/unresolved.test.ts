@@ -40,6 +40,7 @@ const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
 /** Names without an answer are still being looked up, and an empty answer is a failure. */
 function askWithSearchList(answers, options = {}) {
   const { members, listed = [], asked = new Set(), slow = [] } = options
+  const reverse = async () => options.fullName ?? 'jn1.east.test'
   const resolvConf = Buffer.from(options.resolvConf ?? 'search east.test west.test\n')
   const disk = {
     stat: async () => ({ size: resolvConf.length }),
@@ -57,7 +58,7 @@ function askWithSearchList(answers, options = {}) {
     ['hadoop.security.token.service.use_ip', 'false'],
   ]
   const sources = {
-    runtime: { clock, disk, network: { resolve, slowLookups: () => slow } },
+    runtime: { clock, disk, network: { resolve, reverse, slowLookups: () => slow } },
     local: { conf: Configuration.fromEntries(keys) },
     journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
     hostsFile: { has: name => listed.includes(name) },
@@ -100,6 +101,18 @@ test.each([
     const answers = { jn1: ips, [EAST]: [], [WEST]: [], 'jn1.': [] }
     const found = await askWithSearchList(answers, { resolvConf: 'search north.test\n' })
     expect(found).toEqual({ unresolved })
+  },
+)
+
+test.each([
+  ['is in another domain', { fullName: 'jn1.north.test' }, []],
+  ['is unknown', { fullName: 'jn1' }, []],
+  ['is unknown, and DNS fails', { fullName: 'jn1', slow: [{ name: EAST, hasFailed: true }] }, LOST],
+])(
+  'the NameNode may have another search list, and the full name of its JournalNode %s',
+  async (_, options, unresolved) => {
+    const answers = { jn1: IPS, [EAST]: [], [WEST]: [], 'jn1.': [] }
+    expect(await askWithSearchList(answers, options)).toEqual({ unresolved })
   },
 )
 
