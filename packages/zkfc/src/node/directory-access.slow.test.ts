@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { whyUnwritable } from './directory-access.ts'
+import { createDirectoryCheck, whyUnwritable } from './directory-access.ts'
 
 const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
 const isRoot = process.getuid() === 0
@@ -32,6 +32,19 @@ test('a missing directory is a fault only while the process runs', async () => {
   expect(await whyUnwritable(process.pid, `${top}/relative`)).toBeUndefined()
   expect(await whyUnwritable(process.pid, `${top}/link/missing`)).toBe('the directory is gone')
   expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
+})
+
+test.each([
+  ['java', 'the directory is gone'],
+  ['haproxy', undefined],
+])('if %s holds the port, the fault of a missing directory is: %s', async (name, fault) => {
+  const top = makeDirectory()
+  symlinkSync('/bin/sh', `${top}/${name}`)
+  const child = execa(`${top}/${name}`, ['-c', 'echo; read line'], { reject: false })
+  onTestFinished(() => void child.kill())
+  await once(child.stdout, 'data')
+  const check = createDirectoryCheck({ inThread: run => run() })
+  expect(await check(child.pid, `${top}/missing`)).toBe(fault)
 })
 
 test('the checking process survives if it has too few file descriptors to start a child', async () => {
