@@ -60,7 +60,11 @@ describe('a rehearsal (dry run) of sshfence', () => {
       host1: { exitCode: 255, stderr: 'Permission denied (publickey).' },
     })
     expect(await rehearse(LOGIN, refused)).toMatchObject([
-      { outcome: 'failed', text: expect.stringContaining('host1: the login was refused') },
+      {
+        outcome: 'failed',
+        text: expect.stringContaining('host1: the login was refused'),
+        isLoginRefused: true,
+      },
     ])
   })
 

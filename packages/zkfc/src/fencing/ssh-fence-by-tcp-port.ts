@@ -286,7 +286,7 @@ export class SshFenceByTcpPort implements FenceMethod {
         ? this.#tryCommands(target, signal)
         : this.#tryLogin(target, signal),
     ])
-    return { outcome: login.outcome, text: [login.text, ...keys.problems].join('; ') }
+    return { ...login, text: [login.text, ...keys.problems].join('; ') }
   }
 
   async #judgeKeys(signal: AbortSignal): Promise<RehearsalVerdict> {
@@ -328,7 +328,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       const more = `the permission to kill the NameNode was not tested (${SSH_FENCE_KEYS.rehearsal.key})`
       return { outcome: 'partly', text: `the login to ${target.host} works; ${more}` }
     }
-    return { outcome: 'failed', text: loginCause(result, target) }
+    return failedLogin(result, target)
   }
 
   /**
@@ -340,7 +340,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     const options = { timeoutMs: REHEARSAL_LIMIT_MS, stdin: REMOTE_REHEARSAL, signal }
     const result = await this.#ssh(last, options, silentLogger)
     const said = parseVerdict(result, target)
-    if (said === undefined) return { outcome: 'failed', text: loginCause(result, target) }
+    if (said === undefined) return failedLogin(result, target)
     const { name, cause } = said
     if (name === 'idle' && (await this.#accepts(target))) {
       return { outcome: 'failed', text: refutedCause(cause) }
@@ -464,6 +464,15 @@ function parseVerdict(
   const cause =
     `${target.host} port ${target.port}: ${VERDICTS[name].text}` + (more && ` (${more})`)
   return { name, cause }
+}
+
+/** Matches the errors with which ssh reports that sshd has refused every key. */
+const LOGIN_REFUSED = /Permission denied \(|Too many authentication failures/
+
+function failedLogin(result: ExecResult, target: FenceTarget): RehearsalVerdict {
+  const text = loginCause(result, target)
+  const isLoginRefused = LOGIN_REFUSED.test(result.stderr)
+  return { outcome: 'failed', text, ...(isLoginRefused && { isLoginRefused }) }
 }
 
 /** Explains why the dry run of `sshfence` failed when the remote script printed no result. */

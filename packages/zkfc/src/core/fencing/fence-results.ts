@@ -138,6 +138,8 @@ export interface RehearsalVerdict {
   readonly isUntried?: true
   /** Present with `isUntried` if the method has a check that must not run. Since 0.5. */
   readonly isCheckRefused?: true
+  /** Present with the outcome `failed` if the target's sshd has refused the login. Since 0.11. */
+  readonly isLoginRefused?: true
   /** A mistake in the script that need not make it fail. Since 0.9. */
   readonly flaw?: string
   /**

@@ -125,6 +125,15 @@ test.each([
   expect([core.wakeAt, core.proofs(9_000)[0].outcome]).toEqual([dueMs, outcome])
 })
 
+test('a return repeats no rehearsal while sshd refuses the login of any method', () => {
+  const core = begun()
+  const refused = { ...found('failed')[0], namenodeId: 'nn3', isLoginRefused: true }
+  core.step({ kind: 'rehearsed', found: [...found('failed'), refused] }, 1_000)
+  const dueMs = core.wakeAt
+  returned(core, 9_000)
+  expect([core.wakeAt, core.proofs(9_000)[0].outcome]).toEqual([dueMs, 'failed'])
+})
+
 test('a rehearsal that fails after the return, but began before it, is repeated too', () => {
   const core = begun()
   returned(core, 500)

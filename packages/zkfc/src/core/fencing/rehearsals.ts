@@ -167,6 +167,8 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
       one => one.namenodeId === namenodeId && isFailed(one) && one.atMs >= answeredMs,
     )
     if (!hasFailedMeanwhile || this.#repeatCount >= REPEATS_MAX) return
+    // A repeat runs the whole round, and a burst of refused logins can get this host banned.
+    if (this.#proofs.some(one => one.isLoginRefused)) return
     this.#returnedIds = [...new Set([...this.#returnedIds, namenodeId])]
     this.#dueMs = Math.min(this.#dueMs, Math.max(now, this.#quietUntilMs))
   }
