@@ -7,11 +7,12 @@ groups:
     rules:
       - record: nameservice:baton_split_by_label:present
         # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
-        # centers: one of them has a value to itself, and no NameNode's id occurs twice.
+        # centers: one of them has had a value to itself for a day, and no NameNode's id occurs twice.
         expr: >-
           group by (nameservice) (
-            count by (cluster, nameservice) (baton_zkfc_namenode_active) == 1
-            unless on (cluster) up{job="baton-zkfc"} == 0
+            count by (cluster, nameservice) (
+              group by (cluster, nameservice, namenode) (max_over_time(baton_zkfc_namenode_active[1d]))
+            ) == 1
           )
           unless on (nameservice) count by (nameservice, namenode) (baton_zkfc_namenode_active) > 1
       - alert: BatonStatusCritical
@@ -75,6 +76,9 @@ groups:
               unless ignoring (state) baton_zkfc_namenode_health{state="initializing"} == 1
             )
           ) == 0
+          unless on (nameservice) (
+            baton_zkfc_session_connected == 1 and on (nameservice) nameservice:baton_split_by_label:present
+          )
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -145,6 +145,7 @@ const SPLIT = [
   ['a split, healthy cluster', STANDBY, []],
   ['a split cluster with two active NameNodes', ACTIVE, ['TwoActiveNameNodes', 'NoStandby']],
   ['a split cluster with an unfit standby', UP, ['NoStandby']],
+  ['a split cluster whose standby has no session', { ...UP, session_connected: 0 }, ['NoStandby']],
 ].flatMap(([name, nn2, alerts]) =>
   [{}, { nn3: { ...OBSERVER, ...sees('nn2', 'standby') } }].map(observer =>
     testOf({
@@ -158,7 +159,14 @@ const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
 /** Two clusters that could be taken for a split one, because a controller reports alone. */
 const NOT_SPLIT = [
   [MIGRATING, MIGRATING],
-  [['a cluster with other ids', { nn8: ACTIVE, nn9: LOST }, ['ControllerDown']], NEIGHBORS[0]],
+  [
+    [
+      'a cluster with other ids',
+      { nn8: ACTIVE, nn9: { ...LOST, namenode_active: '0 stale _' } },
+      ['ControllerDown'],
+    ],
+    NEIGHBORS[0],
+  ],
 ].map(([east, west]) => testOf({ 'cluster="east",': east, 'cluster="west",': west }))
 
 test.each([
