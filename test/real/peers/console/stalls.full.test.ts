@@ -99,7 +99,12 @@ for (const [name, setup] of Object.entries(RELEASES)) {
       expect(await page.locator('.stalls li').last().innerText()).toContain(SENTENCES.groupLookups)
       expect(await page.locator('.lane .stall').count()).toBe(stalls.length)
       expect(await page.locator('.lanes').innerText()).toContain('marks the stalls')
-      expect(await page.locator('.stalls li').first().innerText()).toContain(stalls[0].advice)
+      // The console adds its configuration to each command, so that the reader can paste it.
+      const advice = stalls[0].advice.replace(
+        'baton switchover',
+        `baton --conf ${cluster.configuration} switchover`,
+      )
+      expect(await page.locator('.stalls li').first().innerText()).toContain(advice)
     })
 
     test("the standby's nearly full heap is a warning", async () => {
