@@ -7,7 +7,7 @@ groups:
     rules:
       - record: nameservice:baton_split_by_label:present
         # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
-        # centers: one of them has had a value to itself for a day, and no NameNode's id occurs twice.
+        # centers: one of them has shared its value with no other in the last day, and no NameNode's id occurs twice.
         expr: >-
           group by (nameservice) (
             count by (cluster, nameservice) (

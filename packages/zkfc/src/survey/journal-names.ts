@@ -73,8 +73,7 @@ async function findFatalNames(s: Sources, limitMs: number): Promise<readonly str
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
     const areLost = await Promise.all(
       lookups.map(
-        async one =>
-          (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s, one, limitMs)),
+        async one => (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s, one)),
       ),
     )
     return lookups.filter((_, at) => areLost[at])
@@ -162,25 +161,23 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
 /**
  * True if our search list may be the only reason why the completed names fail. The NameNode has another
  * list if it runs with `-Ddns.search`, or if /etc/resolv.conf changed before this controller started.
- * The signs are that no completed name has ever existed, and that none is the host's full name.
+ * Our list counts as right if a completed name has ever existed, or if /etc/hosts has it without the dot.
  */
-async function mayHaveOtherDomain(
-  s: Sources,
-  { host, names }: Lookup,
-  limitMs: number,
-): Promise<boolean> {
+async function mayHaveOtherDomain(s: Sources, { host, names }: Lookup): Promise<boolean> {
   const { clock, network } = s.runtime
-  const isUnanswered = network.slowLookups().some(one => one.hasFailed && names.includes(one.name))
-  if (isUnanswered || names.includes(host)) return false
-  const remembered = await Promise.all(
-    names.map(name => within(clock, REMEMBERED_MS, network.resolve(name).catch(unlessUnresolved))),
-  )
-  if (remembered.some(ips => ips !== undefined && ips.length > 0)) return false
-  const [ip] = (await within(clock, limitMs, lookUp(s, host))) ?? []
-  if (ip === undefined) return false
-  const fullName = ((await within(clock, limitMs, network.reverse(ip))) ?? ip).toLowerCase()
-  if (!fullName.startsWith(`${host.toLowerCase()}.`)) return !host.includes('.')
-  return names.every(name => name.toLowerCase() !== `${fullName}.`)
+  const completed = names.filter(name => name !== `${host}.`)
+  const isSilent = network.slowLookups().some(one => one.hasFailed && completed.includes(one.name))
+  if (isSilent || completed.length === 0 || names.includes(host)) return false
+  // These lookups also return the addresses that a name once had. A late answer lifts no obstacle.
+  const resolve = (name: string) =>
+    within(clock, REMEMBERED_MS, network.resolve(name).catch(unlessUnresolved))
+  const spellings = [...names, ...completed.map(name => name.slice(0, -1))]
+  const [[ip] = [], ...answers] = await Promise.all([host, ...spellings].map(resolve))
+  if (ip === undefined || answers.some(ips => ips?.length !== 0)) return false
+  if (!host.includes('.')) return true
+  // A name with dots needs the search list only if it is the beginning of the host's full name.
+  const fullName = await within(clock, REMEMBERED_MS, network.reverse(ip))
+  return fullName?.toLowerCase().startsWith(`${host.toLowerCase()}.`) === true
 }
 
 function describeLookup({ host, names: [first] }: Lookup): string {

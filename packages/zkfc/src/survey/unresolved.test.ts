@@ -40,7 +40,6 @@ const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
 /** Names without an answer are still being looked up, and an empty answer is a failure. */
 function askWithSearchList(answers, options = {}) {
   const { members, listed = [], asked = new Set(), slow = [] } = options
-  const reverse = async () => options.fullName ?? 'jn1.east.test'
   const resolvConf = Buffer.from(options.resolvConf ?? 'search east.test west.test\n')
   const disk = {
     stat: async () => ({ size: resolvConf.length }),
@@ -58,7 +57,7 @@ function askWithSearchList(answers, options = {}) {
     ['hadoop.security.token.service.use_ip', 'false'],
   ]
   const sources = {
-    runtime: { clock, disk, network: { resolve, reverse, slowLookups: () => slow } },
+    runtime: { clock, disk, network: { resolve, slowLookups: () => slow } },
     local: { conf: Configuration.fromEntries(keys) },
     journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
     hostsFile: { has: name => listed.includes(name) },
@@ -105,14 +104,17 @@ test.each([
 )
 
 test.each([
-  ['is in another domain', { fullName: 'jn1.north.test' }, []],
-  ['is unknown', { fullName: 'jn1' }, []],
-  ['is unknown, and DNS fails', { fullName: 'jn1', slow: [{ name: EAST, hasFailed: true }] }, LOST],
+  ['no completed name has ever existed', {}, [], []],
+  ['only the lookup without a domain fails', {}, ['jn1.'], []],
+  ['/etc/hosts has a completed name without its dot', { 'jn1.east.test': IPS }, [], LOST],
+  ['the name server of a completed name fails', {}, [EAST], LOST],
 ])(
-  'the NameNode may have another search list, and the full name of its JournalNode %s',
-  async (_, options, unresolved) => {
-    const answers = { jn1: IPS, [EAST]: [], [WEST]: [], 'jn1.': [] }
-    expect(await askWithSearchList(answers, options)).toEqual({ unresolved })
+  'the JournalNodes that count as unresolved for a NameNode that may have another search list, if %s',
+  async (_, known, failed, unresolved) => {
+    const unknown = [EAST, WEST, 'jn1.', 'jn1.east.test', 'jn1.west.test'].map(name => [name, []])
+    const answers = { jn1: IPS, ...Object.fromEntries(unknown), ...known }
+    const slow = failed.map(name => ({ name, hasFailed: true }))
+    expect(await askWithSearchList(answers, { slow })).toEqual({ unresolved })
   },
 )
 
