@@ -226,9 +226,9 @@ export class NamespaceFabric implements CuttableFabric {
     await this.#in(this.#hub, `link set ${ours} address ${GATEWAY.mac} up`)
     await this.#in(this.#hub, `route add ${this.#host(last)}/32 dev ${ours}`)
     // The router's end of the link has no IP address. With proxy ARP, it answers for all hosts
-    // behind the router.
-    const proxy = `echo 1 >/proc/sys/net/ipv4/conf/${ours}/proxy_arp`
-    await this.#hub.run(['sh', '-c', proxy])
+    // behind the router. By default it would wait up to 0.8 s before it answers, which no real host does.
+    const proxy = `cd /proc/sys/net/ipv4; echo 1 >conf/${ours}/proxy_arp; echo 0 >neigh/${ours}/proxy_delay`
+    await this.#hub.run(['sh', '-ec', proxy])
   }
 
   async #in(namespace: Namespace, line: string): Promise<void> {
