@@ -43,13 +43,16 @@ export function listJournalNames(sources: JournalNames): readonly string[] {
 /** Looks up the completed names. Without an earlier answer, a silent name server would look like a slow one. */
 export function lookUpCompletedNames(runtime: Sources['runtime'], sources: JournalNames): void {
   const { configured, members } = planLookups(sources)
-  for (const { names } of [...configured, ...members]) {
-    void listNeeded(runtime, names, FIRST_LOOKUP_MS).then(needed =>
+  for (const lookup of [...configured, ...members]) {
+    void listNeeded(runtime, lookup.names, FIRST_LOOKUP_MS).then(needed => {
+      // If the first name does not resolve, `mayHaveOtherDomain` also needs the names without a dot.
+      const more = needed.length > 1 ? listCompleted(lookup).map(withoutDot) : []
+      const names = [...needed.filter(name => name.endsWith('.')), ...more]
       lookUpAhead(
         runtime.network,
-        needed.filter(name => name.endsWith('.')).map(host => ({ host })),
-      ),
-    )
+        names.map(host => ({ host })),
+      )
+    })
   }
 }
 
@@ -161,24 +164,33 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
 /**
  * True if our search list may be the only reason why the completed names fail. The NameNode has another
  * list if it runs with `-Ddns.search`, or if /etc/resolv.conf changed before this controller started.
- * Our list counts as right if a completed name has ever existed, or if /etc/hosts has it without the dot.
+ * Our list counts as right if a completed name has resolved since that start, with or without its dot.
+ * If /etc/hosts has only the short name, a record that was withdrawn earlier looks like another list.
  */
-async function mayHaveOtherDomain(s: Sources, { host, names }: Lookup): Promise<boolean> {
+async function mayHaveOtherDomain(s: Sources, lookup: Lookup): Promise<boolean> {
+  const { host, names } = lookup
   const { clock, network } = s.runtime
-  const completed = names.filter(name => name !== `${host}.`)
+  const completed = listCompleted(lookup)
   const isSilent = network.slowLookups().some(one => one.hasFailed && completed.includes(one.name))
-  if (isSilent || completed.length === 0 || names.includes(host)) return false
-  // These lookups also return the addresses that a name once had. A late answer lifts no obstacle.
+  if (isSilent || completed.length === 0) return false
+  // These lookups return a remembered address in time. The answer "no such name" may come later.
   const resolve = (name: string) =>
     within(clock, REMEMBERED_MS, network.resolve(name).catch(unlessUnresolved))
-  const spellings = [...names, ...completed.map(name => name.slice(0, -1))]
+  const spellings = [...names, ...completed.map(withoutDot)]
   const [[ip] = [], ...answers] = await Promise.all([host, ...spellings].map(resolve))
-  if (ip === undefined || answers.some(ips => ips?.length !== 0)) return false
+  if (ip === undefined || answers.some(ips => ips !== undefined && ips.length > 0)) return false
   if (!host.includes('.')) return true
   // A name with dots needs the search list only if it is the beginning of the host's full name.
   const fullName = await within(clock, REMEMBERED_MS, network.reverse(ip))
   return fullName?.toLowerCase().startsWith(`${host.toLowerCase()}.`) === true
 }
+
+/** Returns the names that end with a domain of the search list. */
+function listCompleted({ host, names }: Lookup): readonly string[] {
+  return names.filter(name => name !== host && name !== `${host}.`)
+}
+
+const withoutDot = (name: string): string => name.slice(0, -1)
 
 function describeLookup({ host, names: [first] }: Lookup): string {
   return first === host ? host : `${host} (which the NameNode looks up as "${first}")`

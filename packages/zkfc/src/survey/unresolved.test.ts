@@ -67,7 +67,11 @@ function askWithSearchList(answers, options = {}) {
 }
 
 test.each([
-  ['only the name without a dot resolves', { jn1: IPS, [EAST]: [], [WEST]: [], 'jn1.': [] }, LOST],
+  [
+    'only the names without a dot resolve',
+    { jn1: IPS, 'jn1.east.test': IPS, [EAST]: [], [WEST]: [], 'jn1.': [] },
+    LOST,
+  ],
   ['a later domain has the name', { [EAST]: [], [WEST]: IPS }, []],
   ['the known name fails, and the others get no answer', { [WEST]: [] }, LOST],
   ['all first lookups are still running', {}, []],
@@ -104,7 +108,8 @@ test.each([
 )
 
 test.each([
-  ['no completed name has ever existed', {}, [], []],
+  ['no completed name has resolved yet', {}, [], []],
+  ['a first lookup without the dot takes long', { 'jn1.west.test': undefined }, [], []],
   ['only the lookup without a domain fails', {}, ['jn1.'], []],
   ['/etc/hosts has a completed name without its dot', { 'jn1.east.test': IPS }, [], LOST],
   ['the name server of a completed name fails', {}, [EAST], LOST],
