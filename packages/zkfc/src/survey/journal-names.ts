@@ -4,7 +4,7 @@
  */
 import { COMMON_KEYS, fatalJournalLookups, namesToLookUp, readSearchDomains } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { lookUpAhead, NetworkError, within } from '@baton/runtime'
+import { NetworkError, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 
@@ -44,14 +44,13 @@ export function listJournalNames(sources: JournalNames): readonly string[] {
 export function lookUpCompletedNames(runtime: Sources['runtime'], sources: JournalNames): void {
   const { configured, members } = planLookups(sources)
   for (const lookup of [...configured, ...members]) {
-    void listNeeded(runtime, lookup.names, FIRST_LOOKUP_MS).then(needed => {
-      // If the first name does not resolve, `mayHaveOtherDomain` also needs the names without a dot.
-      const more = needed.length > 1 ? listCompleted(lookup).map(withoutDot) : []
-      const names = [...needed.filter(name => name.endsWith('.')), ...more]
-      lookUpAhead(
-        runtime.network,
-        names.map(host => ({ host })),
+    void listNeeded(runtime, lookup.names, FIRST_LOOKUP_MS).then(async needed => {
+      const asked = needed.filter(name => name.endsWith('.'))
+      const answers = await Promise.all(
+        asked.map(name => runtime.network.resolve(name).catch(unlessUnresolved)),
       )
+      // Every survey will then make this check, which needs earlier answers too.
+      if (answers.every(ips => ips.length === 0)) await mayHaveOtherDomain(runtime, lookup)
     })
   }
 }
@@ -76,7 +75,8 @@ async function findFatalNames(s: Sources, limitMs: number): Promise<readonly str
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
     const areLost = await Promise.all(
       lookups.map(
-        async one => (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s, one)),
+        async one =>
+          (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s.runtime, one)),
       ),
     )
     return lookups.filter((_, at) => areLost[at])
@@ -167,16 +167,17 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
  * Our list counts as right if a completed name has resolved since that start, with or without its dot.
  * If /etc/hosts has only the short name, a record that was withdrawn earlier looks like another list.
  */
-async function mayHaveOtherDomain(s: Sources, lookup: Lookup): Promise<boolean> {
-  const { host, names } = lookup
-  const { clock, network } = s.runtime
-  const completed = listCompleted(lookup)
+async function mayHaveOtherDomain(
+  { clock, network }: Sources['runtime'],
+  { host, names }: Lookup,
+): Promise<boolean> {
+  const completed = names.filter(name => name !== host && name !== `${host}.`)
   const isSilent = network.slowLookups().some(one => one.hasFailed && completed.includes(one.name))
   if (isSilent || completed.length === 0) return false
   // These lookups return a remembered address in time. The answer "no such name" may come later.
   const resolve = (name: string) =>
     within(clock, REMEMBERED_MS, network.resolve(name).catch(unlessUnresolved))
-  const spellings = [...names, ...completed.map(withoutDot)]
+  const spellings = [...names, ...completed.map(name => name.slice(0, -1))]
   const [[ip] = [], ...answers] = await Promise.all([host, ...spellings].map(resolve))
   if (ip === undefined || answers.some(ips => ips !== undefined && ips.length > 0)) return false
   if (!host.includes('.')) return true
@@ -184,13 +185,6 @@ async function mayHaveOtherDomain(s: Sources, lookup: Lookup): Promise<boolean> 
   const fullName = await within(clock, REMEMBERED_MS, network.reverse(ip))
   return fullName?.toLowerCase().startsWith(`${host.toLowerCase()}.`) === true
 }
-
-/** Returns the names that end with a domain of the search list. */
-function listCompleted({ host, names }: Lookup): readonly string[] {
-  return names.filter(name => name !== host && name !== `${host}.`)
-}
-
-const withoutDot = (name: string): string => name.slice(0, -1)
 
 function describeLookup({ host, names: [first] }: Lookup): string {
   return first === host ? host : `${host} (which the NameNode looks up as "${first}")`
