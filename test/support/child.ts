@@ -192,8 +192,10 @@ export async function until<T>(
   }
 }
 
+/** Returns the end of a log. It leaves out Java's stack frames, which would displace the cause. */
 function tail(text: string): string {
-  return text.split('\n').slice(-25).join('\n')
+  const lines = text.split('\n').filter(line => !line.startsWith('\tat '))
+  return lines.slice(-25).join('\n')
 }
 
 export async function canConnect(host: string, port: number): Promise<boolean> {
