@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
 import { EditWriter } from '../../../support/edit-writer.ts'
 import { HadoopCluster, otherThan } from '../../../support/hadoop-cluster.ts'
 import type { JournalNodeKind } from '../../../support/journal-node-process.ts'
+import { openLocalSegments, PADDING } from './local-segments.ts'
 
 /*
  * Replaces three restarted Java JournalNodes with Baton's on the same directories, one at a time,
@@ -107,6 +108,11 @@ test('Baton replaces each Java JournalNode, and no edit is lost', async () => {
   for (const index of INDEXES) await restart(index, 'baton')
   const dead = await cluster.active()
   await takeOver()
+  // The kill came just as a segment began, so the NameNode may not have written its header yet. That
+  // would end it at its next activation, also with Hadoop's parts: see `segment-without-header`.
+  for (const file of openLocalSegments(cluster, dead)) {
+    if (readFileSync(file).every(byte => byte === PADDING)) rmSync(file)
+  }
   await cluster.startNameNode(dead)
   await cluster.untilStandby(dead)
 })
