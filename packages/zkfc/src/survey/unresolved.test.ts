@@ -1,6 +1,8 @@
+import { setImmediate } from 'node:timers/promises'
 import { Configuration } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
 import { expect, test } from 'vitest'
+import { lookUpCompletedNames } from './journal-names.ts'
 import { survey } from './surveyor.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
@@ -38,8 +40,8 @@ const [EAST, WEST] = ['jn1.east.test.', 'jn1.west.test.']
 const LOST = [`jn1 (which the NameNode looks up as "${EAST}")`]
 
 /** Names without an answer are still being looked up, and an empty answer is a failure. */
-function askWithSearchList(answers, options = {}) {
-  const { members, listed = [], asked = new Set(), slow = [] } = options
+function withSearchList(answers, options = {}) {
+  const { name = 'jn1', fullName, members, listed = [], asked = new Set(), slow = [] } = options
   const resolvConf = Buffer.from(options.resolvConf ?? 'search east.test west.test\n')
   const disk = {
     stat: async () => ({ size: resolvConf.length }),
@@ -56,14 +58,23 @@ function askWithSearchList(answers, options = {}) {
     ['dfs.namenode.edits.qjournals.resolution-enabled', String(members !== undefined)],
     ['hadoop.security.token.service.use_ip', 'false'],
   ]
-  const sources = {
-    runtime: { clock, disk, network: { resolve, slowLookups: () => slow } },
+  const network = { resolve, reverse: async () => fullName, slowLookups: () => slow }
+  return {
+    runtime: { clock, disk, network },
     local: { conf: Configuration.fromEntries(keys) },
-    journal: { configured: [{ host: 'jn1' }], journalNodes: members?.map(host => ({ host })) },
-    hostsFile: { has: name => listed.includes(name) },
+    journal: { configured: [{ host: name }], journalNodes: members?.map(host => ({ host })) },
+    hostsFile: { has: one => listed.includes(one) },
     searchDomains: ['east.test', 'west.test'],
   }
-  return survey(sources, { unresolved: 1000 })
+}
+
+const askWithSearchList = (answers, options) =>
+  survey(withSearchList(answers, options), { unresolved: 1000 })
+
+/** Returns answers in which `name` resolves, but none of the spellings that the search list gives. */
+function onlyAsItIs(name) {
+  const spellings = ['.', '.east.test.', '.west.test.', '.east.test', '.west.test']
+  return { [name]: IPS, ...Object.fromEntries(spellings.map(end => [name + end, []])) }
 }
 
 test.each([
@@ -116,10 +127,39 @@ test.each([
 ])(
   'the JournalNodes that count as unresolved for a NameNode that may have another search list, if %s',
   async (_, known, failed, unresolved) => {
-    const unknown = [EAST, WEST, 'jn1.', 'jn1.east.test', 'jn1.west.test'].map(name => [name, []])
-    const answers = { jn1: IPS, ...Object.fromEntries(unknown), ...known }
+    const answers = { ...onlyAsItIs('jn1'), ...known }
     const slow = failed.map(name => ({ name, hasFailed: true }))
     expect(await askWithSearchList(answers, { slow })).toEqual({ unresolved })
+  },
+)
+
+const LOST_WITH_DOTS = ['jn1.dc1 (which the NameNode looks up as "jn1.dc1.")']
+
+test.each([
+  ['JN1.dc1.north.test', []],
+  ['jn1.dc1', LOST_WITH_DOTS],
+  ['jn1.dc10.north.test', LOST_WITH_DOTS],
+  [undefined, LOST_WITH_DOTS],
+])(
+  'another search list can explain the name jn1.dc1 only if it begins the full name, here %s',
+  async (fullName, unresolved) => {
+    const found = await askWithSearchList(onlyAsItIs('jn1.dc1'), { name: 'jn1.dc1', fullName })
+    expect(found).toEqual({ unresolved })
+  },
+)
+
+test.each([
+  ['one of them resolves', { [WEST]: IPS }, []],
+  ['none of them resolves', {}, ['jn1', 'jn1.east.test', 'jn1.west.test']],
+])(
+  'what a controller looks up at its start after the completed names, if %s',
+  async (_, known, more) => {
+    const asked = new Set()
+    const sources = withSearchList({ ...onlyAsItIs('jn1'), ...known }, { asked })
+    lookUpCompletedNames(sources.runtime, sources)
+    // All answers are at hand, so the lookups end before the next turn of the event loop.
+    await setImmediate()
+    expect([...asked]).toEqual([EAST, WEST, 'jn1.', ...more])
   },
 )
 
