@@ -7,12 +7,19 @@ groups:
     rules:
       - record: nameservice:baton_split_by_label:present
         # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
-        # centers: one of them has shared its value with no other in the last day, and no NameNode's id occurs twice.
+        # centers. In the last day, one of them has shared its value with no other, or has asked a NameNode
+        # whose controller has only another value. Also, no NameNode's id occurs twice.
         expr: >-
           group by (nameservice) (
             count by (cluster, nameservice) (
               group by (cluster, nameservice, namenode) (max_over_time(baton_zkfc_namenode_active[1d]))
             ) == 1
+            or label_replace(
+              group by (cluster, nameservice, target) (max_over_time(baton_zkfc_other_namenode[1d])),
+              "namenode", "$1", "target", "(.*)"
+            )
+            unless on (cluster, nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
+            and on (nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
           )
           unless on (nameservice) count by (nameservice, namenode) (baton_zkfc_namenode_active) > 1
       - alert: BatonStatusCritical
@@ -111,6 +118,7 @@ groups:
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
           and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1
+          unless on (nameservice) nameservice:baton_split_by_label:present
           unless max by (cluster, nameservice) (baton_zkfc_paused) == 1
           unless on (cluster, nameservice) (
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")

@@ -140,6 +140,13 @@ const ALONE = CASES.map(one => testOf({ '': one }))
 const BESIDE_OTHERS = CASES.flatMap(one =>
   NEIGHBORS.map(other => testOf({ 'cluster="east",': one, 'cluster="west",': other })),
 )
+const OBSERVES = { ...OBSERVER, ...SEES_ACTIVE, ...sees('nn2', 'standby') }
+/** The Observers beside nn1, and those beside nn2. */
+const OBSERVERS = [
+  [{}, {}],
+  [{ nn3: OBSERVES }, {}],
+  [{ nn3: OBSERVES }, { nn4: OBSERVES }],
+]
 /** One cluster whose controllers have different labels. Its alerts have no `cluster`. */
 const SPLIT = [
   ['a split, healthy cluster', STANDBY, []],
@@ -147,16 +154,16 @@ const SPLIT = [
   ['a split cluster with an unfit standby', UP, ['NoStandby']],
   ['a split cluster whose standby has no session', { ...UP, session_connected: 0 }, ['NoStandby']],
 ].flatMap(([name, nn2, alerts]) =>
-  [{}, { nn3: { ...OBSERVER, ...sees('nn2', 'standby') } }].map(observer =>
+  OBSERVERS.map(([east, west]) =>
     testOf({
       '': [name, {}, alerts],
-      'cluster="east",': ['nn1', { nn1: ACTIVE, ...observer }, []],
-      'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE } }, []],
+      'cluster="east",': ['nn1', { nn1: ACTIVE, ...east }, []],
+      'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE }, ...west }, []],
     }),
   ),
 )
 const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
-/** Two clusters that could be taken for a split one, because a controller reports alone. */
+/** Two clusters that could be taken for a split one, because a controller is missing. */
 const NOT_SPLIT = [
   [MIGRATING, MIGRATING],
   [
@@ -164,6 +171,14 @@ const NOT_SPLIT = [
       'a cluster with other ids',
       { nn8: ACTIVE, nn9: { ...LOST, namenode_active: '0 stale _' } },
       ['ControllerDown'],
+    ],
+    NEIGHBORS[0],
+  ],
+  [
+    [
+      "a cluster with other ids, one of which has Hadoop's controller",
+      { nn7: ACTIVE, nn8: { ...STANDBY, ...sees('nn7', 'active'), ...sees('nn9', 'standby') } },
+      [],
     ],
     NEIGHBORS[0],
   ],
