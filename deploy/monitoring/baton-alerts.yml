@@ -1,14 +1,15 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
 # soon. The description of each alert says what to do.
 # If this Prometheus watches several clusters, give the targets of each the label `cluster`.
-# All targets of one cluster need the same value, or alerts may not compare its NameNodes.
+# All targets of one cluster need the same value, or alerts may not compare its NameNodes,
+# and a partition between them may raise BatonNoActiveNameNode although one is active.
 groups:
   - name: baton
     rules:
       - record: nameservice:baton_split_by_label:present
         # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
         # centers. In the last day, one of them has shared its value with no other, or has asked a NameNode
-        # whose controller has only another value. Also, no NameNode's id occurs twice.
+        # whose controller runs with another value. Also, no NameNode's id occurs twice.
         expr: >-
           group by (nameservice) (
             count by (cluster, nameservice) (
@@ -19,7 +20,7 @@ groups:
               "namenode", "$1", "target", "(.*)"
             )
             unless on (cluster, nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
-            and on (nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
+            and on (nameservice, namenode) baton_zkfc_namenode_active
           )
           unless on (nameservice) count by (nameservice, namenode) (baton_zkfc_namenode_active) > 1
       - alert: BatonStatusCritical
@@ -114,11 +115,17 @@ groups:
           description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
         # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
-        # The part after `or` repeats the rule for a nameservice that the label `cluster` splits.
+        # The part after `or` repeats the rule for a nameservice that the label `cluster` splits, and the
+        # first `unless` leaves such a nameservice to that part.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
           and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1
-          unless on (nameservice) nameservice:baton_split_by_label:present
+          unless on (cluster, nameservice) (
+            label_replace(group by (cluster, nameservice, target) (baton_zkfc_other_namenode), "namenode", "$1", "target", "(.*)")
+            unless on (cluster, nameservice, namenode) baton_zkfc_can_take_over
+            and on (nameservice, namenode) baton_zkfc_can_take_over
+            and on (nameservice) nameservice:baton_split_by_label:present
+          )
           unless max by (cluster, nameservice) (baton_zkfc_paused) == 1
           unless on (cluster, nameservice) (
             label_replace(baton_zkfc_other_namenode{state="standby"} == 1, "namenode", "$1", "target", "(.*)")

@@ -182,11 +182,37 @@ const NOT_SPLIT = [
     ],
     NEIGHBORS[0],
   ],
+  [
+    [
+      'a cluster with an unfit standby',
+      { nn1: ACTIVE, nn2: { ...UP, ...SEES_ACTIVE } },
+      ['NoStandby'],
+    ],
+    [
+      'a cluster with other ids in migration',
+      { nn8: { ...STANDBY, ...sees('nn7', 'active') } },
+      [],
+    ],
+  ],
 ].map(([east, west]) => testOf({ 'cluster="east",': east, 'cluster="west",': west }))
+const EARLIER = { namenode_active: '0 stale _' }
+/** The label was added while nn3 was down, so its controller has never reported with the label. */
+const LABELED_LATER = testOf({
+  '': ['a cluster before it had a label', { nn1: EARLIER, nn2: EARLIER, nn3: EARLIER }, []],
+  'cluster="east",': [
+    'the same cluster now',
+    { nn1: ACTIVE, nn2: { ...STANDBY, ...SEES_ACTIVE, ...sees('nn3', 'standby', 0) }, nn3: LOST },
+    ['ControllerDown'],
+  ],
+  'cluster="west",': ['a cluster with other ids', { nn7: ACTIVE, nn8: STANDBY }, []],
+})
 
 test.each([
   ['are silent on healthy clusters, and fire in outages', ALONE],
-  ['keep clusters apart whose nameservices have the same name', [...BESIDE_OTHERS, ...NOT_SPLIT]],
+  [
+    'keep clusters apart whose nameservices have the same name',
+    [...BESIDE_OTHERS, ...NOT_SPLIT, LABELED_LATER],
+  ],
   ['compare controllers that have different values of the label cluster', SPLIT],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
