@@ -141,7 +141,7 @@ test.each([
   ['jn1.dc10.north.test', LOST_WITH_DOTS],
   [undefined, LOST_WITH_DOTS],
 ])(
-  'another search list can explain the name jn1.dc1 only if it begins the full name, here %s',
+  'another search list can explain jn1.dc1 only if the full name of the host begins with it, here %s',
   async (fullName, unresolved) => {
     const found = await askWithSearchList(onlyAsItIs('jn1.dc1'), { name: 'jn1.dc1', fullName })
     expect(found).toEqual({ unresolved })

@@ -108,8 +108,9 @@ test('Baton replaces each Java JournalNode, and no edit is lost', async () => {
   for (const index of INDEXES) await restart(index, 'baton')
   const dead = await cluster.active()
   await takeOver()
-  // The kill came just as a segment began, so the NameNode may not have written its header yet. That
-  // would end it at its next activation, also with Hadoop's parts: see `segment-without-header`.
+  // The kill came just as a segment began, so the NameNode's own file may still lack its header. Such a
+  // file makes the NameNode exit at its next activation, also with Hadoop's parts: see
+  // `segment-without-header.full.test.ts`.
   for (const file of openLocalSegments(cluster, dead)) {
     if (readFileSync(file).every(byte => byte === PADDING)) rmSync(file)
   }

@@ -30,7 +30,10 @@ test.each(['java', 'baton'] as const)(
     await cluster.untilStandby('nn1')
 
     await cluster.nameNodes.get('nn2').kill()
-    expect(await returned.exited).toBe(1)
+    const hasDecided = async () =>
+      returned.exitCode !== undefined || (await cluster.probe.state('nn1')) === 'active'
+    await until('nn1 has exited or is active', hasDecided)
+    expect(returned.exitCode).toBe(1)
     expect(returned.log).toContain('too few journals successfully recovered')
 
     await cluster.startNameNode('nn1')
