@@ -1,22 +1,25 @@
 # critical: clients are affected, or the next failure would affect them for long. warning: correct it
 # soon. The description of each alert says what to do.
 # If this Prometheus watches several clusters, give the targets of each the label `cluster`.
-# All targets of one cluster need the same value, or alerts may not compare its NameNodes,
-# and a partition between them may raise BatonNoActiveNameNode although one is active.
+# All targets of one cluster need the same value, or alerts may not compare its NameNodes.
 groups:
   - name: baton
     rules:
       - record: nameservice:baton_split_by_label:present
         # Finds a nameservice whose controllers seem to have different values of `cluster`, as for data
         # centers. In the last day, one of them has shared its value with no other, or has asked a NameNode
-        # whose controller runs with another value. Also, no NameNode's id occurs twice.
+        # whose controller now runs with another value. Also, no NameNode's id occurs twice.
+        # A running controller counts only with what it asks now, because its value may have changed.
         expr: >-
           group by (nameservice) (
             count by (cluster, nameservice) (
               group by (cluster, nameservice, namenode) (max_over_time(baton_zkfc_namenode_active[1d]))
             ) == 1
             or label_replace(
-              group by (cluster, nameservice, target) (max_over_time(baton_zkfc_other_namenode[1d])),
+              group by (cluster, nameservice, target) (
+                max_over_time(baton_zkfc_other_namenode[1d]) unless on (nameservice, namenode) baton_zkfc_namenode_active
+                or baton_zkfc_other_namenode
+              ),
               "namenode", "$1", "target", "(.*)"
             )
             unless on (cluster, nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
@@ -41,6 +44,8 @@ groups:
         # The active NameNode's controller may give no metrics, as Hadoop's does. Controllers before
         # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
         # Their role may be out of date without a session, or if a host is lost during a pause.
+        # In a nameservice that the label `cluster` splits, a partition may hide the active NameNode from
+        # the other part. Its own report counts then, unless a missing controller may explain the split.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_namenode_active) == 0
           unless on (cluster, nameservice) baton_zkfc_other_namenode{state="active"} == 1
@@ -49,6 +54,11 @@ groups:
             unless on (cluster, nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
             unless on (cluster, nameservice) (baton_zkfc_paused == 1 and on (cluster) up{job="baton-zkfc"} == 0)
             unless ignoring (state) baton_zkfc_session_connected == 0
+          )
+          unless on (cluster, nameservice) (
+            label_replace(group by (cluster, nameservice, target) (baton_zkfc_other_namenode), "namenode", "$1", "target", "(.*)")
+            and on (nameservice, namenode) (baton_zkfc_namenode_active == 1 unless on (cluster) up{job="baton-zkfc"} == 0)
+            and on (nameservice) nameservice:baton_split_by_label:present
           )
         for: 1m
         labels: { severity: critical }
@@ -114,9 +124,9 @@ groups:
           summary: 'NameNode {{ $labels.namenode }} of {{ $labels.nameservice }} does not answer or is not healthy: it cannot take over'
           description: 'Start that NameNode, or read its log.'
       - alert: BatonNoStandby
-        # The count and the last condition leave out a nameservice whose standby has Hadoop's controller.
-        # The part after `or` repeats the rule for a nameservice that the label `cluster` splits, and the
-        # first `unless` leaves such a nameservice to that part.
+        # The part after `or` repeats the rule for a nameservice that the label `cluster` splits. The first
+        # `unless` leaves it to that part if a controller asks a NameNode whose controller has another value.
+        # The count and the last condition of each part leave out a standby that has Hadoop's controller.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_can_take_over) == 0
           and count by (cluster, nameservice) (baton_zkfc_can_take_over) > 1

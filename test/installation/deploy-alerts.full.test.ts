@@ -151,6 +151,7 @@ const OBSERVERS = [
 const SPLIT = [
   ['a split, healthy cluster', STANDBY, []],
   ['a split cluster with two active NameNodes', ACTIVE, ['TwoActiveNameNodes', 'NoStandby']],
+  ['a split cluster with a partition', { ...STANDBY, ...SEES_NONE }, []],
   ['a split cluster with an unfit standby', UP, ['NoStandby']],
   ['a split cluster whose standby has no session', { ...UP, session_connected: 0 }, ['NoStandby']],
 ].flatMap(([name, nn2, alerts]) =>
@@ -158,20 +159,36 @@ const SPLIT = [
     testOf({
       '': [name, {}, alerts],
       'cluster="east",': ['nn1', { nn1: ACTIVE, ...east }, []],
-      'cluster="west",': ['nn2', { nn2: { ...nn2, ...SEES_ACTIVE }, ...west }, []],
+      'cluster="west",': ['nn2', { nn2: { ...SEES_ACTIVE, ...nn2 }, ...west }, []],
     }),
   ),
 )
+const ONLY_AT_FIRST = '0 stale _'
+const EARLIER = { namenode_active: ONLY_AT_FIRST }
+const askedEarlier = id => ({ ...LOST, ...EARLIER, ...sees(id, 'standby', ONLY_AT_FIRST) })
+/** Only the controllers that are down have asked across the split. */
+const SPLIT_AND_DOWN = testOf({
+  '': ['two active NameNodes, and two lost hosts', {}, ['TwoActiveNameNodes', 'NoStandby']],
+  'cluster="east",': ['nn1', { nn1: ACTIVE, nn3: askedEarlier('nn2') }, ['ControllerDown']],
+  'cluster="west",': ['nn2', { nn2: ACTIVE, nn4: askedEarlier('nn1') }, ['ControllerDown']],
+})
 const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
+const UNFIT = [
+  "a cluster with an unfit standby, and a lost one that has Hadoop's controller",
+  { nn1: ACTIVE, nn2: { ...UP, ...SEES_ACTIVE, ...sees('nn3', 'standby', 0) } },
+  ['NoStandby'],
+]
+const STUCK = [
+  "a cluster whose lock Hadoop's controller holds in vain",
+  { nn2: { ...STANDBY, ...SEES_NONE } },
+  ['NoActiveNameNode'],
+]
+const OTHER_IDS = ['a cluster with other ids', { nn7: ACTIVE, nn8: STANDBY }, []]
 /** Two clusters that could be taken for a split one, because a controller is missing. */
 const NOT_SPLIT = [
   [MIGRATING, MIGRATING],
   [
-    [
-      'a cluster with other ids',
-      { nn8: ACTIVE, nn9: { ...LOST, namenode_active: '0 stale _' } },
-      ['ControllerDown'],
-    ],
+    ['a cluster with other ids', { nn8: ACTIVE, nn9: { ...LOST, ...EARLIER } }, ['ControllerDown']],
     NEIGHBORS[0],
   ],
   [
@@ -182,12 +199,11 @@ const NOT_SPLIT = [
     ],
     NEIGHBORS[0],
   ],
+  [STUCK, OTHER_IDS],
+  [STUCK, ['a cluster with the same ids', { nn1: ACTIVE, nn2: STANDBY }, []]],
+  [UNFIT, ['a cluster of three', { nn1: ACTIVE, nn2: STANDBY, nn3: STANDBY }, []]],
   [
-    [
-      'a cluster with an unfit standby',
-      { nn1: ACTIVE, nn2: { ...UP, ...SEES_ACTIVE } },
-      ['NoStandby'],
-    ],
+    UNFIT,
     [
       'a cluster with other ids in migration',
       { nn8: { ...STANDBY, ...sees('nn7', 'active') } },
@@ -195,25 +211,36 @@ const NOT_SPLIT = [
     ],
   ],
 ].map(([east, west]) => testOf({ 'cluster="east",': east, 'cluster="west",': west }))
-const EARLIER = { namenode_active: '0 stale _' }
-/** The label was added while nn3 was down, so its controller has never reported with the label. */
-const LABELED_LATER = testOf({
-  '': ['a cluster before it had a label', { nn1: EARLIER, nn2: EARLIER, nn3: EARLIER }, []],
-  'cluster="east",': [
-    'the same cluster now',
-    { nn1: ACTIVE, nn2: { ...STANDBY, ...SEES_ACTIVE, ...sees('nn3', 'standby', 0) }, nn3: LOST },
-    ['ControllerDown'],
-  ],
-  'cluster="west",': ['a cluster with other ids', { nn7: ACTIVE, nn8: STANDBY }, []],
-})
+const UNLABELED = {
+  nn1: EARLIER,
+  nn2: { ...EARLIER, ...sees('nn3', 'standby', ONLY_AT_FIRST) },
+}
+/** The label was added while nn3 was down. Its controller reported only before that, or only later. */
+const LABELED_LATER = [
+  [{ ...UNLABELED, nn3: EARLIER }, LOST, ['ControllerDown']],
+  [UNLABELED, STANDBY, []],
+].map(([before, nn3, alerts]) =>
+  testOf({
+    '': ['a cluster before it had a label', before, []],
+    'cluster="east",': [
+      'the same cluster now',
+      { nn1: ACTIVE, nn2: { ...STANDBY, ...SEES_ACTIVE, ...sees('nn3', 'standby', 0) }, nn3 },
+      alerts,
+    ],
+    'cluster="west",': OTHER_IDS,
+  }),
+)
 
 test.each([
   ['are silent on healthy clusters, and fire in outages', ALONE],
   [
     'keep clusters apart whose nameservices have the same name',
-    [...BESIDE_OTHERS, ...NOT_SPLIT, LABELED_LATER],
+    [...BESIDE_OTHERS, ...NOT_SPLIT, ...LABELED_LATER],
   ],
-  ['compare controllers that have different values of the label cluster', SPLIT],
+  [
+    'compare controllers that have different values of the label cluster',
+    [...SPLIT, SPLIT_AND_DOWN],
+  ],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
   onTestFinished(remove)
