@@ -74,10 +74,7 @@ async function findFatalNames(s: Sources, limitMs: number): Promise<readonly str
   const { configured, members } = planLookups(s)
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
     const areLost = await Promise.all(
-      lookups.map(
-        async one =>
-          (await isLost(s, one.names, limitMs)) && !(await mayHaveOtherDomain(s.runtime, one)),
-      ),
+      lookups.map(async one => (await isLost(s, one.names, limitMs)) && !(await isExcused(s, one))),
     )
     return lookups.filter((_, at) => areLost[at])
   }
@@ -159,6 +156,11 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
     else if (ips !== undefined) return false
   }
   return hasOneFailed
+}
+
+/** A known change of the search list excuses no name, because `findUnresolved` must then judge it again. */
+async function isExcused(s: Sources, lookup: Lookup): Promise<boolean> {
+  return (await mayHaveOtherDomain(s.runtime, lookup)) && !(await hasSearchListChanged(s))
 }
 
 /**

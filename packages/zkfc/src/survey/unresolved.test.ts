@@ -47,10 +47,11 @@ function withSearchList(answers, options = {}) {
     stat: async () => ({ size: resolvConf.length }),
     open: async () => ({ read: async () => resolvConf, close: async () => {} }),
   }
-  const resolve = async host => {
+  const resolve = async (host, { isStrict = false } = {}) => {
     asked.add(host)
     const ips = answers[host] ?? (await new Promise(() => {}))
-    if (ips.length === 0) throw new NetworkError('ENOTFOUND', { host, port: 0 })
+    const isWithdrawn = isStrict && host === options.onlyRemembered
+    if (ips.length === 0 || isWithdrawn) throw new NetworkError('ENOTFOUND', { host, port: 0 })
     return ips
   }
   const clock = { after: (_, run) => clearTimeout.bind(undefined, setTimeout(run)) }
@@ -117,6 +118,11 @@ test.each([
     expect(found).toEqual({ unresolved })
   },
 )
+
+test('after a change of the search list, a remembered address does not hide a withdrawn record', async () => {
+  const options = { resolvConf: 'search north.test\n', onlyRemembered: 'jn1' }
+  expect(await askWithSearchList(onlyAsItIs('jn1'), options)).toEqual({ unresolved: ['jn1'] })
+})
 
 test.each([
   ['no completed name has resolved yet', {}, [], []],
