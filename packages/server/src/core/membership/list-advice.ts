@@ -38,8 +38,8 @@ export function adviceAtStart(own: QuorumVerifier, configured: QuorumVerifier): 
   if (configDifference(own.text, configured.text) === undefined) return undefined
   return (
     `this server ignores its configured list of servers, because a reconfig replaced that list with ${formatVoters(own)}. ` +
-    'Write the lines that "baton check" prints into zoo.cfg. To return to the configured list instead, ' +
-    'use "baton ensemble", because restarts cannot do that'
+    'Write the lines that "baton check" prints into zoo.cfg, or into its dynamicConfigFile if it has one. ' +
+    'To return to the configured list instead, use "baton ensemble", because restarts cannot do that'
   )
 }
 
