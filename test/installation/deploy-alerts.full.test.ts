@@ -107,7 +107,7 @@ function seriesOf(controllers, cluster) {
       const series =
         name === 'up'
           ? `up{${cluster}job="baton-zkfc",instance="${id}"}`
-          : `baton_zkfc_${name}{${cluster}nameservice="c",namenode="${id}",${labels}}`
+          : `baton_zkfc_${name}{${cluster}instance="${id}",nameservice="c",namenode="${id}",${labels}}`
       return { series, values: `${value}x20` }
     }),
   )
@@ -172,6 +172,14 @@ const SPLIT_AND_DOWN = testOf({
   'cluster="east",': ['nn1', { nn1: ACTIVE, nn3: askedEarlier('nn2') }, ['ControllerDown']],
   'cluster="west",': ['nn2', { nn2: ACTIVE, nn4: askedEarlier('nn1') }, ['ControllerDown']],
 })
+const SPLIT_IN_PARTITION = testOf({
+  'cluster="east",': [
+    'an active NameNode and a lost host',
+    { nn1: ACTIVE, nn3: { ...LOST, ...EARLIER } },
+    ['ControllerDown'],
+  ],
+  'cluster="west",': ['a standby that is cut off', { nn2: { ...STANDBY, ...SEES_NONE } }, []],
+})
 const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
 const UNFIT = [
   "a cluster with an unfit standby, and a lost one that has Hadoop's controller",
@@ -200,6 +208,22 @@ const NOT_SPLIT = [
     NEIGHBORS[0],
   ],
   [STUCK, OTHER_IDS],
+  [
+    STUCK,
+    [
+      'a cluster that has lost its standby',
+      { nn1: ACTIVE, nn2: { ...LOST, ...EARLIER } },
+      ['ControllerDown'],
+    ],
+  ],
+  [
+    [
+      'a cluster whose standby does not take over from a lost host',
+      { nn1: { ...LOST, ...EARLIER }, nn2: { ...STANDBY, ...SEES_NONE } },
+      ['NoActiveNameNode', 'ControllerDown'],
+    ],
+    MIGRATING,
+  ],
   [STUCK, ['a cluster with the same ids', { nn1: ACTIVE, nn2: STANDBY }, []]],
   [UNFIT, ['a cluster of three', { nn1: ACTIVE, nn2: STANDBY, nn3: STANDBY }, []]],
   [
@@ -239,7 +263,7 @@ test.each([
   ],
   [
     'compare controllers that have different values of the label cluster',
-    [...SPLIT, SPLIT_AND_DOWN],
+    [...SPLIT, SPLIT_AND_DOWN, SPLIT_IN_PARTITION],
   ],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
