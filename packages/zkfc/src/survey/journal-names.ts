@@ -57,10 +57,16 @@ export function lookUpCompletedNames(runtime: Sources['runtime'], sources: Journ
 
 /** Returns the JournalNodes whose names would end the NameNode, as a message should name them. */
 export async function findUnresolved(s: Sources, limitMs: number): Promise<readonly string[]> {
-  const found = await findFatalNames(s, limitMs)
-  if (found.length === 0 || !(await hasSearchListChanged(s))) return found
+  // The file is read at most once, so that both decisions below see the same list.
+  let read: Promise<boolean> | undefined
+  const hasChanged = () => (read ??= hasSearchListChanged(s))
+  // A known change of the search list excuses no name, because it must then be judged again.
+  const isExcused = async (lookup: Lookup) =>
+    (await mayHaveOtherDomain(s.runtime, lookup)) && !(await hasChanged())
+  const found = await findFatalNames(s, limitMs, isExcused)
+  if (found.length === 0 || !(await hasChanged())) return found
   // The NameNode may have been restarted with the new list, so only the configured names can be judged.
-  return findFatalNames({ ...s, searchDomains: undefined }, limitMs)
+  return findFatalNames({ ...s, searchDomains: undefined }, limitMs, isExcused)
 }
 
 async function hasSearchListChanged({ runtime, local, searchDomains }: Sources): Promise<boolean> {
@@ -70,11 +76,15 @@ async function hasSearchListChanged({ runtime, local, searchDomains }: Sources):
   return present !== undefined && present.join(' ') !== searchDomains.join(' ')
 }
 
-async function findFatalNames(s: Sources, limitMs: number): Promise<readonly string[]> {
+async function findFatalNames(
+  s: Sources,
+  limitMs: number,
+  isExcused: (lookup: Lookup) => Promise<boolean>,
+): Promise<readonly string[]> {
   const { configured, members } = planLookups(s)
   const findLost = async (lookups: readonly Lookup[]): Promise<readonly Lookup[]> => {
     const areLost = await Promise.all(
-      lookups.map(async one => (await isLost(s, one.names, limitMs)) && !(await isExcused(s, one))),
+      lookups.map(async one => (await isLost(s, one.names, limitMs)) && !(await isExcused(one))),
     )
     return lookups.filter((_, at) => areLost[at])
   }
@@ -156,11 +166,6 @@ async function isLost(s: Sources, all: readonly string[], limitMs: number): Prom
     else if (ips !== undefined) return false
   }
   return hasOneFailed
-}
-
-/** A known change of the search list excuses no name, because `findUnresolved` must then judge it again. */
-async function isExcused(s: Sources, lookup: Lookup): Promise<boolean> {
-  return (await mayHaveOtherDomain(s.runtime, lookup)) && !(await hasSearchListChanged(s))
 }
 
 /**

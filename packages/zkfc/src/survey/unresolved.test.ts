@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { Configuration } from '@baton/hadoop'
 import { NetworkError } from '@baton/runtime'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { lookUpCompletedNames } from './journal-names.ts'
 import { survey } from './surveyor.ts'
 
@@ -180,4 +180,11 @@ test('such a NameNode needs a majority of the JournalNodes for which one name st
     askWithSearchList({ jn1: IPS, ...answers }, { members: ['a.', 'b.', 'c.'] })
   expect(await ask({ 'a.': [], 'b.': IPS, 'c.': IPS })).toEqual({ unresolved: [] })
   expect(await ask({ 'a.': [], 'b.': [], 'c.': IPS })).toEqual({ unresolved: ['a.', 'b.'] })
+})
+
+test('a second, slow read of resolv.conf cannot bring back the old search list', async () => {
+  const sources = withSearchList(onlyAsItIs('jn1'), { resolvConf: 'search north.test\n' })
+  const { disk } = sources.runtime
+  disk.open = vi.fn(() => new Promise(() => {})).mockImplementationOnce(disk.open)
+  expect(await survey(sources, { unresolved: 1000 })).toEqual({ unresolved: [] })
 })
