@@ -131,10 +131,19 @@ test('baton check reports a zoo.cfg whose server list is out of date after a rec
   mkdirSync(join(data, 'version-2'), { recursive: true })
   const changed = `${list(0, 1, 2, 3)}\n\n${list('500000007', 1, 2, 4)}\n`
   writeFileSync(join(data, 'version-2/changedServers'), changed)
-  const { stdout } = await run(['check', '--offline', '--json', join(root, 'zk1')])
-  const found = JSON.parse(stdout).findings.find(({ rule }) => rule === 'list-changed')
+  const find = async () => {
+    const { stdout } = await run(['check', '--offline', '--json', join(root, 'zk1')])
+    return JSON.parse(stdout).findings.find(({ rule }) => rule === 'list-changed')
+  }
+  const found = await find()
   expect(found.why).toContain('it is now 1, 2, 4, and this file has 1, 2, 3')
   expect(found.remedy).toContain('server.4=zk4.example.com:2888:3888:participant')
+
+  // A server refuses to start if both files have server lines, so the finding must name the right one.
+  const dynamic = join(root, 'zoo.cfg.dynamic')
+  writeFileSync(dynamic, list(0, 1, 2, 3).replace('version=0', ''))
+  edit('zk1/zoo.cfg', /(^server\..*\n)+/m, `dynamicConfigFile=${dynamic}\n`)
+  expect((await find()).files).toEqual([dynamic])
 })
 
 test.each([

@@ -165,8 +165,8 @@ async function change(run: Invocation<Options>, { joining, leaving }: Asked): Pr
       io.stdout(`The members are now ${formatIds(now.list)}.\n`)
       if (leaving !== undefined) io.stdout(`Server ${leaving} is no longer a member: stop it.\n`)
       io.stdout(
-        'Also update the server lines in zoo.cfg on all servers. Otherwise a server that is switched ' +
-          'back to ZooKeeper would start with the old membership.\n\n',
+        'Also update the server lines in zoo.cfg on all servers, unless it names a dynamicConfigFile. ' +
+          'Otherwise a server that is switched back to ZooKeeper would start with the old membership.\n\n',
       )
     }
     printEnsemble(run, now)

@@ -52,15 +52,17 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     name: 'list-changed',
     severity: 'warning',
     find: ({ servers }) =>
-      members(servers).flatMap(({ config: { file, quorum }, changedMembership: list }) => {
-        const own = quorum?.verifier
+      members(servers).flatMap(({ config, changedMembership: list }) => {
+        const file = config.dynamicConfigFile ?? config.file
+        const own = config.quorum?.verifier
         if (list === undefined || own === undefined) return []
         if (configDifference(own.text, list.text) === undefined) return []
         const why =
           `the list of servers was changed without a restart: it is now ${formatServerIds(list)}, and this file has ` +
           `${formatServerIds(own)}. ZooKeeper's own server would start with the list in this file`
         const lines = [...list.servers.values()].map(one => `server.${one.sid}=${serverText(one)}`)
-        return [{ key: 'server.N', files: [file], why, remedy: `write ${lines.join(', ')}` }]
+        const remedy = `replace its server.N lines with these, one per line: ${lines.join(' ')}`
+        return [{ key: 'server.N', files: [file], why, remedy }]
       }),
   },
   {
