@@ -46,8 +46,8 @@ groups:
         # Their role may be out of date without a session, or if a host is lost during a pause.
         # In a nameservice that the label `cluster` splits, a partition may hide the active NameNode from
         # the other part. Its own report counts then, unless there are signs of two clusters with the same ids:
-        # the asking part had that id in the last day, or the active part lacks a controller whose id is
-        # unknown or in use.
+        # a target of the asking part had that id in the last day, or the active part lacks a controller
+        # whose id is unknown or in use.
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_namenode_active) == 0
           unless on (cluster, nameservice) baton_zkfc_other_namenode{state="active"} == 1
@@ -59,7 +59,9 @@ groups:
           )
           unless on (cluster, nameservice) (
             label_replace(group by (cluster, nameservice, target) (baton_zkfc_other_namenode), "namenode", "$1", "target", "(.*)")
-            unless on (cluster, nameservice, namenode) max_over_time(baton_zkfc_namenode_active[1d])
+            unless on (cluster, nameservice, namenode) (
+              max_over_time(baton_zkfc_namenode_active[1d]) and on (cluster, instance) up{job="baton-zkfc"}
+            )
             and on (nameservice, namenode) (
               baton_zkfc_namenode_active == 1 unless on (cluster) (
                 up{job="baton-zkfc"} == 0 unless on (cluster, instance) (

@@ -172,14 +172,17 @@ const SPLIT_AND_DOWN = testOf({
   'cluster="east",': ['nn1', { nn1: ACTIVE, nn3: askedEarlier('nn2') }, ['ControllerDown']],
   'cluster="west",': ['nn2', { nn2: ACTIVE, nn4: askedEarlier('nn1') }, ['ControllerDown']],
 })
-const SPLIT_IN_PARTITION = testOf({
-  'cluster="east",': [
-    'an active NameNode and a lost host',
-    { nn1: ACTIVE, nn3: { ...LOST, ...EARLIER } },
-    ['ControllerDown'],
+const CUT_OFF = { nn2: { ...STANDBY, ...SEES_NONE } }
+const SPLIT_IN_PARTITION = [
+  [
+    ['a lost host', { nn1: ACTIVE, nn3: { ...LOST, ...EARLIER } }, ['ControllerDown']],
+    ['a standby that is cut off', CUT_OFF, []],
   ],
-  'cluster="west",': ['a standby that is cut off', { nn2: { ...STANDBY, ...SEES_NONE } }, []],
-})
+  [
+    ['an active NameNode with a new label', { nn1: ACTIVE }, []],
+    ['a standby that is cut off', { ...CUT_OFF, nn1: { ...EARLIER, up: '1 stale _' } }, []],
+  ],
+].map(([east, west]) => testOf({ 'cluster="east",': east, 'cluster="west",': west }))
 const MIGRATING = ['a cluster in migration', { nn1: ACTIVE }, []]
 const UNFIT = [
   "a cluster with an unfit standby, and a lost one that has Hadoop's controller",
@@ -263,7 +266,7 @@ test.each([
   ],
   [
     'compare controllers that have different values of the label cluster',
-    [...SPLIT, SPLIT_AND_DOWN, SPLIT_IN_PARTITION],
+    [...SPLIT, SPLIT_AND_DOWN, ...SPLIT_IN_PARTITION],
   ],
 ])('the sample alerts %s', async (_, tests) => {
   const { path, remove } = temporaryDirectory('alert-rules')
