@@ -177,8 +177,12 @@ describe.each([
         Number(sid),
       )
       expect(found).toEqual(next)
-      const modes = await ensemble.serving(next.map(sid => ensemble.server(sid)))
-      expect(modes.filter(mode => mode === 'leader')).toHaveLength(1)
+      // A Java leader that has named its successor may report its old role for a moment.
+      const findLeaders = async () => {
+        const modes = await ensemble.serving(next.map(sid => ensemble.server(sid)))
+        return modes.filter(mode => mode === 'leader')
+      }
+      await expect.poll(findLeaders).toHaveLength(1)
       present = next
     },
   )
