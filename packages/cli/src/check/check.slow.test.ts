@@ -144,6 +144,11 @@ test('baton check reports a zoo.cfg whose server list is out of date after a rec
   writeFileSync(dynamic, list(0, 1, 2, 3).replace('version=0', ''))
   edit('zk1/zoo.cfg', /(^server\..*\n)+/m, `dynamicConfigFile=${dynamic}\n`)
   expect((await find()).files).toEqual([dynamic])
+
+  // In a copy of the configuration, the list is read from the file beside zoo.cfg.
+  const beside = join(root, 'zk1/zoo.cfg.dynamic')
+  writeFileSync(beside, readFileSync(dynamic))
+  expect((await find()).files).toEqual([beside])
 })
 
 test.each([
@@ -491,14 +496,14 @@ test('a private ssl-server.xml leaves the start of the JournalNode unchecked for
   const path = join(root, 'nn1/ssl-server.xml')
   writeFileSync(path, '<configuration/>')
   const runtime = await NAMES.runtime()
-  const disk = Object.create(runtime.disk)
-  disk.open = (at, ...rest) =>
-    at === path ? Promise.reject(new DiskError('EACCES', at)) : runtime.disk.open(at, ...rest)
+  const open = runtime.disk.open.bind(runtime.disk)
+  runtime.disk.open = (at, ...rest) =>
+    at === path ? Promise.reject(new DiskError('EACCES', at)) : open(at, ...rest)
   edit('nn1/hdfs-site.xml', /qjournal:\/\/[^:]+/, 'qjournal://first')
   const io = {
     processUser: 'alice',
     localAddresses: () => ['192.0.2.11'],
-    runtime: async () => ({ ...runtime, disk }),
+    runtime: async () => runtime,
   }
   const site = ['--conf', join(root, 'nn1'), '-D', 'dfs.http.policy=HTTPS_ONLY']
   const { stdout } = await run([...site, 'check', '--offline'], { io })

@@ -68,6 +68,8 @@ type Reworked = 'clientPort' | 'clientPortAddress' | 'metricsProvider' | 'fourLe
 export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>, Reworked>> {
   /** The path of zoo.cfg. */
   readonly file: string
+  /** The path of the file from which the `server.N` lines were read, if that is not zoo.cfg. */
+  readonly serverListFile?: string | undefined
   readonly dataDir: string
   readonly dataLogDir: string
   readonly clientAddress: Address
@@ -429,6 +431,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSetti
     connectionThrottle: values.connectionThrottle,
     requestThrottle: values.requestThrottle,
     file: draft.file,
+    serverListFile: serverList?.file,
     dataDir,
     dataLogDir,
     ...clients,

@@ -53,7 +53,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     severity: 'warning',
     find: ({ servers }) =>
       members(servers).flatMap(({ config, changedMembership: list }) => {
-        const file = config.dynamicConfigFile ?? config.file
+        const file = config.serverListFile ?? config.file
         const own = config.quorum?.verifier
         if (list === undefined || own === undefined) return []
         if (configDifference(own.text, list.text) === undefined) return []
