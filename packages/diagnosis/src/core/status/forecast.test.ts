@@ -356,7 +356,6 @@ test.each([
 
 test.each([
   [['breadcrumbAcl'], true],
-  [['breadcrumbAcl', 'lag'], true],
   [['breadcrumbAcl', 'journalNodes'], false],
   [['electionAcl'], false],
 ])('a switchover without fencing agrees to the obstacles %j: %s', (kinds, isReady) => {
@@ -364,6 +363,17 @@ test.each([
   const obstacles = kinds.map(kind => ({ kind, text: 'nn2 would fail' }))
   Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
   expect(preflight(status({ nameNodes }), 'nn2', [])).toMatchObject({ isReady })
+})
+
+test('a closed breadcrumb does not hide a lag that only the controller knows', () => {
+  const nameNodes = [1, 2].map(nameNode)
+  nameNodes[0].lastTxid = REFUSED
+  const obstacles = ['breadcrumbAcl', 'lag'].map(kind => ({ kind, text: 'nn2 would fail' }))
+  Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
+  const { isReady, checks } = preflight(status({ nameNodes }), 'nn2', [])
+  expect(isReady).toBe(false)
+  expect(checks.filter(({ isOk }) => isOk === false)).toMatchObject([{ name: 'state of nn2' }])
+  expect(preflight(status({ nameNodes }), 'nn2', [], { allowLag: true }).isReady).toBe(true)
 })
 
 test('a switchover refuses a closed breadcrumb that the old controller would not delete', () => {

@@ -124,7 +124,13 @@ function withoutBreadcrumb(target: NameNodeStatus): NameNodeStatus | undefined {
     .map(({ kind }) => kind)
     .filter(kind => kind !== 'lag' && kind !== 'fencing')
   if (!takeover || kinds?.length !== 1 || kinds[0] !== 'breadcrumbAcl') return undefined
-  return { ...target, isReady: true, obstacle: null, takeover: { ...takeover, obstacles: [] } }
+  const lag = takeover.obstacles.find(({ kind }) => kind === 'lag')
+  return {
+    ...target,
+    isReady: lag === undefined,
+    obstacle: lag ?? null,
+    takeover: { ...takeover, obstacles: [] },
+  }
 }
 
 function stopsSwitchover(finding: Finding, allowsFencing: boolean): boolean {
