@@ -62,11 +62,51 @@ test.each([
   expect(found).toEqual(await baton(other))
 })
 
-test("a word like -D or --json is no option where it is another option's value", async () => {
-  for (const value of ['-Da=b', '--json']) {
-    const found = await baton(`-D dfs.nameservices=a status -ns ${value}`)
-    expect(found).toMatchObject({ stdout: '', stderr: expect.stringContaining(`name ${value}`) })
+test('no option of any command takes the next option for its value', async () => {
+  for (const command of await allCommands()) {
+    if (command.javaWords !== undefined) continue
+    const { fullName } = command.commands[0] ?? command
+    const options = command.commands.some(one => one.hasOwnHelp) ? [] : command.options
+    for (const { short, long = short } of options.filter(one => one.required)) {
+      const line = `${fullName.replace('baton ', '')} ${long} --dry-run`
+      const { rc, stderr } = await baton(line)
+      expect(stderr, line).toContain(`${long} needs a value, but the option --dry-run follows`)
+      expect(rc, line).not.toBe(0)
+    }
   }
+})
+
+test.each([
+  ['switchover --reason --dryrun', '--dryrun'],
+  ['switchover -reason -dry-run', '-dry-run'],
+  ['switchover --reason --to=nn2', '--to=…'],
+  ['switchover --reason -Dpassword=secret', '-Dpassword=…'],
+  ['switchover --reason --conf /none nn2', '--conf'],
+  ['switchover --reason -- nn2', '--'],
+  ['switchover --force --conf --dry-run', '--dry-run'],
+  ['switchover -fs --dry-run', '--dry-run'],
+  ['haadmin -fs -getAllServiceState', '-getAllServiceState'],
+])('baton %s is refused, because %s is an option', async (line, option) => {
+  expect((await baton(line)).stderr).toContain(`needs a value, but the option ${option} follows`)
+})
+
+test.each([
+  ['zkcli -server -r ls /', '-server needs a value'],
+  ['zkcli reconfig -add -v 5', 'Missing value for option -add'],
+  ['haadmin -ns -getServiceState nn1', 'Missing nameservice ID'],
+])('baton %s, in the syntax of a Java command, is refused too', async (line, message) => {
+  expect((await baton(line)).stderr).toContain(message)
+})
+
+test.each([
+  [['--ns=--json'], '--json'],
+  [['-ns=-Da=b'], '-Da=b'],
+  [['-ns', '-5'], '-5'],
+  [['-ns', '-'], '-'],
+  [['-ns', '--force was needed'], '--force was needed'],
+])('the words %j give the option the value %s', async (words, value) => {
+  const found = await run(['-D', 'dfs.nameservices=a', 'status', ...words])
+  expect(found).toMatchObject({ stdout: '', stderr: expect.stringContaining(`name ${value}`) })
 })
 
 test("a malformed -D after the command ends with that command's exit code", async () => {

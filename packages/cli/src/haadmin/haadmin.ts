@@ -33,6 +33,7 @@ import {
   usageOf,
 } from './haadmin-usage.ts'
 import { parseOptions } from './parse-options.ts'
+import { isOption } from '../shared/command-line/option-value.ts'
 
 /** Runs haadmin and resolves with the exit code. */
 export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<number> {
@@ -131,6 +132,7 @@ function stripNameservice(argv: readonly string[]): Arguments {
   if (argv[0] !== '-ns') return { nameserviceId: undefined, argv }
   if (argv.length === 1) throw new Stop(`Missing nameservice ID\n${fullUsage()}`)
   if (argv.length === 2) throw new Stop(`Missing command\n${fullUsage()}`)
+  if (isOption(argv[1] ?? '')) throw new Stop(`Missing nameservice ID\n${fullUsage()}`)
   return { nameserviceId: argv[1], argv: argv.slice(2) }
 }
 

@@ -1,4 +1,5 @@
 import { UnusableArgument } from '@baton/runtime/command-errors'
+import { isOption } from '../shared/command-line/option-value.ts'
 
 /** Maps an option's name to its help text, or to `[value name, help text]` if it takes a value. */
 export type OptionTable = Readonly<Record<string, string | readonly [value: string, help: string]>>
@@ -33,14 +34,15 @@ export function parseCommand(argv: readonly string[], table: OptionTable): Parse
     }
     for (const [name, joined] of readOptions(arg, table)) {
       if (typeof table[name] === 'string') flags.add(name)
-      else values.set(name, joined ?? before.shift() ?? missing(arg))
+      else values.set(name, joined ?? requireValue(arg, before.shift()))
     }
   }
   return { flags, values, args: end < 0 ? args : [...args, ...argv.slice(end + 1)] }
 }
 
-function missing(arg: string): never {
-  throw new UnusableArgument(`Missing value for option ${arg}`)
+function requireValue(option: string, next: string | undefined): string {
+  if (next !== undefined && !isOption(next)) return next
+  throw new UnusableArgument(`Missing value for option ${option}`)
 }
 
 type Option = readonly [name: string, value: string | undefined]

@@ -3,6 +3,7 @@ import { UnusableArgument } from '@baton/runtime/command-errors'
 import { parseDuration } from '../shared/command-line/moments.ts'
 import type { SessionOptions } from '../shared/zookeeper/session.ts'
 import { parseNumber } from './arguments.ts'
+import { isOption } from '../shared/command-line/option-value.ts'
 
 const SESSION_TIMEOUT_MS = 30_000
 
@@ -46,7 +47,7 @@ export function readFront(argv: readonly string[]): Front {
       )
     if (hasValue) at++
     const value = hasValue ? argv[at] : ''
-    if (value === undefined) throw new UnusableArgument(`${arg} needs a value`)
+    if (value === undefined || isOption(value)) throw new UnusableArgument(`${arg} needs a value`)
     values.set(arg.replace(/^--?/, ''), value)
   }
   const timeout = values.get('timeout')

@@ -26,6 +26,7 @@ import {
   type Failure,
   type FailureFields,
 } from './json-failure.ts'
+import { refuseOptionAsValue } from './option-value.ts'
 import { endPromptly } from './prompt-end.ts'
 
 const HELP_FLAGS: ReadonlySet<string> = new Set(['--help', '-help', '-h'])
@@ -201,7 +202,9 @@ export class BatonCommand extends Command {
   /** Returns true if `arg` is an option of this command or a subcommand, and needs a value. */
   needsValue(arg: string): boolean {
     const flag = this.#withTwoDashes(arg)
-    const isOwn = this.options.some(({ long, required }) => required && long === flag)
+    const isOwn = this.options.some(
+      ({ long, short, required }) => required && (long ?? short) === flag,
+    )
     return isOwn || this.commands.some(subcommand => subcommand.needsValue(arg))
   }
 
@@ -234,8 +237,8 @@ export class BatonCommand extends Command {
       return first === '--help' ? this.#showHelp(EXIT.ok) : { operands: [], unknown: [] }
     }
     if (subcommand === undefined) this.#requireSubcommand(first)
-    // A help flag counts everywhere. Otherwise `switchover --reason --help` would cause a failover.
     if (args.some(arg => HELP_FLAGS.has(arg))) this.#showHelp(EXIT.ok)
+    this.#refuseOptionsAsValues(args)
     return super.parseOptions(args.map(arg => this.#withTwoDashes(arg)))
   }
 
@@ -298,6 +301,14 @@ export class BatonCommand extends Command {
     const given = this.options.find(option => option.attributeName() in this.opts())
     if (!this.#hasHandler || given === undefined) return
     throw new UsageError(`write ${subcommand.name()} before ${given.long}`)
+  }
+
+  /** commander would take any word for the value of an option. */
+  #refuseOptionsAsValues(args: readonly string[]): void {
+    for (const [at, arg] of args.entries()) {
+      if (arg === '--') return
+      if (arg === '--conf' || this.needsValue(arg)) refuseOptionAsValue(arg, args[at + 1] ?? '')
+    }
   }
 
   #withTwoDashes(arg: string): string {

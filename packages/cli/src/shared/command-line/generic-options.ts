@@ -8,6 +8,7 @@
 import type { LogLevel } from '@baton/runtime/node'
 import { cmd } from '@baton/runtime'
 import { UsageError } from '@baton/runtime/command-errors'
+import { isOption, refuseOptionAsValue } from './option-value.ts'
 
 export interface GenericOptions {
   /**
@@ -94,15 +95,16 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
     if (take === undefined) break
     const value = joined ?? argv[++at]
     if (value === undefined) throw new UsageError(`${arg} needs a value`)
+    if (joined === undefined) refuseOptionAsValue(arg, value)
     take(collected, value, arg)
   }
   return { ...collected, conf: collected.confs.at(-1), rest: argv.slice(at) }
 }
 
 /**
- * Also takes `--conf` and `-D` from among the command's own arguments, up to a `--`. The word after
- * an option that `needsValue` is never a `-D`. A malformed option stays, so that the command refuses
- * it with its own exit code.
+ * Also takes `--conf` and `-D` from among the command's own arguments, up to a `--`. A malformed option
+ * stays, and so does one that follows an option that `needsValue`. The command then refuses it with
+ * its own exit code.
  */
 export function withLateOptions(
   generic: GenericOptions,
@@ -113,7 +115,7 @@ export function withLateOptions(
   const rest: string[] = []
   while (unread.length > 0 && unread[0] !== '--') {
     const isValue = needsValue(rest.at(-1) ?? '')
-    const count = countConfWords(unread) || (isValue ? 0 : countDefineWords(unread))
+    const count = isValue ? 0 : countConfWords(unread) || countDefineWords(unread)
     if (count > 0) late.push(unread.splice(0, count))
     else rest.push(unread.shift() ?? '')
   }
@@ -124,12 +126,12 @@ export function withLateOptions(
 }
 
 function countConfWords([first = '', value]: readonly string[]): number {
-  if (first === '--conf' && value !== undefined) return 2
+  if (first === '--conf' && value !== undefined && !isOption(value)) return 2
   return /^--conf=./s.test(first) ? 1 : 0
 }
 
 function countDefineWords([first = '', value = '']: readonly string[]): number {
-  if (first === '-D' && /^[^=]+=/.test(value)) return 2
+  if (first === '-D' && /^[^=]+=/.test(value) && !isOption(value)) return 2
   return /^-D[^=]+=/.test(first) ? 1 : 0
 }
 
