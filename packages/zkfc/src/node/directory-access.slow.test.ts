@@ -106,3 +106,21 @@ test.each([
   const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
   expect(execaSync(process.execPath, flags).stdout).toBe(String(fault))
 })
+
+/** The check can read the other process's files, as root does, but is denied the directory. */
+test.runIf(isRoot)('a denial for the checking account is no fault of another account', async () => {
+  const top = makeDirectory()
+  chmodSync(top, 0o755)
+  chownSync(`${top}/name`, 4321, 1234)
+  chmodSync(`${top}/name`, 0o755)
+  const asOther = ['--reuid=1234', '--regid=1234', '--clear-groups', 'sh', '-c', 'echo; read line']
+  const child = execa('setpriv', asOther, { reject: false })
+  onTestFinished(() => void child.kill())
+  await once(child.stdout, 'data')
+  const program = `
+    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    console.log(String(await whyUnwritable(${child.pid}, '${top}/name')))`
+  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
+  const { stdout } = await execa('setpriv', ['--bounding-set=-dac_override', ...node])
+  expect(stdout).toBe('undefined')
+})

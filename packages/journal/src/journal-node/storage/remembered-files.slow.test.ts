@@ -296,6 +296,34 @@ describe('under faults', () => {
     },
   )
 
+  test('a directory that replaces a repaired one is lost, but keeps its own VERSION', async () => {
+    const parts = await start({ isOpen: false })
+    const VERSION = parts.world.disk.peek(`${CURRENT}/VERSION`)
+    parts.remove('VERSION')
+    await parts.check(10)
+    replace(parts, { VERSION })
+    await parts.check(1)
+    expect(parts.storage.isGone).toBe(true)
+    expect(parts.names()).toContain('VERSION')
+  })
+
+  test('a format that fails after it has reset the epoch is not taken for an older copy', async () => {
+    let resetCount = 0
+    for (let step = 0; ; step++) {
+      const { world, storage } = await start({ isOpen: false })
+      const failingIndex = world.disk.operationCount + step
+      world.disk.onOperation = ({ index }) => (index === failingIndex ? 'EIO' : undefined)
+      await world.perform(storage, { kind: 'format', info: INFO, isForced: true })
+      world.disk.onOperation = undefined
+      if (world.disk.operationCount <= failingIndex) break
+      const { stored } = await world.open()
+      if (stored.info !== undefined && stored.promisedEpoch === 0) resetCount++
+      await storage.checkReloaded(stored)
+      expect(storage.isGone).toBe(false)
+    }
+    expect(resetCount).toBeGreaterThan(0)
+  })
+
   test('a segment that begins in an emptied directory does not hide the loss', async () => {
     const { world, storage, check, names, remove } = await start({ isOpen: false })
     remove(...names())

@@ -208,6 +208,14 @@ describe('the next value of an epoch file', () => {
   })
 })
 
+test('each deleted epoch file is written again with its own epoch', async () => {
+  const disk = diskWith({ acceptedEpoch: '7', currentEpoch: '6' })
+  const epochs = await open(disk, 6 * EPOCH + 3)
+  disk.files.clear()
+  await epochs.rewriteMissing()
+  expect([text(disk, 'acceptedEpoch'), text(disk, 'currentEpoch')]).toEqual(['7', '6'])
+})
+
 test('saving an epoch fails if it is lower than the stored epoch, or if another save is still running', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
   await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch must not decrease')
