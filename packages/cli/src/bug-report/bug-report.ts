@@ -28,6 +28,7 @@ import { Secrets } from '@baton/host/secrets/secrets'
 import { UnusableArgument } from '@baton/runtime/command-errors'
 import { versionText } from '../shared/about.ts'
 import { findConfiguration } from '../shared/cluster/load-configuration.ts'
+import { WITHOUT_SCRIPT_OUTPUT } from '../shared/cluster/script-output.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { tableLines } from '../shared/io/table.ts'
@@ -62,7 +63,7 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
     accessSync(dirname(archive), constants.W_OK)
   })
   io.progress('Collecting, for at most a minute.\n')
-  const collector = new Collector(io.env, runtime.clock)
+  const collector = new Collector({ ...io.env, [WITHOUT_SCRIPT_OUTPUT]: '1' }, runtime.clock)
   await Promise.all([
     collectVersions(collector, invocation),
     collectCommands(collector, invocation),

@@ -26,8 +26,8 @@ working directory is read-only, as in a pod, the archive goes to TMPDIR, /tmp or
 
 It collects no keytab, key store, password file or script. It removes comments, passwords, tokens, digests,
 the private parts of URLs and the arguments of fencing commands, also where their values recur in logs.
-Names of hosts, users and HDFS files stay. A secret can stay too if Baton cannot recognize it, for example
-in the output of a script. Read the archive before you publish it.`)
+It also removes the output of fencing methods, checks and notification commands. Names of hosts, users and
+HDFS files stay, and so does a secret that Baton cannot recognize. Read the archive before you publish it.`)
     .exitCodes(`
 0 the archive is written, even if parts are missing; 1 it cannot be written, or the file exists; 2 for wrong
 arguments.`)

@@ -110,6 +110,7 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
   const login = await callerLogin(io, conf)
   return withWatches(io, conf, nameservice, serveWatches, {
     reusesBeans: true,
+    isForOthers: true,
     login,
     command: 'console',
   })

@@ -16,6 +16,7 @@ import { ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
 import { ipcClients } from '../shared/cluster/ipc-clients.ts'
+import { wantsScriptOutput } from '../shared/cluster/script-output.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 const LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
@@ -56,7 +57,7 @@ export async function askControllers(
       )(adviceOnRights(conf, login.caller, 'history'))
       const asked = controllers.map(async ({ address, ...ids }) => ({
         ...ids,
-        ...(await fetchEvents(control, address, remedy)),
+        ...(await fetchEvents(control, address, remedy, wantsScriptOutput(io))),
       }))
       return Promise.all(asked).finally(() => client.close())
     }
@@ -89,14 +90,15 @@ async function fetchEvents(
   control: ControlClient,
   address: Address,
   remedy: string,
+  wantsOutput: boolean,
 ): Promise<Pick<Asked, 'events' | 'gap'>> {
   const pages: (readonly ControllerEvent[])[] = []
-  let answer = await control.getEvents(address, { sinceMs: 0 })
+  let answer = await control.getEvents(address, { sinceMs: 0, wantsOutput })
   while (answer.kind === 'answered') {
     const { events, next, hasMore } = answer.value
     pages.push(events)
     if (!hasMore) return { events: pages.flat() }
-    answer = await control.getEvents(address, { after: next })
+    answer = await control.getEvents(address, { after: next, wantsOutput })
   }
   const gap = { isHadoops: answer.kind === 'foreign', why: answer.why }
   return { events: pages.flat(), gap: isDenial(answer.error) ? { ...gap, remedy } : gap }

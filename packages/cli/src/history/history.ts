@@ -12,6 +12,7 @@ import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../shared/cluster/query-once.ts'
+import { wantsScriptOutput } from '../shared/cluster/script-output.ts'
 import { adviseAfter } from './advice.ts'
 import { askControllers, describeGaps, type Asked } from './ask-controllers.ts'
 import { renderChange } from './render-change.ts'
@@ -68,12 +69,10 @@ async function runWithEvents(
   const unknown = problemOfNameservice(conf, given.ns)
   if (unknown !== undefined) throw unknown
   const asked = await askControllers(io, conf, given.ns)
-  const collected = await collectEvents(
-    conf,
-    runtime,
-    given.ns,
-    asked.map(({ events }) => events),
-  )
+  const collected = await collectEvents(conf, runtime, given.ns, {
+    asked: asked.map(({ events }) => events),
+    wantsOutput: wantsScriptOutput(io),
+  })
   const question = { ...given, hasSeveral: hasSeveralNameservices(conf, collected) }
   const isExplained = given.isWhyNot && (await explainWhyNot(io, conf, question, collected))
   const isEmpty = !isExplained && collected.events.length === 0

@@ -15,6 +15,7 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { NOTIFY } from '@baton/diagnosis/settings'
 import { FOR_OTHER_SHELLS } from '../shared/cluster/load-configuration.ts'
+import { WITHOUT_SCRIPT_OUTPUT } from '../shared/cluster/script-output.ts'
 
 const { key: KEY } = NOTIFY
 const STATUS_TIMEOUT_MS = 30_000
@@ -66,7 +67,12 @@ async function buildNotifier(
     const command = [...io.program, ...files, ...overrides, 'status', '--json']
     const { stdout } = await runtime.exec.run([...command, '-ns', nameservice], {
       timeoutMs: STATUS_TIMEOUT_MS,
-      env: { ...keytabLogin(conf), ...environment, [FOR_OTHER_SHELLS]: '1' },
+      env: {
+        ...keytabLogin(conf),
+        ...environment,
+        [FOR_OTHER_SHELLS]: '1',
+        [WITHOUT_SCRIPT_OUTPUT]: '1',
+      },
     })
     return parseStatus(stdout)
   }

@@ -1,7 +1,7 @@
 import { REDIS_URL } from '@baton/notifications/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
 import { DiskError, markQuoted, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
-import { mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
+import { eventWithoutOutput, mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 
 const CONNECT_MS_MAX = 1000
@@ -18,15 +18,22 @@ export interface Collected {
   readonly problems: readonly string[]
 }
 
+interface CollectOptions {
+  /** The events that controllers have returned over RPC. */
+  readonly asked?: readonly (readonly ControllerEvent[])[]
+  /** Keeps the output of scripts in the events of this host, whose files only its owner can read. */
+  readonly wantsOutput?: boolean
+}
+
 /**
  * Merges the events that are stored on this host, the events in Redis if that is configured, and
- * the events in `asked`, which controllers have returned over RPC.
+ * the events in `asked`.
  */
 export async function collectEvents(
   conf: Configuration,
   runtime: Pick<Runtime, 'disk' | 'network' | 'logger'>,
   nameservice: string | undefined,
-  asked: readonly (readonly ControllerEvent[])[] = [],
+  { asked = [], wantsOutput = false }: CollectOptions = {},
 ): Promise<Collected> {
   const problems: string[] = []
   const kept: (readonly ControllerEvent[])[] = []
@@ -45,7 +52,7 @@ export async function collectEvents(
       )
     }
   }
-  const own = kept.flat()
+  const own = wantsOutput ? kept.flat() : kept.flat().map(eventWithoutOutput)
   const known = getNameServiceIds(conf)
   const wanted = nameservice === undefined ? known : [nameservice]
   const isWanted = (event: ControllerEvent): boolean =>

@@ -10,8 +10,9 @@ type Reply = Awaited<ReturnType<ControlClient['getControllerStatus']>>
 export async function askController(
   control: Pick<ControlClient, 'getControllerStatus'>,
   address: Address,
+  wantsOutput = false,
 ): Promise<Pick<ControllerFacts, 'answer' | 'software' | 'denial'>> {
-  const reply = await control.getControllerStatus(address)
+  const reply = await control.getControllerStatus(address, { wantsOutput })
   if (reply.kind !== 'answered' && isDenial(reply.error)) {
     const denial = { kind: 'withheld', cause: 'denied', why: reply.why } as const
     return { answer: toControllerAnswer(reply), software: UNKNOWN_SOFTWARE, denial }

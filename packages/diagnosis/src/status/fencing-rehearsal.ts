@@ -1,7 +1,7 @@
 import { resolveJavaAddressText } from '@baton/hadoop'
 import { silentLogger, type Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@baton/zkfc'
-import { needsHost, type HaServiceTarget, type MethodRehearsal } from '@baton/zkfc'
+import { needsHost, showingOutput, type HaServiceTarget, type MethodRehearsal } from '@baton/zkfc'
 import type { FencingFacts } from '../core/status/facts.ts'
 import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
@@ -21,6 +21,8 @@ export interface FencingRehearsalOptions {
    * keys and scripts, so a rehearsal there would prove nothing.
    */
   readonly isOurs: boolean
+  /** Lets the results quote the output of a check. */
+  readonly wantsOutput?: boolean | undefined
 }
 
 interface Rehearsed {
@@ -117,7 +119,10 @@ export class FencingRehearsal {
       ...ref,
       addressText: await resolveJavaAddressText(ref, network, { named: false }),
     }
-    const found = (await this.#fencer?.rehearse(target, signal)) ?? []
+    const said = (await this.#fencer?.rehearse(target, signal)) ?? []
+    const found = said.map(one =>
+      this.#options.wantsOutput ? showingOutput(one) : { ...one, textWithOutput: undefined },
+    )
     return { found: signal.aborted ? undefined : found, atMs: clock.now() }
   }
 }

@@ -111,6 +111,8 @@ export interface NameserviceWatchOptions {
   readonly localAddresses: readonly string[]
   /** Makes polls reuse answers of the NameNodes' web ports. Only for a program that acts on none. */
   readonly reusesBeans?: boolean
+  /** Lets findings quote the output of scripts, if the caller may see it. */
+  readonly wantsOutput?: boolean
   /** Reading another process can block, so only a poll that a person has asked for calls this. */
   readonly findPortOwners?: (ports: readonly LocalPort[]) => Promise<NameserviceFacts['portOwners']>
   /** Returns the command that starts a NameNode. The default is Hadoop's own script. */
@@ -547,7 +549,7 @@ export class NameserviceWatch {
       this.#coordination &&
         lastAnswers.orLast(
           `controller of ${id}`,
-          askController(this.#control, target.zkfcAddress),
+          askController(this.#control, target.zkfcAddress, this.#options.wantsOutput),
           ({ answer }) => answer.kind !== 'answered',
         ),
     ])
@@ -707,7 +709,12 @@ async function createParts(
     return {
       target,
       isLocal: isLocal[at] === true,
-      fencing: new FencingRehearsal(target, { runtime, environment, isOurs }),
+      fencing: new FencingRehearsal(target, {
+        runtime,
+        environment,
+        isOurs,
+        wantsOutput: options.wantsOutput,
+      }),
     }
   })
 }

@@ -13,6 +13,8 @@ export interface CallContext {
   /** The caller's full principal. It is set only with Kerberos. */
   readonly principal?: string
   readonly remote: Address
+  /** The server's end of the connection. */
+  readonly local: Address
   readonly callerContext: string | undefined
 }
 

@@ -134,7 +134,7 @@ export class ServerConnection {
     const { requestBytesMax } = options.limits
     const frameBytesMax = Math.min(HANDSHAKE_FRAME_BYTES_MAX, requestBytesMax)
     this.#frames = new FrameCutter({ frameBytesMax })
-    this.#context = { user: '', remote: link.remote, callerContext: undefined }
+    this.#context = { user: '', remote: link.remote, local: link.local, callerContext: undefined }
     this.openedMs = options.clock.now()
     this.#lastHeardMs = this.openedMs
     this.#listen()
@@ -367,6 +367,7 @@ export class ServerConnection {
       user: this.#resolveUser(userInfo?.effectiveUser ?? '', userInfo?.realUser ?? ''),
       ...(this.#caller && { principal: this.#caller.principal }),
       remote: this.#link.remote,
+      local: this.#link.local,
       callerContext: undefined,
     }
     this.#phase = 'calls'

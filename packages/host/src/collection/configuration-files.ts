@@ -18,7 +18,8 @@ import { decodeText, readWhole, unlessAbsent, type Collector } from './collector
 
 const FILES_MAX = 64
 /** The secret keys whose value may be `@/path/file`. */
-const INDIRECT_KEY = /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.zkfc\.notify)(?:\.|$)/
+const INDIRECT_KEY =
+  /^(?:(?:ha|hadoop)\.(?:zookeeper|zk)\.auth|baton\.zkfc\.notify|baton\.events\.redis\.url|baton\.fencing\.shell\.checks)(?:\.|$)/
 const FORMATS: readonly (readonly [name: RegExp, format: Format])[] = [
   [/^(?:(?:core|hdfs|hdfs-rbf)-site|hadoop-policy|ssl-(?:server|client))\.xml$/, readSiteFile],
   [/^zoo\.cfg(?:\.dynamic(?:\.\w+)?)?$/, readZooCfg],

@@ -2,6 +2,7 @@
  * Splits the end of a log into entries. It knows the usual log4j and logback layouts of Hadoop and
  * ZooKeeper, and Baton's JSON. It looks only at the form of a line, never at what the line means.
  */
+import { withoutLoggedOutput } from '../secrets/logged-output.ts'
 
 /** `plain` is a line without a level, such as the output of a script or of the JVM. */
 export type Level = 'error' | 'warning' | 'info' | 'plain'
@@ -191,7 +192,14 @@ function parseTextHead(line: string): Head | undefined {
 
 /** Parses a line of Baton's log. The fields that add something follow its message. */
 function parseJsonHead(line: string): Head | undefined {
-  const { level: word, time, msg, processId, component, ...fields } = parseObject(line) ?? {}
+  const {
+    level: word,
+    time,
+    msg,
+    processId,
+    component,
+    ...fields
+  } = withoutLoggedOutput(parseObject(line) ?? {})
   const level = typeof word === 'string' ? LEVELS[word.toUpperCase()] : undefined
   if (level === undefined || typeof time !== 'string') return undefined
   const text = typeof msg === 'string' ? msg : ''

@@ -40,12 +40,24 @@ const PROPERTY =
 
 /**
  * The arguments of a fencing command. They can contain any character, so the rest of the line counts.
- * Baton logs `…` in their place. Hadoop logs them, and repeats their end before each line of output.
+ * Baton logs `…` in their place. Hadoop logs them.
  */
 const ARGUMENTS: readonly RegExp[] = [
   /(?:\bshell\s*\(|ShellCommandFencer\(|fencing command ')(?!(?:[\w./-]+(?: fence agent)?(?: …)?|…)[)'])(?:[\w./-]+ )?(.+?)[)']?$/dgm,
-  /\[PID \w+\] (.{1,20}): /dg,
 ]
+
+/**
+ * What a script has printed, in Hadoop's log, in the message about a lost notification, and in an
+ * event whose line is cut off, so that it is no JSON.
+ */
+const OUTPUT: readonly RegExp[] = [
+  /\[PID \w+\] (.+)/dg,
+  /baton\.zkfc\.notify exited with code \d+: (.+)/dgs,
+  /"(?:output|causeWithOutput)":"((?:\\.|[^"\\\n])+)/dg,
+]
+
+/** A controller logs each line of a method after the abbreviated command, or after the host. */
+export const OUTPUT_LINE = /^(\S+ via ssh|.{1,20}?): (?!still running after \d+ s; ).*/s
 
 export function findSecrets(text: string): readonly Span[] {
   const named = [...text.matchAll(NAME)].flatMap(({ 0: all, 1: name, 2: option, index }) => {
@@ -61,6 +73,10 @@ export function findSecrets(text: string): readonly Span[] {
 
 export function findArguments(text: string): readonly Span[] {
   return findGroups(text, ARGUMENTS)
+}
+
+export function findOutput(text: string): readonly Span[] {
+  return findGroups(text, OUTPUT)
 }
 
 export function findGroups(text: string, patterns: readonly RegExp[]): readonly Span[] {

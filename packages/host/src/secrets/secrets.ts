@@ -4,7 +4,14 @@
  */
 import { unescape } from 'node:querystring'
 import { escapeXml, hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
-import { findArguments, findGroups, findSecrets, isSecretName } from './secret-patterns.ts'
+import { withoutLoggedOutput } from './logged-output.ts'
+import {
+  findArguments,
+  findGroups,
+  findOutput,
+  findSecrets,
+  isSecretName,
+} from './secret-patterns.ts'
 import type { Span } from './secret-patterns.ts'
 
 export interface Setting {
@@ -80,6 +87,7 @@ export class Secrets {
     const cleanField = (name: string, value: unknown): unknown => {
       if (isSecretName(name) && typeof value !== 'boolean') return REMOVED
       if (isSecretProperty(value)) return { ...value, value: REMOVED }
+      if (isLogRecord(value)) return withoutLoggedOutput(value)
       return typeof value === 'string' ? this.#cleanText(value) : value
     }
     try {
@@ -95,7 +103,13 @@ export class Secrets {
   #cleanText(text: string, more: readonly Span[] = []): string {
     if (text.length > LINE_LENGTH_MAX) return `[removed: ${text.length} characters]`
     const known = findGroups(text, this.#recurrences)
-    const spans = [...more, ...known, ...findSecrets(text), ...findArguments(text)]
+    const spans = [
+      ...more,
+      ...known,
+      ...findSecrets(text),
+      ...findArguments(text),
+      ...findOutput(text),
+    ]
     return remove(text, spans).replace(PRIVATE_KEY, REMOVED)
   }
 
@@ -148,6 +162,10 @@ export class Secrets {
       }
     }
   }
+}
+
+function isLogRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && 'msg' in value
 }
 
 /** Recognizes a secret in the JSON form of Hadoop's configuration. */

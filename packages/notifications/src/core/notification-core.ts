@@ -121,7 +121,9 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     this.#isFailing = failure !== undefined
     if (change !== undefined) return this.#send('failover', event, describeChange(change))
     if (failure === undefined || wasFailing) return
-    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}. Do this: ${markQuoted(FAILURE_ADVICE[failure.kind])}`
+    const output =
+      failure.output && ". The output of the fencing methods is in that controller's log"
+    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}${output}. Do this: ${markQuoted(FAILURE_ADVICE[failure.kind])}`
     this.#send('failoverFailed', event, text)
   }
 

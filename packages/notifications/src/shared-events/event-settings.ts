@@ -5,7 +5,7 @@ export const REDIS_URL = row('baton.events.redis.url', text, undefined, {
   unit: 'URL',
   reason:
     'Also sends events to Redis, without delaying failovers:' +
-    ' `redis://[user:password@]host[:port][/db]`, or `rediss://` for TLS',
+    ' `redis://host[:port][/db]`, or `rediss://` for TLS. A URL with `user:password@` belongs in a file: `@FILE`',
 })
 
 export const REDIS_KEYS = {

@@ -1,13 +1,13 @@
-import { ConfigurationError, ProblemCollector } from '@baton/hadoop'
+import { ConfigurationError, ProblemCollector, resolveIndirection } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { readSetting, readSettings, type ValuesOf } from '@baton/runtime/settings'
-import { parseEventLine } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { readHostAuthorities } from '../host-authorities.ts'
 import { REDIS_KEYS, REDIS_URL } from './event-settings.ts'
 import { RedisEventSink } from './redis-event-sink.ts'
 import { RedisStreamStore } from './redis-stream-store.ts'
 import { SharedEventReader } from './shared-event-reader.ts'
+import { parseStoredEvent } from './stream-entry.ts'
 
 /** The part of a `Configuration` that this module reads. */
 export interface SinkConfiguration {
@@ -40,7 +40,7 @@ export async function readSharedEvents(
 ): Promise<readonly ControllerEvent[] | undefined> {
   const configured = readSinkConfiguration(conf, runtime)
   const lines = await configured?.store.read(configured.keyPrefix + nameserviceId, 'event')
-  return lines?.flatMap(line => parseEventLine(line) ?? [])
+  return lines?.flatMap(line => parseStoredEvent(line) ?? [])
 }
 
 /** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */
@@ -71,7 +71,9 @@ function readSinkConfiguration(
   const values = readSettings(REDIS_KEYS, source, error => found.take(error))
   const { commandTimeoutMs: timeoutMs, streamLengthMax } = values
   const readAuthorities = () => readHostAuthorities(runtime, conf.environment?.('SSL_CERT_FILE'))
-  const options = { url, streamLengthMax, timeoutMs, network: runtime.network, readAuthorities }
+  const readUrl = () => resolveIndirection(url, runtime.disk, REDIS_URL.key)
+  const { network } = runtime
+  const options = { url, readUrl, streamLengthMax, timeoutMs, network, readAuthorities }
   const store = found.read(() => makeStore(options), undefined)
   if (store !== undefined && found.problems.length === 0) return { ...values, store }
   throw new ConfigurationError([found.problems.join('; ')])

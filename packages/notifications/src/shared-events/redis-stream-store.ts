@@ -21,8 +21,13 @@ const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
 ])
 
 export interface RedisStreamOptions {
-  /** A `redis://` or `rediss://` URL. It may contain a password, so it is never printed. */
+  /** A `redis://` or `rediss://` URL, or `@FILE`. A URL may contain a password, so it is never printed. */
   readonly url: string
+  /**
+   * Returns the URL, from its file if it has one. It is called for each connection, so a missing file
+   * keeps no daemon from starting, and a new password needs no restart.
+   */
+  readonly readUrl: () => Promise<string>
   /** The number of entries to keep per stream. Redis trims lazily, so there may be more. */
   readonly streamLengthMax: number
   readonly timeoutMs: number
@@ -37,7 +42,8 @@ export class RedisStreamStore implements StreamStore {
 
   /** Throws `RangeError` for an invalid URL. The message does not contain the URL. */
   constructor(options: RedisStreamOptions) {
-    this.name = formatStoreName(options.url)
+    const { url } = options
+    this.name = url.startsWith('@') ? `the Redis that ${url.slice(1)} names` : formatStoreName(url)
     this.#options = options
   }
 
@@ -64,14 +70,15 @@ export class RedisStreamStore implements StreamStore {
 
   /** Opens an ioredis connection. The caller must close it. */
   async open(signal: AbortSignal = new AbortController().signal): Promise<Redis> {
+    const href = await this.#options.readUrl()
     // ioredis gets an IP address, because its own lookup would wait for a dead name server.
-    const host = new URL(this.#options.url).hostname.replace(/^\[(.*)\]$/, '$1')
+    const host = parseUrl(href).hostname.replace(/^\[(.*)\]$/, '$1')
     let failure: unknown
     const ips = await this.#options.network.resolve(host)
     // IPv4 comes first, because a firewall may drop IPv6.
     for (const ip of new Set([preferredIp(ips) ?? host, ...ips])) {
       try {
-        return await this.#openAt({ host, ip }, signal)
+        return await this.#openAt({ href, host, ip }, signal)
       } catch (error) {
         failure ??= error
       }
@@ -81,12 +88,12 @@ export class RedisStreamStore implements StreamStore {
 
   /** Without `ca`, it tries Node's authorities first, because the host's store takes megabytes. */
   async #openAt(
-    { host, ip, ca }: { host: string; ip: string; ca?: string },
+    { href, host, ip, ca }: { href: string; host: string; ip: string; ca?: string },
     signal: AbortSignal,
   ): Promise<Redis> {
     signal.throwIfAborted()
     const { timeoutMs } = this.#options
-    const url = new URL(this.#options.url)
+    const url = new URL(href)
     url.hostname = ip.includes(':') ? `[${ip}]` : ip
     // This parameter would outrank the option below, and change the shape of the replies.
     url.searchParams.delete('protocol')
@@ -123,7 +130,7 @@ export class RedisStreamStore implements StreamStore {
       redis.disconnect()
       const isUnknown = ca === undefined && UNKNOWN_AUTHORITY.has(cause?.code)
       const ofHost = isUnknown ? await this.#options.readAuthorities() : undefined
-      if (ofHost) return await this.#openAt({ host, ip, ca: ofHost }, signal)
+      if (ofHost) return await this.#openAt({ href, host, ip, ca: ofHost }, signal)
       throw plainError(cause ?? error)
     } finally {
       signal.removeEventListener('abort', onAbort)
@@ -161,11 +168,16 @@ export function plainError(error: unknown): Error {
   return new Error(error instanceof Error ? error.message : 'the connection failed')
 }
 
-function formatStoreName(url: string): string {
+function parseUrl(url: string): URL {
   if (!URL.canParse(url)) throw new RangeError('expected redis://[user:password@]host[:port][/db]')
-  const { protocol, hostname, port } = new URL(url)
-  if (!['redis:', 'rediss:'].includes(protocol) || hostname === '') {
+  const parsed = new URL(url)
+  if (!['redis:', 'rediss:'].includes(parsed.protocol) || parsed.hostname === '') {
     throw new RangeError('expected a URL that begins with redis:// or rediss:// and names a host')
   }
+  return parsed
+}
+
+function formatStoreName(url: string): string {
+  const { hostname, port } = parseUrl(url)
   return `Redis at ${hostname}:${port === '' ? '6379' : port}`
 }

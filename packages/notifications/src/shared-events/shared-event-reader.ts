@@ -1,8 +1,8 @@
-import { parseEventLine } from '@baton/zkfc'
 import type { Clock } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
 import type { Redis } from 'ioredis'
 import { findStreamField, plainError, type RedisStreamStore } from './redis-stream-store.ts'
+import { parseStoredEvent } from './stream-entry.ts'
 
 /** How many events are kept per nameservice: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
@@ -93,7 +93,7 @@ export class SharedEventReader {
     const stream = this.#streams.get(key)
     if (stream === undefined) return
     const events = rows.flatMap(
-      ([, words]) => parseEventLine(findStreamField(words, 'event') ?? '') ?? [],
+      ([, words]) => parseStoredEvent(findStreamField(words, 'event') ?? '') ?? [],
     )
     stream.id = rows.at(-1)?.[0] ?? stream.id
     if (events.length > 0) stream.events = [...stream.events, ...events].slice(-EVENTS_MAX)

@@ -13,7 +13,7 @@ test.each([
 ])(
   'whether a controller that runs as "%s" admits the caller %j is %s',
   async (ownUser, caller, isAllowed) => {
-    const access = new AdminAccess(ownUser, ' ', {}, silentLogger)
+    const access = new AdminAccess(ownUser, ' ', {}, { logger: silentLogger })
     const found = access.check({ ...caller, remote }).then(
       () => true,
       () => false,

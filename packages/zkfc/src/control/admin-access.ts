@@ -1,6 +1,16 @@
 import { AccessList, callerName, ServiceException } from '@baton/hadoop'
 import type { CallContext, GroupSource } from '@baton/hadoop'
-import type { Logger } from '@baton/runtime'
+import type { Address, Logger } from '@baton/runtime'
+
+interface Surroundings {
+  readonly logger: Logger
+  readonly localProcesses: {
+    isOwnConnection?(client: Address, server: Address): Promise<boolean>
+  }
+}
+
+/** A search of the kernel's sockets is slow on a busy host, so only this many run at once. */
+const SEARCHES_MAX = 8
 
 /**
  * Allows cede and failover requests from the user of this process and from the users in
@@ -10,33 +20,61 @@ export class AdminAccess {
   readonly #ownUser: string
   readonly #administrators: AccessList
   readonly #logger: Logger
+  readonly #localProcesses: Surroundings['localProcesses']
+  #searchCount = 0
 
-  constructor(ownUser: string, administrators: string, source: GroupSource, logger: Logger) {
+  constructor(
+    ownUser: string,
+    administrators: string,
+    source: GroupSource,
+    { logger, localProcesses }: Surroundings,
+  ) {
     this.#ownUser = ownUser
     this.#administrators = new AccessList(administrators, source)
     this.#logger = logger
+    this.#localProcesses = localProcesses
   }
 
   /** Rejects with Hadoop's AccessControlException if `caller` is not an administrator. */
   async check(caller: CallContext): Promise<void> {
-    // With Kerberos, the auth_to_local rules have already mapped both user names, so they are
-    // compared unchanged. Without Kerberos, any host and realm are removed first.
-    const [user, ownUser] =
-      caller.principal === undefined
-        ? [shortName(caller.user), shortName(this.#ownUser)]
-        : [caller.user, this.#ownUser]
-    const isOwn = user !== '' && user === ownUser
+    const user = comparable(caller.user, caller)
     const who = `RPC access from ${callerName(caller)} at ${caller.remote.host}`
-    if (isOwn || (await this.#administrators.has(user))) {
+    if (await this.#isAdministrator(caller)) {
       return this.#logger.info({ user }, `Allowed ${who}`)
     }
     const message = `Disallowed ${who}. Not listed in dfs.cluster.administrators`
     this.#logger.warn({ user }, message)
     throw new ServiceException('org.apache.hadoop.security.AccessControlException', message)
   }
+
+  /**
+   * True if the caller may see what scripts have printed. Without Kerberos, a caller can claim any
+   * name. The kernel must then confirm that the caller is root or the controller's own account on
+   * this host, which can both read the controller's files anyway. Never rejects.
+   */
+  async maySeeOutput(caller: CallContext): Promise<boolean> {
+    if (caller.principal !== undefined) return this.#isAdministrator(caller)
+    const hasName = caller.user === 'root' || (await this.#isAdministrator(caller))
+    if (!hasName || this.#searchCount >= SEARCHES_MAX) return false
+    this.#searchCount += 1
+    try {
+      return (await this.#localProcesses.isOwnConnection?.(caller.remote, caller.local)) === true
+    } finally {
+      this.#searchCount -= 1
+    }
+  }
+
+  async #isAdministrator(caller: CallContext): Promise<boolean> {
+    const user = comparable(caller.user, caller)
+    const isOwn = user !== '' && user === comparable(this.#ownUser, caller)
+    return isOwn || this.#administrators.has(user)
+  }
 }
 
-/** Strips the host and realm: `hdfs/host@REALM` becomes `hdfs`. */
-function shortName(user: string): string {
-  return user.split(/[/@]/)[0] ?? ''
+/**
+ * With Kerberos, the auth_to_local rules have already mapped a user name, so it stays unchanged.
+ * Without Kerberos, the host and realm are removed: `hdfs/host@REALM` becomes `hdfs`.
+ */
+function comparable(user: string, { principal }: CallContext): string {
+  return principal === undefined ? (user.split(/[/@]/)[0] ?? '') : user
 }

@@ -11,9 +11,10 @@ import type { Address } from '@baton/runtime'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../core/controller/report.ts'
 import { upgradeEvent, upgradeReport } from '../core/history/older-formats.ts'
+import { eventWithoutOutput, reportWithoutOutput } from '../core/history/script-output.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
-import type { StatusReply, StatusRequest } from './control-protocol.ts'
+import type { OutputRequest, StatusReply, StatusRequest } from './control-protocol.ts'
 
 /**
  * The result of a request to a controller. After a failure, `why` is a message for the operator.
@@ -30,6 +31,9 @@ export type ControllerAnswer<T> =
 /**
  * The client for all requests to a controller. A failed request resolves with a result that
  * describes the failure, and does not reject.
+ *
+ * A result has the output of scripts only if the request wants it. Controllers before release 0.12
+ * send it in any case, so this client removes it.
  */
 export class ControlClient {
   readonly #ipc: IpcClient
@@ -44,29 +48,34 @@ export class ControlClient {
     address: Address,
     request: StatusRequest = {},
   ): Promise<ControllerAnswer<StatusReply>> {
-    return this.#ask(address, ControlProtocol.getControllerStatus, request, upgradeReport)
+    return this.#ask(address, ControlProtocol.getControllerStatus, request, reply =>
+      request.wantsOutput ? upgradeReport(reply) : toPublicReport(reply),
+    )
   }
 
   /**
    * Reads a page of the controller's events. By default this is the newest page. To get only later
    * events, pass the `next` position of an earlier page in the request.
    */
-  getEvents(address: Address, request: EventsRequest = {}): Promise<ControllerAnswer<EventsPage>> {
-    return this.#ask(address, ControlProtocol.getEvents, request, page => ({
-      ...page,
-      events: page.events.map(upgradeEvent),
-    }))
+  getEvents(
+    address: Address,
+    request: EventsRequest & OutputRequest = {},
+  ): Promise<ControllerAnswer<EventsPage>> {
+    return this.#ask(address, ControlProtocol.getEvents, request, page => {
+      const events = page.events.map(upgradeEvent)
+      return { ...page, events: request.wantsOutput ? events : events.map(eventWithoutOutput) }
+    })
   }
 
   pause(address: Address, request: PauseRequest): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.pause, request, upgradeReport)
+    return this.#ask(address, ControlProtocol.pause, request, toPublicReport)
   }
 
   resume(
     address: Address,
     request: ResumeRequest = {},
   ): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.resume, request, upgradeReport)
+    return this.#ask(address, ControlProtocol.resume, request, toPublicReport)
   }
 
   /**
@@ -74,7 +83,7 @@ export class ControlClient {
    * refuses if it has nothing to retry.
    */
   retry(address: Address): Promise<ControllerAnswer<ControllerReport>> {
-    return this.#ask(address, ControlProtocol.retry, {}, upgradeReport)
+    return this.#ask(address, ControlProtocol.retry, {}, toPublicReport)
   }
 
   /**
@@ -118,6 +127,10 @@ export class ControlClient {
       return { kind: 'foreign', why, error }
     }
   }
+}
+
+function toPublicReport<Report extends ControllerReport>(report: Report): Report {
+  return reportWithoutOutput(upgradeReport(report))
 }
 
 const UNKNOWN: ReadonlySet<string> = new Set([

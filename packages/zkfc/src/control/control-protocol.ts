@@ -4,7 +4,12 @@ import type { ControllerReport } from '../core/controller/report.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 
-export interface StatusRequest {
+export interface OutputRequest {
+  /** Asks for the output of scripts too, which only administrators get. Since 0.12. */
+  readonly wantsOutput?: boolean
+}
+
+export interface StatusRequest extends OutputRequest {
   /** Asks the controller to check whether its NameNode can take over. An older one ignores this. */
   readonly checksTakeover?: boolean
   /** Adds `core/readiness/preconditions.ts` to that check. Only commands set this. Since 0.11. */
@@ -28,7 +33,10 @@ export const ControlProtocol = {
     CONTROL_PROTOCOL,
     'getControllerStatus',
   ),
-  getEvents: defineJsonMethod<EventsRequest, EventsPage>(CONTROL_PROTOCOL, 'getEvents'),
+  getEvents: defineJsonMethod<EventsRequest & OutputRequest, EventsPage>(
+    CONTROL_PROTOCOL,
+    'getEvents',
+  ),
   /** Only administrators may call `pause`, `resume`, `retry` and `announceSwitchover`. */
   pause: defineJsonMethod<PauseRequest, ControllerReport>(CONTROL_PROTOCOL, 'pause'),
   resume: defineJsonMethod<ResumeRequest, ControllerReport>(CONTROL_PROTOCOL, 'resume'),

@@ -1,8 +1,16 @@
 import { implement, IpcServer, ServiceException, ZKFCProtocol } from '@baton/hadoop'
 import type { CallContext, IpcServerOptions } from '@baton/hadoop'
-import { BUILD, DiskError, formatAddress, oneByOne } from '@baton/runtime'
+import { BUILD, DiskError, formatAddress, oneByOne, within } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlProtocol } from './control-protocol.ts'
+import type { OutputRequest } from './control-protocol.ts'
+import type { AdminAccess } from './admin-access.ts'
+import {
+  eventWithoutOutput,
+  hasOutput,
+  reportHasOutput,
+  reportWithoutOutput,
+} from '../core/history/script-output.ts'
 import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
@@ -33,6 +41,8 @@ const MINUTE_MS = 60_000
 const USER_LENGTH_MAX = 100
 /** The limit on queued reads of the event file. */
 const READS_MAX = 8
+/** If the caller's rights are still unknown after this time, the reply has no output of scripts. */
+const RIGHTS_WITHIN_MS = 500
 
 export interface ZkfcRpcServerOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -41,8 +51,7 @@ export interface ZkfcRpcServerOptions {
   readonly nodes: readonly string[]
   readonly logIn: IpcServerOptions['logIn'] | undefined
   readonly authorize: IpcServerOptions['authorize'] | undefined
-  /** `check` rejects with `ServiceException` if the caller is not an administrator. */
-  readonly access: { check(caller: CallContext): Promise<void> }
+  readonly access: Pick<AdminAccess, 'check' | 'maySeeOutput'>
   readonly step: (request: ServiceRequest) => void
   readonly events: Pick<EventSender, 'send'>
   readonly report: () => ControllerReport
@@ -90,15 +99,24 @@ export class ZkfcRpcServer {
       ),
     })
     this.#server.register(ControlProtocol.name, {
-      getControllerStatus: implement(ControlProtocol.getControllerStatus, async request => {
-        const judge =
-          request.checksPreconditions === true
-            ? options.judgeWithPreconditions
-            : options.judgeTakeover
-        const checked = request.checksTakeover === true && { takeover: await judge() }
-        return { ...options.report(), version: BUILD.version, ...checked }
+      getControllerStatus: implement(
+        ControlProtocol.getControllerStatus,
+        async (request, context) => {
+          const judge =
+            request.checksPreconditions === true
+              ? options.judgeWithPreconditions
+              : options.judgeTakeover
+          const checked = request.checksTakeover === true && { takeover: await judge() }
+          const reply = { ...options.report(), version: BUILD.version, ...checked }
+          const isShown = reportHasOutput(reply) && (await this.#showsOutput(request, context))
+          return isShown ? reply : reportWithoutOutput(reply)
+        },
+      ),
+      getEvents: implement(ControlProtocol.getEvents, async (request, context) => {
+        const page = await this.#readEvents(request)
+        const isShown = page.events.some(hasOutput) && (await this.#showsOutput(request, context))
+        return isShown ? page : { ...page, events: page.events.map(eventWithoutOutput) }
       }),
-      getEvents: implement(ControlProtocol.getEvents, request => this.#readEvents(request)),
       pause: implement(ControlProtocol.pause, (request, context) =>
         this.#act('pause', context, () => {
           const owner = `${context.user.slice(0, USER_LENGTH_MAX)} at ${context.remote.host}`
@@ -159,7 +177,13 @@ export class ZkfcRpcServer {
   ): Promise<ControllerReport> {
     await this.#serve(name, context, readAction)
     await this.#options.whenPausesWritten()
-    return this.#options.report()
+    return reportWithoutOutput(this.#options.report())
+  }
+
+  async #showsOutput({ wantsOutput }: OutputRequest, caller: CallContext): Promise<boolean> {
+    if (wantsOutput !== true) return false
+    const { runtime, access } = this.#options
+    return (await within(runtime.clock, RIGHTS_WITHIN_MS, access.maySeeOutput(caller))) === true
   }
 
   async #readEvents({ after, sinceMs }: EventsRequest): Promise<EventsPage> {

@@ -7,8 +7,8 @@ import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
  * The events of a controller: one for every state change, decision, fencing attempt and failover
  * step. A listener gets each event once and in order. It must return at once, and an error that it
  * throws does not affect the controller (see `EventSender`). Logs, the demo's live view and the
- * shared history are all built from events, so an event contains only plain JSON values and no
- * secrets.
+ * shared history are all built from events, so an event contains only plain JSON values. Its
+ * only secret is the output of a script, which `history/script-output.ts` removes.
  *
  * To add a kind, add a member to `EventDetails` and a row to `DESCRIPTIONS`. The compiler requires
  * both.
@@ -161,6 +161,8 @@ export interface EventDetails {
     readonly target: NodeName
     readonly method: string
     readonly outcome: RehearsalOutcome
+    /** The cause with the last line that the check has printed. Since 0.12. */
+    readonly causeWithOutput?: string | undefined
   }
   activationStarted: object
   activationEnded: { readonly outcome: 'active' | 'failed' | 'unknown' }

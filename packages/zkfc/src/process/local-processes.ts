@@ -1,5 +1,6 @@
 import type { CallPorts } from '@baton/hadoop'
-import type { Exec } from '@baton/runtime'
+import type { Address, Exec } from '@baton/runtime'
+import { isOwnConnection } from './connection-owner.ts'
 import { isUnsupervised } from './supervision.ts'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { FreezeProblem } from '../core/controller/report.ts'
@@ -106,6 +107,8 @@ export interface LocalProcesses {
   readonly sampler?: ProcessSampler
   /** True if it is certain that nothing would restart the process. Never rejects. */
   isUnsupervised?(identity: ProcessIdentity, exec: Exec): Promise<boolean>
+  /** True if root or this account has opened the connection on this host. Never rejects. */
+  isOwnConnection?(client: Address, server: Address): Promise<boolean>
 }
 
 /** A scan of /proc gives up after this many processes or file descriptors. */
@@ -304,6 +307,10 @@ export class ProcessScan implements LocalProcesses {
     // The tables also list the connections of other processes, such as this controller's own.
     const { held } = await this.#heldBy(pid, toJournalNodes)
     return { ...countJournalConnections(held), hasAbandonedCalls: isAnyAbandoned }
+  }
+
+  isOwnConnection(client: Address, server: Address): Promise<boolean> {
+    return isOwnConnection(this.#proc, client, server)
   }
 
   async bootId(): Promise<string | undefined> {

@@ -21,12 +21,15 @@ import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import { LOOKUPS_MS, openReadingLogin, type Login } from './command-login.ts'
 import { problemOfNameservice } from './named-nameservice.ts'
+import { wantsScriptOutput } from './script-output.ts'
 
 /** How long the lookups and the Kerberos tickets together may delay the first status. */
 const TICKETS_MS = 8_000
 
 interface WatchOptions {
   readonly reusesBeans?: boolean
+  /** True if other people get the results, which then never quote the output of scripts. */
+  readonly isForOthers?: boolean
   /** The command that a denied caller is advised to repeat. The default is `status`. */
   readonly command?: string
   /** The default is the login for commands that only read. */
@@ -43,7 +46,7 @@ export async function withWatches<T>(
   conf: Configuration,
   named: string | undefined,
   task: (watches: readonly NameserviceWatch[], login: Login) => Promise<T>,
-  { reusesBeans = false, command, login: given }: WatchOptions = {},
+  { reusesBeans = false, isForOthers = false, command, login: given }: WatchOptions = {},
 ): Promise<T> {
   const patient = await io.runtime()
   const runtime = { ...patient, network: limitLookups(patient, LOOKUPS_MS) }
@@ -64,6 +67,7 @@ export async function withWatches<T>(
     sessions,
     user: userName(io),
     environment: io.env,
+    wantsOutput: !isForOthers && wantsScriptOutput(io),
   }
   const here = {
     localAddresses: io.localAddresses(),

@@ -92,7 +92,7 @@ export async function fetchAllEvents({
 }: Tools): Promise<readonly ControllerEvent[]> {
   const pages = await Promise.all(watch.nameNodeIds.map(id => watch.askEvents(id, {})))
   const asked = pages.map(page => page?.events ?? [])
-  return (await collectEvents(conf, runtime, nameservice, asked)).events
+  return (await collectEvents(conf, runtime, nameservice, { asked })).events
 }
 
 const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'

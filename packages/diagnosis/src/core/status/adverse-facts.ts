@@ -3,6 +3,7 @@
  * is shown whichever rule has fired, also for a fault that no rule knows.
  */
 import { isWebRefusal } from '@baton/hadoop'
+import { WITHHELD_OUTPUT } from '@baton/zkfc'
 import type { AdverseFact } from '../findings.ts'
 import { about, includesDaemon, isAbout, named } from '../subjects.ts'
 import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
@@ -132,5 +133,7 @@ function readFailure({ daemon, node }: AskedDaemon, view: View): readonly string
 
 function readOutput({ daemon, node }: AskedDaemon, view: View): readonly string[] {
   const output = failuresIn(view).find(one => one.node === node)?.failure.output
-  return daemon === 'zkfc' && output ? [`the last line of its fencing method was "${output}"`] : []
+  if (daemon !== 'zkfc' || !output) return []
+  if (output === WITHHELD_OUTPUT) return ['the output of its fencing method is in its log']
+  return [`the last line of its fencing method was "${output}"`]
 }

@@ -1,5 +1,5 @@
 /** Helpers that read what a NameNode, a controller or another server answered to a status query. */
-import { requiresOperator } from '@baton/zkfc'
+import { requiresOperator, showingOutput } from '@baton/zkfc'
 import type { ControllerProblem, ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, CoordinationServerFacts, Evidence, NameNodeFacts } from './facts.ts'
 import type { NameserviceFacts } from './facts.ts'
@@ -62,7 +62,7 @@ export function collectProofs(
   return nameNodes.flatMap(({ id: by, controller }) => {
     const report = controller && valueOf(controller.answer)
     const proofs = report?.fencingProofs.filter(({ namenodeId }) => namenodeId === id) ?? []
-    return proofs.map(one => ({ ...one, by, ageMs: (report?.atMs ?? 0) - one.atMs }))
+    return proofs.map(one => ({ ...showingOutput(one), by, ageMs: (report?.atMs ?? 0) - one.atMs }))
   })
 }
 

@@ -72,7 +72,7 @@ export interface FenceAttempt {
   readonly ok: boolean
   /** A readable explanation of the success or failure. */
   readonly cause: string
-  /** The program's output, cut to 8 KiB. */
+  /** The program's output, cut to 8 KiB. Only administrators may see it. */
   readonly output: string
   readonly durationMs: number
   readonly exitCode?: number
@@ -129,6 +129,8 @@ export interface RehearsalVerdict {
   readonly outcome: RehearsalOutcome
   /** A readable description of what was tested, or of why the method would fail. */
   readonly text: string
+  /** Like `text`, but quotes the last line of a script, and is therefore secret. Since 0.12. */
+  readonly textWithOutput?: string | undefined
   /**
    * The longest time that the fencing method delays a takeover by the lease. Present only for a
    * method, such as a script, that a failover always waits for.
@@ -148,6 +150,12 @@ export interface RehearsalVerdict {
    * keeps a failure that is outdated, and therefore reported as not tried.
    */
   readonly checkOutcome?: RehearsalOutcome
+}
+
+/** Returns the rehearsal with the text that quotes its script, if the caller has got that text. */
+export function showingOutput<T extends RehearsalVerdict>(rehearsal: T): T {
+  const { text, textWithOutput = text, isUntried } = rehearsal
+  return isUntried ? rehearsal : { ...rehearsal, text: textWithOutput }
 }
 
 export function untried(why: string): RehearsalVerdict {

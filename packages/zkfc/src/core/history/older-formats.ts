@@ -8,7 +8,8 @@
  */
 import type { ControllerEvent, FailureKind } from '../events.ts'
 import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
-import { LEASE_METHOD } from '../fencing/method-names.ts'
+import type { MethodRehearsal } from '../fencing/fence-results.ts'
+import { isScript, LEASE_METHOD } from '../fencing/method-names.ts'
 import type { Pause } from '../pause-requests.ts'
 import { OutageRecorder } from './outage-recorder.ts'
 
@@ -27,7 +28,28 @@ function failureIn(text = ''): FailureKind | undefined {
   return FAILURES.find(([words]) => words.test(text))?.[1]
 }
 
+const QUOTED_BY_CHECK = /^.* \((the check '.*' failed: .*?)\)(; .*)?$/s
+const QUOTED_BY_SSH = / \(".*"\)$/s
+const PASSED_UNQUOTED = /^(?:not tried: |the check (?:'.*' )?has passed(?:; |$))/
+
+/** Before release 0.12, the only text of a rehearsal quoted the last line of the check or the login. */
+function withoutQuote({ method, outcome, text }: MethodRehearsal): string {
+  if (!isScript(method)) return outcome === 'failed' ? text.replace(QUOTED_BY_SSH, '') : text
+  if (outcome === 'failed') return text.replace(QUOTED_BY_CHECK, '$1$2')
+  return PASSED_UNQUOTED.test(text) ? text : 'the check has passed'
+}
+
+function separateQuote(rehearsal: MethodRehearsal): MethodRehearsal {
+  const text = withoutQuote(rehearsal)
+  const { textWithOutput = rehearsal.text } = rehearsal
+  return text === rehearsal.text ? rehearsal : { ...rehearsal, text, textWithOutput }
+}
+
 export function upgradeEvent(event: ControllerEvent): ControllerEvent {
+  if (event.kind === 'fencingRehearsed' && event.cause !== undefined) {
+    const cause = withoutQuote({ ...event, text: event.cause })
+    return cause === event.cause ? event : { ...event, cause, causeWithOutput: event.cause }
+  }
   if (event.kind === 'gracefulFenceEnded' && event.unreached === undefined) {
     if (event.cause === HOST_IS_SILENT) return { ...event, unreached: 'hostSilent' }
     if (event.cause?.includes('ECONNREFUSED')) return { ...event, unreached: 'portClosed' }
@@ -84,13 +106,15 @@ export function causeOfPause({ cause, reason }: Pause): Pause['cause'] {
 
 interface OlderReport {
   readonly failure?: { readonly reason: string } | null
+  readonly fencingProofs?: readonly MethodRehearsal[]
   readonly problems: readonly string[]
   readonly problemKinds?: readonly string[]
   readonly lease?: { problem: string | null; failure?: object; freezeProblem?: object } | null
 }
 
 export function upgradeReport<Report extends OlderReport>(report: Report): Report {
-  return addLeaseFailure(addKinds(report))
+  const fencingProofs = report.fencingProofs?.map(separateQuote) ?? []
+  return addLeaseFailure(addKinds({ ...report, fencingProofs }))
 }
 
 /** Before release 0.10, a report had only one text, which ends with the sentences of the remedy. */

@@ -1,0 +1,45 @@
+/** Asks the kernel which account of this host has opened a TCP connection. */
+import { ipv4Bytes, ipv6Groups, type Address } from '@baton/runtime'
+import { ifReadable, numbersOf, type ProcReader } from './proc-files.ts'
+import { ESTABLISHED, readSockets } from './tcp-table.ts'
+
+const ROOT = 0
+/** In the table of IPv6 sockets, this precedes an IPv4 address. */
+const MAPPED_PREFIX = '0000000000000000FFFF0000'
+
+/**
+ * True if root or the account of this process has opened the connection from `client` to `server`.
+ * The socket of another host is in no table here. Only an established socket counts, because the
+ * kernel lists a closed one as root's.
+ */
+export async function isOwnConnection(
+  proc: ProcReader,
+  client: Address,
+  server: Address,
+): Promise<boolean> {
+  const line = new RegExp(
+    `^ *\\d+: ${toPattern(client)} ${toPattern(server)} ${ESTABLISHED} .*`,
+    'gim',
+  )
+  const isOwn = await ifReadable(async () => {
+    const [, ownUid] = numbersOf('Uid', proc.readNow('/proc/self/status'))
+    for await (const [socket] of readSockets(proc, line)) {
+      if (socket !== undefined) return socket.inode !== '0' && [ROOT, ownUid].includes(socket.uid)
+    }
+    return false
+  })
+  return isOwn === true
+}
+
+/** The tables show an IP address as little-endian words of four bytes. */
+function toPattern({ host, port }: Address): string {
+  const ipv4 = ipv4Bytes(host)
+  const groups = ipv6Groups(host.replace(/%.*/, '')) ?? []
+  const digits = ipv4?.map(byte => toHex(byte, 2)) ?? groups.map(group => toHex(group, 4))
+  const ip = digits.join('').replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')
+  return `${ipv4 ? `(?:${MAPPED_PREFIX})?` : ''}${ip}:${toHex(port, 4)}`
+}
+
+function toHex(value: number, length: number): string {
+  return value.toString(16).padStart(length, '0')
+}
