@@ -40,6 +40,7 @@ import type { MembershipUpdate } from './core/membership/reconfig-log.ts'
 import { reportedMembership } from './core/membership/reconfiguration.ts'
 import { MembershipTracker, replacesOwn } from './core/membership/membership-tracker.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
+import { TreeRepair } from './zab/tree-repair.ts'
 
 interface QuorumOptions extends OpenedOptions {
   readonly quorum: QuorumConfig
@@ -210,6 +211,11 @@ export class EnsembleMember {
         store,
         tree: () => this.#serving.tree,
         recent: parts.recent,
+      }),
+      repair: new TreeRepair({
+        ...runtime,
+        dataDir: config.dataDir,
+        dataLogDir: config.dataLogDir,
       }),
       ownHistory: {
         catchUp: () => this.#catchUp(),

@@ -144,7 +144,7 @@ export const SERVER_KEYS = {
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: noted(
     row('digest.enabled', booleanProperty, true, { since: '0.2' }),
-    "Followers compare their tree with the leader's every minute, and log a difference",
+    "Followers compare their tree with the leader's every minute. If it differs, they keep a copy of their files, and fetch the leader's",
   ),
   auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
   auditLogFile: row('baton.server.auditLogFile', text, '', {

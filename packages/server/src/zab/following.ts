@@ -38,7 +38,7 @@ import { decodeTxn } from '../core/tree/txn.ts'
 import { JAVA_LEADER } from '../core/zab/follower-state.ts'
 import { Follower } from '../core/zab/follower.ts'
 import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
-import { HUNG_DISK_ZXID } from '../core/zab/inputs-and-effects.ts'
+import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from '../core/zab/inputs-and-effects.ts'
 import type {
   FollowerEffect,
   FollowerInput,
@@ -118,6 +118,7 @@ export class Following implements PeerRole {
   /** The size of the txns that were logged since the last commit. The next one counts for them. */
   #appendedBytes = 0
   #needsSnapshot = false
+  #hasFoundDifference = false
   #replacing = false
   #receiver: SnapshotReceiver | undefined
   #cnxn: LearnerCnxn | undefined
@@ -162,7 +163,7 @@ export class Following implements PeerRole {
           return hasOlderThan(context.serving.tree, atMs)
         },
       },
-      snapshotRequestEpoch: begin.snapshotRequestEpoch,
+      snapshotRequestEpoch: begin.snapshotRequestEpoch ?? context.repair.wantedEpoch,
       leader: leader.sid,
       leaderMembership: leader.list,
     }
@@ -303,6 +304,8 @@ export class Following implements PeerRole {
         if (packet.type === PacketType.newLeader)
           this.#leaderMembership = packet.data?.toString() ?? ''
         this.#run.step({ kind: 'packet', packet })
+        if (packet.type === PacketType.leaderInfo && this.#core.state.hasRequestedSnapshot)
+          this.#context.repair.onSnapshotRequested()
         if (packet.type === PacketType.ping && this.isServing) {
           this.#commits.run(() => this.#compareTrees(packet.data))
         }
@@ -383,9 +386,15 @@ export class Following implements PeerRole {
   }
 
   #compareTrees(digest: Buffer | null): void {
-    const { comparison, serving } = this.#context
-    comparison.compare(digest)
+    const { comparison, repair, serving, log } = this.#context
+    const differs = comparison.compare(digest)
     serving.metrics.digestMismatchCount = comparison.mismatchCount
+    if (!differs || this.#hasFoundDifference) return
+    this.#hasFoundDifference = true
+    const isJavaLeader = this.#core.state.leaderHistoryEpoch === JAVA_LEADER
+    void this.#disk.run(
+      repair.begin({ epoch: this.epoch, lastZxid: log.lastLoggedZxid, isJavaLeader }),
+    )
   }
 
   #onSyncDone(): void {
@@ -581,11 +590,14 @@ export class Following implements PeerRole {
   #pong(zxid: number): void {
     this.#lastPongMs = this.#context.runtime.clock.now()
     const touched = encode(TouchedSessions, this.#context.serving.takeTouched())
-    this.#cnxn?.send(
-      PacketType.ping,
-      this.#context.diskWatch.isHung ? HUNG_DISK_ZXID : zxid,
-      touched,
-    )
+    this.#cnxn?.send(PacketType.ping, this.#faultZxid ?? zxid, touched)
+  }
+
+  /** The zxid with which an answer to PING tells the leader of this server's fault, if it has one. */
+  get #faultZxid(): number | undefined {
+    const { diskWatch, repair } = this.#context
+    if (diskWatch.isHung) return HUNG_DISK_ZXID
+    return repair.wantedEpoch === this.epoch ? DIFFERING_TREE_ZXID : undefined
   }
 
   #onRevalidated(data: Buffer): void {

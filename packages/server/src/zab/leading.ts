@@ -390,6 +390,7 @@ export class Leading implements PeerRole {
           if (type === PacketType.upToDate) this.#logSynchronized(learner)
           if (isPing) learner.reports.onPing(this.#context.runtime.clock.now())
         }
+        if (type === PacketType.upToDate) this.#context.comparison.beginPeriod()
         return
       }
       case 'deliver':

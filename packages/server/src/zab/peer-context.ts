@@ -21,6 +21,7 @@ import { INITIAL_VERSION, reportedMembership } from '../core/membership/reconfig
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
 import type { MembershipTracker } from '../core/membership/membership-tracker.ts'
 import type { TreeComparison } from './tree-comparison.ts'
+import type { TreeRepair } from './tree-repair.ts'
 import type { OfferTerms } from '../core/zab/host-timeout.ts'
 
 export interface PeerContext {
@@ -46,6 +47,7 @@ export interface PeerContext {
   readonly applyMembership: (updates: readonly MembershipUpdate[]) => void
   readonly serving: ZooKeeperServer
   readonly comparison: TreeComparison
+  readonly repair: TreeRepair
   readonly ownHistory: OwnHistory
   /** How many snapshot and log transfers to learners are running, and how many are allowed. */
   readonly syncs: Readonly<Record<'snap' | 'diff', { count: number; readonly max: number }>>

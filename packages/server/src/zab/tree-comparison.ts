@@ -1,5 +1,6 @@
 /**
  * Detects servers whose trees differ, by comparing tree digests (`core/tree/digest.ts`).
+ * `tree-repair.ts` says what happens then.
  *
  * A PING reaches a learner after all earlier COMMITs. Both trees are then at the same txn, so the
  * digest in the PING must equal the learner's. Java learners ignore that digest. A Java leader
@@ -7,7 +8,8 @@
  * used.
  *
  * Maintaining the digest costs a CRC for almost every write, so it is maintained only for ten
- * seconds of each minute, at times that the leader chooses. Each period starts by updating the
+ * seconds of each minute, at times that the leader chooses. A period also begins when a learner has
+ * joined, because that learner may come from another history. Each period starts by updating the
  * digest for the znodes that have changed, in small batches.
  */
 import { decodeIfValid, encode, long, record, TxnDigest } from '@baton/jute'
@@ -59,6 +61,11 @@ export class TreeComparison {
     this.#options = options
   }
 
+  /** Makes the leader's next PINGs carry its digest. */
+  beginPeriod(): void {
+    this.#beganMs = this.#options.clock.now()
+  }
+
   /** Returns the payload for the leader's next PING, or null if no digest is available now. */
   tell(): Buffer | null {
     const tree = this.#isTime ? this.#maintain() : this.#stopMaintaining()
@@ -67,8 +74,8 @@ export class TreeComparison {
     return encode(TreeAt, { zxid: tree.lastProcessedZxid, digest })
   }
 
-  /** Compares this server's tree with the payload of a PING. */
-  compare(data: Uint8Array | null): void {
+  /** Compares this server's tree with the payload of a PING. Returns true if they differ. */
+  compare(data: Uint8Array | null): boolean {
     const nowMs = this.#options.clock.now()
     if (data !== null) this.#lastDigestMs = nowMs
     // If no PING has carried a digest for a while, assume that the leader is a Java server, which
@@ -76,18 +83,19 @@ export class TreeComparison {
     const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
     const tree =
       data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
-    if (tree === undefined) return
+    if (tree === undefined) return false
     const { lastProcessedZxid: zxid } = tree
     const reported = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
-    if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return
+    if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return false
     const differs = reported.digest.treeDigest !== tree.digest.toBigInt()
     if (differs) this.mismatchCount++
-    if (differs === this.#differs) return
+    if (differs === this.#differs) return differs
     this.#differs = differs
     const { logger } = this.#options
     if (differs) logger.error({ zxid: formatZxid(zxid) }, DIFFERS)
     else
       logger.info({ zxid: formatZxid(zxid) }, "the tree of this server matches the leader's again")
+    return differs
   }
 
   get #isTime(): boolean {
@@ -143,6 +151,4 @@ const nodesOf = (tree: DataTree) => tree.nodes()[Symbol.iterator]()
 
 const DIFFERS =
   "the tree of this server is not the leader's, although both have applied the same txns: " +
-  'one of them has lost or changed data. `baton snapshot compare` shows which znodes ' +
-  "differ. To get the leader's tree: stop this server, empty its data directory except for " +
-  'myid, and start it'
+  'one of them has lost or changed data. `baton snapshot compare` shows which znodes differ'

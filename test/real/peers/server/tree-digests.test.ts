@@ -1,4 +1,5 @@
 /** Baton's followers compare their trees with a Java leader's, using the digests in its txns. */
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@baton/client'
 import { CreateMode, OpCode } from '@baton/jute'
@@ -27,7 +28,7 @@ async function tamper(dataDir: string, path: string): Promise<void> {
   await writeSnapshot(disk, files.snapshots, tree, sessions)
 }
 
-test("only the follower whose tree differs from the leader's logs a digest mismatch", async () => {
+test("a follower whose tree differs logs that under a Java leader, and fetches a Baton leader's tree", async () => {
   const { path: directory, remove } = temporaryDirectory('tree-digests')
   teardown.add(remove)
   const ensemble = await Ensemble.create({ directory, servers: serversOf('bbj'), teardown })
@@ -58,5 +59,24 @@ test("only the follower whose tree differs from the leader's logs a digest misma
     return odd.child.log.includes(DIFFERS)
   }
   await until('the odd one tells of it', isLogged, { watch: [odd.child] })
+  const copiesOf = ({ directory: home }) =>
+    readdirSync(join(home, 'data')).filter(name => name.startsWith('kept.'))
+  expect(copiesOf(odd)).toEqual([])
+
+  await odd.stop()
+  await client.setData('/a/n-0000000001', Buffer.from('server 2 is ahead'))
+  const java = ensemble.server(3)
+  await java.stop()
+  odd.start()
+  await ensemble.serving([odd, even])
+  java.start()
+  const reader = new ZooKeeper({
+    runtime: createNodeRuntime(),
+    ...options,
+    connectString: odd.connectString,
+  })
+  teardown.add(() => reader.detach())
+  await expect.poll(async () => String((await reader.getData('/a')).data)).toBe('a')
+  expect([copiesOf(odd).length, copiesOf(even).length]).toEqual([1, 0])
   expect(even.child.log).not.toContain(DIFFERS)
 })

@@ -155,3 +155,6 @@ export interface History {
  * leaders ignore the zxid of that answer.
  */
 export const HUNG_DISK_ZXID = -1
+
+/** With this zxid in its answer to PING, a learner asks to be disconnected (`zab/tree-repair.ts`). */
+export const DIFFERING_TREE_ZXID = -2

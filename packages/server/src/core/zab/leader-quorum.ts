@@ -81,6 +81,18 @@ export function isQuorum(options: LeaderOptions, state: LeaderState, when: Condi
   return isEnoughForEach(options, state, when, (list, sids) => list.containsQuorum(sids))
 }
 
+/** True if the leader keeps a quorum without `leaving`, of learners that are seen to work. */
+export function hasQuorumWithout(
+  options: LeaderOptions,
+  state: LeaderState,
+  leaving: LearnerState,
+  now: number,
+): boolean {
+  const works: Condition = ({ phase, isDiskHung, heardAt }) =>
+    phase === 'upToDate' && !isDiskHung && now - heardAt <= options.tickMs
+  return isQuorum(options, state, learner => learner !== leaving && works(learner))
+}
+
 /**
  * Returns true if the leader and the learners that satisfy `when` are a quorum for discovery.
  * Learners that may have lost their disks are not counted, unless all voters are connected.

@@ -5,7 +5,7 @@ import { DrivenLeader, LAST } from '../../../test/zab/driven-leader.ts'
 import { ack, ackEpoch, ensemble, hello, packet } from '../../../test/zab/packets.ts'
 import { majority } from '../membership/quorum-verifier.ts'
 import { EPOCH_MAX, zxidOf } from '../tree/zxid.ts'
-import { HUNG_DISK_ZXID } from './inputs-and-effects.ts'
+import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from './inputs-and-effects.ts'
 
 const leaderIn = (phase, options) => new DrivenLeader(options).until(phase)
 const starting = text => expect.stringMatching(`^${text}`)
@@ -151,3 +151,18 @@ test.each([
   for (const sid of [2, 3]) leader.ack(sid, 1)
   expect(runSecond(leader, { 2: 0, 3: pingZxid }).at(-1)).toEqual(starting(last))
 })
+
+test.each([
+  ['works', 0, 0, true],
+  ['has a hung disk', HUNG_DISK_ZXID, 0, false],
+  ['has been silent for over a tick', 0, 101, false],
+])(
+  'if the other follower %s, the leader decides whether one with another tree may leave',
+  (_, pingZxid, silentMs, mayLeave) => {
+    const leader = leaderIn('broadcast').join(3)
+    leader.from(3, packet(PacketType.ping, pingZxid))
+    leader.now += silentMs
+    const effects = leader.from(2, packet(PacketType.ping, DIFFERING_TREE_ZXID))
+    expect(effects.some(effect => effect.startsWith('close 2'))).toBe(mayLeave)
+  },
+)

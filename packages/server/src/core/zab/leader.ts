@@ -32,7 +32,7 @@ import {
 import type { QuorumPacket } from '@baton/jute'
 import { Effects, unreachable, enterPhase } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import { HUNG_DISK_ZXID } from './inputs-and-effects.ts'
+import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from './inputs-and-effects.ts'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
   currentMembership,
@@ -48,6 +48,7 @@ import {
 } from './leader-state.ts'
 import {
   countedMemberships,
+  hasQuorumWithout,
   isCountedQuorum,
   isQuorum,
   mayCount,
@@ -157,6 +158,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       case PacketType.ping:
         if (learner.phase === 'upToDate') {
           this.#effects.emit({ kind: 'fromLearner', learner: id, packet })
+          if (packet.zxid === DIFFERING_TREE_ZXID) this.#onDifferingTree(id, learner)
         } else if (packet.type !== PacketType.ping) {
           this.#close(id, `${packetTypeName(packet.type)} arrived before the learner was in sync`)
         }
@@ -166,6 +168,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       default:
         this.#close(id, `${packetTypeName(packet.type)} is not a packet that a leader accepts`)
     }
+  }
+
+  #onDifferingTree(id: number, learner: LearnerState): void {
+    if (!hasQuorumWithout(this.#options, this.state, learner, this.#now)) return
+    this.#close(id, `the tree of server ${learner.sid} differs, so that server fetches a snapshot`)
   }
 
   #onProgress(id: number): void {

@@ -1,6 +1,6 @@
 /**
  * Keeps a copy of all data files before they are replaced by a restore, or by the snapshot of a
- * leader that may belong to another ensemble:
+ * leader whose tree differs or that may belong to another ensemble:
  *
  *   dataDir/kept.<last zxid>/version-2/…   and the same in dataLogDir
  *
@@ -24,6 +24,8 @@ export interface KeepAsideOptions {
   readonly dataDir: string
   readonly dataLogDir: string
   readonly lastZxid: number
+  /** Is appended to the name of the directories. */
+  readonly suffix?: string
 }
 
 /**
@@ -32,10 +34,10 @@ export interface KeepAsideOptions {
  */
 export async function keepAside(
   disk: Disk,
-  { dataDir, dataLogDir, lastZxid }: KeepAsideOptions,
+  { dataDir, dataLogDir, lastZxid, suffix = '' }: KeepAsideOptions,
 ): Promise<readonly string[]> {
   const directories = [...new Set([dataDir, dataLogDir])]
-  const name = await freeName(disk, directories, `kept.${lastZxid.toString(16)}`)
+  const name = await freeName(disk, directories, `kept.${lastZxid.toString(16)}${suffix}`)
   for (const directory of directories) {
     const from = `${directory}/${VERSION_DIRECTORY}`
     const to = `${directory}/${name}/${VERSION_DIRECTORY}`

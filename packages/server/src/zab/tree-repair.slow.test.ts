@@ -1,0 +1,160 @@
+/** Tests a server whose tree differs from the leader's, although both applied the same txns. */
+import {
+  CreateRequest,
+  decode,
+  encode,
+  GetDataResponse,
+  PathAndWatchRequest,
+  OpCode,
+  OPEN_ACL_UNSAFE,
+} from '@baton/jute'
+import { expect, test } from 'vitest'
+import { withEnsemble, type EnsembleWorld } from '../../test/support/ensemble-world.ts'
+import { dataDirectories } from '../storage/files/data-files.ts'
+import { writeSnapshot } from '../storage/snapshots/file-snap.ts'
+import { readHistory } from '../storage/recovery/history-reader.ts'
+
+const FILES = dataDirectories({ dataDir: '/data', dataLogDir: '/data' })
+
+async function create(world: EnsembleWorld, path: string): Promise<void> {
+  const client = await world.session(await world.leader())
+  const body = encode(CreateRequest, { path, data: null, acl: OPEN_ACL_UNSAFE, flags: 0 })
+  expect((await client.call(OpCode.create, body)).err).toBe(0)
+}
+
+/** Changes a znode directly in a server's files. */
+function tamper(world: EnsembleWorld, sid: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const change = async ({ disk }: Parameters<Parameters<typeof host.spawn>[1]>[0]) => {
+      const { tree, sessions, lastZxid: zxid } = await readHistory(disk, FILES)
+      const type = OpCode.setData
+      const body = { path: '/a', data: Buffer.from('odd'), version: 0 }
+      tree.processTxn({ clientId: 1n, cxid: 1, zxid, time: 1, type }, { type, body })
+      await writeSnapshot(disk, FILES.snapshots, tree, sessions)
+    }
+    const host = world.sim.host(`s${sid}`)
+    host.spawn('tamper', runtime => change(runtime).then(resolve, reject))
+  })
+}
+
+async function read(world, sid) {
+  const client = await world.session(sid)
+  const request = encode(PathAndWatchRequest, { path: '/a', watch: false })
+  const reply = await client.call(OpCode.getData, request)
+  return String(decode(GetDataResponse, reply.body).data ?? '')
+}
+
+function keptOf(world, sid) {
+  const paths = world.sim.host(`s${sid}`).disk.paths()
+  return [...new Set(paths.flatMap(path => /^\/data\/kept[^/]*/.exec(path) ?? []))]
+}
+
+/** Returns the data of `/a` in the first copy of a server's files. */
+function readKept(world, sid) {
+  const [dataDir] = keptOf(world, sid)
+  const files = dataDirectories({ dataDir, dataLogDir: dataDir })
+  return new Promise((resolve, reject) => {
+    const data = async disk => String((await readHistory(disk, files)).tree.get('/a').data ?? '')
+    world.sim.host(`s${sid}`).spawn('read', ({ disk }) => data(disk).then(resolve, reject))
+  })
+}
+
+async function restartOdd(world, sid) {
+  world.kill(sid)
+  await tamper(world, sid)
+  world.start(sid)
+}
+
+/** Creates `/a`, and lets the first comparisons end. Returns the leader, and then the others. */
+async function begin(world) {
+  await create(world, '/a')
+  await world.sleep(15_000)
+  const leader = await world.leader()
+  return [leader, ...world.sids.filter(sid => sid !== leader)]
+}
+
+/** The leader's last zxid shows its epoch, which changes if the ensemble loses its majority. */
+async function epochOf(world) {
+  await create(world, `/at-${world.sim.now}`)
+  return BigInt(/Zxid: (\w+)/.exec(await world.word(await world.leader(), 'srvr'))[1]) >> 32n
+}
+
+test.each([
+  ['follower', {}],
+  ['observer', { observers: 1 }],
+])("a %s with another tree keeps its files, and soon serves the leader's tree", (role, options) =>
+  withEnsemble(async world => {
+    const odd = (await begin(world)).at(-1)
+    const epoch = await epochOf(world)
+    await restartOdd(world, odd)
+    await world.sleep(3_000)
+    expect([await world.mode(odd), await read(world, odd)]).toEqual([role, ''])
+    await world.sleep(65_000)
+    expect(await epochOf(world)).toBe(epoch)
+    expect(world.sids.flatMap(sid => keptOf(world, sid))).toHaveLength(1)
+    expect(await readKept(world, odd)).toBe('odd')
+  }, options),
+)
+
+test('a follower with another tree stays until the ensemble has a majority without it', () =>
+  withEnsemble(async world => {
+    const [, odd, other] = await begin(world)
+    world.kill(other)
+    await restartOdd(world, odd)
+    await world.sleep(10_000)
+    const epoch = await epochOf(world)
+    await world.sleep(65_000)
+    expect(await epochOf(world)).toBe(epoch)
+    world.start(other)
+    await world.sleep(5_000)
+    const trees = await Promise.all(world.sids.map(sid => read(world, sid)))
+    expect([new Set(trees).size, await epochOf(world)]).toEqual([1, epoch])
+  }))
+
+test('if the leader differs from all, its followers keep their files, and fetch its tree in turn', () =>
+  withEnsemble(async world => {
+    await begin(world)
+    for (const sid of world.sids) world.kill(sid)
+    await tamper(world, 3)
+    world.startAll()
+    expect(await world.leader()).toBe(3)
+    const epoch = await epochOf(world)
+    await world.sleep(10_000)
+    for (const sid of [1, 2]) {
+      expect([await read(world, sid), await readKept(world, sid)]).toEqual(['odd', ''])
+    }
+    expect(await epochOf(world)).toBe(epoch)
+  }))
+
+test('a server tries one repair under each leader, and none once it has three copies', () =>
+  withEnsemble(async world => {
+    await begin(world)
+    const spoil = async () => {
+      await restartOdd(world, 1)
+      await world.sleep(5_000)
+      return [await read(world, 1), keptOf(world, 1).length]
+    }
+    const electAgain = async () => {
+      const leader = await world.leader()
+      world.kill(1)
+      world.kill(leader)
+      world.start(leader)
+      await epochOf(world)
+    }
+    for (const count of [1, 2, 3]) {
+      expect(await spoil()).toEqual(['', count])
+      expect(await spoil()).toEqual(['odd', count])
+      await electAgain()
+    }
+    expect(await spoil()).toEqual(['odd', 3])
+  }))
+
+test('a server that cannot copy its files keeps them, and keeps following', () =>
+  withEnsemble(async world => {
+    const [, odd] = await begin(world)
+    const { disk } = world.sim.host(`s${odd}`)
+    disk.onOperation = ({ path }) => (path.includes('/kept.') ? 'ENOSPC' : undefined)
+    await restartOdd(world, odd)
+    await world.sleep(65_000)
+    expect([await world.mode(odd), await read(world, odd)]).toEqual(['follower', 'odd'])
+  }))
