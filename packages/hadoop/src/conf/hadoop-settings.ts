@@ -147,6 +147,43 @@ export const COMMON_KEYS = {
   takesClearPasswords: hadoop('hadoop.security.credential.clear-text-fallback', lenientFlag, '0.2'),
 }
 
+/** The type of a setting in whole seconds, of which the code receives milliseconds. */
+function wholeSeconds(min: number): ValueType<number> {
+  const { read } = whole(min, Number.MAX_SAFE_INTEGER)
+  return { unit: 's', read: value => read(value) * 1000 }
+}
+
+/** The keys for looking up the groups of a user. */
+export const GROUP_KEYS = {
+  cacheMs: noted(
+    hadoop('hadoop.security.groups.cache.secs', wholeSeconds(1), '0.12'),
+    'While the user directory fails or is slow, an answer is used for ten times as long',
+  ),
+  negativeCacheMs: hadoop(
+    'hadoop.security.groups.negative-cache.secs',
+    wholeSeconds(Number.MIN_SAFE_INTEGER),
+    '0.12',
+  ),
+  reloadsInBackground: noted(
+    hadoop('hadoop.security.groups.cache.background.reload', lenientFlag, '0.12'),
+    'With `false`, a caller with a previous answer waits for at most 1 s',
+  ),
+  warnAfterMs: hadoop(
+    'hadoop.security.groups.cache.warn.after.ms',
+    whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, 'ms'),
+    '0.12',
+  ),
+  timeoutMs: noted(
+    hadoop(
+      'hadoop.security.groups.shell.command.timeout',
+      { unit: 'ms', read: parseDurationMs },
+      '0.12',
+    ),
+    '0: 60 s',
+  ),
+  overrides: hadoop('hadoop.user.group.static.mapping.overrides', text, '0.12'),
+}
+
 /** The keys that `haadmin` reads. As in Hadoop, its timeouts can be 0, which means no limit. */
 export const HAADMIN_KEYS = {
   checkTimeoutMs: hadoop('ha.failover-controller.cli-check.rpc-timeout.ms', ms()),
@@ -331,6 +368,7 @@ export const NAMED_SETTINGS: readonly Setting[] = [
 const GROUPS: readonly Settings[] = [
   COMMON_KEYS,
   FRAME_KEYS,
+  GROUP_KEYS,
   CONTROLLER_KEYS,
   DATANODE_KEYS,
   OBSERVER_KEYS,

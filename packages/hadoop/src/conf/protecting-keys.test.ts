@@ -55,7 +55,16 @@ test.each<[Surface, Entries, RegExp]>([
       'hadoop.security.group.mapping': 'org.apache.hadoop.security.LdapGroupsMapping',
       'dfs.cluster.administrators': 'hdfs admins',
     },
-    /warned.*groups.*on this host/,
+    /warned.*groups in dfs.cluster.administrators.*on this host instead(?!.*blocked)/,
+  ],
+  [
+    'rpcServer',
+    {
+      'hadoop.security.authorization': 'true',
+      'hadoop.security.group.mapping': 'com.example.ShellBasedUnixGroupsMapping',
+      'security.zkfc.protocol.acl.blocked': ' guests',
+    },
+    /warned.*acl\.blocked.*admits only its own user.*static\.mapping\.overrides/,
   ],
   ['webServer', { ...SPNEGO, ...AUTHENTICATED }, /refused.*read the edit log/],
   ['webServer', SPNEGO, /warned.*no effect without.*as in Hadoop/],

@@ -10,6 +10,7 @@
 import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { hadoopDefault } from './defaults.ts'
+import { describeUnfollowedMapping, GROUP_MAPPING } from './group-mapping.ts'
 import { compilePatterns, SENSITIVE } from './secret-keys.ts'
 import { httpPolicy } from './web-tls.ts'
 
@@ -107,13 +108,11 @@ export const SWITCHES: readonly Switch[] = [
           },
   },
   {
-    key: 'hadoop.security.group.mapping',
+    key: GROUP_MAPPING,
     surface: 'rpcServer',
-    judge: (value, conf) => {
-      const lists = [...conf.keys()].filter(key => /^dfs.cluster.administrators$|\.acl\b/.test(key))
-      const withGroups = lists.find(key => /\S\s+\S|^\s+\S/.test(conf.get(key) ?? ''))
-      if (withGroups === undefined || /(?:Jni|Shell)BasedUnixGroupsMapping/.test(value)) return
-      return { warn: `the groups in ${withGroups} are looked up on this host (id -Gn) instead` }
+    judge: (_value, conf) => {
+      const warn = describeUnfollowedMapping(conf)
+      return warn === undefined ? undefined : { warn }
     },
   },
   {

@@ -1,55 +1,43 @@
-import { commaList, type Exec } from '@baton/runtime'
-
-const GROUPS_TIMEOUT_MS = 5000
-
-export interface GroupSource {
-  readonly exec: Pick<Exec, 'run'>
-  /**
-   * The environment variables. `PATH` is used to find `id`, the program that lists a user's groups.
-   */
-  readonly env: Readonly<Record<string, string | undefined>>
-}
+import { commaList } from '@baton/runtime'
+import { splitAccessList } from '../conf/group-mapping.ts'
+import type { CallContext } from '../ipc/call.ts'
+import type { UserGroups } from './user-groups.ts'
 
 /**
  * A list of users and groups in the form `user1,user2 group1,group2`, or `*` for everybody (Java
- * `AccessControlList`). Group membership is looked up on the local host.
+ * `AccessControlList`).
  */
 export class AccessList {
   readonly #isForAll: boolean
   readonly #users: ReadonlySet<string>
-  readonly #groups: ReadonlySet<string>
-  readonly #source: GroupSource
+  readonly #groups: readonly string[]
+  readonly #userGroups: UserGroups
 
-  constructor(text: string, source: GroupSource) {
-    // The first space separates users from groups. A value with a leading space has only groups.
-    const divide = text.search(/\s/)
-    const users = divide < 0 ? text : text.slice(0, divide)
-    const groups = divide < 0 ? '' : text.slice(divide)
+  constructor(text: string, userGroups: UserGroups) {
+    const { users, groups } = splitAccessList(text)
     // `*` is a wildcard only on its own. In a list with other names, it is an ordinary name.
     this.#isForAll = [users, groups].some(part => part.trim() === '*')
     this.#users = new Set(commaList(users))
-    this.#groups = new Set(commaList(groups))
-    this.#source = source
+    this.#groups = commaList(groups)
+    this.#userGroups = userGroups
   }
 
   /**
-   * True if the list includes the user, by short name or through a group. An empty user name is
-   * accepted only if the list is the wildcard `*`.
+   * Returns whether the list includes the user, by short name or through a group, or undefined if the
+   * user's groups are not known. Only the wildcard `*` includes an empty user name.
    */
-  async has(user: string): Promise<boolean> {
+  async has(user: string): Promise<boolean | undefined> {
     if (this.#isForAll) return true
-    return user !== '' && (this.#users.has(user) || (await this.#isInGroup(user)))
+    if (user === '') return false
+    return this.#users.has(user) || this.#userGroups.isInAny(user, this.#groups)
   }
+}
 
-  async #isInGroup(user: string): Promise<boolean> {
-    if (this.#groups.size === 0 || !/^[A-Za-z0-9._][A-Za-z0-9._-]*$/.test(user)) return false
-    const { exec, env } = this.#source
-    const options = { timeoutMs: GROUPS_TIMEOUT_MS, env: { PATH: env['PATH'] ?? '' } }
-    const found = await exec.run(['id', '-Gn', user], options)
-    if (found.exitCode !== 0) return false
-    return found.stdout
-      .trim()
-      .split(/\s+/)
-      .some(group => this.#groups.has(group))
-  }
+/**
+ * Returns the name under which access lists know `user`, who is the caller or the daemon itself. With
+ * Kerberos, the auth_to_local rules have already made that name. Without Kerberos, a host and a realm
+ * are removed, so `hdfs/host@REALM` becomes `hdfs`.
+ */
+export function listedName(user: string, { principal }: Pick<CallContext, 'principal'>): string {
+  return principal === undefined ? (user.split(/[/@]/)[0] ?? '') : user
 }

@@ -1,7 +1,9 @@
 import { silentLogger } from '@baton/runtime'
+import { nodeClock } from '@baton/runtime/node'
 import { describe, expect, test } from 'vitest'
 import { Configuration } from '../conf/index.ts'
 import { serviceAuthorization } from './service-authorization.ts'
+import { UserGroups } from './user-groups.ts'
 
 const ZKFC = 'org.apache.hadoop.ha.ZKFCProtocol'
 const QJOURNAL = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
@@ -22,15 +24,21 @@ async function ask(
   }
   const exec = {
     run: async (words: readonly string[]) => ({
-      ...{ exitCode: 0, stderr: '', timedOut: false },
-      stdout: words.at(-1) === 'gina' ? 'users ops\n' : 'users\n',
+      ...{ exitCode: 0, stderr: '', timedOut: words.at(-1) === 'hung' },
+      stdout: `uid=9(u) gid=1(users) groups=1(users)${words.at(-1) === 'gina' ? ',2(ops)' : ''}\n`,
     }),
   }
   const conf = Configuration.fromEntries(
     Object.entries({ 'hadoop.security.authorization': 'true', ...entries }),
   )
-  const runtime = { network, logger: { ...logger, child: () => logger } } as never
-  const authorize = serviceAuthorization({ conf, runtime, exec, env: {} })
+  const runtime = {
+    clock: nodeClock,
+    exec,
+    network,
+    logger: { ...logger, child: () => logger },
+  } as never
+  const groups = new UserGroups({ conf, runtime, env: {} })
+  const authorize = serviceAuthorization({ conf, runtime, groups, ownUser: 'hdfs' })
   const { host = '10.0.0.1', ...who } = caller
   const context = { ...who, remote: { host, port: 1 }, callerContext: undefined }
   const told = await authorize?.(protocol, context).then(
@@ -51,6 +59,7 @@ describe('service authorization by ACL, with simple authentication', () => {
     ['hdfs', true],
     ['bob', true],
     ['gina', true],
+    ['gina@corp.example', true],
     ['alice', false],
     ['', false],
   ])(
@@ -92,6 +101,52 @@ describe('service authorization by ACL, with simple authentication', () => {
     await expect(ask(wrong, ZKFC, { user: 'a' })).rejects.toThrow(
       /hosts = "10.0.0.0\/33".*not a CIDR range/,
     )
+  })
+})
+
+describe('a blocked group', () => {
+  const BLOCKED = { 'security.service.authorization.default.acl.blocked': ' ops,@guests' }
+  const mapping = name => ({
+    'hadoop.security.group.mapping': `org.apache.hadoop.security.${name}`,
+  })
+  const overrides = text => ({ 'hadoop.user.group.static.mapping.overrides': text })
+  const LDAP = mapping('LdapGroupsMapping')
+
+  test.each([
+    ['alice', {}, 'admitted'],
+    ['gina', {}, 'denied'],
+    ['hung', {}, 'unknown'],
+    ['alice', overrides('alice=ops'), 'denied'],
+    ['gina', overrides('bob=ops;gina=;'), 'admitted'],
+    ['alice', mapping('ShellBasedUnixGroupsMapping'), 'admitted'],
+    ['alice', mapping('NullGroupsMapping'), 'admitted'],
+    ['alice', mapping('JniBasedUnixGroupsNetgroupMapping'), 'unknown'],
+    ['alice', LDAP, 'unknown'],
+    ['gina', LDAP, 'denied'],
+    ['hdfs', LDAP, 'admitted'],
+    ['hdfs', { ...LDAP, ...overrides('hdfs=ops') }, 'denied'],
+    ['alice', { ...LDAP, ...overrides('alice=staff') }, 'admitted'],
+  ])('leaves %s with %j %s', async (user, entries, expected) => {
+    const { told } = await ask({ ...BLOCKED, ...entries }, ZKFC, { user })
+    const refusal = told?.includes('cannot tell') ? 'unknown' : 'denied'
+    expect(told === undefined ? 'admitted' : refusal).toBe(expected)
+  })
+
+  test("of LDAP does not keep out the NameNode's principal", async () => {
+    const kerberos = {
+      'hadoop.security.authentication': 'kerberos',
+      'dfs.namenode.kerberos.principal': NN,
+    }
+    const caller = { user: 'nn', principal: NN }
+    expect((await ask({ ...BLOCKED, ...LDAP, ...kerberos }, QJOURNAL, caller)).told).toBeUndefined()
+  })
+
+  test('is the only reason to refuse a user whom this host has in a listed group of LDAP', async () => {
+    const acl = {
+      'security.zkfc.protocol.acl': ' ops',
+      'security.zkfc.protocol.acl.blocked': 'bob',
+    }
+    expect((await ask({ ...acl, ...LDAP }, ZKFC, { user: 'gina' })).told).toBeUndefined()
   })
 })
 

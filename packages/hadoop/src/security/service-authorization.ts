@@ -3,9 +3,10 @@
  * ACLs come from `hadoop-policy.xml`, which is loaded into the configuration if
  * `hadoop.security.authorization` is on.
  */
-import type { Network, Runtime } from '@baton/runtime'
+import { within, type Network, type Runtime } from '@baton/runtime'
 import type { Configuration } from '../conf/index.ts'
 import { canonicalHostName, isKerberosOn } from '../conf/index.ts'
+import { GROUP_KEYS } from '../conf/hadoop-settings.ts'
 import { callerName } from '../ipc/call.ts'
 import type { CallContext } from '../ipc/call.ts'
 import { ServiceException } from '../ipc/ipc-error.ts'
@@ -17,10 +18,10 @@ import {
   QJournalProtocol,
   ZKFCProtocol,
 } from '../protocol/index.ts'
-import { AccessList } from './access-list.ts'
-import type { GroupSource } from './access-list.ts'
+import { AccessList, listedName } from './access-list.ts'
 import { MachineList } from './machine-list.ts'
 import { principalAt } from './server-principal.ts'
+import type { UserGroups } from './user-groups.ts'
 
 interface Policy {
   readonly acl: string
@@ -44,11 +45,17 @@ const POLICIES: Readonly<Record<string, Policy>> = {
 }
 const DEFAULT = 'security.service.authorization.default'
 const EVERYBODY = '*'
+/** How long one of the cluster's daemons waits to learn whether it is in a blocked group. */
+const DAEMON_WAIT_MS = 5_000
 /**
  * The name of the logger to which Hadoop writes the result of each authorization check. Baton uses
  * the same name, because operators often send that logger's output to a separate audit file.
  */
 const AUDIT = 'SecurityLogger.org.apache.hadoop.security.authorize.ServiceAuthorizationManager'
+
+const UNKNOWN_GROUPS =
+  'The server cannot tell whether this user is in a blocked group, and its log says why. ' +
+  `List the user's groups in ${GROUP_KEYS.overrides.key}`
 
 interface Rule {
   readonly client: string | undefined
@@ -61,9 +68,12 @@ interface Rule {
 /** Rejects with a `ServiceException` if the caller may not use the protocol. */
 export type Authorize = (protocol: string, caller: CallContext) => Promise<void>
 
-interface Options extends GroupSource {
+interface Options {
   readonly conf: Configuration
-  readonly runtime: Pick<Runtime, 'network' | 'logger'>
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
+  readonly groups: UserGroups
+  /** The user as which this daemon and its peers run, if that is known. */
+  readonly ownUser: string | undefined
 }
 
 /**
@@ -80,7 +90,7 @@ export function serviceAuthorization(options: Options): Authorize | undefined {
   const audit = runtime.logger.child({ logger: AUDIT })
   return async (protocol, caller) => {
     const who = callerName(caller)
-    const refusal = await checkCaller(rules.get(protocol), protocol, caller, runtime.network)
+    const refusal = await checkCaller(rules.get(protocol), protocol, caller, options)
     const fields = { user: who, protocol, host: caller.remote.host }
     if (refusal === undefined) {
       const text = `Authorization successful for ${who} for protocol=interface ${protocol}`
@@ -91,9 +101,9 @@ export function serviceAuthorization(options: Options): Authorize | undefined {
   }
 }
 
-function readRule({ acl, client }: Policy, { conf, exec, env }: Options): Rule {
+function readRule({ acl, client }: Policy, { conf, groups }: Options): Rule {
   const list = (key: string, otherwise: string, fallback: string): AccessList =>
-    new AccessList(conf.get(key) ?? conf.get(otherwise) ?? fallback, { exec, env })
+    new AccessList(conf.get(key) ?? conf.get(otherwise) ?? fallback, groups)
   const machines = (suffix: string, fallback: string): MachineList => {
     const key = `${acl.replace(/\.acl$/, '.hosts')}${suffix}`
     const found = conf.has(key) ? key : `${DEFAULT}.hosts${suffix}`
@@ -118,8 +128,9 @@ async function checkCaller(
   rule: Rule | undefined,
   protocol: string,
   caller: CallContext,
-  network: Pick<Network, 'resolve' | 'reverse'>,
+  options: Options,
 ): Promise<Refusal | undefined> {
+  const { network } = options.runtime
   const what = `interface ${protocol}`
   if (rule === undefined) {
     return { message: `Protocol ${what} is not known.`, audited: `an unknown protocol=${what}` }
@@ -127,13 +138,13 @@ async function checkCaller(
   const { host } = caller.remote
   const client = rule.client && (await principalFrom(rule.client, host, network))
   const isExpected = client === undefined || client === caller.principal
-  const isListed = async (): Promise<boolean> =>
-    (await rule.users.has(caller.user)) && !(await rule.blockedUsers.has(caller.user))
-  if (!isExpected || !(await isListed())) {
-    const cause =
+  const verdict = isExpected ? await judgeUser(rule, caller, options) : 'denied'
+  if (verdict !== 'admitted') {
+    const denial =
       client === undefined
         ? 'denied by configured ACL'
         : `this service is only accessible by ${client}`
+    const cause = verdict === 'denied' ? denial : `${denial}. ${UNKNOWN_GROUPS}`
     const who = callerName(caller)
     return {
       message: `User ${who} is not authorized for protocol ${what}: ${cause}`,
@@ -147,6 +158,26 @@ async function checkCaller(
     message: `Host ${host} is not authorized for protocol ${what}`,
     audited: ` for protocol=${what} from host = ${host}`,
   }
+}
+
+/**
+ * Applies the list of admitted users and the list of blocked users. A user who may be in a blocked
+ * group is refused. The cluster's own daemons are the exception: a site that blocked them would not
+ * work with Hadoop either, and a refused NameNode exits.
+ */
+async function judgeUser(
+  rule: Rule,
+  caller: CallContext,
+  { runtime, ownUser }: Options,
+): Promise<'admitted' | 'denied' | 'mayBeBlocked'> {
+  const user = listedName(caller.user, caller)
+  if ((await rule.users.has(user)) !== true) return 'denied'
+  const isDaemon =
+    rule.client !== undefined || (ownUser !== undefined && user === listedName(ownUser, caller))
+  const asked = rule.blockedUsers.has(user)
+  const isBlocked = await (isDaemon ? within(runtime.clock, DAEMON_WAIT_MS, asked) : asked)
+  if (isBlocked === undefined) return isDaemon ? 'admitted' : 'mayBeBlocked'
+  return isBlocked ? 'denied' : 'admitted'
 }
 
 /**

@@ -8,9 +8,11 @@ import {
   getNameServiceIds,
   guardHttp,
   InterQJournalProtocol,
+  isKerberosOn,
   openKerberosService,
   principalAt,
   serviceAuthorization,
+  UserGroups,
 } from '@baton/hadoop'
 import type { Configuration, GroupSource, KerberosService } from '@baton/hadoop'
 import type { HttpCaller, Runtime, StartHttp } from '@baton/runtime'
@@ -26,6 +28,8 @@ interface SecuringOptions {
   readonly runtime: Runtime
   readonly config: JournalNodeConfig
   readonly env: GroupSource['env']
+  /** The user of this process. With Kerberos, the daemons are known by their principals instead. */
+  readonly user: string
   /** The host name of this machine. */
   readonly hostName: string
   readonly startHttp: StartHttp
@@ -42,7 +46,9 @@ export interface SecuredParts extends Pick<
 /** Logs in and builds the authorization checks. Rejects with a `ConfigurationError`. */
 export async function secureJournalNode(options: SecuringOptions): Promise<SecuredParts> {
   const { conf, runtime, config, env, hostName, startHttp } = options
-  const authorize = serviceAuthorization({ conf, runtime, exec: runtime.exec, env })
+  const groups = new UserGroups({ conf, runtime, env })
+  const ownUser = isKerberosOn(conf) ? undefined : options.user
+  const authorize = serviceAuthorization({ conf, runtime, groups, ownUser })
   const peers = config.peers.flatMap(({ all }) => all)
   const kerberos = await openKerberosService({
     conf,

@@ -1,5 +1,5 @@
-import { AccessList, callerName, ServiceException } from '@baton/hadoop'
-import type { CallContext, GroupSource } from '@baton/hadoop'
+import { AccessList, callerName, listedName, ServiceException } from '@baton/hadoop'
+import type { CallContext, UserGroups } from '@baton/hadoop'
 import type { Address, Logger } from '@baton/runtime'
 
 interface Surroundings {
@@ -26,18 +26,18 @@ export class AdminAccess {
   constructor(
     ownUser: string,
     administrators: string,
-    source: GroupSource,
+    groups: UserGroups,
     { logger, localProcesses }: Surroundings,
   ) {
     this.#ownUser = ownUser
-    this.#administrators = new AccessList(administrators, source)
+    this.#administrators = new AccessList(administrators, groups)
     this.#logger = logger
     this.#localProcesses = localProcesses
   }
 
   /** Rejects with Hadoop's AccessControlException if `caller` is not an administrator. */
   async check(caller: CallContext): Promise<void> {
-    const user = comparable(caller.user, caller)
+    const user = listedName(caller.user, caller)
     const who = `RPC access from ${callerName(caller)} at ${caller.remote.host}`
     if (await this.#isAdministrator(caller)) {
       return this.#logger.info({ user }, `Allowed ${who}`)
@@ -65,16 +65,8 @@ export class AdminAccess {
   }
 
   async #isAdministrator(caller: CallContext): Promise<boolean> {
-    const user = comparable(caller.user, caller)
-    const isOwn = user !== '' && user === comparable(this.#ownUser, caller)
-    return isOwn || this.#administrators.has(user)
+    const user = listedName(caller.user, caller)
+    const isOwn = user !== '' && user === listedName(this.#ownUser, caller)
+    return isOwn || (await this.#administrators.has(user)) === true
   }
-}
-
-/**
- * With Kerberos, the auth_to_local rules have already mapped a user name, so it stays unchanged.
- * Without Kerberos, the host and realm are removed: `hdfs/host@REALM` becomes `hdfs`.
- */
-function comparable(user: string, { principal }: CallContext): string {
-  return principal === undefined ? (user.split(/[/@]/)[0] ?? '') : user
 }

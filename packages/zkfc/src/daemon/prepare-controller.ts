@@ -4,7 +4,7 @@
  * to refuse a configuration belongs here.
  */
 import { authToLocal, isKerberosOn, ProblemCollector } from '@baton/hadoop'
-import { readCallPorts, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
+import { readCallPorts, serviceAuthorization, UserGroups, zkfcBindAddress } from '@baton/hadoop'
 import { NetworkError, type Address } from '@baton/runtime'
 import { readZkfcConfig, readZkfcSettings } from '../config/config.ts'
 import type { Targets } from '../config/ha-service-target.ts'
@@ -13,7 +13,8 @@ import { whyNoLogin } from '../zookeeper/zookeeper-login.ts'
 import { createFencers, logIn, resolveTargets } from './start-checks.ts'
 import type { Prepared, ZkfcOptions } from './zkfc-parts.ts'
 
-type Options = Pick<ZkfcOptions, 'runtime' | 'conf' | 'identity' | 'openJournal' | 'env'>
+type Options = Pick<ZkfcOptions, 'runtime' | 'conf' | 'identity' | 'openJournal' | 'env'> &
+  Partial<Pick<ZkfcOptions, 'user'>>
 
 /** Rejects with `StartError` or `ConfigurationError`. The caller must close `kerberos`. */
 export async function prepareController(options: Options): Promise<Prepared> {
@@ -26,7 +27,8 @@ export async function prepareController(options: Options): Promise<Prepared> {
     lookUpCompletedNames(runtime, { ...targets, ...journalNodes, ...config })
     // Only the lease needs these ports, so without it a mistake in them is harmless.
     if (journalNodes.journal && config.leaseMs > 0) readCallPorts(targets.local.conf, identity)
-    return { targets, ...journalNodes, kerberos, config, rpcPort: readRpcPort(options, targets) }
+    const access = readAccess(options, targets, kerberos?.shortName ?? options.user)
+    return { targets, ...journalNodes, kerberos, config, ...access }
   } catch (error) {
     kerberos?.close()
     throw error
@@ -55,7 +57,7 @@ export async function tryControllerSettings(options: Options): Promise<void> {
   const own = targets.local.conf
   const problems = new ProblemCollector()
   readZkfcSettings(own, identity.nameserviceId, problems)
-  problems.read<unknown>(() => readRpcPort(options, targets), undefined)
+  problems.read<unknown>(() => readAccess(options, targets), undefined)
   // The default realm does not affect the syntax of the rules.
   const anyRealm = { principal: (name: string) => name }
   if (isKerberosOn(own)) problems.read<unknown>(() => authToLocal(own, anyRealm), undefined)
@@ -63,14 +65,15 @@ export async function tryControllerSettings(options: Options): Promise<void> {
   createFencers(targets, runtime, {})
 }
 
-function readRpcPort(
+function readAccess(
   { runtime, conf, identity, env = {} }: Options,
   { local }: Targets,
-): Prepared['rpcPort'] {
-  return {
-    address: zkfcBindAddress(conf, identity.nameserviceId, identity.namenodeId),
-    authorize: serviceAuthorization({ conf: local.conf, runtime, exec: runtime.exec, env }),
-  }
+  ownUser?: string,
+): Pick<Prepared, 'groups' | 'rpcPort'> {
+  const address = zkfcBindAddress(conf, identity.nameserviceId, identity.namenodeId)
+  const groups = new UserGroups({ conf: local.conf, runtime, env })
+  const authorize = serviceAuthorization({ conf: local.conf, runtime, groups, ownUser })
+  return { groups, rpcPort: { address, authorize } }
 }
 
 /** A DNS failure is reported later, and does not prevent the start. */

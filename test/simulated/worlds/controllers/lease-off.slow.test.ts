@@ -1,5 +1,5 @@
 /* A controller whose lease cannot begin says why: in its log, in its report and in a metric. */
-import { Configuration, IpcClient, serviceAuthorization } from '@baton/hadoop'
+import { Configuration, IpcClient, serviceAuthorization, UserGroups } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { ReferenceNameNode } from '@baton/reference-namenode'
 import { askHttp, NetworkError } from '@baton/runtime'
@@ -37,7 +37,8 @@ async function startWith(fault, { hasNameNode = true } = {}) {
   for (const host of ['nn1', 'nn2']) sim.host(host)
   for (const name of JOURNAL_HOSTS) {
     await run(name, name, runtime => {
-      const check = serviceAuthorization({ conf: POLICY, runtime, exec: runtime.exec, env: {} })
+      const groups = new UserGroups({ conf: POLICY, runtime, env: {} })
+      const check = serviceAuthorization({ conf: POLICY, runtime, groups })
       const authorize = async (...call) => current === 'refused' && check(...call)
       return startJournalNode(name, runtime, [], { authorize })
     })

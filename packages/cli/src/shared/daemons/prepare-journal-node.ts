@@ -8,7 +8,7 @@ import { openWebPorts, readJournalNodeConfig, secureJournalNode } from '@baton/j
 import type { JournalNodeConfig } from '@baton/journal'
 import type { Runtime, StartHttp, TlsSource } from '@baton/runtime'
 import { nodeHttp } from '@baton/runtime/node'
-import type { CliIo } from '../io/cli-io.ts'
+import { userName, type CliIo } from '../io/cli-io.ts'
 
 /** Reads the part of the configuration that needs no further file. */
 export function readJournalNodeSettings(
@@ -31,6 +31,6 @@ export async function prepareJournalNode(io: CliIo, options: Options) {
   const { logger } = options.runtime
   const makeStart = (tls?: TlsSource): StartHttp => nodeHttp(logger, tls, { idleTimeoutMs })
   const { startHttp, httpsNetwork } = await openWebPorts({ ...options, makeStart })
-  const host = { env: io.env, hostName: io.process.host }
+  const host = { env: io.env, user: userName(io), hostName: io.process.host }
   return { httpsNetwork, ...(await secureJournalNode({ ...options, ...host, startHttp })) }
 }
