@@ -4,6 +4,8 @@ export interface Exec {
    * group. The whole group is killed after `timeoutMs` or when `signal` aborts. The promise
    * resolves when the program exits. If the program does not exit after being killed, the promise
    * resolves two seconds later anyway. It never rejects: a missing program gives the exit code 127.
+   *
+   * As under a JVM, the program's standard streams are pipes, which it can open as `/dev/stderr`.
    */
   run(command: readonly string[], options: ExecOptions): Promise<ExecResult>
 }
@@ -31,4 +33,9 @@ export interface ExecResult {
   readonly stdout: string
   readonly stderr: string
   readonly timedOut: boolean
+  /**
+   * Says why the program could not be started, for example for lack of descriptors, processes or
+   * memory. The exit code is then 126. A program that is only missing or forbidden has no such text.
+   */
+  readonly whyNotStarted?: string
 }

@@ -2,7 +2,7 @@ import { ConfigurationError } from '@baton/hadoop'
 import { httpFetch, JournalNode, moveLiteralDirectories } from '@baton/journal'
 import { nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
-import { createLogger, loadExec, NodeDisk } from '@baton/runtime/node'
+import { createLogger, NodeDisk } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { printWarnings, untilSignal, userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
@@ -75,7 +75,6 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const describeState = await logStateOnQuit(io, 'journalnode')
   const disk = new NodeDisk({ ...config.editsModes, freeThreadCount: 1 })
   const runtime = { ...(await io.runtime(logger)), disk }
-  await loadExec()
   for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {
     logger.warn({ directory }, `the journals of an earlier version were moved to ${directory}`)
   }

@@ -1,7 +1,7 @@
 import { Configuration, ConfigurationError, localIdentity, promoteKeys } from '@baton/hadoop'
 import type { ParsedFiles } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
-import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
+import { createLogger, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { zooKeeperFlags } from '@baton/zkfc'
 import {
   createDirectoryCheck,
@@ -53,7 +53,6 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const disk = new NodeDisk({ freeThreadCount: 2 })
   const runtime = { ...(await io.runtime(logger)), disk }
   const describeState = await logStateOnQuit(io, 'zkfc')
-  await loadExec()
   const sink = await openEventSink(own, runtime)
   const isController = generic.rest.length === 0 && nameservice !== undefined
   const notifier = isController

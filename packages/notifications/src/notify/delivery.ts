@@ -22,11 +22,13 @@ export function byProgram(
   environment: Readonly<Record<string, string>>,
 ): Deliver {
   return async notification => {
-    const { exitCode, stderr, timedOut } = await exec.run(['bash', '-c', command], {
+    const result = await exec.run(['bash', '-c', command], {
       timeoutMs: WITHIN_MS,
       env: { ...environment, BATON_NEWS: notification.text, BATON_NEWS_KIND: notification.kind },
       stdin: `${JSON.stringify(notification)}\n`,
     })
+    const { exitCode, stderr, timedOut, whyNotStarted } = result
+    if (whyNotStarted) return `baton.zkfc.notify could not be started: ${whyNotStarted}`
     if (timedOut) return `baton.zkfc.notify did not finish within ${WITHIN_MS / 1_000} s`
     if (exitCode === 0) return undefined
     return `baton.zkfc.notify exited with code ${exitCode}: ${stderr.trim().slice(-STDERR_LENGTH_MAX)}`

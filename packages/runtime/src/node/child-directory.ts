@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 
 /**
- * Returns the working directory for a child process. `execa` enters it by name, which fails after
+ * Returns the working directory for a child process. The child enters it by name, which fails after
  * `sudo -u hdfs` in /root, or if it has been deleted. The child then runs in `/`, as under systemd.
  */
 export function childDirectory(): string {

@@ -3,7 +3,7 @@ import type { Runtime } from '../runtime.ts'
 import { hostDisk } from './host-root.ts'
 import { nodeClock } from './node-clock.ts'
 import { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
-import { loadExec, NodeExec } from './node-exec.ts'
+import { NodeExec } from './node-exec.ts'
 import { NodeNetwork, type NodeNetworkOptions } from './node-network.ts'
 import { nodeRandom } from './node-random.ts'
 
@@ -11,7 +11,8 @@ export { childDirectory } from './child-directory.ts'
 export * from './create-logger.ts'
 export { nodeHttp } from './http-server.ts'
 export { LogFile } from './log-file.ts'
-export { loadExec, nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
+export { runInNode } from './start-child.ts'
+export { nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
 export type { NodeDiskOptions, NodeNetworkOptions }
 
 export interface NodeRuntimeOptions extends NodeDiskOptions, NodeNetworkOptions {
@@ -21,7 +22,7 @@ export interface NodeRuntimeOptions extends NodeDiskOptions, NodeNetworkOptions 
 
 /**
  * Creates the runtime that uses the real clock, network and disk. To keep startup fast, this does
- * not load the libraries for logging (pino) and child processes (execa).
+ * not load the library for logging (pino).
  */
 export function createNodeRuntime(options: NodeRuntimeOptions = {}): Runtime {
   return {

@@ -218,7 +218,8 @@ export class ShellCommandFencer implements FenceMethod {
     return role === 'becomingActive' ? first : (second ?? first)
   }
 
-  #describeExit({ exitCode, timedOut }: ExecResult, signal: AbortSignal): string {
+  #describeExit({ exitCode, timedOut, whyNotStarted }: ExecResult, signal: AbortSignal): string {
+    if (whyNotStarted) return `the command could not be started: ${whyNotStarted}`
     if (timedOut) {
       return `killed after ${this.timeoutMs} ms (${SHELL_KEYS.timeoutMs.key}): it is unknown whether the NameNode was fenced`
     }

@@ -304,8 +304,12 @@ export class SshFenceByTcpPort implements FenceMethod {
     for (const file of keyFiles.filter(name => LITERAL_PATH.test(name))) {
       const command = ['ssh-keygen', '-y', '-P', '', '-f', file]
       const options = { timeoutMs: connectTimeoutMs, env: this.#environment(), signal }
-      const { exitCode, stderr } = await this.#runtime.exec.run(command, options)
+      const { exitCode, stderr, whyNotStarted } = await this.#runtime.exec.run(command, options)
       if (exitCode === 0 || exitCode === MISSING_PROGRAM || signal.aborted) continue
+      if (whyNotStarted) {
+        problems.push(`ssh-keygen could not be started to test ${file}: ${whyNotStarted}`)
+        continue
+      }
       const problem = KEY_PROBLEMS.find(([pattern]) => pattern.test(stderr))?.[1]
       problems.push(`${SSH_KEYS.keyFiles.key} names ${file}, which ${problem ?? NO_KEY}`)
       if (!OPEN_KEY.test(stderr)) unusableCount += 1
@@ -481,6 +485,7 @@ function loginCause(result: ExecResult, target: FenceTarget): string {
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
   if (exitCode === MISSING_PROGRAM) return 'ssh is not installed here'
   if (exitCode === SSH_OWN_EXIT_CODE) return sshCause(result, target)
+  if (result.whyNotStarted) return noVerdictCause(result, target)
   // The result of a dry run is in no notification, and has no field for the output.
   const last = `${result.stderr}\n${result.stdout}`.trim().split('\n').at(-1)
   return noVerdictCause(result, target) + (last ? ` ("${last.slice(-QUOTE_LENGTH_MAX)}")` : '')
@@ -501,7 +506,9 @@ const ACCOUNT_CAUSES: readonly (readonly [RegExp, string])[] = [
   [/account is currently not available/, 'the account has no login shell'],
 ]
 
-function noVerdictCause({ exitCode, stdout, stderr }: ExecResult, target: FenceTarget): string {
+function noVerdictCause(result: ExecResult, target: FenceTarget): string {
+  const { exitCode, stdout, stderr, whyNotStarted } = result
+  if (whyNotStarted) return `ssh could not be started: ${whyNotStarted}`
   if (exitCode === 127) return 'exit code 127: ssh is not installed here, or sh is missing there'
   if (exitCode === 137) return `the commands on ${target.host} did not end in time and were killed`
   const known = ACCOUNT_CAUSES.find(([pattern]) => pattern.test(stderr + stdout))

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { connect } from 'node:net'
+import { runInNode } from '@baton/runtime/node'
 import type { JavaDump } from '../process/process-sampler.ts'
 
 /**
@@ -35,12 +36,9 @@ export async function dumpJavaThreads(path: string): Promise<JavaDump | undefine
 /** Java 8 answers only its own user and group, and not even root. */
 async function askAsOwner(path: string): Promise<JavaDump> {
   const { uid, gid } = await stat(path)
-  const { execa } = await import('execa')
-  const options = { uid, gid, cwd: '/', env: {}, extendEnv: false, timeout: ANSWER_WITHIN_MS }
-  const ended = await execa(process.execPath, ['-e', RELAY, path], { ...options, reject: false })
-  if (!ended.failed) return toDump(ended.stdout)
-  const why = ended.code ?? ended.signal ?? `exit code ${ended.exitCode}`
-  return { problem: `the JVM refused root, and asking as user ${uid} failed (${why})` }
+  const answer = await runInNode(RELAY, [path], { uid, gid, timeoutMs: ANSWER_WITHIN_MS })
+  if (answer.ok) return toDump(answer.value)
+  return { problem: `the JVM refused root, and asking as user ${uid} failed: ${answer.reason}` }
 }
 
 /** The first line of an answer is the result code. */

@@ -10,7 +10,7 @@ import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
 import { siteXml } from '../../../support/site.ts'
 
 /*
- * A fencing script that was written for Hadoop must find the same environment variables under
+ * A fencing script that was written for Hadoop must find the same surroundings under
  * Baton. Hadoop 3.5 replaces "-" in a key with "_", and earlier releases keep it. Baton has the
  * defaults of 3.4.
  */
@@ -30,6 +30,24 @@ const entries = {
  * These variables differ on purpose: the command itself, and a key whose name marks it as a secret.
  */
 const OWN = new Set(['dfs_ha_fencing_methods', 'fs_adl_oauth2_access_token_provider_type'])
+
+/** Runs `command` as a fencing method of Hadoop and of Baton. Returns the files with its output. */
+async function fenceWithBoth(peer, name, command) {
+  const [javas, ours] = ['java', 'ours'].map(side => join(directory, `${side}-${name}`))
+  const method = file => ({ 'dfs.ha.fencing.methods': `shell(${command} > ${file})` })
+  writeFileSync(join(directory, 'core-site.xml'), siteXml({ ...entries, ...method(javas) }))
+  const program = join(ROOT, 'test/real/peers/java/FencingEnvironment.java')
+  const ended = await run([...javaCommand(peer, program), directory])
+  expect(ended.exitCode, ended.stderr).toBe(0)
+
+  const conf = Configuration.fromEntries(Object.entries({ ...entries, ...method(ours) }))
+  const own = promoteKeys(conf, 'mycluster', 'nn1')
+  const fencer = NodeFencer.create(own, createNodeRuntime(), { environment: process.env })
+  const target = { nameserviceId: 'mycluster', namenodeId: 'nn1', host: 'localhost', port: 8020 }
+  const { signal } = new AbortController()
+  await fencer.fence({ ...target, addressText: '/127.0.0.1:8020' }, { signal })
+  return [javas, ours]
+}
 
 /** Parses the environment that a script has dumped with `env -0`. */
 function seen(file) {
@@ -52,23 +70,36 @@ test.each([
 ])(
   'a fencing script gets all the variables that Hadoop %s gives it',
   async (release, peer, isMeant) => {
-    const [javas, ours] = ['java', 'ours'].map(name => join(directory, `${name}-${release}`))
-    const method = file => ({ 'dfs.ha.fencing.methods': `shell(env -0 > ${file})` })
-    writeFileSync(join(directory, 'core-site.xml'), siteXml({ ...entries, ...method(javas) }))
-    const program = join(ROOT, 'test/real/peers/java/FencingEnvironment.java')
-    const java = javaCommand(peer, program)
-    const ended = await run([...java, directory])
-    expect(ended.exitCode, ended.stderr).toBe(0)
-
-    const conf = Configuration.fromEntries(Object.entries({ ...entries, ...method(ours) }))
-    const own = promoteKeys(conf, 'mycluster', 'nn1')
-    const fencer = NodeFencer.create(own, createNodeRuntime(), { environment: process.env })
-    const target = { nameserviceId: 'mycluster', namenodeId: 'nn1', host: 'localhost', port: 8020 }
-    const { signal } = new AbortController()
-    await fencer.fence({ ...target, addressText: '/127.0.0.1:8020' }, { signal })
-
+    const [javas, ours] = await fenceWithBoth(peer, release, 'env -0')
     const expected = Object.entries(seen(javas)).filter(([name]) => isMeant(name) && !OWN.has(name))
     expect(expected.length).toBeGreaterThan(release === '3.4' ? 900 : 9)
     expect(seen(ours)).toMatchObject(Object.fromEntries(expected))
   },
 )
+
+/** Prints one line for each property of the shell that has started it. */
+const PROBE = `#!/bin/bash
+shell=/proc/$PPID
+for file in $shell/fd/[0-9]; do echo "descriptor \${file##*/} $(stat -L -c %F "$file")"; done
+echo "descriptors of the script" $(ls /proc/self/fd)
+echo "input $(wc -c </dev/stdin)"
+echo "directory $(pwd -P)"
+echo "umask $(umask)"
+read -r pid _ _ _ group _ <$shell/stat
+echo "leads its group $((pid == group))"
+cat /proc/self/limits
+exec grep -E '^Sig(Blk|Ign)' /proc/self/status
+`
+
+test('a fencing script finds the descriptors, directory, umask, limits and signals of Hadoop', async () => {
+  const probe = join(directory, 'probe.sh')
+  writeFileSync(probe, PROBE, { mode: 0o755 })
+  const files = await fenceWithBoth('hadoop', 'probe', `${probe} | cat`)
+  const [javas, ours] = files.map(file => readFileSync(file, 'utf8').split('\n'))
+  expect(javas.slice(0, 3)).toEqual([0, 1, 2].map(fd => `descriptor ${fd} fifo`))
+  // Up to Java 19, a child has SIGQUIT blocked by mistake. Baton blocks no signal.
+  const isMask = line => line.startsWith('SigBlk')
+  expect(javas.find(isMask)).toMatch(/\s0{15}[04]$/)
+  expect(ours.find(isMask)).toMatch(/\s0{16}$/)
+  expect(ours.filter(line => !isMask(line))).toEqual(javas.filter(line => !isMask(line)))
+})

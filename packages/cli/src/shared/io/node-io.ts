@@ -42,7 +42,8 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   // A command has one runtime, so that it looks up each name only once.
   let commandRuntime: Runtime | undefined
   return {
-    env: process.env,
+    // This is a copy, so that scripts do not inherit what Baton sets for its Kerberos library.
+    env: { ...process.env },
     stdout: (text, how) =>
       output.write(asOutput(how === 'raw' ? text : shownText(text, process.stdout.isTTY))),
     stderr,
