@@ -177,3 +177,12 @@ test('the container image is tagged with the version of this release', () => {
   const [image] = parse(textOf('kustomization.yaml')).images
   expect(image).toMatchObject({ name: 'baton-ha', newTag: version })
 })
+
+test('by default, a network policy closes the JournalNodes and the servers to other pods', () => {
+  expect(parse(textOf('kustomization.yaml')).components).toContain('components/network-policy')
+  const { podSelector, ingress } = find('NetworkPolicy', 'baton').spec
+  expect(podSelector.matchExpressions[0].values).toEqual(
+    expect.arrayContaining(['baton-server', 'baton-journalnode', 'namenode']),
+  )
+  expect(ingress).toEqual([{ from: [{ podSelector }] }])
+})

@@ -9,8 +9,8 @@ resources:
 
 # Remove the # before the components that you want.
 components:
+  - components/network-policy # Without it or Kerberos, any pod can change the edit log.
   # - components/datanodes
-  # - components/network-policy
   # - components/monitoring
   # - components/busy
   # - components/fencing

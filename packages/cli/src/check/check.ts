@@ -16,6 +16,7 @@ import {
   listNameNodeHosts,
   merged,
   nameNodesOf,
+  PASSWORD_RULES,
   RIGHTS_RULES,
   SERVER_RULES,
   SITE_RULES,
@@ -192,7 +193,7 @@ async function checkFiles(io: CliIo, files: Files, tried: Tried): Promise<readon
   const here = files.sites.find(({ isHere }) => isHere)
   return [
     ...files.problems.map(toUnreadable),
-    ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
+    ...files.sites.flatMap(site => applyRules([...SITE_RULES, ...PASSWORD_RULES], site)),
     ...(here === undefined ? [] : applyRules(STORAGE_RULES, await readStorage(io, here.conf))),
     ...(here === undefined || !tried.localDaemons.includes(JOURNAL_NODE.name)
       ? []

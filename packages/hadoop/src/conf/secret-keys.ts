@@ -1,11 +1,11 @@
 /**
  * Identifies the configuration keys with secret values, which must not be displayed or passed to a
- * fencing command. A key is secret if it matches Hadoop's default for
- * `hadoop.security.sensitive-config-keys`, a pattern that the operator adds to that setting, or one
- * of a few patterns that Baton adds. The path of a file that contains a secret is not itself
- * secret.
+ * fencing command. A key is secret if it names a password or a key, or matches a pattern that the
+ * operator has set in `hadoop.security.sensitive-config-keys`. The path of a file that contains a
+ * secret is not itself secret.
  */
 import { JavaPattern } from '@baton/security'
+import { hadoopDefault } from './defaults.ts'
 import { splitTrimmed } from './value-parsers.ts'
 
 export const SENSITIVE = 'hadoop.security.sensitive-config-keys'
@@ -16,6 +16,7 @@ const PATTERNS: readonly RegExp[] = [
   /ssl\.keystore\.pass$/,
   /fs\.s3.*[Ss]ecret\.?[Kk]ey/,
   /fs\.s3a.*\.server-side-encryption\.key/,
+  /fs\.(?:s3a|gs)\..*(?:encryption|session|private)\.key/,
   /fs\.azure\.account\.key/,
   /credential$/,
   /oauth.*(?:secret|password|token)/i,
@@ -43,6 +44,26 @@ export function secretKeys(conf: Keys): (key: string) => boolean {
   // `requireOffered` refuses such a list. In its own messages, any key could be a secret.
   if (added instanceof SyntaxError) return key => key !== SENSITIVE
   return key => PATTERNS.some(pattern => pattern.test(key)) || added.some(one => one.find(key))
+}
+
+/**
+ * Like `secretKeys`, but also with every key of Hadoop's default list. That list includes settings
+ * that only go with a secret, such as `fs.gs.auth.type`. Scripts get none of these keys.
+ */
+export function sensitiveKeys(conf: Keys): (key: string) => boolean {
+  const isSecret = secretKeys(conf)
+  const isListed = redactedKeys({ getRaw: () => undefined })
+  return key => isSecret(key) || isListed(key)
+}
+
+/**
+ * Returns a function that tells whether a NameNode hides a key's value at `/conf` (Hadoop's
+ * `ConfigRedactor`). A list in the site files replaces the default list.
+ */
+export function redactedKeys(conf: Keys): (key: string) => boolean {
+  const patterns = compilePatterns(conf.getRaw(SENSITIVE) ?? hadoopDefault(SENSITIVE) ?? '')
+  // Java may know a construct that Baton does not, so such a list could hide any key.
+  return key => patterns instanceof SyntaxError || patterns.some(one => one.find(key))
 }
 
 /** Compiles the value of `hadoop.security.sensitive-config-keys`, or returns why it cannot. */

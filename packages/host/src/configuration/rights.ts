@@ -7,6 +7,7 @@ import {
   AUTH_KEY,
   nameNodesOf,
   STATE_KEY,
+  takesFile,
   type Files,
   type SensitiveFile,
   type Site,
@@ -66,12 +67,17 @@ export async function findSensitiveFiles(
         isPublicKey: one.key === KEY_FILES && (await holdsPublicKey(one.path)),
       })),
   )
-  const others = found.filter(({ key, mode }) => mode !== undefined || !NAME_NODE_KEYS.has(key))
+  const others = found.filter(({ key, mode }) => mode !== undefined || !isForNameNode(key))
   if (here === undefined || others.length === found.length) return found
   return (await mayRunNameNode(io, here.conf)) ? found : others
 }
 
+function isForNameNode(key: string): boolean {
+  return NAME_NODE_KEYS.has(key) || (takesFile(key) && key.startsWith('baton.'))
+}
+
 function holdsPassword(key: string, value: string): boolean {
+  if (takesFile(key) && value.startsWith('@')) return true
   // The value of `baton.zkfc.notify` is a shell command or a URL. It counts as a secret only if it
   // is a URL that contains credentials (`user:password@`).
   if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)

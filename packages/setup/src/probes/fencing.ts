@@ -1,6 +1,6 @@
 /** Finds out what a site's fencing methods need under Baton's controller, and under Hadoop's. */
 import { CREATE_KEY_FOR_HADOOP, findHadoopKeyFault } from '@baton/diagnosis/status'
-import { secretKeys, SSH_KEYS, type Configuration } from '@baton/hadoop'
+import { SENSITIVE, sensitiveKeys, SSH_KEYS, type Configuration } from '@baton/hadoop'
 import { read } from '@baton/host/access/readable-files'
 import { FENCING_METHODS_KEY, needsHost } from '@baton/zkfc'
 import type { Trial } from '../adopt/cluster.ts'
@@ -10,8 +10,10 @@ const PASS_SECRETS_KEY = 'baton.fencing.shell.pass-secrets'
 /** Hadoop gives a fencing script every key, and the script may need one such as a password. */
 export function scriptOptions(conf: Configuration): readonly string[] {
   const hasScript = /\bshell\s*\(/.test(conf.get(FENCING_METHODS_KEY) ?? '')
-  const isSecret = secretKeys(conf)
-  const hasSecret = [...conf.keys()].some(key => isSecret(key) && conf.sourceOf(key) !== 'default')
+  const isWithheld = sensitiveKeys(conf)
+  const hasSecret = [...conf.keys()].some(
+    key => key !== SENSITIVE && isWithheld(key) && conf.sourceOf(key) !== 'default',
+  )
   const isDecided = conf.get(PASS_SECRETS_KEY) !== undefined
   return hasScript && hasSecret && !isDecided ? ['-D', `${PASS_SECRETS_KEY}=true`] : []
 }

@@ -274,7 +274,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await hdfs.kubectl('label', 'node', 'node1', 'node2', 'topology.kubernetes.io/zone=a')
     await hdfs.kubectl('label', 'node', 'node3', 'topology.kubernetes.io/zone=b')
     const beganMs = performance.now()
-    hdfs.enable('datanodes', 'network-policy', 'monitoring')
+    hdfs.enable('datanodes', 'monitoring')
     await installAndStoreFile()
     firstFileMs = performance.now() - beganMs
     await hdfs.settle()

@@ -3,6 +3,7 @@ import { FENCING_METHODS_KEY } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import type { SensitiveFile } from './facts.ts'
 import type { Rule } from './findings.ts'
+import { takesFile } from './password-rules.ts'
 
 export const AUTH_KEY = 'ha.zookeeper.auth'
 export const STATE_KEY = 'baton.zkfc.state-dir'
@@ -92,7 +93,7 @@ function forbiddenBits({
  */
 function adviseSeparateFile(key: string): string {
   const move = 'move it into a separate file with mode 600, and refer to that file with'
-  if (key.startsWith(AUTH_KEY)) return `${move} ${key}=@/path/file`
+  if (takesFile(key)) return `${move} ${key}=@/path/file`
   if (/^ssl\..*Store\.password$/.test(key)) return `${move} ${key}Path=/path/file`
   return `move it into a store (hadoop credential create ${key}) that hadoop.security.credential.provider.path names`
 }

@@ -1,0 +1,73 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { Configuration, escapeXml } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { applyRules } from './findings.ts'
+import { PASSWORD_RULES } from './password-rules.ts'
+
+const NOTIFY = 'baton.zkfc.notify'
+const REDIS = 'baton.events.redis.url'
+const METHODS = 'dfs.ha.fencing.methods'
+const CHECKS = 'baton.fencing.shell.checks'
+const LIST = 'hadoop.security.sensitive-config-keys'
+
+async function check(keys: Record<string, string>, overrides = []) {
+  const directory = mkdtempSync(`${tmpdir()}/passwords-`)
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const properties = Object.entries(keys).map(
+    ([name, value]) =>
+      `<property><name>${name}</name><value>${escapeXml(value)}</value></property>`,
+  )
+  writeFileSync(
+    `${directory}/hdfs-site.xml`,
+    `<configuration>${properties.join('')}</configuration>`,
+  )
+  writeFileSync(`${directory}/core-site.xml`, '<configuration/>')
+  const { disk } = createNodeRuntime()
+  const conf = await Configuration.load({ directory, disk, env: { PW: 'Pw-77' }, warn: () => {} })
+  return applyRules(PASSWORD_RULES, { conf: conf.with(overrides) })
+}
+
+test.each([
+  [NOTIFY, 'https://ops:Pw-77@chat.example.com/hook', '@/path/file'],
+  [`${NOTIFY}.sales`, 'https://chat.example.com/services/T0/B0/Pw77abcdefghijklmnopqrst', '@/'],
+  [NOTIFY, 'https://chat.example.com/send?access_token=Pw-77', '@/path/file'],
+  [NOTIFY, 'curl -u ops:Pw-77 -d @- https://chat.example.com', '@/path/file'],
+  [REDIS, 'rediss://:Pw-77@redis.example.com', '@/path/file'],
+  [REDIS, 'redis://ops:${my.password}@redis.example.com', '@/path/file'],
+  [CHECKS, 'shell(/opt/off) => ipmitool -U admin -P Pw-77 power status', '@/path/file'],
+  ['ha.zookeeper.auth', 'digest:hdfs:Pw-77', '@/path/file'],
+  [METHODS, 'sshfence\nshell(fence_ipmilan -a bmc -p Pw-77 -o off)', 'shell(/path/script)'],
+  [METHODS, 'shell(/opt/off --password=Pw-77)', 'shell(/path/script)'],
+])('%s = %s is an error that says how to move the password', async (key, value, advice) => {
+  const found = await check({ [key]: value, 'my.password': 'Pw-77' })
+  expect(found).toMatchObject([{ severity: 'error', key, remedy: expect.stringContaining(advice) }])
+  expect(JSON.stringify(found)).not.toMatch(/Pw-?77/)
+})
+
+test.each([
+  [NOTIFY, '@/etc/baton/notify'],
+  [NOTIFY, 'mail -s "$BATON_NEWS" admins@example.com'],
+  [NOTIFY, 'https://alerts.example.com:8443/api/v2/hdfs-failover-notifications'],
+  [REDIS, 'redis://redis.example.com:6379/2'],
+  [REDIS, 'redis://ops:${env.PW}@redis.example.com'],
+  ['ha.zookeeper.auth', '@/etc/baton/auth'],
+  ['ha.zookeeper.auth', 'digest:hdfs:${env.PW}'],
+  [METHODS, 'shell(ipmitool -P "$(cat /etc/bmc)" power off)'],
+  [METHODS, 'shell(ipmitool -p 623 -f /etc/bmc power off)'],
+  [METHODS, 'shell(/opt/off --password-file=/etc/bmc --password $BMC)'],
+  [METHODS, 'shell(/opt/fence_nn.sh -p 8020; ssh -p 2222 root@$target_host halt)'],
+  ['my.service.password', 'Pw-77'],
+])('%s = %s publishes no password', async (key, value) => {
+  expect(await check({ [key]: value })).toEqual([])
+})
+
+test("the site's list of sensitive keys replaces Hadoop's default list", async () => {
+  const keys = { [LIST]: 'redis', [REDIS]: 'redis://:Pw-77@host', 'my.service.password': 'Pw-77' }
+  expect(await check(keys)).toMatchObject([{ key: 'my.service.password' }])
+})
+
+test('a value that only the command line sets is not published', async () => {
+  expect(await check({}, [[REDIS, 'redis://:Pw-77@host']])).toEqual([])
+})
