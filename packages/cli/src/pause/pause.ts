@@ -138,7 +138,8 @@ function isNoneActive(answered: readonly Answered[]): boolean {
 async function resume(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const before = await controllers.ask(askStatus)
   const ending = before.flatMap(one => reportOf(one)?.pauses ?? []).filter(isEndedBy(given))
-  const guard = ending.find(one => causeOfPause(one) === 'safeMode')
+  const ofFutureBlocks = ending.find(one => one.hasFutureBlocks)
+  const guard = ofFutureBlocks ?? ending.find(one => causeOfPause(one) === 'safeMode')
   if (guard !== undefined && !given.force) return refuseToResume(io, given, guard, before)
   const answered = await controllers.ask(async (control, address) => {
     // A controller that has not reported its pauses may know one that protects safe mode.
@@ -154,19 +155,26 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
       ? `${whom} is not paused any more: failovers are possible again`
       : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
-  const foot = others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]
+  const foot = [
+    ...(others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]),
+    ...(ofFutureBlocks ? [`If ${ofFutureBlocks.namenodeId} ${PAUSED_AGAIN}`] : []),
+  ]
   return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
 }
+
+const PAUSED_AGAIN = 'is still active and protects newer blocks in a minute, it is paused again'
 
 function refuseToResume(
   io: CliIo,
   { json }: Asked,
-  { namenodeId: id, reason }: Pause,
+  { namenodeId: id, reason, hasFutureBlocks }: Pause,
   asked: readonly Answered[],
 ): number {
   const lines = [
     `${id} stays paused, because ${reason}`,
-    `Start the controller of ${id}. If ${id} is still active, that controller ends the pause by itself, about 11 s later`,
+    hasFutureBlocks
+      ? 'The pause ends by itself when safe mode no longer has to protect those blocks. See "Start from an old image" in deploy/backup.md'
+      : `Start the controller of ${id}. If ${id} is still active, that controller ends the pause by itself, about 6 s later`,
     'To end the pause anyway, and risk deleted blocks, repeat this command with --force',
   ]
   const why = lines.join('. ')

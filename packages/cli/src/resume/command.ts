@@ -19,8 +19,8 @@ export function resumeCommand(): BatonCommand {
     .notes(`
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 
-If you stop a controller while safe mode protects blocks, the controller pauses failovers. To end that
-pause, start the controller again. ${cmd`baton resume`} ends that pause only with --force.`)
+While safe mode protects blocks, the controllers may pause failovers by themselves. ${cmd`baton status`} says
+when that pause ends. ${cmd`baton resume`} ends it only with --force.`)
     .exitCodes(
       '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
     )

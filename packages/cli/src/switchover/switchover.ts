@@ -141,7 +141,8 @@ class Switchover {
     if ('obstacle' in first.plan || !first.plan.isReady) return this.#move(first)
     const { from, to } = first.plan
     const catchUp = new CatchUp(this.#tools, first.plan)
-    const isLagRefused = (to.behindTxns ?? 0) > LAG_TXNS_MAX
+    // The target's controller may know of a lag that this host does not see.
+    const isLagRefused = (to.behindTxns ?? 0) > LAG_TXNS_MAX || to.obstacle?.kind === 'lag'
     const wait = await catchUp.prepare(first.status, this.#options.catchUp ?? isLagRefused)
     if (wait === undefined) return this.#move(isLagRefused ? await this.#check(to.id) : first)
     if (this.#options.dryRun) return this.#move(first, wait.plan)
@@ -253,7 +254,7 @@ class Switchover {
   }
 
   /** Performs the switchover. Returns undefined if it was interrupted. */
-  async #act({ from, to, needsFencing }: Plan): Promise<Outcome | undefined> {
+  async #act({ from, to, needsFencing, endsPause }: Plan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client, watch } = this.#tools
     const old = { id: from.id, startedAtMs: await watch.askStartTime(from.id), needsFencing }
     const interrupt = new AbortController()
@@ -262,7 +263,7 @@ class Switchover {
       client.close()
     })
     const startedAt = runtime.clock.wallTime()
-    const move = { from: from.id, to: to.id, needsFencing }
+    const move = { from: from.id, to: to.id, needsFencing, endsPause }
     const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
     if (interrupt.signal.aborted) {

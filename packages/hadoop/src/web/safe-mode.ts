@@ -53,14 +53,22 @@ export function fetchPendingReportCount(web: WebEndpoint): Promise<number | unde
 }
 
 /**
- * Completes a safe mode message. Once an administrator or a full disk has turned safe mode on as
- * well, Hadoop's message no longer mentions blocks that are newer than the namespace.
+ * Once an administrator or a full disk has turned safe mode on as well, Hadoop's message no longer
+ * mentions blocks that are newer than the namespace.
  */
+export function mayHideBlocksFromFuture(cause: SafeModeCause): boolean {
+  return cause === 'permanent' || cause === 'other'
+}
+
+/** Resolves to the size of the blocks that are newer than the namespace, or undefined on a failure. */
+export function fetchFutureBytes(web: WebEndpoint): Promise<number | undefined> {
+  return fetchNumber(web, nameNodeAttribute('NameNodeStatus', 'BytesWithFutureGenerationStamps'))
+}
+
+/** Completes a safe mode message that hides blocks from the future. */
 export async function revealBlocksFromFuture(web: WebEndpoint, message: string): Promise<string> {
-  const cause = classifySafeMode(message)
-  if (cause !== 'permanent' && cause !== 'other') return message
-  const bytes = nameNodeAttribute('NameNodeStatus', 'BytesWithFutureGenerationStamps')
-  if (((await fetchNumber(web, bytes)) ?? 0) === 0) return message
+  if (!mayHideBlocksFromFuture(classifySafeMode(message))) return message
+  if (((await fetchFutureBytes(web)) ?? 0) === 0) return message
   return `${message} The NameNode has also detected blocks with generation stamps in future.`
 }
 

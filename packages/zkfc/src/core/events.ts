@@ -460,8 +460,9 @@ export function timeOfDay(wallTime: number): string {
  */
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
-  const end =
-    pause.cause === 'safeMode'
+  const end = pause.hasFutureBlocks
+    ? 'it ends by itself when safe mode no longer has to protect those blocks'
+    : pause.cause === 'safeMode'
       ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
       : sentAdvice('pause')
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`

@@ -6,8 +6,15 @@ export interface Pause {
   /** The paused NameNode. Absent if the whole nameservice is paused. */
   readonly namenodeId?: string
   readonly reason: string
-  /** Present if a controller has begun the pause at its stop, to keep the protection of safe mode. */
+  /** Present if a controller has begun the pause, to keep the protection of safe mode. */
   readonly cause?: 'safeMode'
+  /**
+   * Present if the paused NameNode has reported blocks from the future. Otherwise a pause with a
+   * `cause` has begun at the stop of a controller. Since 0.12.
+   */
+  readonly hasFutureBlocks?: true
+  /** An operator's pause of the same NameNode, which goes on when the `cause` is over. Since 0.12. */
+  readonly covered?: Pause
   /** The user who requested the pause. */
   readonly owner: string
   readonly sinceMs: number
@@ -26,7 +33,7 @@ export interface PauseRecord extends Pause {
 }
 
 /** `untilMs` is at most `PAUSE_MS_MAX` from now, so that a forgotten pause expires. */
-export type PauseRequest = Omit<Pause, 'owner' | 'sinceMs'>
+export type PauseRequest = Omit<Pause, 'owner' | 'sinceMs' | 'hasFutureBlocks' | 'covered'>
 
 export const PAUSE_MS_MAX = 7 * 24 * 3_600_000
 

@@ -196,11 +196,16 @@ function decodePauses(bytes: Uint8Array): readonly PauseRecord[] | undefined {
 }
 
 function isRecord(value: unknown): value is PauseRecord {
-  const { namenodeId, reason, owner, sinceMs, untilMs, changedMs } = (value ??
-    {}) as Partial<PauseRecord>
+  if (!isPause(value)) return false
+  const { changedMs, covered } = value as Partial<PauseRecord>
+  return Number.isSafeInteger(changedMs) && (covered === undefined || isPause(covered))
+}
+
+function isPause(value: unknown): value is Pause {
+  const { namenodeId, reason, owner, sinceMs, untilMs } = (value ?? {}) as Partial<Pause>
   return (
     (namenodeId === undefined || typeof namenodeId === 'string') &&
     [reason, owner].every(text => typeof text === 'string') &&
-    [sinceMs, untilMs, changedMs].every(Number.isSafeInteger)
+    [sinceMs, untilMs].every(Number.isSafeInteger)
   )
 }

@@ -43,7 +43,9 @@ import { classifyCallError } from '../name-node/ha-service-client.ts'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 import { findUnresolved, lookUp } from './journal-names.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
+import { fetchSafeModeCause, fetchSafeModeFacts } from './safe-mode-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
+import type { FactSource } from './serving-facts.ts'
 import type { LoadMeter } from './load-meter.ts'
 
 interface Limits {
@@ -122,6 +124,15 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   safeMode: strictly((s, limitMs) =>
     fetchSafeModeByRpc(s.ipc, s.local.address, limitMs, s.clientConnection()),
   ),
+  safeModeCause: s => fetchSafeModeCause(webOf(s)),
+  safeModes: (s, limitMs) => {
+    const asked = [s.local, ...s.others].map(target =>
+      fetchSafeModeFacts(sourceOf(s, target), () =>
+        within(s.runtime.clock, limitMs, fetchSafeModeByRpc(s.ipc, target.address, limitMs)),
+      ),
+    )
+    return Promise.all(asked)
+  },
   checkpoint: s => fetchCheckpoint(webOf(s), s.checkpointPeriodMs, s.runtime.clock),
   tailer: async (s, ms) => {
     const others = s.others.map(one => webOf(s, one))
@@ -242,15 +253,18 @@ async function fetchEditLog(s: Sources): Promise<Facts['editLog']> {
   return { channels: pairChannels(status, journalNodes), safeMode }
 }
 
-function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
-  const sourceOf = (target: HaServiceTarget) => ({
+function sourceOf(s: Sources, target: HaServiceTarget): FactSource {
+  return {
     id: target.ref.namenodeId,
     web: webOf(s, target),
     fetchStatus: async () =>
       s.guards.get(target.web)?.hasUnansweredCall ? undefined : fetchStatus(s, target, QUERY_MS),
-  })
-  const staleIntervalMs = readStaleIntervalMs(s.local.conf)
-  return fetchServingFacts(sourceOf(s.local), s.others.map(sourceOf), staleIntervalMs)
+  }
+}
+
+function fetchNameNodes(s: Sources): Promise<Facts['nameNodes']> {
+  const others = s.others.map(target => sourceOf(s, target))
+  return fetchServingFacts(sourceOf(s, s.local), others, readStaleIntervalMs(s.local.conf))
 }
 
 /**

@@ -8,7 +8,7 @@ import { Lab } from '../../lab/lab.ts'
 import { PORTS } from '../../lab/schedule.ts'
 
 /*
- * Tests with real NameNodes and DataNodes that no voluntary change of roles loses blocks. The tests
+ * Tests with real NameNodes and DataNodes that no change of roles loses blocks. The tests
  * share one cluster, and each continues where the previous one ended.
  */
 
@@ -240,6 +240,15 @@ describe('after a start from an old image, with block reports only at the standb
     await expect.poll(() => safeModeOf('nn1'), SLOWLY).toContain('generation stamps in future')
     await expectRefusedSwitchover(/nn2 would delete the blocks/)
     expect(countBlockFiles()).toBe(ALL_REPLICAS)
+  })
+
+  test('failovers are paused, so that the loss of the active controller moves no role', async () => {
+    await untilFinding('paused', /newer than the namespace of nn1/)
+    expect((await lab.baton('status')).text).not.toContain('nn2 can take over')
+    expect(await lab.baton('resume')).toMatchObject({ exitCode: 1 })
+    await lab.child('zkfc1').kill()
+    await expectToStayActive('nn1', 1.5 * SESSION_TIMEOUT_MS)
+    lab.start('zkfc1')
   })
 
   test('a manual safe mode on both NameNodes does not hide the newer blocks', async () => {

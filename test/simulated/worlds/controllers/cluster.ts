@@ -17,6 +17,7 @@ import { spyOnJournal } from './journal-spy.ts'
 import { JustifiedKillChecker } from './justified-kill.ts'
 import { KeptRoleChecker } from './kept-role.ts'
 import { LockOwnerChecker } from './lock-owner.ts'
+import { NewerBlocksChecker, OldImage } from './old-image.ts'
 import { OneActiveChecker } from './one-active.ts'
 import { RISKS } from './risks.ts'
 import { Slot } from '../slot.ts'
@@ -68,6 +69,7 @@ export class Cluster {
   busy = new Map()
   /** The NameNodes that have automatic failover off from their next start on. */
   manualIds = new Set()
+  oldImage = new OldImage(this)
   count
   #checkers
   fenceMode
@@ -124,6 +126,7 @@ export class Cluster {
       new LockOwnerChecker(violation),
       new PatienceChecker(violation, this),
       new PausedChecker(violation, this),
+      new NewerBlocksChecker(violation, this),
       new KeptRoleChecker(violation, () => this.count('role kept over a restart')),
     ]
     this.server = this.#slot('zk', 'server', (runtime, self) => serverMain(this, runtime, self))
@@ -363,7 +366,9 @@ export class Cluster {
     )
     sim.schedule(endMs, this.#endStrictPause)
     const end = () => {
-      if (this.#isMovedByHand) return sim.schedule(sim.now + 100, end)
+      // `baton resume` refuses while safe mode protects blocks.
+      if (this.#isMovedByHand || this.oldImage.hasNewerBlocks)
+        return sim.schedule(sim.now + 100, end)
       this.#endStrictPause()
       // A request to pause that is still being repeated may arrive after this one, and undo it.
       const isFinal = isTold

@@ -71,7 +71,9 @@ export async function nameNodeMain(cluster, id, runtime, self) {
       conf: withJournal(cluster.conf(id)).with(cluster.manualIds.has(id) ? [MANUAL] : []),
       nameserviceId: NAMESERVICE,
       namenodeId: id,
-      startHttp: cluster.options.hasJvms ? simHttp(runtime.network) : undefined,
+      startHttp: cluster.options.hasJvms
+        ? cluster.oldImage.wrapHttp(id, simHttp(runtime.network))
+        : undefined,
       tailIntervalMs: 2000,
       segmentTxnsMax: SEGMENT_TXNS_MAX,
       updateCommittedTxid: cluster.updateCommittedTxid,

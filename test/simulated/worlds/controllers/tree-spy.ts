@@ -48,6 +48,13 @@ export function hasValidLease(id) {
   return JSON.parse(Buffer.from(lease.data).toString()).crumb === String(crumb.mzxid)
 }
 
+/** Returns the NameNodes that the coordination service has as paused for blocks from the future. */
+export function pausedInTree() {
+  const data = latestTree.get(`${PARENT}/BatonPauses`)?.data
+  const { pauses = [] } = data ? JSON.parse(Buffer.from(data).toString()) : {}
+  return pauses.filter(one => one.hasFutureBlocks && one.untilMs > 0).map(one => one.namenodeId)
+}
+
 /** Returns the sessions that the server will tell when the lock is free. */
 export function lockWatchers() {
   const watches = [...latestTree.dataWatches.entries()]

@@ -4,6 +4,7 @@ import { CONTROLLER_FAULTS } from './controller-faults.ts'
 import { FENCING_FAULTS } from './fencing-faults.ts'
 import { JVM_FAULTS } from './jvm-faults.ts'
 import { LEASE_FAULTS, LONG_OUTAGE_MS, longOutage, smallClockStep } from './lease-faults.ts'
+import { OLD_IMAGE_FAULTS, OLD_IMAGE_MS } from './old-image.ts'
 import { sampleKinds, sampleScale } from '../inject-faults.ts'
 import { ControllerStory, FILE_EDITS } from './story.ts'
 
@@ -63,10 +64,26 @@ function withJvmFaults(random, sampled) {
   return { ...sampled, kinds: [...sampled.kinds, ...kinds], isBlind }
 }
 
+/**
+ * The pause needs a quiet moment to begin, so these runs are longer and have fewer faults. It also
+ * assumes that no clock is wrong by days.
+ */
+function withOldImage(random, sampled) {
+  if (!random.chance(0.1)) return sampled
+  return {
+    ...sampled,
+    kinds: [...sampled.kinds.filter(kind => kind !== 'stepClock'), 'newerBlocks', 'newerBlocks'],
+    meanPauseMs: sampleScale(random, 2000, 6000),
+    durationMs: sampled.durationMs + OLD_IMAGE_MS,
+  }
+}
+
 /** Half of the runs change some switches. `lease` is drawn apart from them. */
 function sampleSwitches(random) {
   return random.chance(0.5) ? Object.keys(SWITCHES).filter(() => random.chance(0.4)) : []
 }
+
+const hasAny = ({ kinds }, ...wanted) => wanted.some(kind => kinds.includes(kind))
 
 /** Makes each fault note that the cluster has been disturbed. */
 function disturbing(faults) {
@@ -88,6 +105,7 @@ export const controllers = {
       ...LEASE_FAULTS,
       ...FENCING_FAULTS,
       ...JVM_FAULTS,
+      ...OLD_IMAGE_FAULTS,
       longOutage,
     }),
     smallClockStep,
@@ -118,7 +136,8 @@ export const controllers = {
       isBlind: random.chance(0.5),
     })
     const switches = sampleSwitches(random.fork('switches'))
-    return { ...withJvmFaults(random.fork('jvm'), sampled), switches }
+    const withJvms = withJvmFaults(random.fork('jvm'), sampled)
+    return { ...withOldImage(random.fork('old image'), withJvms), switches }
   },
   /**
    * Creates the cluster. Some runs tell the controllers that the shared edits are in a file, so
@@ -131,9 +150,9 @@ export const controllers = {
       entries: [
         ...switches.map(key => [key, SWITCHES[key]]),
         ...(journal || lease ? [] : FILE_EDITS),
-        ...(options.kinds.includes('unreadySuccessor') ? SAFE_MODE_IS_HEALTHY : []),
+        ...(hasAny(options, 'unreadySuccessor', 'newerBlocks') ? SAFE_MODE_IS_HEALTHY : []),
       ],
-      hasJvms: options.kinds.includes('longCollections'),
+      hasJvms: hasAny(options, 'longCollections', 'newerBlocks'),
       hasNameServers: options.kinds.includes('slowLookups'),
       fenceMode: () => random.pick(fences),
       isUndisturbed: true,

@@ -19,6 +19,8 @@ export interface Move {
   readonly to: string
   /** True if the controllers should fence `from` soon, instead of waiting for it to step down. */
   readonly needsFencing?: true | undefined
+  /** True if the pause of `from` has to be ended first. */
+  readonly endsPause?: true | undefined
 }
 
 export interface MoveResult {
@@ -62,11 +64,17 @@ export async function moveRole(
  */
 async function requestMove(
   tools: Tools,
-  { from, to, needsFencing }: Move,
+  { from, to, needsFencing, endsPause }: Move,
 ): Promise<string | undefined> {
   const { io, conf, nameservice, client } = tools
   const control = new ControlClient(client, CONTROL_LIMITS)
   const oldController = zkfcAddress(conf, nameservice, from)
+  const newController = zkfcAddress(conf, nameservice, to)
+  // A controller that misses this request refuses the failover, and gives the pause as its reason.
+  if (endsPause)
+    await Promise.all(
+      [oldController, newController].map(at => control.resume(at, { namenodeId: from })),
+    )
   const announced = await control.announceSwitchover(oldController, !needsFencing)
   if (announced.kind === 'silent')
     return `the controller of ${from} does not answer: ${announced.why}`
@@ -78,7 +86,6 @@ async function requestMove(
     )
   }
   const rpcTimeoutMs = conf.read(HAADMIN_KEYS.newActiveTimeoutMs)
-  const newController = zkfcAddress(conf, nameservice, to)
   const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(newController)
   if (answer.kind === 'answered') return undefined
   // The old active NameNode's controller was told above to expect a planned failover. Cancel that

@@ -2059,7 +2059,7 @@ test.each([
   [
     'is stopped',
     noController,
-    /Otherwise, on nn1.example.com: .*start.*zkfc.* by itself, about 11 s later$/,
+    /Otherwise, on nn1.example.com: .*start.*zkfc.* by itself, about 6 s later$/,
   ],
   ['runs again', knows('nn1', safeModePause), /^wait: .* by itself/],
 ])(
@@ -2079,6 +2079,25 @@ test('the status asks about an old image before it advises to end such a pause w
   const [first] = buildStatus({ ...well, nameNodes }).findings
   expect(first?.rule).toBe('no-active')
   expect(first?.remedy).toMatch(/old image.* Otherwise.*: baton resume --force$/)
+})
+
+const futurePause = { ...safeModePause, hasFutureBlocks: true }
+
+test('the status promises no takeover during the pause for newer blocks, whichever release reports it', () => {
+  const nameNodes = [nameNode('nn1', 'active', knows('nn1', futurePause)), knowing]
+  const { findings, verdict } = buildStatus({ ...well, nameNodes })
+  expect(findings[0]).toMatchObject({
+    rule: 'paused',
+    remedy: expect.stringMatching(/^follow the advice on the safe mode of nn1/),
+    never: expect.stringContaining('baton resume --force'),
+  })
+  expect(JSON.stringify(verdict)).not.toContain('nn2 can take over')
+})
+
+test('after the loss of a NameNode that protected newer blocks, the status first says how to keep them', () => {
+  const nameNodes = [nameNode('nn1', 'standby', knows('nn1', futurePause)), knowing]
+  const [first] = buildStatus({ ...well, nameNodes }).findings
+  expect(first?.remedy).toMatch(/To keep the newer blocks.* give them up.*: baton resume --force$/)
 })
 
 test('a journal that cannot be opened is moved away only if the other JournalNodes are a majority', () => {

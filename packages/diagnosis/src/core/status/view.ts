@@ -201,10 +201,10 @@ function pausesIn(
   // If no controller gave a report, use the pauses of automatic failover that are stored in
   // ZooKeeper. A controller obeys them as soon as it starts.
   if (reports.length === 0) return election?.pauses ?? []
-  const byScope = new Map(
-    reports.flatMap(({ pauses }) => pauses.map(pause => [pause.namenodeId, pause] as const)),
-  )
-  return [...byScope.values()]
+  const all = reports.flatMap(({ pauses }) => pauses)
+  // The report of release 0.11 lacks `hasFutureBlocks`, so a report with that field wins.
+  const inOrder = [...all, ...all.filter(({ hasFutureBlocks }) => hasFutureBlocks)]
+  return [...new Map(inOrder.map(pause => [pause.namenodeId, pause])).values()]
 }
 
 /** Returns the remedy for a component that answers but refuses a query. */

@@ -139,6 +139,19 @@ test('a switchover that would end the protection of safe mode needs --force, whi
   expect(preflight(found, undefined, [pause], { force: true }).isReady).toBe(false)
 })
 
+test("--force ends the pause for newer blocks, but no operator's pause", () => {
+  const ofOldRelease = { ...pause, namenodeId: 'nn1', cause: 'safeMode' }
+  const forBlocks = { ...ofOldRelease, hasFutureBlocks: true }
+  const takeover = { obstacles: [{ kind: 'paused' }], isConfirmed: true }
+  const findings = [{ ...error('nn1'), rule: 'paused' }]
+  const found = status([nn1, { ...nn2, takeover }], { findings })
+  const force = pauses => preflight(found, undefined, pauses, { force: true })
+  expect(preflight(found, undefined, [forBlocks]).isReady).toBe(false)
+  expect(force([forBlocks, ofOldRelease])).toMatchObject({ isReady: true, endsPause: true })
+  for (const pauses of [[forBlocks, pause], [{ ...forBlocks, covered: pause }], [ofOldRelease]])
+    expect(force(pauses).isReady).toBe(false)
+})
+
 test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
     {

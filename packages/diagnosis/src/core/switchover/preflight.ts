@@ -34,6 +34,8 @@ export interface Preflight {
   readonly isReady: boolean
   /** True if the active NameNode may not step down in time, and the user accepts its fencing. */
   readonly needsFencing?: true
+  /** True if `--force` has to end the pause that keeps the active NameNode's newer blocks. */
+  readonly endsPause?: true
 }
 
 /** Says why no switchover is possible at all, so that there is nothing to check. */
@@ -82,14 +84,17 @@ export function preflight(
   // After fencing, the breadcrumb is still there.
   const afterStepDown =
     !allowFencing && deletesBreadcrumb(status, from) ? withoutBreadcrumb(target) : undefined
+  const endsPause = isForced && isPausedOnlyForBlocks(pauses, from)
   const checks = [
-    ...runChecks(status, from, afterStepDown ?? target, { pauses, allowLag }),
-    ...checkTakeover(nameNodes, afterStepDown ?? target),
+    checkPause(pauses, endsPause),
+    ...runChecks(status, from, afterStepDown ?? target, allowLag),
+    ...checkTakeover(nameNodes, afterStepDown ?? target, endsPause),
     ...checkStillManual(findings, from),
     ...checkProtection(from, target, isForced),
   ]
   const isBlocked = findings
     .filter(({ rule }) => afterStepDown === undefined || rule !== 'not-ready')
+    .filter(({ rule }) => !endsPause || (rule !== 'paused' && rule !== 'pause-unknown'))
     .some(one => stopsSwitchover(one, allowFencing))
   return {
     nameservice: status.nameservice,
@@ -102,7 +107,29 @@ export function preflight(
       ...findings.filter(({ severity, rule }) => severity !== 'notice' || rule === 'caller-denied'),
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
+    ...(endsPause && { endsPause }),
   }
+}
+
+/** `pauses` has an entry from each controller, and those of release 0.11 give only the cause. */
+function isPausedOnlyForBlocks(pauses: readonly Pause[], { id }: NameNodeStatus): boolean {
+  return (
+    pauses.some(({ hasFutureBlocks }) => hasFutureBlocks) &&
+    pauses.every(({ namenodeId, cause, covered }) => namenodeId === id && cause && !covered)
+  )
+}
+
+function checkPause(pauses: readonly Pause[], endsPause: boolean): Check {
+  const name = 'pause'
+  if (endsPause) return { name, value: 'ends, because of --force', isOk: null }
+  const pause = pauses.find(({ hasFutureBlocks }) => hasFutureBlocks) ?? pauses[0]
+  if (pause === undefined) return { name, value: 'none', isOk: true }
+  const end = pause.hasFutureBlocks
+    ? 'It ends with the protection of safe mode'
+    : causeOfPause(pause) === 'safeMode'
+      ? `Start the controller of ${pause.namenodeId} to end it`
+      : `End it with ${cmd`baton resume`}`
+  return { name, value: `by ${pause.owner}: ${pause.reason}. ${end}`, isOk: false }
 }
 
 /**
@@ -143,11 +170,12 @@ function stopsSwitchover(finding: Finding, allowsFencing: boolean): boolean {
 function checkTakeover(
   nameNodes: readonly NameNodeStatus[],
   { id, takeover }: NameNodeStatus,
+  endsPause: boolean,
 ): readonly Check[] {
   if (!takeover) return []
   const name = `takeover by ${id}`
   const obstacles = takeover.obstacles
-    .filter(({ kind }) => kind !== 'lag' && kind !== 'fencing')
+    .filter(({ kind }) => kind !== 'lag' && kind !== 'fencing' && !(kind === 'paused' && endsPause))
     .map(({ text }) => text)
   const unaware = nameNodes.filter(
     ({ controller }) => controller?.report?.places?.every(one => one.namenodeId !== id) === true,
@@ -304,25 +332,16 @@ function runChecks(
   { coordinationServers, lacksServerQuorum, journalNodes, findings, hostLoss }: NameserviceStatus,
   from: NameNodeStatus,
   to: NameNodeStatus,
-  { pauses, allowLag }: { readonly pauses: readonly Pause[]; readonly allowLag: boolean },
+  allowLag: boolean,
 ): readonly Check[] {
   const { id, state, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
   // A lag is the last of all obstacles, so it hides no other.
   const isReady = (allowLag && obstacle?.kind === 'lag') || to.isReady
-  const [pause] = pauses
   const serving = coordinationServers.filter(
     ({ mode, isDiskFull, isDiskHung }) => mode !== null && !isDiskFull && !isDiskHung,
   ).length
   const fault = findings.find(one => one.fencingOf === from.id && !ruleOf(one).allowsFencing)
   return [
-    {
-      name: 'pause',
-      value:
-        pause === undefined
-          ? 'none'
-          : `by ${pause.owner}: ${pause.reason}. ${causeOfPause(pause) === 'safeMode' ? `Start the controller of ${pause.namenodeId} to end it` : `End it with ${cmd`baton resume`}`}`,
-      isOk: pause === undefined,
-    },
     {
       name: `state of ${id}`,
       value: `${state ?? 'no answer'}${isReady === false ? ', not ready' : ''}`,

@@ -20,6 +20,7 @@ import { StepContext } from '../step-context.ts'
 import { EditLogRoller } from '../survey/edit-log-roller.ts'
 import { ReadinessWatch } from '../survey/readiness-watch.ts'
 import { RefusalWatch } from '../survey/refusal-watch.ts'
+import { SafeModePause } from '../survey/safe-mode-pause.ts'
 import type { Standing } from '../survey/standing.ts'
 import { StandstillHandover } from '../survey/standstill-handover.ts'
 import { StopGuard } from '../survey/stop-guard.ts'
@@ -36,6 +37,7 @@ import { Shutdown } from './shutdown.ts'
  * component that awaits it, and passes what that component returns to those that must know.
  *
  *   ReadinessWatch, EditLogRoller, StopGuard    act on the surveys of the cluster
+ *   SafeModePause                               pauses failovers while safe mode protects blocks
  *   StandstillHandover                          gives the role away after a long collection
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
@@ -74,6 +76,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #refusals: RefusalWatch
   readonly #roller: EditLogRoller
   readonly #stopGuard: StopGuard
+  readonly #safeModePause: SafeModePause
   readonly #standstill: StandstillHandover
   readonly #settings: FailoverSettings
   #wakeAt = Infinity
@@ -133,6 +136,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#standstill = new StandstillHandover(settings, { ...forHandovers, watch: health.watch })
     this.#roller = new EditLogRoller(context, surveys)
     this.#stopGuard = new StopGuard(settings.local.namenodeId, { context, surveys, pauses })
+    this.#safeModePause = new SafeModePause(ids.own, { context, surveys, pauses, nameNode })
     this.#settings = settings
   }
 
@@ -230,6 +234,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     // A stop waits for the lease and for calls to the NameNode, so it follows both.
     this.shutdown.advance()
     this.#refusals.advance()
+    this.#safeModePause.advance()
     // The calls above only plan their surveys. This one sends those that are due.
     this.#surveys.advance()
     // The guard may write the breadcrumb, so it runs when the role and the lease are final.
@@ -253,6 +258,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.health.begin()
       case 'beginSurveys':
         this.#refusals.begin()
+        this.#safeModePause.begin()
         if (this.#settings.rollsEdits) this.#roller.askLater(this.#standing)
         return this.readiness.begin(this.#standing, input.hasMetrics)
       case 'surveyed':
@@ -350,7 +356,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.#standstill.remember(facts)
     switch (purpose) {
       case 'readiness':
-        this.#stopGuard.endPause(this.#standing)
+        this.#safeModePause.onReadiness(facts)
         return this.readiness.onReadiness(facts, this.#standing)
       case 'handover':
         return this.readiness.onPeers(facts, this.#standing)
@@ -363,6 +369,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#roller.onSurveyed(input, this.#standing)
       case 'stopGuard':
         return this.#stopGuard.onSurveyed(facts, this.nameNode.observed.staysInactive)
+      case 'safeModePause':
+        return this.#safeModePause.onSurveyed(input, this.#standing)
       case 'standstill':
         return this.#standstill.onSurveyed(input, this.#mayResign)
       case 'duringStandstill':

@@ -136,9 +136,23 @@ export class Pauses {
     return { begun: !isCovered(holding, before), ended: !isCovered(before, holding) }
   }
 
-  /** Begins a pause at an operator's request. */
-  pause(pause: Omit<Pause, 'sinceMs'>): void {
-    this.take([{ ...pause, sinceMs: this.#context.wallMs, changedMs: this.#nextChangeMs }])
+  /** Begins a pause, or changes the one that its NameNode has already. */
+  pause(request: Omit<Pause, 'sinceMs'>): void {
+    const pause = { ...request, sinceMs: this.#context.wallMs }
+    const known = this.state.holding.find(({ namenodeId }) => namenodeId === pause.namenodeId)
+    const combined = known === undefined ? pause : combine(toPause(known), pause)
+    this.take([{ ...combined, changedMs: this.#nextChangeMs }])
+  }
+
+  /** Ends a controller's pause, but not the operator's pause that it covers. */
+  withdraw({ namenodeId, covered }: PauseRecord): void {
+    if (covered === undefined) this.resume(namenodeId)
+    else this.take([{ ...covered, changedMs: this.#nextChangeMs }])
+  }
+
+  /** Moves the end of a pause. The record keeps its timestamp, so that it undoes no `resume`. */
+  extend(record: PauseRecord, untilMs: number): void {
+    this.take([{ ...record, untilMs }])
   }
 
   /**
@@ -215,21 +229,31 @@ export class Pauses {
   }
 }
 
+/**
+ * Each NameNode has one record, which older releases rely on. So a controller's pause carries an
+ * operator's pause along, and neither shortens the other.
+ */
+function combine(known: Pause, next: Pause): Pause {
+  const [ofController] = [next, known].filter(({ cause }) => cause !== undefined)
+  const covered = [next, known].find(({ cause }) => cause === undefined) ?? known.covered
+  if (ofController === undefined || covered === undefined) return next
+  return { ...ofController, covered, untilMs: Math.max(ofController.untilMs, covered.untilMs) }
+}
+
 function isCovered(pauses: readonly PauseRecord[], by: readonly PauseRecord[]): boolean {
   return pauses.every(pause => by.some(other => other.namenodeId === pause.namenodeId))
 }
 
 /** Returns the fields of a record that events and reports show. */
-export function toPause({
-  namenodeId,
-  reason,
-  cause,
-  owner,
-  sinceMs,
-  untilMs,
-}: PauseRecord): Pause {
+export function toPause(record: PauseRecord): Pause {
+  const { namenodeId, reason, cause, hasFutureBlocks, covered, owner, sinceMs, untilMs } = record
   const scope = namenodeId === undefined ? {} : { namenodeId }
-  return { ...scope, reason, ...(cause && { cause }), owner, sinceMs, untilMs }
+  const ofController = {
+    ...(cause && { cause }),
+    ...(hasFutureBlocks && { hasFutureBlocks }),
+    ...(covered && { covered }),
+  }
+  return { ...scope, reason, ...ofController, owner, sinceMs, untilMs }
 }
 
 /**

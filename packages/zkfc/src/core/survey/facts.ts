@@ -3,10 +3,17 @@
  * gets them back as one dated input. The driver, `src/survey/surveyor.ts`, only fetches them: it
  * has no timer, remembers nothing and decides nothing.
  */
-import type { Channel, Checkpoint, ObservedStatus, TailerSample } from '@baton/hadoop'
+import type {
+  Channel,
+  Checkpoint,
+  ObservedStatus,
+  SafeModeCause,
+  TailerSample,
+} from '@baton/hadoop'
 import type { Address, Result } from '@baton/runtime'
 import type { JournalNodeState } from '../edit-log/roll-decision.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
+import type { SafeModeFacts } from '../readiness/safe-mode-pause-end.ts'
 import type { Fencing, TakeoverVerdict } from '../readiness/takeover.ts'
 import type { Standing } from './standing.ts'
 
@@ -20,6 +27,10 @@ export interface Facts {
   readonly protection?: ServingFacts
   /** The safe mode of our NameNode without its cause. It takes one call, and needs no web port. */
   readonly safeMode?: string
+  /** Why our NameNode is in safe mode, as far as its web port shows that. */
+  readonly safeModeCause?: SafeModeCause
+  /** The safe mode of every NameNode, including ours and the silent ones. */
+  readonly safeModes?: readonly SafeModeFacts[]
   /** How our standby loads edits. */
   readonly tailer?: TailerSample
   readonly checkpoint?: Checkpoint
@@ -93,6 +104,7 @@ export type Purpose =
   | 'takeover'
   | 'roll'
   | 'stopGuard'
+  | 'safeModePause'
   | 'successor'
   | 'standstill'
   | 'duringStandstill'

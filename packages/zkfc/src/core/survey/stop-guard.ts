@@ -1,11 +1,10 @@
 /*
  * Keeps the stop of a controller from ending the protection of safe mode. To keep the role is not
  * enough: the session of a stopped controller expires, and another controller then takes over. So
- * the controller pauses its NameNode before it stops, as `baton pause` would. It ends that pause
- * itself when it runs again beside the active NameNode.
+ * the controller pauses its NameNode before it stops, as `baton pause` would. `safe-mode-pause.ts`
+ * ends that pause.
  */
 import type { Pauses } from '../election/pauses.ts'
-import { causeOfPause } from '../history/older-formats.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import {
   findSafeModeRisk,
@@ -13,13 +12,11 @@ import {
   PENDING_COUNT_AGE_MS_MAX,
 } from '../readiness/safe-mode-guard.ts'
 import type { StepContext } from '../step-context.ts'
-import type { Standing } from './standing.ts'
 import { QUERY_MS } from './facts.ts'
 import type { Facts } from './facts.ts'
+import { SAFE_MODE_PAUSE_MS } from './safe-mode-pause.ts'
 import type { Surveys } from './surveys.ts'
 
-/** The pause outlasts a weekend. */
-const PAUSE_MS = 3 * 24 * 3_600_000
 /** Older releases recognize the pause by these words. */
 const REASON = 'its controller was stopped, and a failover would end the protection of safe mode'
 
@@ -71,16 +68,9 @@ export class StopGuard {
     const namenodeId = this.#namenodeId
     const text = `${namenodeId} stays active and is paused, because ${why}. Start this controller again to end the pause`
     context.emit({ kind: 'warn', text })
-    const untilMs = Math.round(context.wallMs) + PAUSE_MS
+    const untilMs = Math.round(context.wallMs) + SAFE_MODE_PAUSE_MS
     const pause = { namenodeId, reason: `${REASON}: ${why}`, cause: 'safeMode', untilMs } as const
     pauses.pause({ ...pause, owner: `the controller of ${namenodeId}` })
     context.emit({ kind: 'stopPrepared', pause })
-  }
-
-  /** Ends the pause of an earlier stop, if this controller holds the active role again. */
-  endPause({ role, session, pauses }: Standing): void {
-    const own = pauses.find(({ namenodeId }) => namenodeId === this.#namenodeId)
-    const isBack = role === 'active' && session.state === 'connected' && !this.isStopping
-    if (isBack && own && causeOfPause(own) === 'safeMode') this.#parts.pauses.resume(own.namenodeId)
   }
 }

@@ -42,7 +42,11 @@ export const PAUSE_RULES = defineRules([
               'it is running but has not confirmed the pause, so it may still start a failover'
             // During an outage, the advice is to end the pause.
             const condition = active.length === 0 ? 'only if you keep the pause: ' : ''
-            const remedy = `${condition}repeat ${cmd`baton pause`}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
+            const isAutomatic = pauses.every(({ hasFutureBlocks }) => hasFutureBlocks)
+            const tell = isAutomatic
+              ? 'check that it reaches the coordination service'
+              : `repeat ${cmd`baton pause`}`
+            const remedy = `${condition}${tell}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ ...about('zkfc', id), why, remedy }]
           }),
   },
@@ -56,19 +60,32 @@ export function adviseOnSafeModePause(
   const pause = pauses.find(one => causeOfPause(one) === 'safeMode')
   if (pause === undefined) return undefined
   const node = view.active.find(({ id }) => id === pause.namenodeId)
-  if (node === undefined) {
-    const remedy =
-      `the pause ends by itself only while ${pause.namenodeId} is active. If the NameNodes were started from an old image,` +
-      ` follow "Start from an old image" in deploy/backup.md. Otherwise, if safe mode is no longer needed: ${cmd`baton resume --force`}`
-    return { remedy }
-  }
+  if (node === undefined) return { remedy: adviseAfterProtector(view, pause) }
   const { id, host, controller } = node
+  if (pause.hasFutureBlocks) {
+    return {
+      remedy: `follow the advice on the safe mode of ${id}. The pause ends by itself when that safe mode no longer protects the blocks`,
+      never: `end this pause with ${cmd`baton resume --force`}: a failover would then delete those blocks`,
+    }
+  }
   const start =
     controller === undefined || controller.answer.kind === 'answered'
-      ? `wait: the controller of ${id} ends the pause by itself, about 11 s after its start`
-      : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 11 s later`
+      ? `wait: the controller of ${id} ends the pause by itself, about 6 s after its start`
+      : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 6 s later`
   return {
     remedy: start,
     never: `end this pause with ${cmd`baton resume --force`}: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
   }
+}
+
+/** Returns the advice on such a pause if its NameNode is not active any more. */
+function adviseAfterProtector({ active }: View, { hasFutureBlocks }: Pause): string {
+  const [successor] = active
+  if (successor !== undefined)
+    return `wait: the controllers end the pause by themselves, because ${successor.id} is active. If it lasts for a minute: ${cmd`baton resume --force`}`
+  const guide = 'follow "Start from an old image" in deploy/backup.md'
+  const end = 'the pause ends by itself only when all NameNodes run and know all reported blocks'
+  return hasFutureBlocks
+    ? `${end}. To keep the newer blocks, ${guide}, with the newest image and edits. Only to give them up for good: ${cmd`baton resume --force`}`
+    : `${end}. If the NameNodes were started from an old image, ${guide}. Otherwise, if safe mode is no longer needed: ${cmd`baton resume --force`}`
 }

@@ -1,0 +1,209 @@
+import { afterEach, expect, test } from 'vitest'
+import { ZKFC_PORT } from './cluster-conf.ts'
+import { TakeoverCluster } from './takeover-cluster.ts'
+import { pausedInTree } from './tree-spy.ts'
+
+/* The pause for blocks from the future, with each assumption of the controller's README made false. */
+
+const DAY_MS = 24 * 3_600_000
+let cluster
+afterEach(() => cluster.dispose())
+
+/** Starts a cluster whose active nn1 is in its startup safe mode. Nothing restarts by itself. */
+async function start(nodes = ['nn1', 'nn2']) {
+  const options = { seed: 'old image', nodes, first: 'nn1', hasJvms: true, isQuiet: true }
+  cluster = new TakeoverCluster(options)
+  await cluster.start()
+  for (const slot of cluster.slots) slot.supervised = false
+  cluster.oldImage.start('nn1')
+  await cluster.sim.runFor(11_000)
+  expect(pausedInTree()).toEqual([])
+}
+
+async function startProtecting(nodes) {
+  await start(nodes)
+  cluster.oldImage.report('nn1')
+  await until(() => pausedInTree().includes('nn1'), 1500)
+  await cluster.sim.runFor(1000)
+}
+
+const until = (holds, limitMs) => cluster.sim.runUntil(holds, { limitMs })
+const untilActive = (id, limitMs) => until(() => cluster.activeNameNodes().includes(id), limitMs)
+const untilResumed = limitMs => until(() => pausedInTree().length === 0, limitMs)
+const kill = (slots, id) => cluster[slots].get(id).process.kill()
+
+function tell(act, ids = cluster.nodes) {
+  return cluster.asOperator((control, { clock }) =>
+    Promise.all(ids.map(host => act(control, { host, port: ZKFC_PORT }, clock.wallTime()))),
+  )
+}
+
+async function pausesOf(id) {
+  const [answer] = await tell((control, to) => control.getControllerStatus(to), [id])
+  return answer.value.pauses
+}
+
+const pauseNn1 = forMs =>
+  tell((control, to, nowMs) =>
+    control.pause(to, { namenodeId: 'nn1', reason: 'disks', untilMs: Math.floor(nowMs + forMs) }),
+  )
+
+/** The operator accepts the loss of the blocks, as with `baton resume --force`. */
+function resumeByForce(ids) {
+  cluster.observe({ kind: 'newerBlocksGone' })
+  return tell((control, to) => control.resume(to), ids)
+}
+
+async function expectNoActive(forMs = 25_000) {
+  await cluster.sim.runFor(forMs)
+  expect(cluster.activeNameNodes()).toEqual([])
+}
+
+test.each([
+  ['it dies', () => kill('nameNodes', 'nn1')],
+  ['its host loses power', () => cluster.sim.host('nn1').crash()],
+  ['it restarts with its controller', () => cluster.crashHost(cluster.sim.host('nn1'), 2000)],
+])('nobody takes over from a NameNode that protects newer blocks if %s', async (_, fail) => {
+  await startProtecting(['nn1', 'nn2', 'nn3'])
+  fail()
+  await expectNoActive()
+  await resumeByForce(['nn2', 'nn3'])
+  await until(() => cluster.activeNameNodes().length === 1, 15_000)
+})
+
+test('the pause ends with the protection, also after a restart of its controller', async () => {
+  await startProtecting()
+  kill('controllers', 'nn1')
+  cluster.controllers.get('nn1').start()
+  await cluster.sim.runFor(15_000)
+  expect(pausedInTree()).toEqual(['nn1'])
+  cluster.oldImage.end()
+  await untilResumed(6000)
+  kill('nameNodes', 'nn1')
+  await untilActive('nn2', 5000)
+})
+
+test('the pause ends when all NameNodes run again, and know all blocks', async () => {
+  await startProtecting()
+  kill('nameNodes', 'nn1')
+  cluster.oldImage.end()
+  await expectNoActive()
+  cluster.nameNodes.get('nn1').start()
+  await expectNoActive(11_000)
+  await until(() => cluster.activeNameNodes().length === 1, 20_000)
+})
+
+test('a manual safe mode pauses nothing, unless it hides newer blocks', async () => {
+  await start()
+  cluster.oldImage.isHidden = true
+  await cluster.sim.runFor(12_000)
+  expect(pausedInTree()).toEqual([])
+  cluster.oldImage.report('nn1')
+  await until(() => pausedInTree().includes('nn1'), 6000)
+})
+
+test('an unreadable /jmx pauses nothing', async () => {
+  await start()
+  cluster.oldImage.closedIds.add('nn1')
+  cluster.oldImage.hasNewerBlocks = true
+  await cluster.sim.runFor(12_000)
+  kill('nameNodes', 'nn1')
+  await untilActive('nn2', 5000)
+})
+
+test('if /jmx becomes unreadable, the pause lasts as long as the safe mode', async () => {
+  await startProtecting()
+  cluster.oldImage.closedIds.add('nn1')
+  await cluster.sim.runFor(20_000)
+  expect(pausedInTree()).toEqual(['nn1'])
+  cluster.oldImage.end()
+  await untilResumed(6000)
+})
+
+test('a pause that the others have missed ends when one of them has taken over', async () => {
+  await start()
+  cluster.sim.network.cut('nn1', 'zk')
+  cluster.oldImage.report('nn1')
+  await cluster.sim.runFor(1500)
+  expect(await pausesOf('nn1')).toHaveLength(1)
+  await untilActive('nn2', 15_000)
+  cluster.sim.network.healAll()
+  await cluster.sim.runFor(15_000)
+  expect([await pausesOf('nn1'), await pausesOf('nn2')]).toEqual([[], []])
+  expect(cluster.watchesLock('nn1')).toBe(true)
+})
+
+test("an operator's shorter pause, before or after, does not shorten the pause", async () => {
+  await start()
+  await pauseNn1(8000)
+  cluster.oldImage.report('nn1')
+  await cluster.sim.runFor(2000)
+  cluster.sim.host('nn1').crash()
+  await expectNoActive(15_000)
+  await pauseNn1(1000)
+  await expectNoActive(15_000)
+})
+
+test("the end of the protection leaves an operator's pause as it was", async () => {
+  await startProtecting()
+  await pauseNn1(DAY_MS)
+  cluster.oldImage.end()
+  await cluster.sim.runFor(12_000)
+  for (const id of cluster.nodes) {
+    const [{ reason, cause, sinceMs, untilMs }, ...others] = await pausesOf(id)
+    expect([reason, cause, others]).toEqual(['disks', undefined, []])
+    expect(untilMs - sinceMs).toBeLessThanOrEqual(DAY_MS)
+  }
+})
+
+test('after a resume by force, the pause returns a minute later', async () => {
+  await startProtecting()
+  await resumeByForce()
+  await cluster.sim.runFor(55_000)
+  expect(pausedInTree()).toEqual([])
+  await until(() => pausedInTree().includes('nn1'), 12_000)
+})
+
+test('the pause outlasts its three days while any controller runs', async () => {
+  await startProtecting()
+  cluster.sim.host('nn1').crash()
+  for (let day = 0; day < 4; day++) {
+    cluster.sim.host('nn2').stepWallClock(1.5 * DAY_MS)
+    await expectNoActive(15_000)
+  }
+})
+
+test('the pause runs out on a host whose clock jumps by over three days', async () => {
+  await startProtecting()
+  cluster.sim.host('nn1').crash()
+  cluster.observe({ kind: 'newerBlocksGone' })
+  cluster.sim.host('nn2').stepWallClock(4 * DAY_MS)
+  await untilActive('nn2', 20_000)
+})
+
+test('the pause of a stop turns into the lasting one when the controller runs again', async () => {
+  await start()
+  cluster.oldImage.hasNewerBlocks = true
+  cluster.stopController('nn1', 'handOver')
+  await until(() => cluster.controllers.get('nn1').process === undefined, 15_000)
+  expect(await pausesOf('nn2')).toMatchObject([{ cause: 'safeMode' }])
+  cluster.controllers.get('nn1').start()
+  await until(() => pausedInTree().includes('nn1'), 12_000)
+})
+
+test('the pause of a stop ends if it arrives after another NameNode has taken over', async () => {
+  await start()
+  cluster.oldImage.end()
+  cluster.stopController('nn1', 'handOver')
+  await untilActive('nn2', 5000)
+  await tell(
+    (control, to, nowMs) => {
+      const untilMs = Math.floor(nowMs + DAY_MS)
+      return control.pause(to, { namenodeId: 'nn1', reason: 'stop', cause: 'safeMode', untilMs })
+    },
+    ['nn2'],
+  )
+  cluster.controllers.get('nn1').start()
+  await cluster.sim.runFor(12_000)
+  expect([await pausesOf('nn1'), await pausesOf('nn2')]).toEqual([[], []])
+})
