@@ -48,6 +48,10 @@ export interface ConfigurationSurroundings {
   readonly files?: readonly string[]
 }
 
+type Entries = ReadonlyMap<string, ConfigurationEntry>
+
+const keysByPrefix = new WeakMap<Entries, Map<string, readonly string[]>>()
+
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
 
 /**
@@ -57,7 +61,10 @@ const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: 
  * collect several such errors.
  */
 export class Configuration {
-  readonly #entries: ReadonlyMap<string, ConfigurationEntry>
+  /** The entries of the files. All copies share them, so a copy costs little on a large site. */
+  readonly #entries: Entries
+  /** The entries that `with` has added. They take precedence. */
+  readonly #overrides: Entries
   readonly #surroundings: ConfigurationSurroundings
 
   /**
@@ -71,9 +78,11 @@ export class Configuration {
   }
 
   constructor(
-    entries: ReadonlyMap<string, ConfigurationEntry>,
+    entries: Entries,
     surroundings: ConfigurationSurroundings = NO_SURROUNDINGS,
+    overrides: Entries = new Map(),
   ) {
+    this.#overrides = overrides
     this.#entries = entries
     this.#surroundings = surroundings
   }
@@ -99,7 +108,9 @@ export class Configuration {
     const found = new Map<string, ConfigurationEntry>()
     for (const [key, value] of Object.entries({ ...CORE_DEFAULTS, ...HDFS_DEFAULTS }))
       found.set(key, { value, source: 'default' })
-    return new Configuration(found).with(entries)
+    for (const [key, value] of entries)
+      found.set(currentName(key), { value, source: '-D', file: '-D' })
+    return new Configuration(found)
   }
 
   /**
@@ -107,21 +118,20 @@ export class Configuration {
    * key is not set or its `<value>` element is empty.
    */
   get(key: string): string | undefined {
-    const entry = this.#entries.get(currentName(key))
+    const entry = this.#entryOf(key)
     if (entry === undefined) return undefined
     return this.attempt(key, () => substitute(entry.value, this.#substitutionSource()))
   }
 
   /** Returns the value as written, without substituting variables. */
   getRaw(key: string): string | undefined {
-    return this.#entries.get(currentName(key))?.value
+    return this.#entryOf(key)?.value
   }
 
   /** Returns the value of a key and all values that later properties have replaced, as written. */
   getAllRaw(key: string): readonly string[] {
     const values: string[] = []
-    for (let one = this.#entries.get(currentName(key)); one; one = one.earlier)
-      values.push(one.value)
+    for (let one = this.#entryOf(key); one; one = one.earlier) values.push(one.value)
     return values
   }
 
@@ -168,21 +178,32 @@ export class Configuration {
     return value === undefined ? [] : splitTrimmed(value)
   }
 
-  keys(): IterableIterator<string> {
-    return this.#entries.keys()
+  *keys(): IterableIterator<string> {
+    yield* this.#entries.keys()
+    for (const key of this.#overrides.keys()) if (!this.#entries.has(key)) yield key
+  }
+
+  /** Lists the keys that begin with `prefix`. All copies share one search through the files' keys. */
+  keysWithPrefix(prefix: string): readonly string[] {
+    const matches = (key: string): boolean => key.startsWith(prefix)
+    const known = keysByPrefix.get(this.#entries) ?? new Map<string, readonly string[]>()
+    const inFiles = known.get(prefix) ?? [...this.#entries.keys()].filter(matches)
+    keysByPrefix.set(this.#entries, known.set(prefix, inFiles))
+    const added = [...this.#overrides.keys()].filter(key => matches(key) && !this.#entries.has(key))
+    return [...inFiles, ...added]
   }
 
   has(key: string): boolean {
-    return this.#entries.has(currentName(key))
+    return this.#entryOf(key) !== undefined
   }
 
   sourceOf(key: string): string {
-    return this.#entries.get(currentName(key))?.source ?? 'not set'
+    return this.#entryOf(key)?.source ?? 'not set'
   }
 
   /** Like `sourceOf`, but without the name of the key from which the value was copied. */
   fileOf(key: string): string {
-    return this.#entries.get(currentName(key))?.file ?? this.sourceOf(key)
+    return this.#entryOf(key)?.file ?? this.sourceOf(key)
   }
 
   /** All files that were read, also those that only include others. */
@@ -227,9 +248,9 @@ export class Configuration {
    * records `source` as the origin of these entries.
    */
   with(entries: Iterable<readonly [string, string]>, source = '-D', file = source): Configuration {
-    const copy = new Map(this.#entries)
+    const copy = new Map(this.#overrides)
     for (const [key, value] of entries) copy.set(currentName(key), { value, source, file })
-    return new Configuration(copy, this.#surroundings)
+    return new Configuration(this.#entries, this.#surroundings, copy)
   }
 
   /** Throws `ConfigurationError` if the keys of a file are missing because this user may not read it. */
@@ -245,7 +266,7 @@ export class Configuration {
   /** Returns a copy for advice in a log or on a page, whose reader lacks our HADOOP_CONF_DIR. */
   forOtherShells(): Configuration {
     const origin = { ...this.origin, isFromEnvironment: false }
-    return new Configuration(this.#entries, { ...this.#surroundings, origin })
+    return new Configuration(this.#entries, { ...this.#surroundings, origin }, this.#overrides)
   }
 
   /** Returns an environment variable of the process that loaded this configuration. */
@@ -261,6 +282,11 @@ export class Configuration {
       if (error instanceof RangeError) throw this.problem(key, error.message)
       throw error
     }
+  }
+
+  #entryOf(key: string): ConfigurationEntry | undefined {
+    const name = currentName(key)
+    return this.#overrides.get(name) ?? this.#entries.get(name)
   }
 
   #substitutionSource(): SubstitutionSource {

@@ -53,11 +53,13 @@ export function hasHiddenMembers(conf: Configuration, group: string): boolean {
 /** Says what it means for the access lists that Baton cannot follow the mapping, if it cannot. */
 export function describeUnfollowedMapping(conf: Configuration): string | undefined {
   const keysWith = (isAffected: (group: string) => boolean): readonly string[] =>
-    [...conf.keys()].filter(key => {
-      if (!ACCESS_LIST_KEY.test(key)) return false
-      const { groups } = splitAccessList(conf.get(key) ?? '')
-      return commaList(groups).some(group => group !== '*' && isAffected(group))
-    })
+    ['dfs.cluster.', 'security.']
+      .flatMap(prefix => conf.keysWithPrefix(prefix))
+      .filter(key => {
+        if (!ACCESS_LIST_KEY.test(key)) return false
+        const { groups } = splitAccessList(conf.get(key) ?? '')
+        return commaList(groups).some(group => group !== '*' && isAffected(group))
+      })
   const keys = keysWith(group => !isUnixGroup(conf, group))
   if (keys.length === 0) return undefined
   const instead = `Baton cannot load this Java class, so the groups in ${keys.join(', ')} are looked up on this host instead`

@@ -42,11 +42,12 @@ export function misspeltNameService(
   conf: Configuration,
   nameserviceId: string,
 ): string | undefined {
+  if (getNameNodeIds(conf, nameserviceId).length > 0) return undefined
   const listed = getNameServiceIds(conf)
-  if (!listed.includes(nameserviceId) || getNameNodeIds(conf, nameserviceId).length > 0) return
+  if (!listed.includes(nameserviceId)) return undefined
   const prefix = 'dfs.ha.namenodes.'
-  const others = [...conf.keys()]
-    .filter(key => key.startsWith(prefix))
+  const others = conf
+    .keysWithPrefix(prefix)
     .map(key => key.slice(prefix.length))
     .filter(id => !listed.includes(id) && getNameNodeIds(conf, id).length > 0)
   const other = nearest(nameserviceId, others) ?? others[0]

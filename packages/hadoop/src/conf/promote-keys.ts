@@ -4,6 +4,7 @@
  * key, like Hadoop's `NameNode.initializeGenericKeys` and `DFSUtil.setGenericConf`.
  */
 import type { Configuration } from './configuration.ts'
+import { oncePerConfiguration } from './once-per-configuration.ts'
 
 /**
  * The keys that can be set for a single NameNode: Hadoop's `NameNode.NAMENODE_SPECIFIC_KEYS` and
@@ -48,13 +49,21 @@ export const CONTROLLER_SPECIFIC_KEYS: readonly string[] = [
 
 export const NAMESERVICE_SPECIFIC_KEYS: readonly string[] = ['dfs.ha.automatic-failover.enabled']
 
-/** Finds the `baton.*` keys that end in one of `suffixes`, and returns them without the suffix. */
-function ownSpecificKeys(conf: Configuration, suffixes: readonly string[]): readonly string[] {
-  const keys = [...conf.keys()].filter(key => key.startsWith('baton.'))
-  return suffixes.flatMap(suffix =>
-    keys.filter(key => key.endsWith(suffix)).map(key => key.slice(0, -suffix.length)),
-  )
-}
+/**
+ * Maps each possible suffix of the `baton.*` keys, such as `.ns1.nn1`, to the keys that have it,
+ * without that suffix.
+ */
+const ownKeysBySuffix = oncePerConfiguration(conf => {
+  const found = new Map<string, string[]>()
+  for (const key of conf.keysWithPrefix('baton.')) {
+    for (const { index } of key.matchAll(/\./g)) {
+      const keys = found.get(key.slice(index)) ?? []
+      keys.push(key.slice(0, index))
+      found.set(key.slice(index), keys)
+    }
+  }
+  return found
+})
 
 /** Joins a key and its suffixes with dots, skipping suffixes that are undefined or empty. */
 export function suffixed(key: string, ...parts: readonly (string | undefined)[]): string {
@@ -110,8 +119,8 @@ export function promoteKeys(
   promote(NAMENODE_SPECIFIC_KEYS, namenodeId)
   promote(CONTROLLER_SPECIFIC_KEYS, namenodeId)
   promote(NAMESERVICE_SPECIFIC_KEYS, undefined)
-  const suffixes = [`.${nameserviceId}.${namenodeId}`, `.${nameserviceId}`]
-  promote(ownSpecificKeys(conf, suffixes), namenodeId)
+  for (const suffix of [`.${nameserviceId}.${namenodeId}`, `.${nameserviceId}`])
+    promote(ownKeysBySuffix(conf).get(suffix) ?? [], namenodeId)
   const address = promoted.getTrimmed('dfs.namenode.rpc-address')
   if (address === undefined) return promoted
   const source = 'from dfs.namenode.rpc-address'

@@ -183,7 +183,9 @@ export function requireOffered(conf: Configuration, surfaces: readonly Surface[]
   const problems: ConfigurationProblem[] = []
   for (const row of SWITCHES) {
     if (!surfaces.includes(row.surface)) continue
-    const [key, ...more] = [...conf.keys()].filter(found => isNamedBy(row.key, found))
+    const [key, ...more] = conf
+      .keysWithPrefix(row.key.replace(/\*$/, ''))
+      .filter(found => isNamedBy(row.key, found))
     const value = key === undefined ? undefined : conf.getTrimmed(key)
     if (key === undefined || value === undefined) continue
     const verdict = row.judge(value, conf)

@@ -148,9 +148,7 @@ export function stateDirectories(conf: Configuration): readonly string[] {
     ofAll === undefined ? [...unitDirectories(conf), `${temporaryDirectory(conf)}/baton`] : [ofAll]
   // The key for the state directory may also be set with a suffix that names one nameservice or one
   // NameNode. Collect those values too.
-  const own = [...conf.keys()]
-    .filter(key => key.startsWith(`${STATE_DIRECTORY.key}.`))
-    .flatMap(key => conf.getPath(key) ?? [])
+  const own = conf.keysWithPrefix(`${STATE_DIRECTORY.key}.`).flatMap(key => conf.getPath(key) ?? [])
   return [...new Set([...own, ...others])]
 }
 

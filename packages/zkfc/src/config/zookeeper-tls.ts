@@ -18,7 +18,7 @@ export async function openZooKeeperTls(
     const remedy = `set ${ENABLED} and the stores hadoop.zk.ssl.* in core-site.xml`
     throw conf.problem(SECURE_FLAG, `this flag does not turn on TLS in Baton: ${remedy}`)
   }
-  for (const key of [...conf.keys()].filter(one => one.startsWith('zookeeper.ssl.'))) {
+  for (const key of conf.keysWithPrefix('zookeeper.ssl.')) {
     conf.warn(key, 'is ignored, because only the keys hadoop.zk.ssl.* configure TLS to ZooKeeper')
   }
   const [keyStore, trustStore] = await Promise.all(

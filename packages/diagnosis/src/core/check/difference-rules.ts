@@ -168,18 +168,19 @@ const ROWS: readonly Row[] = [
 export function differences({ sites, addresses }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))
   const withNodes = known.filter(({ nodes }) => nodes.length > 0)
-  const ids = new Map(
-    withNodes.flatMap(({ nodes }) => nodes).map(node => [formatNameNode(node), node]),
-  )
+  const viewsOf = new Map<string, View[]>()
+  for (const { site, nodes } of withNodes) {
+    for (const node of nodes) {
+      const views = viewsOf.get(formatNameNode(node)) ?? []
+      views.push({ site, node })
+      viewsOf.set(formatNameNode(node), views)
+    }
+  }
   return [
     ...differentNodes(withNodes),
-    ...[...ids.values()].flatMap(node => {
-      const views = withNodes.flatMap(({ site, nodes }): readonly View[] => {
-        const own = nodes.find(one => formatNameNode(one) === formatNameNode(node))
-        return own === undefined ? [] : [{ site, node: own }]
-      })
-      return ROWS.flatMap(row => differenceIn(row, views, addresses))
-    }),
+    ...[...viewsOf.values()].flatMap(views =>
+      ROWS.flatMap(row => differenceIn(row, views, addresses)),
+    ),
   ]
 }
 
@@ -226,6 +227,7 @@ function differenceIn(
   addresses: HostAddresses,
 ): readonly Finding[] {
   const { key, plain = text => text, remedy, consequenceIfShared } = row
+  if (new Set(views.map(({ node }) => node.conf.getTrimmed(key))).size < 2) return []
   const values = views.map(({ site, node }) => {
     const { nameserviceId, namenodeId } = node
     const own = effectiveKey(site.conf, key, nameserviceId, namenodeId)
@@ -264,7 +266,7 @@ const HOST = /[\w.-]+(?=:\d+(?:[;/]|$))/g
 
 /** Gives each host the spelling that it has where it occurs first. */
 function unifyHosts(texts: readonly string[], addresses: HostAddresses): readonly string[] {
-  const hosts = texts.flatMap(text => text.match(HOST) ?? [])
+  const hosts = [...new Set(texts.flatMap(text => text.match(HOST) ?? []))]
   const first = (host: string): string =>
     hosts.find(one => isSameHost(addresses, one, host)) ?? host
   return texts.map(text => text.replace(HOST, first))

@@ -27,7 +27,8 @@ export function mayBeSameHost(known: HostAddresses, one: string, other: string):
 /** Returns the hosts of all lists, or none if the lists spell the same hosts alike and need no lookup. */
 export function unlessAlike(lists: readonly (readonly string[])[]): readonly string[] {
   const all = lists.flat()
-  return lists.every(list => all.every(host => list.includes(host))) ? [] : all
+  const hostCount = new Set(all).size
+  return lists.every(list => new Set(list).size === hostCount) ? [] : all
 }
 
 /** The `server.N` lines of one server, each as `server.N=HOST:PORTS`, without the client address. */

@@ -11,7 +11,7 @@ import { locate } from '../status/daemons.ts'
 import type { HostFacts } from '../status/facts.ts'
 import { findCopiedId, findLoopbackNames, NAME_NODE_ID_KEY } from '../status/identity.ts'
 import type { Rule } from './findings.ts'
-import { about, nameNodesOf, nameservicesOf } from './name-nodes.ts'
+import { about, nameNodesIn, nameNodesOf, nameservicesOf } from './name-nodes.ts'
 
 export interface ThisHost {
   readonly conf: Configuration
@@ -19,8 +19,8 @@ export interface ThisHost {
   readonly hosts: readonly HostFacts[]
 }
 
-function listPlaces(conf: Configuration) {
-  return nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId: id, conf: own }) => {
+function listPlaces(conf: Configuration, nameNodes = nameNodesOf(conf)) {
+  return nameNodes.flatMap(({ nameserviceId, namenodeId: id, conf: own }) => {
     const key = suffixed('dfs.namenode.rpc-address', nameserviceId, id)
     const host = addressOf(conf, key)?.host
     const hasBindHost = Boolean(own.getTrimmed('dfs.namenode.rpc-bind-host'))
@@ -57,7 +57,7 @@ export const IDENTITY_RULES: readonly Rule<ThisHost>[] = [
     severity: 'error',
     find: ({ conf, hosts }) =>
       nameservicesOf(conf).flatMap(id => {
-        const nameNodes = listPlaces(conf).filter(({ nameserviceId }) => nameserviceId === id)
+        const nameNodes = listPlaces(conf, nameNodesIn(conf, id))
         const found = findCopiedId({ nameNodes, hosts, ownId: readOwnId(conf, id) })
         if (found === undefined) return []
         const places = {

@@ -7,6 +7,7 @@ import {
   effectiveKey,
   getNameNodeIds,
   getNameServiceIds,
+  oncePerConfiguration,
   promoteKeys,
   suffixed,
   type Configuration,
@@ -18,34 +19,48 @@ export interface NameNode extends Identity {
   readonly conf: Configuration
 }
 
-/** Returns the NameNodes of this cluster's HA nameservices. */
-export function nameNodesOf(conf: Configuration): readonly NameNode[] {
+const byNameservice = oncePerConfiguration(conf => {
   // If `dfs.internal.nameservices` is set, it lists the nameservices of this cluster. All other
   // nameservices belong to remote clusters and are skipped.
-  const own = conf.getTrimmedStrings('dfs.internal.nameservices')
-  return getNameServiceIds(conf)
-    .filter(id => own.length === 0 || own.includes(id))
-    .flatMap(nameserviceId =>
-      getNameNodeIds(conf, nameserviceId).map(namenodeId => ({
-        nameserviceId,
-        namenodeId,
-        conf: promoteKeys(conf, nameserviceId, namenodeId),
-      })),
-    )
-}
+  const own = new Set(conf.getTrimmedStrings('dfs.internal.nameservices'))
+  const found = new Map<string, readonly NameNode[]>()
+  for (const nameserviceId of getNameServiceIds(conf)) {
+    if (own.size > 0 && !own.has(nameserviceId)) continue
+    const nodes = getNameNodeIds(conf, nameserviceId).map(namenodeId => ({
+      nameserviceId,
+      namenodeId,
+      conf: promoteKeys(conf, nameserviceId, namenodeId),
+    }))
+    if (nodes.length > 0) found.set(nameserviceId, nodes)
+  }
+  return found
+})
 
-export function nameservicesOf(conf: Configuration): readonly string[] {
-  return [...new Set(nameNodesOf(conf).map(({ nameserviceId }) => nameserviceId))]
+/** Returns the NameNodes of this cluster's HA nameservices. */
+export const nameNodesOf = oncePerConfiguration((conf): readonly NameNode[] =>
+  [...byNameservice(conf).values()].flat(),
+)
+
+export const nameservicesOf = oncePerConfiguration((conf): readonly string[] => [
+  ...byNameservice(conf).keys(),
+])
+
+export function nameNodesIn(conf: Configuration, nameservice: string): readonly NameNode[] {
+  return byNameservice(conf).get(nameservice) ?? []
 }
 
 /** True if both nameservices have the same RPC addresses, as when a former name is kept for clients. */
 export function haveSameNameNodes(conf: Configuration, one: string, other: string): boolean {
-  const [ofOne = [], ofOther = []] = [one, other].map(name =>
-    getNameNodeIds(conf, name)
-      .flatMap(id => conf.getTrimmed(suffixed('dfs.namenode.rpc-address', name, id)) ?? [])
-      .toSorted(),
-  )
-  return ofOne.length > 0 && ofOne.join() === ofOther.join()
+  const ofOne = joinRpcAddresses(conf, one)
+  return ofOne !== '' && ofOne === joinRpcAddresses(conf, other)
+}
+
+/** Returns the sorted RPC addresses of a nameservice's NameNodes as one text. */
+export function joinRpcAddresses(conf: Configuration, nameservice: string): string {
+  return getNameNodeIds(conf, nameservice)
+    .flatMap(id => conf.getTrimmed(suffixed('dfs.namenode.rpc-address', nameservice, id)) ?? [])
+    .toSorted()
+    .join()
 }
 
 /** Lists the session time-outs of the controllers that use the first nameservice's ensemble. */

@@ -40,8 +40,8 @@ import type { Found, Rule } from './findings.ts'
 import {
   about,
   findFilesThatSet,
-  haveSameNameNodes,
   isSet,
+  joinRpcAddresses,
   nameNodesOf,
   nameservicesOf,
   type NameNode,
@@ -117,10 +117,10 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     find: ({ conf }) => {
       const ids = nameNodesOf(conf).map(node => `${node.nameserviceId}.${node.namenodeId}`)
       const nameservices = nameservicesOf(conf)
-      return [...conf.keys()].flatMap(key => {
-        const id = key.startsWith(`${RPC_ADDRESS}.`) ? key.slice(RPC_ADDRESS.length + 1) : ''
-        const isOurs = nameservices.some(ns => id.startsWith(`${ns}.`))
-        if (!isOurs || ids.includes(id)) return []
+      const known = new Set(ids)
+      return conf.keysWithPrefix(`${RPC_ADDRESS}.`).flatMap(key => {
+        const id = key.slice(RPC_ADDRESS.length + 1)
+        if (known.has(id) || !nameservices.some(ns => id.startsWith(`${ns}.`))) return []
         const near = nearest(id, ids)
         const hint = near === undefined ? '' : `; did you mean ${near}?`
         const why = `belongs to no NameNode of dfs.ha.namenodes (${ids.join(', ')})${hint}`
@@ -303,7 +303,7 @@ const ONLY_CLIENT_SETTINGS = {
 /** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */
 function hasOnlyClientSettings(conf: Configuration): boolean {
   const hasKey = (start: string): boolean =>
-    [...conf.keys()].some(key => key.startsWith(start) && isSet(conf, key))
+    conf.keysWithPrefix(start).some(key => isSet(conf, key))
   const ofDaemons = [FENCING_METHODS_KEY, 'dfs.namenode.shared']
   return hasKey('dfs.client.failover.proxy.provider') && !ofDaemons.some(hasKey)
 }
@@ -463,8 +463,9 @@ interface Listener {
 /** Lists every address that the files assign to a daemon. */
 function listListeners(conf: Configuration): readonly Listener[] {
   const nameservices = nameservicesOf(conf)
+  const firstNames = new Map(nameservices.toReversed().map(id => [joinRpcAddresses(conf, id), id]))
   const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
-    const first = nameservices.find(one => haveSameNameNodes(conf, one, nameserviceId))
+    const first = firstNames.get(joinRpcAddresses(conf, nameserviceId))
     const name = nameservices.length > 1 ? `${namenodeId} of ${first}` : namenodeId
     const at = (base: string): string => suffixed(base, nameserviceId, namenodeId)
     if (!isSet(conf, at(RPC_ADDRESS))) return []
