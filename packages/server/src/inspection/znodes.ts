@@ -7,11 +7,15 @@ export function* walkSubtree(
   tree: DataTree,
   path: string,
 ): Generator<readonly [path: string, node: Znode]> {
-  const node = tree.get(path)
-  if (node === undefined) return
-  yield [path, node]
-  const prefix = path === '/' ? '' : path
-  for (const name of [...node.childNames()].sort()) yield* walkSubtree(tree, `${prefix}/${name}`)
+  // A recursion would overflow the stack, because the server accepts trees of any depth.
+  const waiting = [path]
+  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    const node = tree.get(next)
+    if (node === undefined) continue
+    yield [next, node]
+    const prefix = next === '/' ? '' : next
+    for (const name of [...node.childNames()].sort().reverse()) waiting.push(`${prefix}/${name}`)
+  }
 }
 
 /**
