@@ -212,6 +212,8 @@ const FAULTS = {
   otherCluster: 'belongs to another cluster',
   diskFull: 'its disk is full',
   diskHung: 'its disk hangs',
+  overwritten: 'its segment was overwritten',
+  leftSegment: 'has left this segment',
   restarted: 'restarted during this segment',
   newerEpoch: 'promised a newer epoch',
   outOfSync: 'out of sync',

@@ -169,6 +169,13 @@ export class SimDisk {
     directory.durable.set(name, file)
   }
 
+  /** Like `put`, but an existing file keeps its inode, so that its open descriptors see the change. */
+  overwrite(path: string, bytes: Uint8Array): void {
+    const { node } = this.#find(path, path)
+    if (node instanceof SimInode) node.fill(bytes)
+    else this.put(path, bytes)
+  }
+
   /** Returns the sorted paths of all files. */
   paths(): readonly string[] {
     const found: string[] = []

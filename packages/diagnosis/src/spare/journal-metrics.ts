@@ -70,6 +70,7 @@ function readJournal(bean: Bean): JournalMetrics {
     writerEpoch: numberOf('LastWriterEpoch'),
     promisedEpoch: numberOf('LastPromisedEpoch'),
     hasDiskFault: ['OutOfUse', 'DiskFull', 'DiskHung'].some(name => numberOf(name) === 1),
+    hasLeftSegment: numberOf('SegmentLeft') === 1,
     leaseProbeAgeMs: numberOf('LeaseProbeAgeMillis'),
   }
 }

@@ -27,6 +27,9 @@ export async function askJournalBeans(
     writerEpoch: numberOf('LastWriterEpoch'),
     lagCount: Number(journal['CurrentLagTxns'] ?? 0),
     isDiskFull: journal['DiskFull'] === 1,
+    isOverwritten: journal['SegmentOverwritten'] === 1,
+    hasLeftSegment: journal['SegmentLeft'] === 1,
+    conflictFileCount: Number(journal['ConflictFiles'] ?? 0),
     areTicketsOverdue: journal['TicketsOverdue'] === 1,
     isWebUnprotected: journal['WebUnprotected'] === 1,
   }

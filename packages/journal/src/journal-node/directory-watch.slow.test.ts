@@ -148,7 +148,7 @@ test('an unreadable copy is reported, and is served when its owner has been corr
 
 test.each([
   [inProgressName(6), 8, []],
-  [inProgressName(6), 12, []],
+  [inProgressName(6), 12, [`${inProgressName(6)}.superseded`]],
   [finalizedName(6, 8), 8, [`${finalizedName(6, 8)}.kept.1`]],
 ])(
   "a peer's segment replaces the finalized one and %s with the edits up to txid %i",

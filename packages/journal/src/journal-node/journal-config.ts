@@ -34,6 +34,8 @@ export interface JournalNodeConfig {
   /** The host name of the web port that is advertised to clients. */
   readonly httpHost: string
   readonly editsDirectories: EditsDirectories
+  /** Why no new journal may be created in `editsDirectories.common`, if that is so. */
+  readonly whyNotCreated?: string | undefined
   /** The permissions of new directories. Files get the same ones without the execute bits. */
   readonly editsModes: { readonly directoryMode: number; readonly fileMode: number }
   /** The size of the edits cache. 0 disables `getJournaledEdits`. */
@@ -102,6 +104,7 @@ export function readJournalNodeConfig(
     httpHost: policy.http ? http.host : https.host,
     httpsAddress: policy.http && policy.https ? httpsAddress : undefined,
     editsDirectories: readEditsDirectories(conf),
+    whyNotCreated: whyNotCreated(conf),
     editsModes: { directoryMode, fileMode: directoryMode & READ_AND_WRITE },
     cacheBytesMax: isTailed ? cacheBytes : 0,
     idleTimeoutMs: values.idleTimeoutMs,
@@ -114,6 +117,15 @@ export function readJournalNodeConfig(
     sentBytesPerSecMax: values.sentBytesPerSecMax,
     syncedBytesPerSecMax: values.syncedBytesPerSecMax,
   }
+}
+
+/** Hadoop's default is below /tmp, where a reboot or a cleaner would delete the only copies of edits. */
+function whyNotCreated(conf: Configuration): string | undefined {
+  if (conf.sourceOf(EDITS_DIR) !== 'default') return undefined
+  return (
+    `${EDITS_DIR} is not set, and this JournalNode creates no journal in the default ${conf.get(EDITS_DIR)},` +
+    ' which a reboot may empty. Set that key to a directory on a permanent disk, and restart this JournalNode'
+  )
 }
 
 function bound({ host, port }: Address, bindHost = host): Address {

@@ -17,6 +17,7 @@ import type {
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
+import { hasLeftSegment } from '../core/journal-node/overwritten-segment.ts'
 import { DirectoryWatch } from './directory-watch.ts'
 import type { DiskWatch } from './storage/disk-watch.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
@@ -141,7 +142,8 @@ export class JournalDriver {
   }
   /** True if the writer's edits are stored here, so that this journal counts for its majority. */
   get isWritten(): boolean {
-    return this.#writtenEpoch === this.state.promisedEpoch && this.outOfUse === undefined
+    const isUsable = this.outOfUse === undefined && !hasLeftSegment(this.state)
+    return this.#writtenEpoch === this.state.promisedEpoch && isUsable
   }
   /** The time of the last call that showed a writer whose edits are not stored here. */
   get missedWriteAtMs(): number {
@@ -214,11 +216,23 @@ export class JournalDriver {
 
   async #check(): Promise<void> {
     if (this.state.info !== undefined) await this.storage.checkDirectory()
+    await this.#leaveIfOverwritten()
     if (this.outOfUse !== undefined) this.#onFailure()
     if (++this.#checkCount % CHECKS_PER_PROBE === 0) await this.storage.probeDisk()
     this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
     this.directoryWatch.onSecond()
     if (!this.#isClosed) this.#scheduleCheck()
+  }
+
+  async #leaveIfOverwritten(): Promise<void> {
+    const startTxId = await this.storage.findOverwritten()
+    if (startTxId === undefined || this.#isClosed || this.outOfUse !== undefined) return
+    try {
+      await this.call({ method: 'leaveSegment', request: { startTxId } }, 'this JournalNode')
+    } catch (error) {
+      if (!(error instanceof JournalError)) throw error
+      this.#parts.logger.warn({ error: error.message }, 'could not close an overwritten segment')
+    }
   }
 
   #onFailure(): void {
@@ -238,10 +252,10 @@ export class JournalDriver {
         const opened = await open()
         await this.storage.checkReloaded(opened.core.state)
         if (this.#isClosed || this.storage.isGone) return await opened.storage.close()
-        const { proposed } = this.state
+        const { proposed, overwritten } = this.state
         this.#opened = opened
         this.#run = this.#createRunner(opened)
-        this.#run.step({ kind: 'reopened', proposed })
+        this.#run.step({ kind: 'reopened', proposed, overwritten })
         this.#openedMs = clock.now()
         this.#writtenEpoch = undefined
         this.#isReopening = false

@@ -5,8 +5,10 @@ import { Configuration, IpcClient, QJournalProtocol } from '@baton/hadoop'
 import { formatAddress, silentLogger } from '@baton/runtime'
 import type { Logger, Runtime, StartHttp } from '@baton/runtime'
 import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
+import { Simulation } from '@baton/simulation'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { freePorts } from '@baton/runtime/node/free-ports'
+import { simHttp } from '../../../../test/simulated/worlds/journal/sim-http.ts'
 import { upgraderOf } from '../../test/upgrader.ts'
 import { httpFetch, QuorumJournal, readJournalNodeConfig, type JournalNode } from '../index.ts'
 import { inProgressName } from './storage/jn-files.ts'
@@ -14,6 +16,9 @@ import { encodeVersion } from './storage/version-file.ts'
 
 import { NAMESPACE, startOp } from '../../test/journal-world.ts'
 import { startTestJournalNode } from '../../test/test-journal-node.ts'
+
+const EDITS_DIR = 'dfs.journalnode.edits.dir'
+const DEFAULT_DIRECTORY = '/tmp/hadoop/dfs/journalnode'
 
 const closers: (() => unknown)[] = []
 afterEach(async () => {
@@ -44,6 +49,50 @@ test('a damaged journal does not prevent other journals from being served', asyn
   await expect(ask('bad')).rejects.toThrow(/NAME_NODE/)
   expect(errors.join('\n')).toMatch(/NAME_NODE.*cannot open this journal/)
 })
+
+test.each([
+  ['is refused in the default directory', {}, false],
+  ['is created there if the key names it', { '': DEFAULT_DIRECTORY }, true],
+  ['is created in the directory of its nameservice', { '.ns1': '/edits' }, true],
+])('a new journal %s', async (_, directories, isCreated) => {
+  const entries = Object.entries(directories).map(([end, path]) => [`${EDITS_DIR}${end}`, path])
+  const { disk, format } = await startSimulated(entries)
+  const error = await format()
+  expect(error?.message).toEqual(
+    isCreated ? undefined : expect.stringContaining(`${EDITS_DIR} is not set`),
+  )
+  expect(disk.paths().some(path => path.endsWith('/VERSION'))).toBe(isCreated)
+})
+
+test('a journal that exists in the default directory opens, and can be formatted again', async () => {
+  const version = encodeVersion({ ...NAMESPACE.storageInfo, namespceID: 8 }, 0)
+  const { journal, format } = await startSimulated([], version)
+  expect(journal.state.info.namespceID).toBe(8)
+  expect(await format()).toBeUndefined()
+  expect(journal.state.info.namespceID).toBe(7)
+})
+
+async function startSimulated(entries, version = undefined) {
+  const sim = new Simulation({ seed: 1 })
+  const host = sim.host('jn1')
+  if (version) host.disk.put(`${DEFAULT_DIRECTORY}/j/current/VERSION`, version)
+  let journal
+  host.spawn('journalnode', async runtime => {
+    const config = readJournalNodeConfig(Configuration.fromEntries(entries))
+    const startHttp = simHttp(runtime.network)
+    journal = await (await startTestJournalNode({ runtime, config, startHttp })).journal('j', 'ns1')
+  })
+  await sim.runUntil(() => journal !== undefined)
+  const format = async () => {
+    let refusal
+    journal
+      .call({ method: 'format', request: { nsInfo: NAMESPACE, force: true } }, 'a test')
+      .catch(error => (refusal = error))
+    await sim.runFor(1_000)
+    return refusal
+  }
+  return { disk: host.disk, journal, format }
+}
 
 test.each([
   ['its configuration', true],

@@ -19,7 +19,7 @@ export interface JournalsOptions extends Pick<
   'fetch' | 'lockText' | 'growthBytes'
 > {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
-  readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'cacheBytesMax'>
+  readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'whyNotCreated' | 'cacheBytesMax'>
 }
 
 /**
@@ -228,7 +228,9 @@ export class Journals {
     const logger = runtime.logger.child({ journal: id })
     const diskWatch = new DiskWatch({ clock, disk, logger })
     this.#watches.set(diskWatch, id)
-    const given = { directory, logger, disk: diskWatch.disk }
+    const isChosen = [...config.editsDirectories.own.values()].includes(parent)
+    const whyNotCreated = isChosen ? undefined : config.whyNotCreated
+    const given = { directory, logger, disk: diskWatch.disk, whyNotCreated }
     const read = await this.#read(id, { ...given, isRollback }).catch((error: Error) => {
       diskWatch.stop()
       this.#watches.delete(diskWatch)
@@ -250,7 +252,7 @@ export class Journals {
 
   async #read(
     id: string,
-    given: Pick<JNStorageOptions, 'directory' | 'logger' | 'disk' | 'isRollback'>,
+    given: Pick<JNStorageOptions, 'directory' | 'logger' | 'disk' | 'isRollback' | 'whyNotCreated'>,
   ): Promise<OpenedJournal> {
     const { directory, logger } = given
     const { runtime, ...options } = this.#options

@@ -5,7 +5,7 @@ import type { HttpAccess } from '@baton/runtime'
 export interface JournalBean {
   /**
    * True if the JournalNode has written nothing since its start. It then has no open segment,
-   * because every segment begins with an edit.
+   * because every segment begins with an edit. One that has left an overwritten segment counts too.
    */
   readonly wasRestarted: boolean
   readonly writerEpoch: number
@@ -24,7 +24,7 @@ export async function fetchJournalBean(
   const { bean } = await readBean({ access: web, url }, query, withinMs)
   if (typeof bean?.['BatchesWritten'] !== 'number') return undefined
   return {
-    wasRestarted: bean['BatchesWritten'] === 0,
+    wasRestarted: bean['BatchesWritten'] === 0 || bean['SegmentLeft'] === 1,
     writerEpoch: Number(bean['LastWriterEpoch']),
     isDiskFull: bean['DiskFull'] === 1,
   }

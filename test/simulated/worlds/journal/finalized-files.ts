@@ -36,3 +36,15 @@ export function forks(world) {
   }
   return undefined
 }
+
+/** No JournalNode returns from an old copy in this world, so none may report lost edits. */
+export function falseConflict(world) {
+  for (const node of world.names) {
+    const path = world
+      .host(node)
+      .disk.paths()
+      .find(one => one.includes('.conflict.'))
+    if (path !== undefined) return `${node} takes abandoned edits for committed ones: ${path}`
+  }
+  return undefined
+}

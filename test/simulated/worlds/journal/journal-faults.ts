@@ -31,7 +31,7 @@ function anyPair(context) {
 function kill(context, name, downMs) {
   const { world, random } = context
   const slot = world.nodes.get(name) ?? world.writers.get(name)
-  if (slot?.process === undefined) return false
+  if (slot?.process === undefined || name === world.overwrites.victim) return false
   slot.restartAfterMs = downMs
   slot.process.kill({ sockets: random.chance(0.7) ? 'end' : 'reset' })
   return true
@@ -107,6 +107,11 @@ export const JOURNAL_FAULTS = {
     return true
   },
   wipeDisk: c => c.world.wipe(anyNode(c)),
+  overwriteSegment: c => {
+    const restore = c.world.overwrites.backUp(anyNode(c))
+    if (restore !== undefined) c.undoAfter(c.random.between(1, 500), restore)
+    return restore !== undefined
+  },
   loseAnswered,
   diskFails: c => {
     const { disk } = c.world.host(anyNode(c))

@@ -11,6 +11,7 @@ import { spyOnJournals } from './core-spy.ts'
 import { JournalChecker } from './journal-checker.ts'
 import { JournalReader } from './journal-reader.ts'
 import { JournalWriter, TIMEOUT_MS } from './journal-writer.ts'
+import { Overwrites } from './overwrites.ts'
 import { PromiseChecker } from './promise-checker.ts'
 import { simHttp } from './sim-http.ts'
 import { startTestJournalNode } from '../../../../packages/journal/test/test-journal-node.ts'
@@ -66,6 +67,7 @@ export class JournalWorldSim {
   writers = new Map()
   readers = new Map()
   checker
+  overwrites = new Overwrites(this, `${EDITS_DIRECTORY}/${JOURNAL_ID}/current`)
   #promises
   ends = []
   isLoadOver = false
@@ -108,6 +110,7 @@ export class JournalWorldSim {
         // never sent.
         if (!this.host(this.turnOf).up) return
         this.#promises.onEffects(this.turnOf, core, effects)
+        this.overwrites.onEffects(this.turnOf, core, effects)
         spy?.onJournalEffects(core, effects)
       },
       onWriterAnswer: ({ failure }) => {
@@ -115,6 +118,8 @@ export class JournalWorldSim {
         // No operator copies files in this world.
         if (/More than one segment file|would write over/.test(message))
           this.sim.fail('a checker', `a JournalNode takes its own files for a conflict: ${message}`)
+        if (this.overwrites.count === 0 && /has overwritten/.test(message))
+          this.sim.fail('a checker', `a JournalNode raises a false alarm: ${message}`)
       },
       onWriterEffects: effects => spy?.onWriterEffects(effects),
     })
@@ -195,6 +200,7 @@ export class JournalWorldSim {
 
   /** Cuts a host's power and restores it after `downMs`. */
   crashHost(name, downMs) {
+    if (name === this.overwrites.victim) return
     const host = this.host(name)
     host.crash()
     this.sim.schedule(this.sim.now + downMs, () => {
@@ -208,7 +214,7 @@ export class JournalWorldSim {
    * their data. Baton guarantees a safe restore of a lost journal only under that condition.
    */
   wipe(name) {
-    if (!this.areAllWhole) return false
+    if (!this.areAllWhole || this.overwrites.victim !== undefined) return false
     const slot = this.nodes.get(name)
     this.host(name).crash()
     this.loseDisk(name)

@@ -1,5 +1,5 @@
 import { sampleKinds, sampleScale } from '../inject-faults.ts'
-import { forks } from './finalized-files.ts'
+import { falseConflict, forks } from './finalized-files.ts'
 import { JOURNAL_FAULTS } from './journal-faults.ts'
 import { JournalStory } from './story.ts'
 import { JournalWorldSim } from './journal-world.ts'
@@ -14,9 +14,9 @@ export const journal = {
   faults: JOURNAL_FAULTS,
   sample: random => {
     const kinds = sampleKinds(random, Object.keys(JOURNAL_FAULTS), KINDS_MAX)
-    // Make the run longer if disks can be lost or hang. A JournalNode needs seconds to restore its
+    // Make the run longer if disks can be lost, hang or be overwritten. A JournalNode needs seconds to restore its
     // journal or to notice the hang, and should get that far while faults are still being injected.
-    const moreMs = kinds.some(kind => /^(wipe|hang)/.test(kind)) ? 6_000 : 0
+    const moreMs = kinds.some(kind => /^(wipe|hang|overwrite)/.test(kind)) ? 6_000 : 0
     return {
       kinds,
       nodeCount: random.chance(0.8) ? 3 : 5,
@@ -51,6 +51,6 @@ async function settle(world) {
   await world.quieten()
   await world.run('last', writer => writer.reign(1_000))
   await world.run('reader', writer => writer.recover(1))
-  const found = forks(world)
+  const found = forks(world) ?? falseConflict(world)
   if (found !== undefined) throw world.sim.failure(found)
 }

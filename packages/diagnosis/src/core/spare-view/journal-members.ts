@@ -20,8 +20,9 @@ export interface JournalMetrics {
   readonly writtenAtMs: number
   readonly writerEpoch: number
   readonly promisedEpoch: number
-  /** Only Baton's JournalNode reports these two. */
+  /** Only Baton's JournalNode reports these three. */
   readonly hasDiskFault: boolean
+  readonly hasLeftSegment: boolean
   readonly leaseProbeAgeMs: number
 }
 
@@ -95,7 +96,7 @@ function findOwnFault({ called, metrics }: Seat): Standing | undefined {
   if (called?.answer.kind !== 'answered') return undefined
   if (called.answer.value === null) return { fault: 'is not formatted' }
   const { faults = [] } = called.answer.value
-  const isJoining = faults.every(fault => fault === 'restarted' || fault === 'outOfSync')
+  const isJoining = faults.every(fault => ['leftSegment', 'restarted', 'outOfSync'].includes(fault))
   return faults[0] && { fault: JOURNAL_FAULTS[faults[0]].text, isJoining }
 }
 
@@ -110,6 +111,7 @@ function findMissingProof(seat: Seat, journal: JournalReading, hasGrown: boolean
   const told = seat.called && valueOf(seat.called.answer)
   const own = valueOf(seat.metrics)?.journals.get(id)
   if (own?.hasDiskFault) return { fault: 'cannot write to its disk' }
+  if (own?.hasLeftSegment && !told) return { fault: JOURNAL_FAULTS.leftSegment.text }
   if (own && own.leaseProbeAgeMs > leaseMs)
     return { doubt: "gets no lease probes from the active NameNode's host", isCutOff: true }
   if (told?.isBehind) return { doubt: LAGS, isJoining: true }

@@ -78,7 +78,16 @@ const server = id =>
   ).map(facts => ({ address: `zk${id}:2181`, sharesHostWith: [`nn${id}`], ...facts }))
 
 const journal = (...faults) => answered({ lastTxid: 9, epoch: 1, isBehind: false, faults })
-const FAULTS = ['otherCluster', 'diskFull', 'diskHung', 'restarted', 'newerEpoch', 'outOfSync']
+const FAULTS = [
+  'otherCluster',
+  'diskFull',
+  'diskHung',
+  'overwritten',
+  'leftSegment',
+  'restarted',
+  'newerEpoch',
+  'outOfSync',
+]
 const journalNode = id =>
   fc
     .oneof(

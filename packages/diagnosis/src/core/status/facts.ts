@@ -469,6 +469,8 @@ export type JournalFault =
   | 'diskHung'
   | 'otherCluster'
   | 'diskFull'
+  | 'overwritten'
+  | 'leftSegment'
   | 'restarted'
   | 'newerEpoch'
   | 'outOfSync'
@@ -495,6 +497,8 @@ export interface JournalFacts {
   /** True if its web port trusts user names despite Kerberos, and the operator has not chosen that. */
   readonly isWebUnprotected?: boolean
   readonly areTicketsOverdue?: boolean
+  /** Present if it has set files aside with committed edits that the edit log has lost. */
+  readonly conflictFileCount?: number
   /** True if the JournalNode reports the age of the last lease probe, as only Baton's does. */
   readonly reportsLeaseProbes?: boolean
 }

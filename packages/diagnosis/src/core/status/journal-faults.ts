@@ -26,6 +26,16 @@ export const JOURNAL_FAULTS: Readonly<Record<JournalFault, FaultKind>> = {
     text: 'has the VERSION file of another cluster',
   },
   diskFull: { refusesEdits: true, refusesNewWriter: true, text: 'has a full disk' },
+  overwritten: {
+    refusesEdits: true,
+    refusesNewWriter: true,
+    text: 'lacks confirmed edits, because another program has overwritten its open segment',
+  },
+  leftSegment: {
+    refusesEdits: true,
+    refusesNewWriter: false,
+    text: 'has left the current segment, because another program had overwritten that file',
+  },
   restarted: {
     refusesEdits: true,
     refusesNewWriter: false,
@@ -65,6 +75,11 @@ export interface JournalBeans {
   readonly lagCount: number
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
+  /** True if a segment was overwritten, and no other JournalNode has delivered a copy yet. */
+  readonly isOverwritten?: boolean
+  /** True if it has closed an overwritten segment, and has not begun another one. */
+  readonly hasLeftSegment?: boolean
+  readonly conflictFileCount?: number
   readonly isWebUnprotected?: boolean
   readonly areTicketsOverdue?: boolean
   readonly software?: Software
@@ -120,6 +135,9 @@ export function judgeJournalNodes(
       diskHung: sample.isDiskHung,
       otherCluster: isForeign(sample),
       diskFull: jmx?.isDiskFull === true,
+      // Once a later segment has begun, neither a write nor a recovery needs the overwritten one.
+      overwritten: jmx?.hasLeftSegment === true && jmx.isOverwritten === true,
+      leftSegment: isActive && jmx?.hasLeftSegment === true && jmx.isOverwritten !== true,
       // Every segment begins with a batch, and a JournalNode does not reopen one after its start.
       restarted: (isIdle || isJustOpened) && isInProgress && jmx.batchCount === 0,
       newerEpoch: isIdle && epoch > jmx.writerEpoch,
@@ -148,6 +166,7 @@ export function judgeJournalNodes(
           webUrl: sample.webUrl,
           unchecked,
           hasWritten: (jmx?.batchCount ?? 0) > 0,
+          ...(jmx?.conflictFileCount ? { conflictFileCount: jmx.conflictFileCount } : {}),
           ...web,
           ...tickets,
         },

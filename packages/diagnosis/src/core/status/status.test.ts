@@ -914,6 +914,29 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning tickets-overdue jn1.example.com:8485',
   },
+  'the open segment of a JournalNode was overwritten': {
+    differs: {
+      journalNodes: [
+        ...journalNodes.slice(1),
+        journalNode(1, tell({ ...held, faults: ['overwritten'] })),
+      ],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning journalnode-overwritten jn1.example.com:8485',
+  },
+  'a JournalNode has kept committed edits that the log has lost': {
+    differs: {
+      journalNodes: [
+        ...journalNodes.slice(1),
+        journalNode(1, tell({ ...held, conflictFileCount: 1 })),
+      ],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning journalnode-kept-lost-edits jn1.example.com:8485',
+    never: /its old name back/,
+  },
   'the web port of a JournalNode trusts user names': {
     differs: {
       journalNodes: [

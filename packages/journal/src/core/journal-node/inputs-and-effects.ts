@@ -32,6 +32,14 @@ export interface Segment {
   readonly isInProgress: boolean
 }
 
+/** An open segment that another program has overwritten (`overwritten-segment.ts`). */
+export interface OverwrittenSegment {
+  readonly firstTxid: number
+  /** The last edit that this JournalNode has confirmed in it. */
+  readonly lastTxid: number
+  readonly isRepaired: boolean
+}
+
 /** The state of a journal as it was loaded from its directory. */
 export interface StoredJournal {
   /** The contents of the VERSION file, or undefined if the journal is not formatted. */
@@ -43,6 +51,8 @@ export interface StoredJournal {
   readonly segments: readonly Segment[]
   /** The further files that begin at the txid of a segment, if there are any. */
   readonly rivals?: readonly Segment[]
+  /** Present if a file that was moved aside begins after the newest segment. */
+  readonly hasLaterFile?: true
   /**
    * The recovery decisions that this JournalNode stored in `acceptRecovery`, for segments that are
    * not finalized yet. The file of each such segment is already the copy that the recovery chose.
@@ -72,6 +82,10 @@ export type JournalCall =
   | { readonly method: 'discardSegments'; readonly request: DiscardSegmentsRequest }
   /** An internal call that adds a finalized segment downloaded from another JournalNode. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
+  /** An internal call that closes the open segment after it was found overwritten. */
+  | { readonly method: 'leaveSegment'; readonly request: { readonly startTxId: number } }
+  /** An internal call that replaces an overwritten segment with another JournalNode's copy. */
+  | { readonly method: 'repairSegment'; readonly request: FinalizedSegment }
   /** An internal call that takes in the changes of other programs to the segment files. */
   | { readonly method: 'listDirectory'; readonly request: object }
   /**
@@ -128,7 +142,7 @@ export type StorageOperation =
     }
   /** Truncates the open segment after its last op and closes it. */
   | { readonly kind: 'closeSegment' }
-  /** Closes the open segment without truncating it. */
+  /** Closes the open segment without truncating it. The outcome may be `overwritten`. */
   | { readonly kind: 'abandonSegment' }
   | { readonly kind: 'finalizeSegment'; readonly startTxid: number; readonly endTxid: number }
   /** Scans a segment for its last txid. An empty segment is moved aside and not reported. */
@@ -179,6 +193,13 @@ export type StorageOperation =
     }
   /** Installs a finalized segment that was downloaded from another JournalNode. */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
+  /** Like `addFinalized`, but the download replaces an overwritten file and stays in progress. */
+  | { readonly kind: 'repairSegment'; readonly startTxid: number; readonly endTxid: number }
+  /**
+   * Copies an in-progress segment to `*.superseded`, which a purge removes, or for a conflict to
+   * `*.conflict.N`, which no purge removes.
+   */
+  | { readonly kind: 'copyAside'; readonly txid: number; readonly isConflict: boolean }
   /**
    * Finds what other programs have done to the segment files. The outcome is `listed`. With
    * `isNewestChecked`, which needs a closed segment, it also looks for an overwritten file.
@@ -203,6 +224,8 @@ export interface Listing {
 export type StorageOutcome =
   | ({ readonly kind: 'listed' } & Listing)
   | { readonly kind: 'done' }
+  /** The open segment was closed, and its file lacks edits that were appended. */
+  | { readonly kind: 'overwritten' }
   | { readonly kind: 'epoch'; readonly epoch: number }
   | { readonly kind: 'segment'; readonly segment: Segment | undefined }
   | { readonly kind: 'stored'; readonly stored: StoredJournal }
@@ -217,6 +240,8 @@ export type StorageOutcome =
       readonly kind: 'failed'
       readonly error: JournalErrorKind
       readonly message: string
+      /** True if the open segment's file also lacks edits that were appended earlier. */
+      readonly isOverwritten?: boolean
     }
 
 export type JournalInput =
@@ -234,8 +259,12 @@ export type JournalInput =
    * restored.
    */
   | { readonly kind: 'waits'; readonly why: string | undefined }
-  /** Gives a journal that was reloaded after a disk error the proposal that it had only in memory. */
-  | { readonly kind: 'reopened'; readonly proposed: SegmentState | undefined }
+  /** Gives a journal that was reloaded after a disk error what it knew only in memory. */
+  | {
+      readonly kind: 'reopened'
+      readonly proposed: SegmentState | undefined
+      readonly overwritten: OverwrittenSegment | undefined
+    }
 
 export type JournalEffect =
   | { readonly kind: 'storage'; readonly operation: StorageOperation }

@@ -6,7 +6,9 @@ import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls } from './journal-plan.ts'
+import { unrepaired } from './overwritten-segment.ts'
 import { dismissRivals, needsFromPeer } from './segment-overlaps.ts'
+import { keepSurplus } from './surplus-edits.ts'
 
 type WithEpoch = { request: { reqInfo: RequestInfo } } | { method: 'newEpoch' }
 
@@ -50,6 +52,16 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
 
   listDirectory: () => [{ kind: 'listDirectory', isNewestChecked: false }],
 
+  leaveSegment: (j, { startTxId }) =>
+    j.state.current?.firstTxid === startTxId ? abandonCurrent(j) : [],
+
+  /** A recovery may have delivered the segment during the download, and its decision then stands. */
+  repairSegment(j, { startTxId: startTxid, endTxId: endTxid }) {
+    const lost = unrepaired(j.state)
+    if (lost?.firstTxid !== startTxid || lost.lastTxid !== endTxid) return []
+    return [{ kind: 'repairSegment', startTxid, endTxid }]
+  },
+
   /**
    * Adds a finalized segment that was downloaded from another JournalNode. The call is refused
    * unless this JournalNode knows that all txids of the segment are committed. Otherwise the other
@@ -67,6 +79,7 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     return [
       () => (j.state.current?.firstTxid === startTxid ? abandonCurrent(j) : []),
       scanIfNeeded(startTxid),
+      () => keepSurplus(j, startTxid, endTxid),
       { kind: 'addFinalized', startTxid, endTxid },
       forgetAccepted(startTxid),
       ...dismissRivals(startTxid),

@@ -8,8 +8,10 @@ import type { JournalContext } from './journal-context.ts'
 import type { Listing, Segment, StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
 import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
-import { hasRivals, toJournalState, segmentAt } from './journal-state.ts'
+import { hasCopy } from './journal-recovery.ts'
+import { toJournalState } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
+import { noteOverwritten } from './overwritten-segment.ts'
 import { byFirstTxid, dropSegment, putSegment } from './segment-list.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
@@ -43,12 +45,13 @@ export function onOutcome(
       putSegment(state.segments, { firstTxid: txid, lastTxid: txid - 1, isInProgress: true })
       state.current = { firstTxid: txid, layoutVersion, nextTxid: txid }
       state.proposed = undefined
-      return
+      return forgetInProgress(state, txid)
     }
     case 'append':
       return onAppended(j, operation)
     case 'closeSegment':
     case 'abandonSegment':
+      if (outcome.kind === 'overwritten') noteOverwritten(j)
       return leaveCurrent(state, state.current?.nextTxid)
     case 'scanSegment':
       assert(outcome.kind === 'segment', 'the outcome of a scan must be a segment')
@@ -58,16 +61,18 @@ export function onOutcome(
     case 'finalizeSegment':
     case 'addFinalized': {
       const { startTxid: firstTxid, endTxid: lastTxid } = operation
-      return putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
+      putSegment(state.segments, { firstTxid, lastTxid, isInProgress: false })
+      return forgetInProgress(state, firstTxid)
     }
+    case 'repairSegment':
+      return onReplaced(state, operation.startTxid, operation.endTxid)
     case 'listDirectory':
       assert(outcome.kind === 'listed', 'the outcome of a listing must say what has changed')
       return onListed(j, outcome)
     case 'saveAccepted': {
-      const { startTxId, endTxId } = operation.data.segmentState
-      state.accepted.set(startTxId, operation.data)
-      if (segmentAt(state, startTxId)?.lastTxid !== endTxId || hasRivals(state, startTxId))
-        state.halfDone = operation.data
+      const { segmentState } = operation.data
+      state.accepted.set(segmentState.startTxId, operation.data)
+      if (!hasCopy(state, segmentState)) state.halfDone = operation.data
       return
     }
     case 'installSegment':
@@ -82,6 +87,7 @@ export function onOutcome(
       return [{ kind: 'answer', response: { canRollBack } }]
     }
     case 'keepAside':
+    case 'copyAside':
     case 'settleSegment':
     case 'fetchSegment':
     case 'finalizeUpgrade':
@@ -94,6 +100,12 @@ export function onOutcome(
       j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial }
       return j.effects.emit({ kind: 'emptyCache' })
   }
+}
+
+/** Forgets what was known about the in-progress file at `txid`, which no longer exists. */
+function forgetInProgress(state: JournalState, txid: number): void {
+  state.committedIn.delete(txid)
+  if (state.overwritten?.firstTxid === txid) state.overwritten = undefined
 }
 
 function onFound(state: JournalState, segment: Segment): void {
@@ -148,6 +160,8 @@ function onPurged(
   state.segments = state.segments.filter(({ firstTxid, lastTxid = firstTxid, isInProgress }) =>
     isInProgress ? !removed.has(firstTxid) : lastTxid >= minTxidToKeep,
   )
+  for (const txid of inProgress) forgetInProgress(state, txid)
+  if (state.overwritten && state.overwritten.lastTxid < minTxidToKeep) state.overwritten = undefined
   for (const txid of decisions) state.accepted.delete(txid)
 }
 
@@ -157,8 +171,14 @@ function onInstalled(state: JournalState): void {
     halfDone !== undefined,
     'a recovery must have been accepted before its segment is installed',
   )
-  const { startTxId: firstTxid, endTxId: lastTxid } = halfDone.segmentState
   state.halfDone = undefined
+  onReplaced(state, halfDone.segmentState.startTxId, halfDone.segmentState.endTxId)
+}
+
+/** Records that a download has become the in-progress file of a segment. */
+function onReplaced(state: JournalState, firstTxid: number, lastTxid: number): void {
+  const { overwritten } = state
+  if (overwritten?.firstTxid === firstTxid) state.overwritten = { ...overwritten, isRepaired: true }
   putSegment(state.segments, { firstTxid, lastTxid, isInProgress: true })
   state.highestWrittenTxid = state.segments.reduce(
     (most, one) => Math.max(most, one.lastTxid ?? 0),
@@ -181,8 +201,9 @@ function leaveCurrent(state: JournalState, nextTxid: number | undefined): void {
 function onFailed(
   j: JournalContext,
   operation: StorageOperation,
-  { error, message }: Failure,
+  { error, message, isOverwritten }: Failure,
 ): Plan {
+  if (isOverwritten === true) noteOverwritten(j)
   const refusal = { kind: 'refuse', error: j.error(error, message) } as const
   const { current } = j.state
   switch (operation.kind) {

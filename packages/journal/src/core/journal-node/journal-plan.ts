@@ -64,6 +64,8 @@ export function checkRequest(j: JournalContext, request: RequestInfo): Plan {
         throw j.error('illegalArgument', `${text} ${committedTxId}`)
       }
       j.state.committedTxid = committedTxId
+      const { current, writerEpoch, committedIn } = j.state
+      if (current && epoch === writerEpoch) committedIn.set(current.firstTxid, committedTxId)
       j.effects.emit({ kind: 'saveCommitted', txid: committedTxId })
     },
   ]

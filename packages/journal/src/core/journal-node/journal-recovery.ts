@@ -9,7 +9,10 @@ import type { Segment } from './inputs-and-effects.ts'
 import { abandonCurrent, checkRequest, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan } from './journal-plan.ts'
 import { hasRivals, hasTxns, segmentAt } from './journal-state.ts'
+import type { JournalState } from './journal-state.ts'
+import { checkNotOverwritten, isUnrepaired, unrepaired } from './overwritten-segment.ts'
 import { checkNoRivals, listIfRivals } from './segment-overlaps.ts'
+import { lastCommittedIn } from './surplus-edits.ts'
 
 export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecovery'> = {
   newEpoch(j, { nsInfo, epoch, wantsLeaseProbeAge }) {
@@ -28,6 +31,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
   prepareRecovery: (j, { reqInfo, segmentTxId: txid }) => [
     ...checkRequest(j, reqInfo),
     abandonCurrent,
+    () => checkNotOverwritten(j, txid),
     () => checkNoRivals(j, txid),
     scanIfNeeded(txid),
     () => readCopiedWriterEpoch(j, txid),
@@ -44,8 +48,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)
-        // If several files begin at this txid, the JournalNode cannot tell which is the right one.
-        const isSame = segment?.lastTxid === endTxid && !hasRivals(j.state, txid)
+        const isSame = hasCopy(j.state, stateToAccept)
         if (!isSame) checkShortening(j, segment, stateToAccept)
         j.state.proposed = stateToAccept
         if (isSame) return [{ kind: 'settleSegment', txid, endTxid }]
@@ -59,9 +62,22 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
   },
 }
 
+/**
+ * True if a recovery needs no download. If several files begin at its txid, the JournalNode cannot
+ * tell which is the right one.
+ */
+export function hasCopy(state: JournalState, { startTxId, endTxId }: SegmentState): boolean {
+  const isInDoubt = hasRivals(state, startTxId) || isUnrepaired(state, startTxId)
+  return segmentAt(state, startTxId)?.lastTxid === endTxId && !isInDoubt
+}
+
 /** Answers `newEpoch` with the first txid of the newest segment that is not empty. */
 function answerNewestSegment(j: JournalContext): Plan {
   const newest = j.state.segments.at(-1)
+  const lost = unrepaired(j.state)
+  // The writer must recover an overwritten segment even if its file has no edit left.
+  if (lost !== undefined && lost.firstTxid >= (newest?.firstTxid ?? 0))
+    return [{ kind: 'answer', response: { lastSegmentTxId: lost.firstTxid } }]
   if (newest === undefined) return []
   const { firstTxid } = newest
   if (!hasTxns(newest))
@@ -135,9 +151,10 @@ function checkShortening(
   wanted: SegmentState,
 ): void {
   if (segment === undefined) return
-  const { committedTxid } = j.state
   const { firstTxid, lastTxid = firstTxid - 1, isInProgress } = segment
-  if (committedTxid > wanted.endTxId && committedTxid <= lastTxid) {
+  const committedTxid =
+    j.state.committedTxid <= lastTxid ? j.state.committedTxid : lastCommittedIn(j.state, firstTxid)
+  if (committedTxid > wanted.endTxId) {
     const text =
       `Cannot replace segment ${inWords(segment)} with new segment to ${wanted.endTxId}:` +
       ` would discard already-committed txn ${committedTxid}`

@@ -8,7 +8,7 @@ import type {
   SegmentState,
   StorageInfo,
 } from '@baton/hadoop'
-import type { Segment, StoredJournal } from './inputs-and-effects.ts'
+import type { OverwrittenSegment, Segment, StoredJournal } from './inputs-and-effects.ts'
 import { JournalError } from './journal-error.ts'
 import { findSegment, indexFrom, isFinalizedWith } from './segment-list.ts'
 
@@ -20,6 +20,13 @@ export interface JournalState {
   promisedEpoch: number
   writerEpoch: number
   committedTxid: number
+  /**
+   * The committed txid that the writer of an in-progress segment has last reported, by the segment's
+   * first txid (`surplus-edits.ts`).
+   */
+  readonly committedIn: Map<number, number>
+  /** The last segment that was overwritten while it was open, until it is finalized or purged. */
+  overwritten: OverwrittenSegment | undefined
   /** One segment for each first txid, in the order of these txids. */
   segments: Segment[]
   /** The further files that begin at the txid of a segment, in the same order. */
@@ -67,6 +74,8 @@ export function toJournalState(stored: StoredJournal): JournalState {
     promisedEpoch: stored.promisedEpoch,
     writerEpoch: stored.writerEpoch,
     committedTxid: stored.committedTxid,
+    committedIn: committedInStored(stored),
+    overwritten: undefined,
     segments: stored.segments.slice(),
     rivals: stored.rivals ?? [],
     minTxidToKeep: 0,
@@ -78,6 +87,17 @@ export function toJournalState(stored: StoredJournal): JournalState {
     highestWrittenTxid: newest?.lastTxid ?? 0,
     counts: { batchesWritten: 0, txnsWritten: 0, bytesWritten: 0, batchesWrittenWhileLagging: 0 },
   }
+}
+
+/**
+ * Returns the initial value of `JournalState.committedIn`. The stored txid is from the writer of the
+ * newest segment if no later writer has called, which would have raised the promised epoch.
+ */
+function committedInStored(stored: StoredJournal): Map<number, number> {
+  const { promisedEpoch, writerEpoch, committedTxid, hasLaterFile } = stored
+  const { firstTxid = 0, lastTxid = 0, isInProgress } = stored.segments.at(-1) ?? {}
+  const isOfWriter = isInProgress && promisedEpoch === writerEpoch && !hasLaterFile
+  return new Map(isOfWriter && committedTxid <= lastTxid ? [[firstTxid, committedTxid]] : [])
 }
 
 /**

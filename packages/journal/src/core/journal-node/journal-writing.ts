@@ -7,6 +7,7 @@ import type { JournalContext } from './journal-context.ts'
 import { abandonCurrent, checkRequest, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan, RequestOf } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
+import { checkNotOverwritten } from './overwritten-segment.ts'
 import { checkNoRivals, clearWay, dismissRivals } from './segment-overlaps.ts'
 
 type WritingMethod =
@@ -48,6 +49,7 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
     ...checkRequest(j, reqInfo),
     () => checkChosen(j, startTxId, reqInfo.epoch),
     () => closeCurrent(j, startTxId, endTxId),
+    () => checkNotOverwritten(j, startTxId),
     scanIfNeeded(startTxId),
     () => finalize(j, startTxId, endTxId),
   ],

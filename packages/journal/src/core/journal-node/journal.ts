@@ -70,11 +70,16 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   step(input: JournalInput): readonly JournalEffect[] {
     const effects = this.#context.effects.begin()
     if (input.kind === 'waits') this.#context.state.waitsFor = input.why
-    else if (input.kind === 'reopened') this.#context.state.proposed = input.proposed
+    else if (input.kind === 'reopened') this.#onReopened(input)
     else if (input.kind === 'call') this.#onCall(input)
     else this.#onOutcome(input.outcome)
     this.#startNext()
     return effects
+  }
+
+  #onReopened({ proposed, overwritten }: Extract<JournalInput, { kind: 'reopened' }>): void {
+    this.#context.state.proposed = proposed
+    this.#context.state.overwritten = overwritten
   }
 
   #onCall(input: Waiting): void {

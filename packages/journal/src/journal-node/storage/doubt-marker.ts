@@ -9,16 +9,10 @@
  */
 import { DiskError } from '@baton/runtime'
 import { describeDiskError } from './disk-doubt.ts'
-import { inProgressName, partName } from './jn-files.ts'
+import { copyName, inProgressName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 
 const MARKER_FILE = 'sync-failed'
-/**
- * After a failed sync, an in-progress segment is copied into a temporary file. That file is named
- * like an incomplete download of a recovery, so the next startup removes it if a crash leaves it
- * behind. Such a name contains an epoch, and this is one that no writer has.
- */
-const NO_EPOCH = 0
 
 export class DoubtMarker {
   readonly #directory: JournalDirectory
@@ -65,7 +59,7 @@ export async function rewriteInProgress(
   firstTxid: number,
 ): Promise<void> {
   const path = directory.path(inProgressName(firstTxid))
-  const aside = directory.path(partName(firstTxid, NO_EPOCH))
+  const aside = directory.path(copyName(firstTxid))
   directory.logger.warn({ path }, 'a sync failed: rewriting the in-progress segment')
   await directory.removeIfThere(aside)
   await directory.copy(path, aside)

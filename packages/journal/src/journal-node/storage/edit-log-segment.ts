@@ -6,9 +6,10 @@
  * cannot be retried because the kernel has marked the pages as clean. The file is therefore
  * reopened and truncated to the length that the last successful sync made durable.
  */
-import { DiskError, parentDirectory, withFile } from '@baton/runtime'
+import { DiskError, parentDirectory, unlessMissing, withFile } from '@baton/runtime'
 import type { Clock, Disk, DiskFile } from '@baton/runtime'
 import { encodeHeader, OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
+import { BatchEnds } from './batch-ends.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 
 /** A segment file grows in steps of this size (Java `MIN_PREALLOCATION_LENGTH`). */
@@ -45,6 +46,8 @@ export class EditLogSegment {
   #sizeBytes: number
   readonly #growthBytes: number
   readonly #clock: SegmentOptions['clock']
+  readonly #batchEnds = new BatchEnds()
+  #isOverwritten = false
 
   private constructor(disk: Disk, file: DiskFile, headerBytes: number, options: SegmentOptions) {
     this.#disk = disk
@@ -94,12 +97,39 @@ export class EditLogSegment {
       this.#endBytes = end
       if (isSynced) this.#durableBytes = end
     } catch (error) {
+      await this.tryVerify()
       return this.#undo(error)
     }
     const loss = this.#lossOfName()
-    if (loss === undefined) return
+    if (loss === undefined) return this.#batchEnds.add(records, end)
     await this.abandon()
     throw new DiskDoubt(loss)
+  }
+
+  /** True once a check has found that the file at the segment's path lacks appended edits. */
+  get isOverwritten(): boolean {
+    return this.#isOverwritten
+  }
+
+  /**
+   * Updates `isOverwritten`, and may run beside an append. Only the content counts, so a program that
+   * reads, touches or deletes the file causes no alarm, and neither does a slow disk.
+   */
+  async #verify(): Promise<void> {
+    const ends = this.#batchEnds
+    const isIntact = this.#file.isAtPath()
+      ? await ends.areIn(this.#file)
+      : await withFile(this.#disk, this.path, 'read', file => ends.areIn(file)).catch(unlessMissing)
+    this.#isOverwritten ||= isIntact === false
+  }
+
+  /** Like `#verify`, for a caller that leaves the report of a failing disk to the writes. */
+  async tryVerify(): Promise<void> {
+    try {
+      await this.#verify()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+    }
   }
 
   async #padInParts(from: number): Promise<void> {
@@ -131,13 +161,14 @@ export class EditLogSegment {
     }
   }
 
-  /** Truncates the file after its last op, then syncs and closes it. */
+  /** Truncates the file after its last op, unless it was overwritten. Then syncs and closes it. */
   async close(): Promise<void> {
     try {
+      await this.#verify()
       // A file that has replaced this one may lack edits, and must not get the finalized name.
       const loss = this.#lossOfName()
       if (loss !== undefined) throw loss
-      await this.#file.truncate(this.#endBytes)
+      if (!this.#isOverwritten) await this.#file.truncate(this.#endBytes)
       await this.#sync()
       await this.#file.close()
     } catch (error) {
@@ -148,6 +179,7 @@ export class EditLogSegment {
   /** Syncs and closes the file without removing its padding. */
   async abandon(): Promise<void> {
     try {
+      await this.#verify()
       if (this.#durableBytes < this.#endBytes) await this.#sync()
       await this.#file.close()
     } catch (error) {

@@ -27,8 +27,16 @@ export const TRASH = '.trash'
 export const OVERLAPPED = '.overlapped'
 /** The suffix that a purge by Hadoop's JournalNode gives to in-progress segments. */
 export const STALE = '.stale'
-/** The suffixes that JournalNodes give to in-progress segments. Earlier releases used the last. */
-const ASIDE = new Set([EMPTY, CORRUPT, TRASH, STALE, OVERLAPPED, '.superseded'])
+/** The suffix of an in-progress segment that had more edits than the copy that replaced it. */
+export const SUPERSEDED = '.superseded'
+/** The suffixes that JournalNodes give to in-progress segments, and that a purge removes. */
+const ASIDE = new Set([EMPTY, CORRUPT, TRASH, STALE, OVERLAPPED, SUPERSEDED])
+/** With a number, this takes the place of `SUPERSEDED` if the additional edits were committed. */
+export const CONFLICT = '.conflict'
+
+export function isConflictName(name: string): boolean {
+  return /^edits_inprogress_\d+\.conflict\.\d+$/.test(name)
+}
 
 const TXID_DIGITS = 19
 
@@ -66,6 +74,14 @@ export function fetchedName(firstTxid: number, epoch: number): string {
 
 export function partName(firstTxid: number, epoch: number): string {
   return `${fetchedName(firstTxid, epoch)}.part`
+}
+
+/**
+ * Returns the name under which an in-progress segment is copied. It is that of an incomplete download
+ * in an epoch that no writer has, so the next startup removes the file if a crash leaves it behind.
+ */
+export function copyName(firstTxid: number): string {
+  return partName(firstTxid, 0)
 }
 
 function digits(txid: number): string {

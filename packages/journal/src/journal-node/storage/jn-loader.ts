@@ -82,8 +82,11 @@ export class JournalLoader {
     for (const decision of decisions) {
       for (const data of await this.#validateDecision(decision, segments)) accepted.push(data)
     }
+    const newestTxid = segments.at(-1)?.firstTxid ?? Infinity
+    const hasLaterFile = files.some(({ firstTxid }) => firstTxid > newestTxid)
     return {
       info,
+      ...(hasLaterFile && { hasLaterFile }),
       ...(await this.#readEpochs(segments.length > 0)),
       segments,
       ...(rivals.length > 0 ? { rivals } : {}),

@@ -224,9 +224,14 @@ export class JournalDirectory {
   /** Frees a name in `current` that an operator's file may have, by appending `.kept.<number>`. */
   async keepAside(name: string): Promise<void> {
     if (!(await this.exists(this.path(name)))) return
+    return this.moveAside(name, await this.numberedSuffix(name, '.kept'))
+  }
+
+  /** Returns `suffix` with the first number that gives `name` an unused name in `current`. */
+  async numberedSuffix(name: string, suffix: string): Promise<string> {
     for (let number = 1; ; number++) {
-      const suffix = `.kept.${number}`
-      if (!(await this.exists(this.path(name + suffix)))) return this.moveAside(name, suffix)
+      if (!(await this.exists(this.path(`${name}${suffix}.${number}`))))
+        return `${suffix}.${number}`
     }
   }
 

@@ -7,7 +7,7 @@ import type { Admit, Clock, DiskFile } from '@baton/runtime'
 import type { Listing, Segment } from '../../core/journal-node/inputs-and-effects.ts'
 import { findSegment, indexFrom } from '../../core/journal-node/segment-list.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
-import { parseEditsName, VERSION_FILE } from './jn-files.ts'
+import { isConflictName, parseEditsName, VERSION_FILE } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { isSegment, nameOf, toSegment } from './segment-files.ts'
 import type { FinalizedFile, SegmentFile, SegmentFiles } from './segment-files.ts'
@@ -45,9 +45,19 @@ export class OutsideChanges {
   #changeCount = 0
   #knownCount = 0
   readonly #inTurn = oneByOne()
+  #conflictFiles: readonly string[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
+  }
+
+  /** The names of the files with committed edits that the log has lost, as they were last listed. */
+  get conflictFiles(): readonly string[] {
+    return this.#conflictFiles
+  }
+
+  addConflictFile(name: string): void {
+    this.#conflictFiles = [...new Set(this.#conflictFiles).add(name)]
   }
 
   get #isLarge(): boolean {
@@ -126,13 +136,16 @@ export class OutsideChanges {
     if (!names.includes(VERSION_FILE)) return NO_DIFFERENCES
     const isThere = new Uint8Array(segments.length)
     const unknown: SegmentFile[] = []
+    const conflictFiles: string[] = []
     await inSlices(clock, names, name => {
       const file = parseEditsName(name)
+      if (file === undefined && isConflictName(name)) conflictFiles.push(name)
       if (!isSegment(file)) return
       const at = indexFrom(segments, file.firstTxid)
       if (isFileOf(segments[at], file)) isThere[at] = 1
       else if (name === nameOf(file)) unknown.push(file)
     })
+    this.#conflictFiles = conflictFiles
     const deleted = segments.filter((_, at) => isThere[at] === 0)
     if (deleted.length + unknown.length > 0) this.#changeCount += 1
     else this.#knownCount = changeCount

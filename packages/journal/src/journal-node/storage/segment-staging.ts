@@ -11,6 +11,11 @@ import type { JournalDirectory } from './journal-directory.ts'
 import { lastCommonTxid } from './segment-comparison.ts'
 import { clearTail, isSegment } from './segment-files.ts'
 
+export interface StagedSegment extends RestoredSegment {
+  /** True if the in-progress file here was overwritten, so that its edits prove nothing. */
+  readonly isOverwritten?: boolean
+}
+
 /** Passes the bytes of a segment to `append`, and resolves at their end. */
 export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise<void>
 
@@ -20,10 +25,10 @@ export type Download = (append: (bytes: Uint8Array) => Promise<void>) => Promise
  */
 export async function stageDownload(
   directory: JournalDirectory,
-  segment: RestoredSegment,
+  segment: StagedSegment,
   download: Download,
 ): Promise<string | undefined> {
-  const { firstTxid, lastTxid, isInProgress } = segment
+  const { firstTxid, lastTxid, isInProgress, isOverwritten } = segment
   await directory.refuseBrokenLink()
   const staging = await directory.staging()
   await directory.disk.makeDirectory(staging)
@@ -44,7 +49,8 @@ export async function stageDownload(
     else await clearTail(file, scan)
     return undefined
   })
-  if (damage === undefined && !isInProgress) damage = await findDifference(directory, path, segment)
+  if (damage === undefined && !isInProgress && !isOverwritten)
+    damage = await findDifference(directory, path, segment)
   if (damage !== undefined) await directory.remove(path)
   return damage
 }

@@ -1,6 +1,6 @@
 /**
  * Downloads the finalized segments that this JournalNode has missed, from each of the other
- * JournalNodes in turn (Java `JournalNodeSyncer`). If the journal is unformatted, for example after
+ * JournalNodes in turn (Java `JournalNodeSyncer`). It also repairs an overwritten segment. If the journal is unformatted, for example after
  * a disk loss, it runs `journal-restorer.ts` to copy the whole journal.
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
@@ -8,12 +8,14 @@ import type { GetEditLogManifestResponse, RemoteEditLog } from '@baton/hadoop'
 import { DiskError, formatAddress, inSlices, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
+import { isUnrepaired, unrepaired } from '../../core/journal-node/overwritten-segment.ts'
 import { needsFromPeer } from '../../core/journal-node/segment-overlaps.ts'
-import { segmentUrl } from '../../core/edit-log/segment-url.ts'
+import { segmentUrl, type HttpEndpoint } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
 import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
+import { EarlyRounds } from './early-rounds.ts'
 import { manifestOf } from './journal-peers.ts'
 import type { PeerTools } from './journal-peers.ts'
 import type { Quorum } from './quorum-members.ts'
@@ -34,6 +36,8 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
  * fetching missed segments, because the quorum lacks a member until the journal is restored.
  */
 const RESTORE_INTERVAL_MS = 3_000
+/** Between two rounds, the syncer looks this often whether the next one should begin early. */
+const LOOK_INTERVAL_MS = 500
 /** A round begins after this long even if the directory is still being listed. */
 const LISTING_WAIT_MS = 5_000
 const RPC_TIMEOUT_MS = 10_000
@@ -48,6 +52,7 @@ export class JournalNodeSyncer {
   readonly #abort = new AbortController()
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
+  readonly #earlyRounds = new EarlyRounds()
   /** The data that `restore` keeps from one attempt to restore the journal to the next. */
   readonly #memory: RestoreMemory = {}
 
@@ -71,7 +76,16 @@ export class JournalNodeSyncer {
     while (!signal.aborted) {
       await this.#round()
       const isBlank = journal.state.info === undefined
-      await sleep(clock, isBlank ? Math.min(RESTORE_INTERVAL_MS, intervalMs) : intervalMs, signal)
+      await this.#pause(isBlank ? Math.min(RESTORE_INTERVAL_MS, intervalMs) : intervalMs)
+    }
+  }
+
+  async #pause(pauseMs: number): Promise<void> {
+    const { clock, journal } = this.#options
+    const { signal } = this.#abort
+    for (let leftMs = pauseMs; leftMs > 0 && !signal.aborted; leftMs -= LOOK_INTERVAL_MS) {
+      await sleep(clock, Math.min(LOOK_INTERVAL_MS, leftMs), signal)
+      if (this.#earlyRounds.take(journal.state, clock.now())) return
     }
   }
 
@@ -91,11 +105,12 @@ export class JournalNodeSyncer {
   async #restore(): Promise<void> {
     const { journal, peers, others, logger, clock, config } = this.#options
     const { isRestored, majorityWaitMsMax } = config
-    if (!isRestored) return this.#waits(STAYS_BLANK)
+    const why = journal.storage.whyNotCreated ?? (isRestored ? undefined : STAYS_BLANK)
+    if (why !== undefined) return this.#waits(why)
     const tools = { ...this.#tools, logger, clock, majorityWaitMsMax }
     const restoration = await restore(tools, journal, peers, others, this.#memory)
-    const { why, dueMs } = restoration.kind === 'waiting' ? restoration : {}
-    this.#waits(why, dueMs)
+    const waiting = restoration.kind === 'waiting' ? restoration : undefined
+    this.#waits(waiting?.why, waiting?.dueMs)
   }
 
   #waits(why: string | undefined, dueMs?: number): void {
@@ -146,6 +161,7 @@ export class JournalNodeSyncer {
       firstProblem ??= { firstTxid: log.startTxId, lastTxid: log.endTxId, why }
       failedCount += 1
     }
+    await this.#repair(address, answer)
     if (firstProblem === undefined) return
     const fields = { from: formatAddress(address), ...firstProblem, failedCount }
     logger.warn(
@@ -165,23 +181,39 @@ export class JournalNodeSyncer {
     return needsFromPeer(state, startTxId, endTxId)
   }
 
+  /** Fetches the confirmed edits of an overwritten segment, which the peer may still be writing. */
+  async #repair(address: Address, endpoint: HttpEndpoint): Promise<void> {
+    const { journal, logger } = this.#options
+    const { firstTxid, lastTxid } = unrepaired(journal.state) ?? {}
+    if (firstTxid === undefined || lastTxid === undefined) return
+    const log = { startTxId: firstTxid, endTxId: lastTxid }
+    const why = await this.#fetch(address, endpoint, log, 'repairSegment').catch(reasonIfRefused)
+    if (why === undefined) return
+    logger.warn(
+      { from: formatAddress(address), firstTxid, lastTxid, why },
+      'a JournalNode has no good copy of the overwritten segment; the next one is asked',
+    )
+  }
+
   /** Downloads and installs a segment. Returns what is wrong with the peer's copy, if anything. */
   async #fetch(
     address: Address,
-    endpoint: { readonly httpPort: number; readonly fromURL?: string },
+    endpoint: HttpEndpoint,
     { startTxId, endTxId }: RemoteEditLog,
+    method: 'addFinalized' | 'repairSegment' = 'addFinalized',
   ): Promise<string | undefined> {
     const { journal, logger } = this.#options
     const { info } = journal.state
     if (info === undefined) return undefined
     const owner = { journalId: journal.id, namespace: { storageInfo: info } }
-    const url = segmentUrl(address.host, endpoint, owner, startTxId, false)
+    const url = segmentUrl(address.host, endpoint, owner, startTxId, method === 'repairSegment')
     if (url === undefined) return undefined
-    const staged = { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false }
+    const isOverwritten = isUnrepaired(journal.state, startTxId)
+    const staged = { firstTxid: startTxId, lastTxid: endTxId, isInProgress: false, isOverwritten }
     const damage = await stageSegment(this.#tools, journal.storage, url, staged)
     if (damage !== undefined) return damage
     const request = { startTxId, endTxId }
-    await journal.call({ method: 'addFinalized', request }, 'this JournalNode')
+    await journal.call({ method, request }, 'this JournalNode')
     journal.metrics.editLogsSynced += 1
     const from = formatAddress(address)
     logger.info({ from, firstTxid: startTxId, lastTxid: endTxId }, 'fetched a missing segment')

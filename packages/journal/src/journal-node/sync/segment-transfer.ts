@@ -1,7 +1,7 @@
 /** Downloads segments from other JournalNodes into `edits.sync`, from where they are installed. */
-import type { RestoredSegment } from '../../core/journal-node/inputs-and-effects.ts'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import type { JNStorage } from '../storage/jn-storage.ts'
+import type { StagedSegment } from '../storage/segment-staging.ts'
 
 /** The size limit of a download. NameNodes roll their logs long before a segment is this large. */
 const SEGMENT_BYTES_MAX = 64 * 1024 ** 3
@@ -16,7 +16,7 @@ export function stageSegment(
   { fetch, signal }: { readonly fetch: SegmentFetch; readonly signal: AbortSignal },
   storage: JNStorage,
   url: string,
-  segment: RestoredSegment,
+  segment: StagedSegment,
   progress?: { segmentHas(bytes: number): void; received(bytes: number): void },
 ): Promise<string | undefined> {
   const onLength = (bytes: number): void => progress?.segmentHas(bytes)

@@ -2,6 +2,7 @@
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
 import { lagTxnCount } from '../../core/journal-node/journal-state.ts'
+import { hasLeftSegment, unrepaired } from '../../core/journal-node/overwritten-segment.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import { PERCENTILES } from '../journal-metrics.ts'
 import type { Bean, JournalNodeView } from './journal-node-view.ts'
@@ -153,6 +154,9 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
     OutOfUse: outOfUse === undefined ? 0 : 1,
     DiskFull: journal.isDiskFull ? 1 : 0,
     DiskHung: journal.hungDisk === undefined ? 0 : 1,
+    SegmentOverwritten: unrepaired(state) === undefined ? 0 : 1,
+    SegmentLeft: hasLeftSegment(state) ? 1 : 0,
+    ConflictFiles: journal.storage.outsideChanges.conflictFiles.length,
     LeaseProbeAgeMillis: journal.leaseProbeAgeMs,
     TicketsOverdue: node.options.kerberos?.whyOverdue() === undefined ? 0 : 1,
     WebUnprotected: node.options.isWebUnprotected === true ? 1 : 0,

@@ -164,6 +164,40 @@ export const JOURNAL_NODE_RULES = defineRules([
       })),
   },
   {
+    name: 'journalnode-overwritten',
+    severity: 'warning',
+    check: showJournalFault,
+    stopsSwitchover: false,
+    find: view => [
+      ...withFault(view, 'overwritten').map(({ address }) => ({
+        ...about('journalnode', address),
+        why: `this JournalNode ${JOURNAL_FAULTS.overwritten.text}, so it accepts neither edits nor a new writer`,
+        remedy: `on ${hostOf(address)}: stop that program, such as the restore of a backup. Keep the JournalNode running, because it asks the others for the segment. If this finding stays, follow "A JournalNode's segment was overwritten" in deploy/runbook.md`,
+      })),
+      ...(view.isJournalLost ? [] : withFault(view, 'leftSegment')).map(({ address }) => ({
+        ...about('journalnode', address),
+        why: `this JournalNode ${JOURNAL_FAULTS.leftSegment.text}. It has its edits back, but accepts no more until the next segment begins`,
+        ...adviseNewSegment(view),
+      })),
+    ],
+  },
+  {
+    name: 'journalnode-kept-lost-edits',
+    severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
+    find: ({ journalNodes = [] }) =>
+      journalNodes
+        .filter(({ answer }) => valueOf(answer)?.conflictFileCount !== undefined)
+        .map(({ address }) => ({
+          ...about('journalnode', address),
+          why: 'this JournalNode has set aside committed edits that the edit log no longer has, so confirmed changes may be missing from HDFS. That happens if another JournalNode returns from an old copy',
+          remedy: `on ${hostOf(address)}: save the files edits_inprogress_*.conflict.* below dfs.journalnode.edits.dir, and follow "A JournalNode has kept lost edits" in deploy/runbook.md`,
+          never: 'give such a file its old name back: later edits may have the same txids',
+          reason: { kind: 'ofRule' },
+        })),
+  },
+  {
     name: 'journalnode-restarted',
     severity: 'warning',
     check: showJournalFault,
@@ -172,10 +206,7 @@ export const JOURNAL_NODE_RULES = defineRules([
       (view.isJournalLost ? [] : withFault(view, 'restarted')).map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.restarted.text}, so it accepts no edits until the next segment begins`,
-        remedy: mayRoll(view)
-          ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
-          : 'wait: a new segment begins within dfs.ha.log-roll.period, once a NameNode is active and out of safe mode',
-        never: 'restart a working JournalNode before that: the active NameNode would shut down',
+        ...adviseNewSegment(view),
       })),
   },
   {
@@ -213,6 +244,15 @@ export const JOURNAL_NODE_RULES = defineRules([
         })),
   },
 ])
+
+function adviseNewSegment(view: View): Pick<Found, 'remedy' | 'never'> {
+  return {
+    remedy: mayRoll(view)
+      ? `begin a new segment with ${ROLL}, or wait up to dfs.ha.log-roll.period for the standby to do so`
+      : 'wait: a new segment begins within dfs.ha.log-roll.period, once a NameNode is active and out of safe mode',
+    never: 'restart a working JournalNode before that: the active NameNode would shut down',
+  }
+}
 
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)
