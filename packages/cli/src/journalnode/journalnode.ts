@@ -57,13 +57,13 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
 async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadConfiguration(io, generic)
   // Warn if no configuration was found. Every key has a default, so the JournalNode would otherwise
-  // start silently and store its edits under /tmp, which is the default location.
+  // start silently.
   const hint = await missingConfigurationHint(io, generic)
   if (hint !== '') printWarnings(io, [hint.trimEnd()])
   if (conf.sourceOf(EDITS_DIR) === 'default') {
-    const where = `journals are kept in ${conf.get(EDITS_DIR)} (the Hadoop default)`
+    const where = `${conf.get(EDITS_DIR)} (the Hadoop default)`
     printWarnings(io, [
-      `${EDITS_DIR} is not set: ${where}. Files in /tmp may be deleted at a reboot`,
+      `${EDITS_DIR} is not set: no new journal is created in ${where}. A journal that is already there still opens, but a reboot may delete it. Set that key, and move the journal there`,
     ])
   }
   const config = readJournalNodeSettings(conf, text => printWarnings(io, [text]))

@@ -64,7 +64,7 @@ test('a JournalNode without a configuration warns at startup and names its edits
   const started = (key: string) => run([...argv, '-D', `${key}=${directory}`], { io: { onSignal } })
   const { stderr } = await started('hadoop.tmp.dir')
   expect(stderr).toContain(`WARN: ${HINT}`)
-  const where = 'edits.dir is not set: journals are kept in /tmp/hadoop/dfs/journalnode/'
+  const where = 'edits.dir is not set: no new journal is created in /tmp/hadoop/dfs/journalnode/'
   expect(stderr).toContain(where)
   expect(await started('dfs.journalnode.edits.dir')).toEqual({ rc: 0, stdout: '', stderr: '' })
 })
