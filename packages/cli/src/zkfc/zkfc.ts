@@ -71,7 +71,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
       readJvmCounters: createJvmCounterReader(disk),
-      whyUnwritable: createDirectoryCheck(disk),
+      examineDirectory: createDirectoryCheck(disk),
       stdout: io.stdout,
       stderr: io.stderr,
       readLine: io.readLine,

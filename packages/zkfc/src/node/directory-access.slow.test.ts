@@ -7,13 +7,15 @@ import {
   mkdtempSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
-import { createDirectoryCheck, whyUnwritable } from './directory-access.ts'
+import { createDirectoryCheck, examineDirectory } from './directory-access.ts'
 
 const mayMount = !execaSync('unshare', ['-m', 'true'], { reject: false }).failed
 const isRoot = process.getuid() === 0
+const whyUnwritable = async (pid, directory) => (await examineDirectory(pid, directory)).fault
 
 /** Other users may not enter the temporary directory of the tests. */
 function makeDirectory() {
@@ -34,6 +36,26 @@ test('a missing directory is a fault only while the process runs', async () => {
   expect(await whyUnwritable(ended.pid, `${top}/name`)).toBeUndefined()
 })
 
+test('only an in-progress segment that Hadoop would refuse counts as one without a header', async () => {
+  const top = makeDirectory()
+  const padding = Buffer.alloc(1024, 0xff)
+  const files = {
+    edits_inprogress_1: padding,
+    edits_inprogress_2: Buffer.alloc(1024),
+    edits_inprogress_3: Buffer.from('ffff', 'hex'),
+    edits_inprogress_4: Buffer.from('ffffffbd00000000', 'hex'),
+    edits_inprogress_5: '',
+    'edits_inprogress_6.corrupt': padding,
+    'edits_7-8': padding,
+  }
+  for (const [name, bytes] of Object.entries(files)) writeFileSync(`${top}/name/${name}`, bytes)
+  const { headerless } = await examineDirectory(process.pid, `${top}/link`)
+  expect(headerless).toEqual([1, 2, 3].map(txid => `edits_inprogress_${txid}`))
+  // A file that cannot be opened, for example because it was just renamed, proves nothing.
+  symlinkSync('gone', `${top}/name/edits_inprogress_9`)
+  expect(await examineDirectory(process.pid, `${top}/link`)).toEqual({})
+})
+
 test.each([
   ['java', 'the directory is gone'],
   ['haproxy', undefined],
@@ -44,16 +66,16 @@ test.each([
   onTestFinished(() => void child.kill())
   await once(child.stdout, 'data')
   const check = createDirectoryCheck({ inThread: run => run() })
-  expect(await check(child.pid, `${top}/missing`)).toBe(fault)
+  expect((await check(child.pid, `${top}/missing`)).fault).toBe(fault)
 })
 
 test('the checking process survives if it has too few file descriptors to start a child', async () => {
   const program = `
-    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
     const { openSync } = await import('node:fs')
     const { throws } = await import('node:assert')
     throws(() => { for (;;) openSync('/dev/null') }, { code: 'EMFILE' })
-    console.log(String(await whyUnwritable(process.pid, '${makeDirectory()}/missing')))`
+    console.log(String((await examineDirectory(process.pid, '${makeDirectory()}/missing')).fault))`
   const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
   const { stdout } = await execa('sh', ['-c', 'ulimit -n 512 && exec "$@"', 'sh', ...node])
   expect(stdout).toBe('undefined')
@@ -70,8 +92,8 @@ test.runIf(mayMount && existsSync('/dev/fuse'))(
     onTestFinished(() => void child.kill())
     await once(child.stdout, 'data')
     const program = `
-      const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
-      console.log(String(await whyUnwritable(${child.pid}, '${top}/name/current')))`
+      const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
+      console.log(String((await examineDirectory(${child.pid}, '${top}/name/current')).fault))`
     const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
     expect((await execa(process.execPath, flags)).stdout).toBe('undefined')
   },
@@ -98,10 +120,10 @@ test.each([
   chmodSync(`${top}/name`, mode)
   if (isRoot) chownSync(`${top}/name`, 1234, 1234)
   const program = `
-    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
     if (process.getuid() === 0) (process.setgid(1234), process.setuid(1234))
     const { pid, stdin } = (await import('node:child_process')).spawn('cat')
-    console.log(String(await whyUnwritable(pid, '${top}/name')))
+    console.log(String((await examineDirectory(pid, '${top}/name')).fault))
     stdin.end()`
   const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
   expect(execaSync(process.execPath, flags).stdout).toBe(String(fault))
@@ -118,8 +140,8 @@ test.runIf(isRoot)('a denial for the checking account is no fault of another acc
   onTestFinished(() => void child.kill())
   await once(child.stdout, 'data')
   const program = `
-    const { whyUnwritable } = await import('${new URL('directory-access.ts', import.meta.url)}')
-    console.log(String(await whyUnwritable(${child.pid}, '${top}/name')))`
+    const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
+    console.log(String((await examineDirectory(${child.pid}, '${top}/name')).fault))`
   const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program]
   const { stdout } = await execa('setpriv', ['--bounding-set=-dac_override', ...node])
   expect(stdout).toBe('undefined')

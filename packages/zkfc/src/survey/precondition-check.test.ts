@@ -3,16 +3,16 @@ import { nodeClock } from '@baton/runtime/node'
 import { expect, test, vi } from 'vitest'
 import { PreconditionCheck } from './precondition-check.ts'
 
-const createCheck = (text, whyUnwritable, clock = nodeClock) =>
+const createCheck = (text, examineDirectory, clock = nodeClock, entries = []) =>
   new PreconditionCheck({
     runtime: { clock },
     config: {},
-    local: { conf: Configuration.fromEntries([]) },
+    local: { conf: Configuration.fromEntries(entries) },
     others: [],
     access: { recent: { read: async () => ({ bean: { NameDirStatuses: text } }) } },
     servers: () => [],
     client: () => undefined,
-    whyUnwritable,
+    examineDirectory,
   })
 
 test.each([
@@ -33,8 +33,21 @@ test.each([
 ])('while the console asks every second, the controller checks %s', async (_, fault, count) => {
   let nowMs = 0
   const clock = Object.create(nodeClock, { now: { value: () => nowMs } })
-  const whyUnwritable = vi.fn(async () => fault)
-  const check = createCheck('{"active":{"/name":"IMAGE_AND_EDITS"}}', whyUnwritable, clock)
+  const examineDirectory = vi.fn(async () => ({ fault }))
+  const check = createCheck('{"active":{"/name":"IMAGE_AND_EDITS"}}', examineDirectory, clock)
   for (; nowMs < 30_000; nowMs += 1000) await check.run()
-  expect(whyUnwritable).toHaveBeenCalledTimes(count)
+  expect(examineDirectory).toHaveBeenCalledTimes(count)
 })
+
+test.each(['file:///shared/', 'file:/shared', '/shared'])(
+  'the shared edits in %s are required, and their newest segment may still lack its header',
+  async uri => {
+    const text = '{"active":{"/name":"IMAGE_AND_EDITS","/shared":"EDITS"}}'
+    const entries = [['dfs.namenode.shared.edits.dir', uri]]
+    const check = createCheck(text, async () => ({ headerless: ['file'] }), nodeClock, entries)
+    expect((await check.run()).editDirectories.inUse).toEqual([
+      { path: '/name', isRequired: false, headerless: ['file'] },
+      { path: '/shared', isRequired: true },
+    ])
+  },
+)

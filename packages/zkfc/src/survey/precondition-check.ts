@@ -5,9 +5,15 @@ import { NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
 import { formatAddress, within } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
-import { hasMissedUpgrade, lacksDirectories } from '../core/readiness/preconditions.ts'
+import {
+  hasMissedUpgrade,
+  lacksDirectories,
+  lacksWebPorts,
+} from '../core/readiness/preconditions.ts'
 import type {
+  DirectoryFacts,
   EditDirectories,
+  JournalWebPorts,
   Preconditions,
   StorageVersions,
 } from '../core/readiness/preconditions.ts'
@@ -16,6 +22,7 @@ import type { UnreachedMember } from '../core/readiness/takeover.ts'
 import { decodeJson } from '../storage/stored-json.ts'
 import { WriteAccess, type WriteAccessConfig } from '../zookeeper/write-access.ts'
 import type { SessionRuntime } from '../zookeeper/zk-session-io.ts'
+import { isWebPortClosed, type JournalWebPort } from './journal-web-ports.ts'
 import type { Sources } from './surveyor.ts'
 
 export interface PreconditionSources extends Pick<
@@ -27,8 +34,8 @@ export interface PreconditionSources extends Pick<
   readonly servers: () => readonly Address[]
   /** The id of the NameNode whose controller holds the lock. */
   readonly lockHolder: () => string | null
-  /** Says why our NameNode could not create a file in a directory, if that is certain. */
-  readonly whyUnwritable: (directory: string) => Promise<string | undefined>
+  /** Looks at a directory as our NameNode sees it. */
+  readonly examineDirectory: (directory: string) => Promise<DirectoryFacts | undefined>
 }
 
 const NAME_DIRECTORIES = nameNodeAttribute('NameNodeInfo', 'NameDirStatuses')
@@ -36,7 +43,7 @@ const LIMITS = { rpcTimeoutMs: TAKEOVER_CHECK_MS, connectTimeoutMs: TAKEOVER_CHE
 /**
  * The console asks every second, so a costly check that has found no obstacle rests for this time.
  * `versionRequest` waits for the namespace lock. The check of the directories adds a line to the
- * NameNode's log, and starts a process.
+ * NameNode's log, and starts a process. That of the web ports sends a request to each.
  */
 const AGAIN_MS = 10_000
 
@@ -45,9 +52,10 @@ export class PreconditionCheck {
   readonly #writeAccess: WriteAccess
   #directoriesDueMs = -Infinity
   #versionsDueMs = -Infinity
+  #webPortsDueMs = -Infinity
   // A query that hangs is not repeated, so it occupies at most one process, handler or request.
   readonly #askServers = shared(() => findUnreachedServers(this.#sources))
-  readonly #askJournalNodes = shared(() => findUnreachedJournalNodes(this.#sources))
+  readonly #askJournalNodes = shared(() => this.#readJournalNodes())
   readonly #askDirectories = shared(() => this.#readDirectories())
   readonly #askVersions = shared(() => this.#readVersions())
   readonly #askZnodes = shared(async () => {
@@ -69,7 +77,39 @@ export class PreconditionCheck {
       within(clock, TAKEOVER_CHECK_MS, this.#askVersions()),
       within(clock, TAKEOVER_CHECK_MS, this.#askZnodes()),
     ])
-    return { unreached: [...journalNodes, ...servers], editDirectories, versions, closedZnode }
+    const { journalWebPorts } = journalNodes
+    const unreached = [...journalNodes.unreached, ...servers]
+    return { unreached, editDirectories, journalWebPorts, versions, closedZnode }
+  }
+
+  async #readJournalNodes(): Promise<Pick<Preconditions, 'unreached' | 'journalWebPorts'>> {
+    const { journal, ipc } = this.#sources
+    const ports = journal?.askEachUsable(ipc, { limitMs: TAKEOVER_CHECK_MS }) ?? []
+    const answers = ports.map(async port => (await port) !== undefined)
+    const [unreached, journalWebPorts] = await Promise.all([
+      listUnreached(this.#sources, 'journalnode', journal?.journalNodes ?? [], answers),
+      this.#readWebPorts(ports),
+    ])
+    return { unreached, journalWebPorts }
+  }
+
+  /** A port whose test does not end in time counts as open. An obstacle is never remembered. */
+  async #readWebPorts(
+    ports: readonly Promise<JournalWebPort | undefined>[],
+  ): Promise<JournalWebPorts | undefined> {
+    const { runtime, access } = this.#sources
+    const { clock, network } = runtime
+    if (clock.now() < this.#webPortsDueMs) return undefined
+    const ifClosed = async (port: JournalWebPort | undefined): Promise<string | undefined> =>
+      port && (await isWebPortClosed({ access, network }, port))
+        ? formatAddress(port.address)
+        : undefined
+    const found = await Promise.all(
+      ports.map(port => within(clock, TAKEOVER_CHECK_MS, port.then(ifClosed))),
+    )
+    const facts = { closed: found.filter(one => one !== undefined), journalNodeCount: ports.length }
+    if (!lacksWebPorts(facts)) this.#webPortsDueMs = clock.now() + AGAIN_MS
+    return facts
   }
 
   /** An obstacle is never remembered, so that its repair counts at once. */
@@ -110,11 +150,6 @@ function shared<T>(query: () => Promise<T>): () => Promise<T> {
   return () => (running ??= query().finally(() => (running = undefined)))
 }
 
-function findUnreachedJournalNodes(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
-  const answers = s.journal?.askEachUsable(s.ipc, { limitMs: TAKEOVER_CHECK_MS }) ?? []
-  return listUnreached(s, 'journalnode', s.journal?.journalNodes ?? [], answers)
-}
-
 /** A server that accepts the connection is reached, even if it is too busy to answer. */
 function findUnreachedServers(s: PreconditionSources): Promise<readonly UnreachedMember[]> {
   const tools = withTls(s.runtime, s.config.tls)
@@ -146,14 +181,17 @@ async function readEditDirectories(s: PreconditionSources): Promise<EditDirector
   const { conf, web: url } = s.local
   const text = (await fetchText({ access: s.access, url }, NAME_DIRECTORIES)) ?? ''
   const { active } = decodeJson<{ active: object }>(text) ?? {}
-  const required = conf
-    .getTrimmedStrings('dfs.namenode.edits.dir.required')
-    .map(uri => uri.replace(/^file:(?:\/\/)?|\/+$/g, ''))
+  const pathsIn = (key: string): readonly string[] =>
+    conf.getTrimmedStrings(key).map(uri => uri.replace(/^file:(?:\/\/)?|\/+$/g, ''))
+  const sharedPaths = pathsIn('dfs.namenode.shared.edits.dir')
+  const required = [...pathsIn('dfs.namenode.edits.dir.required'), ...sharedPaths]
   const inUse = []
   for (const [path, type] of Object.entries(active ?? {})) {
     if (typeof type !== 'string' || !type.includes('EDITS')) continue
-    const fault = await s.whyUnwritable(`${path}/current`)
-    inUse.push({ path, isRequired: required.includes(path), fault })
+    const { fault, headerless } = (await s.examineDirectory(`${path}/current`)) ?? {}
+    // In a shared directory, the active NameNode may be about to write that header.
+    const own = !sharedPaths.includes(path) && { headerless }
+    inUse.push({ path, isRequired: required.includes(path), fault, ...own })
   }
   return { inUse, countMin: conf.getInt('dfs.namenode.edits.dir.minimum', 1) }
 }

@@ -42,6 +42,7 @@ import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 import { findUnresolved, lookUp } from './journal-names.ts'
+import type { JournalWebPort } from './journal-web-ports.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
 import { fetchSafeModeCause, fetchSafeModeFacts } from './safe-mode-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
@@ -58,8 +59,8 @@ export interface SurveyedQuorum {
   readonly configured: readonly Address[]
   /** Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. */
   awaitUsableMajority(ipc: IpcClient, limits: Limits): Promise<Result<unknown>>
-  /** Says for each of `journalNodes` whether it would count for such a majority. */
-  askEachUsable(ipc: IpcClient, limits: Limits): readonly Promise<boolean>[]
+  /** Returns the web port of each of `journalNodes` that would count for such a majority. */
+  askEachUsable(ipc: IpcClient, limits: Limits): readonly Promise<JournalWebPort | undefined>[]
   /** Returns the state of each JournalNode, or undefined for one that does not report it. */
   survey(
     ipc: IpcClient,

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { renameSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { Teardown, until } from '../../../support/child.ts'
 import { HadoopCluster } from '../../../support/hadoop-cluster.ts'
@@ -12,23 +12,39 @@ import { openLocalSegments, PADDING } from './local-segments.ts'
  */
 const PREALLOCATED_BYTES = 1024 * 1024
 
+async function startWithoutHeader(kind) {
+  const teardown = new Teardown()
+  onTestFinished(() => teardown.run())
+  const journalNodes = [kind, kind, kind] as const
+  const cluster = await HadoopCluster.start({ teardown, coordination: kind, journalNodes })
+  await cluster.startControllers({ nn1: kind, nn2: kind })
+  await until('nn1 writes', () => cluster.probe.makeDirectory('nn1', '/before'))
+
+  await cluster.nameNodes.get('nn1').kill()
+  const [segment] = openLocalSegments(cluster, 'nn1')
+  writeFileSync(segment, Buffer.alloc(PREALLOCATED_BYTES, PADDING))
+  await cluster.untilActive('nn2')
+  const returned = await cluster.startNameNode('nn1')
+  await cluster.untilStandby('nn1')
+  return { cluster, segment, returned }
+}
+
+test('status names a local segment without a header, and after its advice the takeover works', async () => {
+  const { cluster, segment, returned } = await startWithoutHeader('baton')
+  const status = async () => (await cluster.baton('status', [])).stdout
+  await until('status names the file', async () => (await status()).includes(segment))
+  renameSync(segment, `${segment}.corrupt`)
+  await until('status promises', async () => (await status()).includes('nn1 can take over'))
+  await cluster.nameNodes.get('nn2').kill()
+  await cluster.untilActive('nn1')
+  expect(await cluster.probe.exists('nn1', '/before')).toBe(true)
+  expect(returned.exitCode).toBeUndefined()
+})
+
 test.each(['java', 'baton'] as const)(
   'a local segment without a header ends its NameNode once, and no edit is lost (%s)',
   async kind => {
-    const teardown = new Teardown()
-    onTestFinished(() => teardown.run())
-    const journalNodes = [kind, kind, kind] as const
-    const cluster = await HadoopCluster.start({ teardown, coordination: kind, journalNodes })
-    await cluster.startControllers({ nn1: kind, nn2: kind })
-    await until('nn1 writes', () => cluster.probe.makeDirectory('nn1', '/before'))
-
-    await cluster.nameNodes.get('nn1').kill()
-    const [segment] = openLocalSegments(cluster, 'nn1')
-    writeFileSync(segment, Buffer.alloc(PREALLOCATED_BYTES, PADDING))
-    await cluster.untilActive('nn2')
-    const returned = await cluster.startNameNode('nn1')
-    await cluster.untilStandby('nn1')
-
+    const { cluster, returned } = await startWithoutHeader(kind)
     await cluster.nameNodes.get('nn2').kill()
     const hasDecided = async () =>
       returned.exitCode !== undefined || (await cluster.probe.state('nn1')) === 'active'

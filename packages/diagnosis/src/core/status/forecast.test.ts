@@ -339,6 +339,8 @@ test('a controller that does not check its links keeps its promise under a named
 
 test.each([
   ['nameDirectories', 'repair that disk'],
+  ['localSegment', 'add .corrupt'],
+  ['journalWebPorts', 'connect to these ports'],
   ['upgrade', '-bootstrapStandby'],
   ['electionAcl', 'setAcl'],
   ['breadcrumbAcl', 'setAcl'],

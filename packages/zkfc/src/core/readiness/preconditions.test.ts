@@ -4,7 +4,7 @@ import { addPreconditions } from './preconditions.ts'
 const READY = { isPossible: true, isConfirmed: true, obstacles: [] }
 const judge = facts => addPreconditions('nn2', READY, { unreached: [], ...facts })
 
-/** A directory can be written (+) or not (-). If it is required, it is R or X. */
+/** A directory can be written (+) or not (-). If it is required, it is R or X. H lacks a header. */
 test.each([
   ['', 1, true],
   ['+', 1, true],
@@ -16,11 +16,15 @@ test.each([
   ['X+', 1, false],
   ['R-', 1, false],
   ['R-+', 1, true],
+  ['H', 1, false],
+  ['H+', 1, true],
+  ['H-', 1, false],
 ])('with the directories "%s" and a minimum of %i, isPossible is %s', (states, countMin, isOk) => {
   const inUse = [...states].map((state, at) => ({
     path: `/name${at}`,
     isRequired: 'RX'.includes(state),
     fault: '-X'.includes(state) ? 'read-only file system' : undefined,
+    headerless: state === 'H' ? ['edits_inprogress_1'] : [],
   }))
   expect(judge({ editDirectories: { inUse, countMin } }).isPossible).toBe(isOk)
 })
@@ -32,6 +36,27 @@ test.each([
 ])('a standby with the cTime %i beside one of 7 has the obstacles %j', (ownCTime, kinds) => {
   const { obstacles } = judge({ versions: { ownCTime, activeCTime: 7, activeId: 'nn1' } })
   expect(obstacles.map(({ kind }) => kind)).toEqual(kinds)
+})
+
+test('a missing header is an obstacle only for a standby, because a writer may be about to add it', () => {
+  const inUse = [{ path: '/name', isRequired: false, headerless: ['edits_inprogress_1'] }]
+  const facts = { unreached: [], editDirectories: { inUse, countMin: 1 } }
+  expect(judge(facts).obstacles).toEqual([
+    { kind: 'localSegment', text: 'nn2 has no valid header in /name/current/edits_inprogress_1' },
+  ])
+  const obstacles = [{ kind: 'election', text: 'nn2 is not a standby' }]
+  expect(addPreconditions('nn2', { ...READY, obstacles }, facts).obstacles).toEqual(obstacles)
+})
+
+test.each([
+  [0, 0, true],
+  [1, 3, true],
+  [2, 3, false],
+  [2, 4, true],
+  [3, 5, false],
+])('with %i of %i web ports closed, isPossible is %s', (count, journalNodeCount, isPossible) => {
+  const closed = Array.from({ length: count }, (_, at) => `jn${at}:8480`)
+  expect(judge({ journalWebPorts: { closed, journalNodeCount } }).isPossible).toBe(isPossible)
 })
 
 test('unknown facts and members that are not reached are no obstacle', () => {

@@ -5,6 +5,8 @@
  *
  * | obstacle        | the takeover would fail or serve no data, because                          |
  * | nameDirectories | the NameNode cannot begin a segment in its own directories, so it exits    |
+ * | localSegment    | an in-progress segment there has no header, so the NameNode exits once     |
+ * | journalWebPorts | the NameNode may find no JournalNode to download edits from, and then exits |
  * | upgrade         | the NameNode has missed an upgrade, so the DataNodes cannot register there |
  * | electionAcl     | an ACL forbids the controller to create the lock                           |
  * | breadcrumbAcl   | an ACL forbids it to overwrite the breadcrumb, which a step-down deletes   |
@@ -18,6 +20,7 @@ import type { TakeoverVerdict, UnreachedMember } from './takeover.ts'
 export interface Preconditions {
   readonly unreached: readonly UnreachedMember[]
   readonly editDirectories: EditDirectories | undefined
+  readonly journalWebPorts?: JournalWebPorts | undefined
   readonly versions: StorageVersions | undefined
   readonly closedZnode: ClosedZnode | undefined
 }
@@ -28,14 +31,29 @@ export interface ClosedZnode {
   readonly path: string
 }
 
-/** The directories in which the running NameNode keeps its own copy of the edits. */
+export interface JournalWebPorts {
+  /** The web ports that this host cannot connect to, although their JournalNodes answer its calls. */
+  readonly closed: readonly string[]
+  readonly journalNodeCount: number
+}
+
+/** What a look at a directory of the NameNode has shown for certain. */
+export interface DirectoryFacts {
+  /** Why the NameNode could not create a file there. */
+  readonly fault?: string | undefined
+  /** The names of the in-progress segments that have no valid header. */
+  readonly headerless?: readonly string[] | undefined
+}
+
+export interface EditDirectory extends DirectoryFacts {
+  readonly path: string
+  /** Hadoop always requires a shared directory (Hadoop 3.4.3 `FSNamesystem.getRequiredNamespaceEditsDirs`). */
+  readonly isRequired: boolean
+}
+
+/** The directories to which the running NameNode writes its edits, including a shared one. */
 export interface EditDirectories {
-  readonly inUse: readonly {
-    readonly path: string
-    readonly isRequired: boolean
-    /** Why the NameNode could not create a file there, if that is certain. */
-    readonly fault: string | undefined
-  }[]
+  readonly inUse: readonly EditDirectory[]
   /** The value of `dfs.namenode.edits.dir.minimum`. */
   readonly countMin: number
 }
@@ -51,37 +69,71 @@ export interface StorageVersions {
 export function addPreconditions(
   id: string,
   verdict: TakeoverVerdict,
-  { unreached, editDirectories, versions, closedZnode }: Preconditions,
+  { unreached, editDirectories, journalWebPorts, versions, closedZnode }: Preconditions,
 ): TakeoverVerdict {
-  const ofStorage = editDirectories ? checkDirectories(id, editDirectories) : []
+  const isOutOfElection = verdict.obstacles.some(({ kind }) => kind === 'election')
+  const ofActivation = [
+    ...(editDirectories ? checkDirectories(id, editDirectories, isOutOfElection) : []),
+    ...(journalWebPorts ? checkWebPorts(id, journalWebPorts) : []),
+  ]
   const found = [
-    ...ofStorage,
+    ...ofActivation,
     ...(versions ? checkUpgrade(id, versions) : []),
     // A controller that may not even read, or has no session, has an obstacle that says so.
-    ...(verdict.obstacles.some(({ kind }) => kind === 'election') ? [] : checkAcl(id, closedZnode)),
+    ...(isOutOfElection ? [] : checkAcl(id, closedZnode)),
   ]
   return {
     ...verdict,
     isPossible: verdict.isPossible && found.length === 0,
     obstacles: [...found, ...verdict.obstacles],
     unreached,
-    ...(ofStorage.length > 0 && { mayFailWithLock: true }),
+    ...(ofActivation.length > 0 && { mayFailWithLock: true }),
   }
 }
 
+const isUnwritable = ({ fault }: EditDirectory): boolean => fault !== undefined
+/** Hadoop 3.4.3 `FileJournalManager.recoverUnfinalizedSegments` fails for such a directory. */
+const failsRecovery = (one: EditDirectory): boolean => isUnwritable(one) || !!one.headerless?.length
+
 /** Hadoop 3.4.3 `JournalSet.mapJournalsAndReportErrors` and `NameNodeResourcePolicy`. */
-export function lacksDirectories({ inUse, countMin }: EditDirectories): boolean {
-  const faulty = inUse.filter(({ fault }) => fault !== undefined)
-  const redundant = inUse.filter(({ isRequired }) => !isRequired)
-  const leftCount = redundant.filter(({ fault }) => fault === undefined).length
-  return faulty.some(({ isRequired }) => isRequired || leftCount < countMin)
+export function lacksDirectories(
+  { inUse, countMin }: EditDirectories,
+  isLost = failsRecovery,
+): boolean {
+  const leftCount = inUse.filter(one => !one.isRequired && !isLost(one)).length
+  return inUse.filter(isLost).some(({ isRequired }) => isRequired || leftCount < countMin)
 }
 
-function checkDirectories(id: string, directories: EditDirectories): readonly Obstacle[] {
-  if (!lacksDirectories(directories)) return []
-  const faulty = directories.inUse.filter(({ fault }) => fault !== undefined)
-  const paths = faulty.map(({ path, fault }) => `${path} (${fault})`).join(' or ')
-  return [{ kind: 'nameDirectories', text: `${id} cannot write to ${paths}` }]
+/** `mayWrite` is true if the NameNode may be active. Each segment then begins without a header. */
+function checkDirectories(
+  id: string,
+  directories: EditDirectories,
+  mayWrite: boolean,
+): readonly Obstacle[] {
+  const { inUse } = directories
+  if (lacksDirectories(directories, isUnwritable)) {
+    const paths = inUse.filter(isUnwritable).map(({ path, fault }) => `${path} (${fault})`)
+    return [{ kind: 'nameDirectories', text: `${id} cannot write to ${paths.join(' or ')}` }]
+  }
+  if (mayWrite || !lacksDirectories(directories)) return []
+  const files = inUse.flatMap(({ path, headerless = [] }) =>
+    headerless.map(name => `${path}/current/${name}`),
+  )
+  return [{ kind: 'localSegment', text: `${id} has no valid header in ${files.join(' and ')}` }]
+}
+
+/**
+ * A NameNode asks a majority for its segments, and downloads each from any of them. So it is sure to
+ * find a source unless the closed ports can make up that majority.
+ */
+export function lacksWebPorts({ closed, journalNodeCount }: JournalWebPorts): boolean {
+  return closed.length > journalNodeCount / 2
+}
+
+function checkWebPorts(id: string, ports: JournalWebPorts): readonly Obstacle[] {
+  if (!lacksWebPorts(ports)) return []
+  const text = `the host of ${id} cannot connect to the JournalNodes' web ports ${ports.closed.join(', ')}`
+  return [{ kind: 'journalWebPorts', text }]
 }
 
 /**

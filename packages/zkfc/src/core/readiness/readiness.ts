@@ -47,6 +47,8 @@ export interface Obstacle {
     | 'edits'
     | 'disk'
     | 'nameDirectories'
+    | 'localSegment'
+    | 'journalWebPorts'
     | 'upgrade'
     | 'electionAcl'
     | 'breadcrumbAcl'

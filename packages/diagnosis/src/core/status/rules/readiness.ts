@@ -204,6 +204,16 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
     remedy: `on ${host}: read dmesg, and repair that disk or the rights of the directory. If you have to unmount the disk, restart ${id} afterwards`,
     never: `fail over before that: ${id} would exit`,
   }),
+  localSegment: (_, { id, host }, { text }) => ({
+    why: `${text}, so it would exit in a failover. A NameNode leaves such a file if it is killed while it begins a segment`,
+    remedy: `on ${host}: add .corrupt to the name of that file. ${id} needs no restart, and reads its edits from the shared edit log`,
+    never: `fail over before that: ${id} would exit`,
+  }),
+  journalWebPorts: (view, { id, host }, { text }) => ({
+    why: `${text}. A NameNode downloads edits there, and exits in a failover if it cannot`,
+    remedy: `let ${host} connect to these ports: check ${firewallOf(view, host)}, and the address that the JournalNodes' web ports listen on`,
+    never: `fail over before that: ${id} may exit`,
+  }),
   upgrade: (view, { id, host }, { text }) => ({
     why: `${text}, so the upgraded DataNodes cannot register with it`,
     remedy: `on ${host}: stop ${id}, run ${commandToBootstrap(view, host)} as its user, and start it again. Then restart the DataNodes that it does not list`,
