@@ -181,7 +181,7 @@ export class NodeNetwork implements Network {
         }
         onError = (error: Error): void => settle(tlsError(error, address))
         socket.once('error', onError)
-        socket.once('secureConnect', () => settle(undefined))
+        socket.once('verified', () => settle(undefined))
       })
     })
   }

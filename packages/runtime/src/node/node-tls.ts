@@ -1,15 +1,16 @@
 /**
  * Adds TLS to connected sockets, using `node:tls`.
  *
- * This file verifies peers: the certificate chain must lead to a trusted certificate and be
- * currently valid, and the host name must match if that check is enabled. A connection is handed to
- * the caller only after these checks.
+ * This file verifies peers: the certificate must be trusted (`trust-store.ts`), and the host name
+ * must match if that check is enabled. A connection is handed to the caller only after these checks.
  */
 import { isIP, type Socket } from 'node:net'
-import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
-import { DEFAULT_CIPHERS, rootCertificates } from 'node:tls'
-import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls'
+import { checkServerIdentity, connect } from 'node:tls'
+import type { PeerCertificate, SecureContext, TLSSocket } from 'node:tls'
 import type { TlsOptions, TlsSource } from '../tls.ts'
+import { makeSecureContext } from './secure-context.ts'
+import { serveTls } from './tls-internals.ts'
+import { findTrustError } from './trust-store.ts'
 
 const HANDSHAKE_MS = 10_000
 /** Node accepts one connection in each turn, so a larger number makes any backlog shrink. */
@@ -20,30 +21,9 @@ const TLS_HANDSHAKE = 0x16
 const contexts = new WeakMap<TlsOptions, SecureContext>()
 
 function getSecureContext(options: TlsOptions): SecureContext {
-  const known = contexts.get(options)
-  if (known !== undefined) return known
-  const { key, certificates: cert, trusted, alsoTrusted, minVersion, maxVersion } = options
-  const ciphers = withJavaKeySizes(options.ciphers ?? DEFAULT_CIPHERS)
-  const ca = trusted ? [...trusted] : alsoTrusted && [...rootCertificates, ...alsoTrusted]
-  const given = { key, cert, ca, minVersion, maxVersion, ciphers, sessionIdContext: 'baton' }
-  const set = Object.entries(given).filter(([, value]) => value !== undefined)
-  const context = createSecureContext({
-    ...Object.fromEntries(set),
-    // Accept a certificate chain that ends at any trusted certificate, even if that certificate is
-    // an intermediate CA and not a self-signed root. Java does the same.
-    allowPartialTrustChain: true,
-  })
+  const context = contexts.get(options) ?? makeSecureContext(options)
   contexts.set(options, context)
   return context
-}
-
-/**
- * Sets OpenSSL's security level 1, which allows RSA keys from 1024 bits, as Java and Node 20 do.
- * Node 24.5 has raised the default to 2. A list with only suites of TLS 1.3 cannot carry a level.
- */
-function withJavaKeySizes(ciphers: string): string {
-  const isOnlyTls13 = ciphers.split(':').every(name => /^!?TLS_/.test(name))
-  return isOnlyTls13 || ciphers.includes('@SECLEVEL') ? ciphers : `${ciphers}:@SECLEVEL=1`
 }
 
 /** Throws if the key does not match its certificate or if no cipher suite is supported. */
@@ -55,19 +35,37 @@ export function checkTls(options: TlsOptions): void {
   }
 }
 
-/** Starts TLS on a socket connected to `host`. The result emits `secureConnect` or `error`. */
-export function connectSecurely(socket: Socket, host: string, options: TlsOptions): TLSSocket {
-  return connect({
-    socket,
+/**
+ * Starts TLS on a socket connected to `host`. The result emits `verified` or `error`. It must not be
+ * used before `verified`, because Node emits `secureConnect` for an untrusted server too.
+ */
+export function connectSecurely(tcp: Socket, host: string, options: TlsOptions): TLSSocket {
+  const socket = connect({
+    socket: tcp,
     host,
     servername: isIP(host) === 0 ? host : '',
     secureContext: getSecureContext(options),
-    checkServerIdentity: (_name: string, certificate: PeerCertificate) => {
-      if (options.checksServerName === false) return undefined
-      const fault = checkServerIdentity(host, certificate)
-      return fault && options.acceptsServerName?.(host, namesIn(certificate)) ? undefined : fault
-    },
+    // `verifyServer` makes both checks.
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
   })
+  return socket.once('secureConnect', () => {
+    verifyServer(socket, host, options).then(
+      () => socket.destroyed || socket.emit('verified'),
+      (error: Error) => socket.destroy(error),
+    )
+  })
+}
+
+async function verifyServer(socket: TLSSocket, host: string, options: TlsOptions): Promise<void> {
+  const certificate = socket.getPeerCertificate()
+  const error = await findTrustError(socket, 'server', options)
+  if (error !== undefined) throw error
+  // The owner of the connection would miss an end that has come during the check.
+  if (socket.readableEnded) throw new Error(CLOSED)
+  if (options.checksServerName === false) return
+  const fault = checkServerIdentity(host, certificate)
+  if (fault && options.acceptsServerName?.(host, namesIn(certificate)) !== true) throw fault
 }
 
 function namesIn({ subject, subjectaltname = '' }: PeerCertificate) {
@@ -95,7 +93,6 @@ export class TlsAcceptor {
   readonly #host: TlsAcceptorHost
   /** The sockets whose first message waits for its turn. */
   readonly #waiting: Socket[] = []
-  #server: { readonly of: TlsOptions; readonly server: Server } | undefined
 
   constructor(host: TlsAcceptorHost) {
     this.#host = host
@@ -134,47 +131,46 @@ export class TlsAcceptor {
     for (const socket of sockets) if (!socket.destroyed) this.#secure(socket, this.#host.tls())
   }
 
-  #secure(socket: Socket, options: TlsOptions): void {
+  /** Changed options have a context of their own, so clients cannot resume their earlier sessions. */
+  #secure(tcp: Socket, options: TlsOptions): void {
+    const remote = tcp.remoteAddress ?? ''
     try {
-      this.#getServer(options).emit('connection', socket)
+      const { clientAuth = 'none' } = options
+      const socket = serveTls(tcp, getSecureContext(options), clientAuth !== 'none')
+      this.#awaitHandshake(socket, remote, options)
     } catch (error) {
-      this.#host.onRefused(socket.remoteAddress ?? '', tlsFault(error))
-      socket.destroy()
+      this.#host.onRefused(remote, tlsFault(error))
+      tcp.destroy()
     }
   }
 
-  /**
-   * Returns the Node TLS server that performs the handshakes. When the keys or certificates change,
-   * a new server is created, so that clients cannot resume TLS sessions from before the change.
-   */
-  #getServer(options: TlsOptions): Server {
-    if (this.#server?.of === options) return this.#server.server
-    const clientAuth = options.clientAuth ?? 'none'
-    const server = createServer({
-      requestCert: clientAuth !== 'none',
-      rejectUnauthorized: false, // Checked below, to give a readable reason.
-      handshakeTimeout: HANDSHAKE_MS,
-    })
-    // Give the server our own TLS context through a private field of Node. There is no public way:
-    // `createServer` does not accept an existing context, and it lacks the option that our context
-    // uses to trust an intermediate certificate without its root.
-    Object.assign(server, { _sharedCreds: getSecureContext(options) })
-    server.on('secureConnection', socket => void this.#onSecured(socket, options))
-    server.on('tlsClientError', (error, socket) => {
-      this.#host.onRefused(socket.remoteAddress ?? '', tlsFault(error))
+  #awaitHandshake(socket: TLSSocket, remote: string, options: TlsOptions): void {
+    const endWaiting = (): void => {
+      clearTimeout(timer)
+      socket.off('error', refuse).off('end', onClose).off('close', onClose)
+      socket.on('error', () => {}) // The owner of the connection sees an error as a close event.
+    }
+    const refuse = (error: unknown): void => {
+      endWaiting()
+      this.#host.onRefused(remote, tlsFault(error))
       socket.destroy()
+    }
+    // A client that refuses our certificate may only close its side of the connection.
+    const onClose = (): void => refuse({ code: 'ECONNRESET' })
+    const timer = setTimeout(refuse, HANDSHAKE_MS, { code: 'ERR_TLS_HANDSHAKE_TIMEOUT' })
+    socket.on('error', refuse).on('end', onClose).on('close', onClose)
+    socket.once('secure', () => {
+      endWaiting()
+      void this.#onSecured(socket, remote, options)
     })
-    this.#server = { of: options, server }
-    return server
   }
 
-  async #onSecured(socket: TLSSocket, options: TlsOptions): Promise<void> {
-    socket.on('error', () => {})
-    const remote = socket.remoteAddress ?? ''
-    const fault = await this.#findFault(socket, options)
+  async #onSecured(socket: TLSSocket, remote: string, options: TlsOptions): Promise<void> {
+    const fault = await this.#findFault(socket, options).catch(tlsFault)
     if (socket.destroyed) return
-    if (fault === undefined) return this.#host.onAccepted(socket)
-    this.#host.onRefused(remote, fault)
+    if (fault !== undefined) this.#host.onRefused(remote, fault)
+    // The owner of the connection would miss an end that has come during the check.
+    else if (!socket.readableEnded) return this.#host.onAccepted(socket)
     socket.destroy()
   }
 
@@ -185,9 +181,10 @@ export class TlsAcceptor {
     if (certificate?.raw === undefined) {
       return clientAuth === 'need' ? NO_CERTIFICATE : undefined
     }
-    if (!socket.authorized) return tlsFault({ code: String(socket.authorizationError) })
-    if (checksClientName !== true) return undefined
     const ip = plainAddress(socket.remoteAddress)
+    const error = await findTrustError(socket, 'client', options)
+    if (error !== undefined) return tlsFault(error)
+    if (checksClientName !== true) return undefined
     const fault = checkServerIdentity(ip, certificate)
     if (fault === undefined) return undefined
     const name = asksClientName === true ? await this.#host.reverse(ip) : ip
@@ -200,14 +197,21 @@ const UNTRUSTED =
   'its certificate is not signed by a trusted authority (add that authority to the trust store)'
 const NO_CERTIFICATE = 'it presented no certificate (give the client a key store)'
 const NO_TLS = 'it does not speak TLS (enable TLS on both sides, or use the other port)'
+const CLOSED =
+  'it closed the connection during the TLS handshake (its log may say why, for example that it does not trust our certificate)'
 const STRENGTH = 'use RSA keys of 2048 bits or more, and certificates signed with SHA-256'
 const REFUSED = 'the peer rejected our certificate'
 const NOT_TRUSTED = `${REFUSED} (check that its trust store has our authority)`
 
 /** Readable messages for the error codes of OpenSSL and Node, including the peer's TLS alerts. */
 const FAULTS: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: 'its certificate has expired',
-  CERT_NOT_YET_VALID: 'its certificate is not valid yet',
+  CERT_HAS_EXPIRED: 'its certificate has expired, or one in its chain has (renew it)',
+  CERT_NOT_YET_VALID: 'its certificate is not valid yet (compare the clocks of the hosts)',
+  CERT_SIGNATURE_FAILURE:
+    'its certificate is not signed by a trusted authority, but by another one of the same name (add that authority to the trust store)',
+  INVALID_CA: 'its certificate is signed by a certificate that is not that of an authority',
+  INVALID_PURPOSE:
+    'its certificate, or one in its chain, is not meant for this use (check keyUsage, extendedKeyUsage and basicConstraints)',
   DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED,
   SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,
   UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED,
@@ -249,7 +253,7 @@ export function describeTlsError(error: unknown): string | undefined {
  */
 export function tlsFault(error: unknown): string {
   const { code, message } = error as { readonly code?: string; readonly message?: string }
-  if (code === 'ECONNRESET') return 'it closed the connection during the TLS handshake'
+  if (code === 'ECONNRESET') return CLOSED
   return describeTlsError(error) ?? message ?? `its certificate is not valid: ${code}`
 }
 

@@ -63,7 +63,7 @@ async function faultOf(port, host, entries = [], env = { JAVA_HOME: directory })
   const conf = Object.assign(Configuration.fromEntries(entries), { environment: name => env[name] })
   const options = (await openWebClientTls(conf, runtime))()
   const socket = connectSecurely(connect(port, '127.0.0.1'), host, options)
-  const fault = await once(socket, 'secureConnect').then(() => undefined, tlsFault)
+  const fault = await once(socket, 'verified').then(() => undefined, tlsFault)
   socket.destroy()
   return fault
 }

@@ -1,0 +1,126 @@
+/**
+ * Decides whether a peer's certificate is trusted, with the results of Java's `PKIXValidator`.
+ *
+ * OpenSSL validates the chain during the handshake, and nothing more happens if it finds no error.
+ * But Java trusts more than OpenSSL does:
+ *
+ * - A certificate that is itself in the trust store is accepted, whatever its dates and purposes.
+ * - A trusted authority is only a name and a key, so its dates do not matter.
+ * - Java tries every trusted authority with the issuer's name, and OpenSSL only the first one.
+ *
+ * So after an error, OpenSSL validates the chain again for each trusted authority that has signed a
+ * part of it. It then trusts only a copy of that authority's certificate, which has no end.
+ */
+import { X509Certificate } from 'node:crypto'
+import type { DetailedPeerCertificate, SecureContext, TLSSocket } from 'node:tls'
+import type { TlsOptions } from '../tls.ts'
+import { makeSecureContext } from './secure-context.ts'
+import { chainErrorOf } from './tls-internals.ts'
+import { validateChain, type Presenter } from './validate-chain.ts'
+
+/** Java does not read OpenSSL's `TRUSTED CERTIFICATE`, which can also express distrust. */
+const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+/** A certificate's field `validity` in DER: a sequence of two times, with years of 2 or 4 digits. */
+// oxlint-disable-next-line no-control-regex -- these are the tags and lengths of DER
+const VALIDITY =
+  /(\x30[\x1e\x20\x22](?:\x17\x0d|\x18\x0f))(\d{12,14})(Z\x17\x0d|Z\x18\x0f)(\d{12,14})Z/
+
+export class TrustStore {
+  readonly #options: TlsOptions
+  readonly #certificates: readonly X509Certificate[]
+  /** The context that trusts only one certificate, by that certificate's PEM text. */
+  readonly #contexts = new Map<string, SecureContext>()
+  /** The accepted chains by their first certificate, because a resumed session has only that one. */
+  readonly #chains = new Map<string, readonly X509Certificate[]>()
+
+  constructor(options: TlsOptions) {
+    this.#options = options
+    this.#certificates = parseCertificates(options.trusted ?? options.alsoTrusted ?? [])
+  }
+
+  /** Returns why Java would refuse the chain that OpenSSL has refused with `error`, if it would. */
+  async reconsider(
+    chain: readonly X509Certificate[],
+    presenter: Presenter,
+    error: Error,
+  ): Promise<Error | undefined> {
+    const [own] = chain
+    if (own === undefined) return error
+    if (this.#certificates.some(({ raw }) => raw.equals(own.raw))) return undefined
+    const whole = chain.length > 1 ? chain : (this.#chains.get(own.fingerprint256) ?? chain)
+    let lastError = error
+    for (const authority of this.#certificates.filter(one => hasSigned(one, whole))) {
+      // OpenSSL never looks for the issuer of a self-signed certificate. If an authority has renewed
+      // its own certificate with the same key, the new one takes its place, with its real dates.
+      const isRenewal = authority.ca && authority.publicKey.equals(own.publicKey)
+      const anchor = isRenewal && hasSigned(authority, [own]) ? own : withoutDates(authority)
+      const found = await validateChain(whole, presenter, this.#contextTrusting(anchor))
+      if (found === undefined) {
+        this.#chains.set(own.fingerprint256, whole)
+        return undefined
+      }
+      lastError = found
+    }
+    return lastError
+  }
+
+  #contextTrusting(anchor: X509Certificate): SecureContext {
+    const pem = anchor.toString()
+    const { key, certificates, ciphers: configured = '' } = this.#options
+    // Of the configured cipher list, only a security level has a bearing on certificates.
+    const ciphers = ['DEFAULT', ...(configured.match(/@SECLEVEL=\d/g) ?? [])].join(':')
+    const context =
+      this.#contexts.get(pem) ??
+      makeSecureContext({ key, certificates, ciphers, trusted: [pem], maxVersion: 'TLSv1.2' })
+    this.#contexts.set(pem, context)
+    return context
+  }
+}
+
+const stores = new WeakMap<TlsOptions, TrustStore>()
+
+/**
+ * Returns why the peer's certificate is not trusted, or undefined if it is. The handshake must be
+ * complete, because only that proves that the peer has the certificate's key.
+ */
+export async function findTrustError(
+  socket: TLSSocket,
+  presenter: Presenter,
+  options: TlsOptions,
+): Promise<Error | undefined> {
+  const error = chainErrorOf(socket)
+  if (error === undefined) return undefined
+  const store = stores.get(options) ?? new TrustStore(options)
+  stores.set(options, store)
+  return store.reconsider(chainOf(socket), presenter, error)
+}
+
+/** Returns the certificates in PEM texts, each of which may contain several. */
+export function parseCertificates(texts: readonly string[]): X509Certificate[] {
+  return texts.flatMap(text => text.match(PEM_BLOCK) ?? []).map(pem => new X509Certificate(pem))
+}
+
+/** True if `authority` has signed a certificate in `chain`. That does not make the chain valid. */
+export function hasSigned(authority: X509Certificate, chain: readonly X509Certificate[]): boolean {
+  return chain.some(one => one.checkIssued(authority) && one.verify(authority.publicKey))
+}
+
+function chainOf(socket: TLSSocket): X509Certificate[] {
+  const found = new Set<DetailedPeerCertificate>()
+  // Node makes a self-signed certificate its own issuer.
+  let one: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true)
+  for (; one?.raw !== undefined && !found.has(one); one = one.issuerCertificate) found.add(one)
+  return [...found].map(({ raw }) => new X509Certificate(raw))
+}
+
+/**
+ * Returns a copy of a trusted certificate with the widest dates that fit into the same bytes, which
+ * is from 1970 to at least 2049. That breaks its signature, which OpenSSL does not check.
+ */
+function withoutDates({ raw }: X509Certificate): X509Certificate {
+  const widen = (_all: string, head: string, from: string, middle: string, to: string): string => {
+    const [first, last] = ['19700101000000'.slice(-from.length), '99491231235959'.slice(-to.length)]
+    return `${head}${first}${middle}${last}Z`
+  }
+  return new X509Certificate(Buffer.from(raw.toString('latin1').replace(VALIDITY, widen), 'latin1'))
+}
