@@ -125,7 +125,7 @@ export class ElectionPeer {
   readonly #dialBackRequests = new Rate(DIAL_BACKS_MAX, DIAL_BACKS_APART_MS)
   #stopped = false
   #endDialBackRequest: Cancel = () => {}
-  #fault: string | undefined
+  #failure: NetworkError | undefined
   #linkedAt = 0
   #replaceAgeMs = REPLACE_AGE_MS_MIN
   #answerWait: Cancel | undefined
@@ -143,9 +143,9 @@ export class ElectionPeer {
     return this.#link !== undefined
   }
 
-  /** The error code of the last failed connection attempt, or undefined after a success. */
-  get fault(): string | undefined {
-    return this.#fault
+  /** The error of the last failed connection attempt, or undefined after a success. */
+  get failure(): NetworkError | undefined {
+    return this.#failure
   }
 
   send(bytes: Uint8Array): void {
@@ -232,7 +232,7 @@ export class ElectionPeer {
   #onDialed(dialing: AbortController, connection: Connection): void {
     const wanted = dialing === this.#dialing && this.#link === undefined
     if (dialing === this.#dialing) this.#dialing = undefined
-    this.#fault = undefined
+    this.#failure = undefined
     if (!wanted) return discard(connection, 'no longer wanted')
     const { header } = this.#host
     if (header !== undefined) connection.send(header.slice())
@@ -286,7 +286,7 @@ export class ElectionPeer {
     if (dialing !== this.#dialing) return
     this.#dialing = undefined
     if (this.#link !== undefined) return
-    this.#fault = error.code
+    this.#failure = error
     this.#mustProbe = false
     if (this.#hasUnsent) this.#retryIn(Math.max(this.#nextRetryMs(), RETRY_MS_MIN))
     this.#host.onDown(this.sid, error.code)
@@ -369,7 +369,7 @@ export class ElectionPeer {
   adopt(connection: Connection): void {
     const before = this.#link
     this.#link = connection
-    this.#fault = undefined
+    this.#failure = undefined
     this.#linkedAt = this.#host.clock.now()
     this.hasAnswered = false
     this.endAnswerWait()

@@ -77,6 +77,8 @@ export interface AbsentPeer {
   readonly address: Address
   /** The error code of the last failed connection attempt, or undefined if the peer is silent. */
   readonly fault: string | undefined
+  /** Why the TLS handshake of that attempt has failed, if it has. */
+  readonly tlsFault?: string | undefined
 }
 
 interface Unidentified {
@@ -226,7 +228,12 @@ export class QuorumCnxnManager {
   absent(): readonly AbsentPeer[] {
     return [...this.#peers.values()]
       .filter(({ hasAnswered, sid }) => !hasAnswered && !this.#unlisted.has(sid))
-      .map(({ sid, address, fault }) => ({ sid, address, fault }))
+      .map(({ sid, address, failure }) => ({
+        sid,
+        address,
+        fault: failure?.code,
+        tlsFault: failure?.fault,
+      }))
   }
 
   /** Dials every peer that has no connection. */
@@ -338,7 +345,7 @@ export class QuorumCnxnManager {
     remote: Address,
   ): Address | undefined {
     const [here, [first]] = [peer.address, reported]
-    if (peer.isConnected || peer.fault === undefined || first === undefined) return undefined
+    if (peer.isConnected || peer.failure === undefined || first === undefined) return undefined
     if (reported.some(address => isSameAddress(address, here))) return undefined
     const own = reported.map(formatAddress).join(' or ')
     const fault =

@@ -24,11 +24,12 @@ import { connectToAny } from './connect-to-any.ts'
 import { addressesOf } from '../core/membership/quorum-verifier.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { isSameAddress } from '../core/membership/list-difference.ts'
+import { listenAtName } from './listen-at-name.ts'
 import { isAddressUnusable, MovableListener } from './movable-listener.ts'
 
 interface Options {
   readonly network: Network
-  readonly clock: Pick<Clock, 'after'>
+  readonly clock: Pick<Clock, 'after' | 'every'>
   readonly logger: Logger
   readonly quorum: QuorumConfig
   readonly lists: {
@@ -152,8 +153,9 @@ export class PeerNetwork implements Network {
     const listeners: Listener[] = []
     const faults: NetworkError[] = []
     for (const bindAddress of bindAddresses) {
+      const listen = (): Promise<Listener> => network.listen(bindAddress, onConnection, socket)
       try {
-        listeners.push(await network.listen(bindAddress, onConnection, socket))
+        listeners.push(await listenAtName(this.#options, bindAddress, listen))
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
         faults.push(error)

@@ -47,6 +47,7 @@ import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { ElectionEffect, ElectionInput } from '../core/election/election-state.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
 import { ABSTAINING_ZXID, hasHistory, type Ballot } from '../core/election/vote.ts'
+import { STAND_ASIDE_MS, StandAside } from '../core/election/stand-aside.ts'
 import { VoteRecord } from '../core/election/vote-record.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { quorumAddressBy } from '../core/membership/list-difference.ts'
@@ -83,6 +84,7 @@ export class QuorumPeer {
   readonly #earlyLearners = new Set<Connection>()
   readonly #abstaining = new Set<number>()
   readonly #votes = new VoteRecord()
+  readonly #standAside = new StandAside()
   readonly #hostTimeout: HostTimeoutOffer
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
@@ -278,6 +280,7 @@ export class QuorumPeer {
     // Forget which servers abstained, because they may have received data since. Those that still
     // abstain will say so again.
     this.#abstaining.clear()
+    this.#standAside.onLooking()
     this.#countMemberships()
     const own = this.#ownVote()
     const fields = { lastLoggedZxid: formatZxid(own.zxid), currentEpoch: own.peerEpoch }
@@ -301,9 +304,7 @@ export class QuorumPeer {
   #startElection(): void {
     const { blank, accepted } = this.#context.epochs
     const nowMs = this.#context.runtime.clock.now()
-    const candidacy = blank
-      ? {}
-      : { lookAgainAt: this.#lists.lookAgainAt(nowMs), mayLead: this.#lists.mayLead(nowMs) }
+    const candidacy = blank ? {} : this.#candidacyAt(nowMs)
     this.#stepElection({
       kind: 'lookForLeader',
       ...this.#ownVote(),
@@ -311,6 +312,12 @@ export class QuorumPeer {
       promised: accepted > 0,
       ...candidacy,
     })
+  }
+
+  #candidacyAt(nowMs: number): { mayLead: boolean; lookAgainAt: number | undefined } {
+    const asideUntilMs = this.#standAside.untilMs(nowMs)
+    if (asideUntilMs !== undefined) return { mayLead: false, lookAgainAt: asideUntilMs }
+    return { lookAgainAt: this.#lists.lookAgainAt(nowMs), mayLead: this.#lists.mayLead(nowMs) }
   }
 
   #stepElection(input: ElectionInput): void {
@@ -444,6 +451,7 @@ export class QuorumPeer {
     this.#leader = undefined
     const level = this.#stopped ? 'info' : 'warn'
     logger[level]({ role: role.name, epoch: role.epoch, reason }, 'the role ended')
+    if (role instanceof Leading && role.epoch <= 0 && !this.#stopped) this.#onFailedToLead()
     serving.suspend(reason)
     // A hung disk delays the next election for as long as it hangs. The other servers must not hear
     // of the old role meanwhile, or they would try to follow this server again.
@@ -456,6 +464,17 @@ export class QuorumPeer {
       if (leader !== undefined && leader !== this.#context.quorum.myId) this.#manager.probe(leader)
       this.#context.endTurn()
     }, this.#context.fail)
+  }
+
+  #onFailedToLead(): void {
+    const { logger, runtime, quorum } = this.#context
+    if (!this.#standAside.onFailedToLead(runtime.clock.now())) return
+    logger.warn(
+      {},
+      'this server was elected repeatedly, but no other server connected to it, so it votes for ' +
+        `the others for ${STAND_ASIDE_MS / 1_000} s. Check that server.${quorum.myId} leads to ` +
+        'this host on all servers, and that no firewall blocks its quorum port',
+    )
   }
 
   async #close(role: PeerRole, reason: string): Promise<void> {
@@ -496,6 +515,7 @@ export class QuorumPeer {
   // The methods below handle the connections that learners open to this server's quorum port.
 
   #onLearner(link: Connection): void {
+    this.#standAside.onLearner()
     if (this.#role instanceof Leading) return this.#role.accept(link)
     if (
       this.#role === undefined &&

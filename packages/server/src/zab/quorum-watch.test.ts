@@ -46,7 +46,12 @@ test('a server without a quorum logs why it has none after 5 s, and then every m
       'server 3 at zk3:3888 does not resolve (check its server.N line)',
   ])
   expect(at(64_000)).toEqual([])
-  expect(at(65_000)).toHaveLength(1)
+  const before = absent
+  absent = [{ ...before[0], fault: 'ETLS', tlsFault: 'its certificate has expired' }]
+  expect(at(65_000)).toEqual([
+    expect.stringContaining('zk2:3888 fails the TLS handshake: its certificate has expired'),
+  ])
+  absent = before
   watch.onServing({ role: 'following', epoch: 1, leader: 2 })
   expect(at(200_000)).toEqual(['serving clients'])
   watch.onNotServing()

@@ -51,6 +51,11 @@ const EMPTY =
   'servers; if the ensemble is new, create an empty file `initialize` in dataDir on each ' +
   'server and restart them)'
 
+function describeAbsence({ fault, tlsFault }: AbsentPeer): string {
+  if (tlsFault !== undefined) return `fails the TLS handshake: ${tlsFault}`
+  return fault === undefined ? 'has not answered in this election' : (WORDS[fault] ?? fault)
+}
+
 export class QuorumWatch {
   readonly #options: QuorumWatchOptions
   #servesSince: number | undefined
@@ -96,11 +101,9 @@ export class QuorumWatch {
     const seconds = Math.round((nowMs - this.#lostAt) / 1_000)
     const missing = absent()
     const heard = serverCount - missing.length
-    const faults = missing.map(({ sid, address, fault }) => {
-      const what =
-        fault === undefined ? 'has not answered in this election' : (WORDS[fault] ?? fault)
-      return `server ${sid} at ${formatAddress(address)} ${what}`
-    })
+    const faults = missing.map(
+      peer => `server ${peer.sid} at ${formatAddress(peer.address)} ${describeAbsence(peer)}`,
+    )
     if (this.#options.isDiskHung()) faults.push(HUNG)
     const blank = this.#options.abstaining()
     const areLost = missing.length === 0 && 2 * blank.length >= serverCount

@@ -17,6 +17,7 @@ import type {
 import type { ServerConfig } from '../../config/config.ts'
 import { secureClientAddress } from '../../config/tls-config.ts'
 import type { ClientBinding } from '../../core/membership/client-binding.ts'
+import { listenAtName } from '../../network/listen-at-name.ts'
 import { listenOnMoreHosts } from '../../network/listen-on-more-hosts.ts'
 import { MovableListener } from '../../network/movable-listener.ts'
 import type { ServerNetworks } from '../../network/networks.ts'
@@ -129,7 +130,8 @@ export class ServerCnxnFactory {
   ): Promise<readonly [Listener, ...Listener[]]> {
     const onConnection = (link: Connection): void => this.#onConnection(link, isSecure)
     const socket = { keepAlive: this.#options.config.clientTcpKeepAlive }
-    const listen = (at: Address): Promise<Listener> => network.listen(at, onConnection, socket)
+    const listen = (at: Address): Promise<Listener> =>
+      listenAtName(this.#options, at, () => network.listen(at, onConnection, socket))
     const first = await listen(address)
     const runtime = { network, logger: this.#options.logger }
     return [first, ...(await listenOnMoreHosts(runtime, { bound: first.address, hosts, listen }))]

@@ -1,0 +1,41 @@
+/**
+ * Lets the other servers elect a leader among themselves if nobody can connect to this one.
+ *
+ * A server can vote over the connections that it opens, although its own ports cannot be reached:
+ * for example after its host has got a new address. With the best vote, it would win every round. So
+ * after rounds that it has won in vain, it votes only for other servers for a short time. Then it
+ * tries again, because it may be the only server that can lead. Safety does not depend on this.
+ */
+
+/** A single round also fails if the other servers crash, or find a better candidate. */
+const FAILED_ROUNDS_MIN = 2
+export const STAND_ASIDE_MS = 5_000
+
+export class StandAside {
+  #failedRounds = 0
+  #isReached = false
+  #untilMs = -Infinity
+
+  /** A learner has connected to this server's quorum port, which proves that the port works. */
+  onLearner(): void {
+    this.#isReached = true
+    this.#failedRounds = 0
+    this.#untilMs = -Infinity
+  }
+
+  onLooking(): void {
+    this.#isReached = false
+  }
+
+  /** This server was elected, but has begun no epoch. Returns true if it now stands aside. */
+  onFailedToLead(nowMs: number): boolean {
+    if (this.#isReached || ++this.#failedRounds < FAILED_ROUNDS_MIN) return false
+    this.#untilMs = nowMs + STAND_ASIDE_MS
+    return true
+  }
+
+  /** Returns the time until which this server stands aside, or undefined if it may lead. */
+  untilMs(nowMs: number): number | undefined {
+    return nowMs < this.#untilMs ? this.#untilMs : undefined
+  }
+}
