@@ -2,10 +2,10 @@
  * Certificate chains and trust stores, with the answers of Java 17. The answers are the same for
  * Hadoop's web ports, ZooKeeper's quorum and its client port: `java-trust.full.test.ts` asks them.
  */
-import { generateKeyPairSync } from 'node:crypto'
+import { generateKeyPairSync, sign } from 'node:crypto'
 import forge from 'node-forge'
 
-const { pki, md } = forge
+const { asn1, pki, md } = forge
 const DAY_MS = 86_400_000
 /** The first and the last day, counted from today. */
 const DATES = { valid: [-10, 10], expired: [-20, -10], 'not yet valid': [10, 20] }
@@ -42,8 +42,13 @@ function issue(name, { key = name, by, dates = 'valid', extensions, digest = 'sh
   certificate.setSubject([{ shortName: 'CN', value: name }])
   certificate.setIssuer([{ shortName: 'CN', value: by?.name ?? name }])
   certificate.setExtensions(extensions.map(one => ({ ...one })))
-  certificate.sign(by?.own ?? own, md[digest].create())
-  return { name, own, key: keyOf(key), pem: pki.certificateToPem(certificate) }
+  // The library's own RSA would take seconds for the whole table.
+  const signature = () => {
+    const signed = Buffer.from(asn1.toDer(certificate.tbsCertificate).getBytes(), 'latin1')
+    return sign(digest, signed, by?.key ?? keyOf(key)).toString('latin1')
+  }
+  certificate.sign({ sign: signature }, md[digest].create())
+  return { name, key: keyOf(key), pem: pki.certificateToPem(certificate) }
 }
 
 const authority = (name, options = {}) =>

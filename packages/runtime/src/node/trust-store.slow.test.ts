@@ -81,13 +81,15 @@ test.each([
 /** Returns a connection that passes each TLS record through `change`, and sends it on its own. */
 function recordByRecord({ host, port }, change = record => record) {
   const tcp = createConnection({ host, port, noDelay: true })
+  let rest = Buffer.alloc(0)
   const wire = new Duplex({
     read() {},
     async write(bytes, _encoding, done) {
-      for (let at = 0; at < bytes.length;) {
-        const end = at + 5 + bytes.readUInt16BE(at + 3)
-        tcp.write(change(Buffer.from(bytes.subarray(at, end))))
-        at = end
+      rest = Buffer.concat([rest, bytes])
+      while (rest.length >= 5 && rest.length >= 5 + rest.readUInt16BE(3)) {
+        const end = 5 + rest.readUInt16BE(3)
+        tcp.write(change(rest.subarray(0, end)))
+        rest = rest.subarray(end)
         await sleep(5)
       }
       done()
@@ -110,11 +112,15 @@ test.each(['TLSv1.2', 'TLSv1.3'])(
 
 test('a client with a trusted certificate is refused if it does not prove that it has the key', async () => {
   const CERTIFICATE_VERIFY = 15
-  const spoil = record =>
-    record[5] === CERTIFICATE_VERIFY ? record.fill(1, record.length - 16) : record
+  const spoiled = []
+  const spoil = record => {
+    if (record[5] === CERTIFICATE_VERIFY) spoiled.push(record.fill(1, record.length - 16))
+    return record
+  }
   const { identity, trusted } = rowOf('a trusted self-signed certificate, expired')
   const address = await listen({ trusted, maxVersion: 'TLSv1.2' })
   const { isAccepted } = await call(address, identity, { socket: recordByRecord(address, spoil) })
+  expect(spoiled).not.toEqual([])
   expect(isAccepted).toBe(false)
   await expect.poll(() => address.warnings).toHaveLength(1)
 })

@@ -25,7 +25,7 @@ const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const VALIDITY =
   /(\x30[\x1e\x20\x22](?:\x17\x0d|\x18\x0f))(\d{12,14})(Z\x17\x0d|Z\x18\x0f)(\d{12,14})Z/
 
-export class TrustStore {
+class TrustStore {
   readonly #options: TlsOptions
   readonly #certificates: readonly X509Certificate[]
   /** The context that trusts only one certificate, by that certificate's PEM text. */
@@ -49,7 +49,7 @@ export class TrustStore {
     if (this.#certificates.some(({ raw }) => raw.equals(own.raw))) return undefined
     const whole = chain.length > 1 ? chain : (this.#chains.get(own.fingerprint256) ?? chain)
     let lastError = error
-    for (const authority of this.#certificates.filter(one => hasSigned(one, whole))) {
+    for (const authority of this.signersOf(whole)) {
       // OpenSSL never looks for the issuer of a self-signed certificate. If an authority has renewed
       // its own certificate with the same key, the new one takes its place, with its real dates.
       const isRenewal = authority.ca && authority.publicKey.equals(own.publicKey)
@@ -64,20 +64,26 @@ export class TrustStore {
     return lastError
   }
 
+  signersOf(chain: readonly X509Certificate[]): readonly X509Certificate[] {
+    return this.#certificates.filter(one => hasSigned(one, chain))
+  }
+
   #contextTrusting(anchor: X509Certificate): SecureContext {
     const pem = anchor.toString()
-    const { key, certificates, ciphers: configured = '' } = this.#options
-    // Of the configured cipher list, only a security level has a bearing on certificates.
-    const ciphers = ['DEFAULT', ...(configured.match(/@SECLEVEL=\d/g) ?? [])].join(':')
     const context =
-      this.#contexts.get(pem) ??
-      makeSecureContext({ key, certificates, ciphers, trusted: [pem], maxVersion: 'TLSv1.2' })
+      this.#contexts.get(pem) ?? contextForValidation({ ...this.#options, trusted: [pem] })
     this.#contexts.set(pem, context)
     return context
   }
 }
 
 const stores = new WeakMap<TlsOptions, TrustStore>()
+
+function storeOf(options: TlsOptions): TrustStore {
+  const store = stores.get(options) ?? new TrustStore(options)
+  stores.set(options, store)
+  return store
+}
 
 /**
  * Returns why the peer's certificate is not trusted, or undefined if it is. The handshake must be
@@ -90,18 +96,44 @@ export async function findTrustError(
 ): Promise<Error | undefined> {
   const error = chainErrorOf(socket)
   if (error === undefined) return undefined
-  const store = stores.get(options) ?? new TrustStore(options)
-  stores.set(options, store)
-  return store.reconsider(chainOf(socket), presenter, error)
+  return storeOf(options).reconsider(chainOf(socket), presenter, error)
+}
+
+export interface Judgment {
+  /** The trusted certificates that have signed a part of the chain. */
+  readonly authorities: readonly X509Certificate[]
+  /** Why the chain is refused, or undefined if it is accepted. Host names are not checked. */
+  readonly error: Error | undefined
+}
+
+/** Predicts how a peer with `options` judges the chain `pem`. To judge a client, it needs a key. */
+export async function judgeChain(
+  pem: string,
+  presenter: Presenter,
+  options: TlsOptions,
+): Promise<Judgment> {
+  const chain = parseCertificates([pem])
+  const store = storeOf(options)
+  const error = await validateChain(chain, presenter, contextForValidation(options))
+  return {
+    authorities: store.signersOf(chain),
+    error: error && (await store.reconsider(chain, presenter, error)),
+  }
+}
+
+function contextForValidation(options: TlsOptions): SecureContext {
+  // Of the configured cipher list, only a security level has a bearing on certificates.
+  const ciphers = ['DEFAULT', ...(options.ciphers?.match(/@SECLEVEL=\d/g) ?? [])].join(':')
+  return makeSecureContext({ ...options, ciphers, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })
 }
 
 /** Returns the certificates in PEM texts, each of which may contain several. */
-export function parseCertificates(texts: readonly string[]): X509Certificate[] {
+function parseCertificates(texts: readonly string[]): X509Certificate[] {
   return texts.flatMap(text => text.match(PEM_BLOCK) ?? []).map(pem => new X509Certificate(pem))
 }
 
 /** True if `authority` has signed a certificate in `chain`. That does not make the chain valid. */
-export function hasSigned(authority: X509Certificate, chain: readonly X509Certificate[]): boolean {
+function hasSigned(authority: X509Certificate, chain: readonly X509Certificate[]): boolean {
   return chain.some(one => one.checkIssued(authority) && one.verify(authority.publicKey))
 }
 

@@ -1,0 +1,56 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { applyRules, CERTIFICATE_RULES } from '@baton/diagnosis/check'
+import { Configuration } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { afterAll, expect, test } from 'vitest'
+import { TRUST_TABLE } from '../../../../test/support/trust-table.ts'
+import { readCertificates } from './read-certificates.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'baton-trust-stores-'))
+afterAll(() => rmSync(root, { recursive: true }))
+const [keyFile, trustFile] = [join(root, 'keys.pem'), join(root, 'trusted.pem')]
+const rowOf = title => TRUST_TABLE.find(row => row.title === title)
+
+const peers = { keyStore: { file: keyFile }, trustStore: { file: trustFile } }
+const QUORUM = { servers: [{ isHere: true, config: { tls: { peers } } }] }
+const conf = Configuration.fromEntries([
+  ['dfs.http.policy', 'HTTPS_ONLY'],
+  ['ssl.server.keystore.location', keyFile],
+  ['ssl.client.truststore.location', trustFile],
+])
+const WEB = { sites: [{ isHere: true, conf }] }
+
+async function check(files, { identity, trusted }) {
+  writeFileSync(keyFile, identity.key + identity.certificates)
+  writeFileSync(trustFile, trusted.join(''))
+  const read = await readCertificates(createNodeRuntime(), { sites: [], servers: [], ...files })
+  return applyRules(CERTIFICATE_RULES, read)
+}
+
+test.each(TRUST_TABLE)('check objects only to what Java refuses: $title', async row => {
+  const objects = async files => (await check(files, row)).some(one => one.severity !== 'notice')
+  expect(await objects(WEB)).toBe(!row.accepted.includes('server'))
+  expect(await objects(QUORUM)).toBe(row.accepted.length < 2)
+})
+
+test.each([
+  ['a certificate of a trusted root, expired', 'error', 'has expired'],
+  ['a signature with MD5', 'error', 'too weak'],
+  ['an unknown authority', 'warning', 'not signed by a trusted authority'],
+])('check explains %s', async (title, severity, why) => {
+  const [first] = await check(QUORUM, rowOf(title))
+  expect(first).toMatchObject({ severity, files: [keyFile, trustFile] })
+  expect(first.why).toContain(why)
+})
+
+test('check tells of an expired authority that is only in the trust store', async () => {
+  expect(await check(WEB, rowOf('a trusted root, expired'))).toContainEqual(
+    expect.objectContaining({
+      severity: 'notice',
+      files: [trustFile],
+      why: expect.stringContaining('CN=root has expired'),
+    }),
+  )
+})
