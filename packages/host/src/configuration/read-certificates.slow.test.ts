@@ -5,7 +5,7 @@ import { applyRules, CERTIFICATE_RULES } from '@baton/diagnosis/check'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, expect, test } from 'vitest'
-import { TRUST_TABLE } from '../../../../test/support/trust-table.ts'
+import { TRUST_TABLE } from '../../../security/test/trust-table.ts'
 import { readCertificates } from './read-certificates.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-trust-stores-'))

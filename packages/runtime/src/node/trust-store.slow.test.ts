@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
-import { JUDGE, TRUST_TABLE } from '../../../../test/support/trust-table.ts'
+import { JUDGE, TRUST_TABLE } from '../../../security/test/trust-table.ts'
 import { NodeNetwork } from './node-network.ts'
 import { connectSecurely } from './node-tls.ts'
 

@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { run } from '../../../support/child.ts'
 import { javaCommand } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
-import { JUDGE, TRUST_TABLE } from '../../../support/trust-table.ts'
+import { JUDGE, TRUST_TABLE } from '../../../../packages/security/test/trust-table.ts'
 
 const { path: directory, remove } = temporaryDirectory('java-trust')
 afterAll(remove)
