@@ -163,6 +163,13 @@ test('a notification program receives the notification on stdin, and a failure o
   expect(await deliver(NEWS)).toBe('baton.zkfc.notify exited with code 1: no mail')
 })
 
+test('a notification command that cannot be started fails, and says why', async () => {
+  const exec = { run: async () => ({ exitCode: 126, stderr: '', whyNotStarted: 'no memory' }) }
+  expect(await byProgram(exec, 'mail admins', {})(NEWS)).toBe(
+    'baton.zkfc.notify could not be started: no memory',
+  )
+})
+
 test('a webhook receives the notification as JSON, and error messages omit the secret part of its URL', async () => {
   const bodies: string[] = []
   const server = createServer(async (request, response) => {

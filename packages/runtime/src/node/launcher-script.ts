@@ -25,11 +25,12 @@ export const PIPE_DESCRIPTORS = { stdin: 0, stdout: 5, stderr: 6 } as const
 const SCRIPT = /* bash */ `
 unset BATON_LAUNCHER
 exec 4<&0
-exec 5< <(:) 6< <(:) 5>/dev/fd/5 6>/dev/fd/6
+exec 7< <(:) 8< <(:) 5>/dev/fd/7 6>/dev/fd/8
+exec 7<&- 8<&-
 set -m
 { echo "$BASHPID"; } | {
   read -r baton_group
-  read -r baton_entry baton_rest </proc/self/stat
+  read -r baton_entry _ </proc/self/stat
   echo "ready $baton_group $BASHPID $baton_entry" >&3
   read -r -u 3 baton_answer || exit
   if [ "$baton_answer" = pipes ]; then exec >&5 2>&6; else exec <&4; fi

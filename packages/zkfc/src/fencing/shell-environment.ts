@@ -57,6 +57,8 @@ export function shellEnvironment(
   for (const dots of [/[.-]/g, /[.]/g]) {
     for (const key of keys) put(key.replace(dots, '_'), conf.getRaw(key) ?? hadoopDefault(key))
   }
+  // Hadoop's controller sets this key itself.
+  put('hadoop_security_service_user_name_key', conf.get('dfs.namenode.kerberos.principal') ?? '')
   delete environment[REHEARSAL_VARIABLE]
   for (const [name, value] of Object.entries(variables)) put(name, value)
   return environment

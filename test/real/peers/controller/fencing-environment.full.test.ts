@@ -97,9 +97,11 @@ test('a fencing script finds the descriptors, directory, umask, limits and signa
   const files = await fenceWithBoth('hadoop', 'probe', `${probe} | cat`)
   const [javas, ours] = files.map(file => readFileSync(file, 'utf8').split('\n'))
   expect(javas.slice(0, 3)).toEqual([0, 1, 2].map(fd => `descriptor ${fd} fifo`))
-  // Up to Java 19, a child has SIGQUIT blocked by mistake. Baton blocks no signal.
-  const isMask = line => line.startsWith('SigBlk')
-  expect(javas.find(isMask)).toMatch(/\s0{15}[04]$/)
-  expect(ours.find(isMask)).toMatch(/\s0{16}$/)
-  expect(ours.filter(line => !isMask(line))).toEqual(javas.filter(line => !isMask(line)))
+  // Up to Java 19, a child has SIGQUIT blocked by mistake. And glibc's `posix_spawn` may leave its
+  // own two signals ignored, which no program can use.
+  const withoutAccidents = line =>
+    line
+      .replace('SigBlk:\t0000000000000004', 'SigBlk:\t0000000000000000')
+      .replace('SigIgn:\t0000000180000000', 'SigIgn:\t0000000000000000')
+  expect(ours).toEqual(javas.map(withoutAccidents))
 })
