@@ -31,7 +31,7 @@ import {
   type VerdictName,
 } from './remote-fence-script.ts'
 import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
-import { FIRST_LOGIN, nextLogin, NO_CONFIGURATION } from './ssh-retries.ts'
+import { FIRST_LOGIN, nextLogin, NO_CONFIGURATION, type Login } from './ssh-retries.ts'
 
 /*
  * The `sshfence` method logs in to the old active NameNode's host and kills the process that holds
@@ -122,7 +122,7 @@ const WITH_AGENT = /* sh */ `
 count=$1
 shift
 while [ "$count" -gt 0 ]; do
-  ssh-add -q - <"$1"
+  ssh-add - <"$1"
   shift
   count=$((count - 1))
 done
@@ -231,7 +231,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     if (ip === undefined || (slow === undefined && ip === ips[0])) return ['--', host]
     const options = { timeoutMs: SHOW_CONFIG_TIMEOUT_MS, env: this.#environment() }
     const { stdout } = await this.#runtime.exec.run(
-      [...this.#command(false), '-G', '--', host],
+      [...this.#command({ ...FIRST_LOGIN, insteadOfAcceptNew: 'yes' }), '-G', '--', host],
       options,
     )
     const value = (key: string): string | undefined =>
@@ -366,12 +366,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     let reported: ExecResult | undefined
     for (let login = FIRST_LOGIN; ;) {
       const { isWithAgent, flags } = login
-      const command = [
-        ...(isWithAgent ? agent : []),
-        ...this.#command(isWithAgent),
-        ...flags,
-        ...last,
-      ]
+      const command = [...(isWithAgent ? agent : []), ...this.#command(login), ...flags, ...last]
       const result = await exec.run(command, { ...options, timeoutMs, env: this.#environment() })
       if (result.exitCode !== SSH_OWN_EXIT_CODE || result.stdout !== '') return result
       // The error with the operator's own configuration says best what has to be corrected.
@@ -381,7 +376,8 @@ export class SshFenceByTcpPort implements FenceMethod {
       if (next === undefined || timeoutMs <= 0 || options.signal?.aborted === true)
         return reported ?? result
       if (next.isWithAgent === isWithAgent) {
-        logger.warn({}, `ssh could not log in, and tries again with ${next.flags.join(' ')}`)
+        const change = next.flags === flags ? 'other options for host keys' : next.flags.join(' ')
+        logger.warn({}, `ssh could not log in, and tries again with ${change}`)
       } else {
         const key = SSH_KEYS.keyFiles.key
         const text = `ssh ignores a key file that other users can read (${key}), so the controller passes the key through an ssh agent`
@@ -407,7 +403,7 @@ export class SshFenceByTcpPort implements FenceMethod {
    * Builds the ssh command with its options, but without the destination host. If `isWithAgent` is
    * true, the keys come from the ssh agent. Otherwise the configured key files are used.
    */
-  #command(isWithAgent: boolean): readonly string[] {
+  #command({ isWithAgent, keepsHostKeyTypes, insteadOfAcceptNew }: Login): readonly string[] {
     const { user, port, policy, knownHostsFile, connectTimeoutMs } = this.#settings
     const keyFiles = isWithAgent ? [] : this.#settings.keyFiles
     const options = [
@@ -422,9 +418,11 @@ export class SshFenceByTcpPort implements FenceMethod {
       'ServerAliveInterval=3',
       'ServerAliveCountMax=3',
       // The pattern adds DSA where ssh still has it. OpenSSH 10 would refuse the name `ssh-dss`.
-      'HostKeyAlgorithms=+ssh-rsa,ssh-*',
+      ...(keepsHostKeyTypes === true ? [] : ['HostKeyAlgorithms=+ssh-rsa,ssh-*']),
       'PubkeyAcceptedKeyTypes=+ssh-rsa,ssh-*',
-      ...POLICY_OPTIONS[policy],
+      ...(policy === 'accept-new' && insteadOfAcceptNew !== undefined
+        ? [`StrictHostKeyChecking=${insteadOfAcceptNew}`]
+        : POLICY_OPTIONS[policy]),
       // ssh would split an unquoted path at spaces.
       ...(knownHostsFile === undefined ? [] : [`UserKnownHostsFile="${knownHostsFile}"`]),
       ...(keyFiles.length === 0 ? [] : ['IdentitiesOnly=yes']),

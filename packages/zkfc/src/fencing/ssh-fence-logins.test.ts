@@ -139,6 +139,42 @@ test.each([
   )
 })
 
+/** These are the errors of OpenSSH 7.4. */
+const UNKNOWN = refused(
+  'No ECDSA host key is known for host1 and you have requested strict checking.',
+)
+const CHANGED = refused('WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!')
+const TOO_OLD = refused('command-line line 0: unsupported option "accept-new".')
+const NO_TYPE = refused('no matching host key type found. Their offer: ssh-dss')
+
+test.each([
+  ['strict', 'a known key of a less preferred type', [CHANGED], true, 'yes+ yes'],
+  ['strict', 'an unknown key', [UNKNOWN], false, 'yes+'],
+  ['strict', 'a changed DSA key', [CHANGED, NO_TYPE, CHANGED], false, 'yes+ yes yes+'],
+  ['accept-new', 'a known key', [TOO_OLD], true, 'accept-new+ yes+'],
+  ['accept-new', 'a new key', [TOO_OLD, UNKNOWN], true, 'accept-new+ yes+ no+'],
+  ['accept-new', 'a changed key', [TOO_OLD, CHANGED, CHANGED], false, 'accept-new+ yes+ yes'],
+])('an old ssh follows the policy %s for %s', async (policy, _, errors, ok, logins) => {
+  const entries = { 'baton.fencing.ssh.known-hosts': policy }
+  const { fence, runs } = setUp([...errors, says('fenced', 0)], { entries })
+  expect((await fence()).ok).toBe(ok)
+  // A plus marks the added types of host keys.
+  const shown = runs
+    .map(({ command }) => command.join(' '))
+    .map(line => /Checking=(\S+)/.exec(line)[1] + (line.includes('HostKeyAlgorithms') ? '+' : ''))
+  expect(shown.join(' ')).toBe(logins)
+})
+
+test('sshfence says why ssh could not be started', async () => {
+  const { fence, rehearse } = setUp([{ exitCode: 126, whyNotStarted: 'no memory' }], {
+    entries: { [REHEARSAL]: 'login', [KEYS]: '/k' },
+  })
+  expect(await fence()).toMatchObject({ ok: false, cause: 'ssh could not be started: no memory' })
+  expect((await rehearse()).text).toBe(
+    'ssh could not be started: no memory; ssh-keygen could not be started to test /k: no memory',
+  )
+})
+
 test("if all logins fail, the cause is the last one with the operator's configuration", async () => {
   const { fence } = setUp([
     refused('no matching cipher'),
