@@ -35,6 +35,11 @@ esac
 # A dry run always fails. The error DryRunOperation means that the command would have succeeded.
 said=$(aws ec2 stop-instances --dry-run --force --instance-ids "$instance" 2>&1)
 case $said in
-  *DryRunOperation*) echo "$instance ($ip) may be stopped from here" ;;
+  *DryRunOperation*) ;;
   *) fail "$instance ($ip) may not be stopped from here: ${said##*$'\n'}" ;;
 esac
+
+# A dry run tests only the permission. EC2 still refuses to stop an instance with stop protection,
+# with a root volume on the instance store, or from a one-time Spot request.
+echo 'BATON_FENCING_PROOF=partly'
+echo "$instance ($ip) may be stopped from here, unless the instance forbids it (stop protection)"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Stops the old active's virtual machine, by force, and says "fenced" only once the cloud reports
-# it as stopped. Written for the AWS command line; others have the same three calls.
+# it as stopped or terminated. Written for the AWS command line; others have the same three calls.
 #
 # The account this runs under needs ec2:DescribeInstances and ec2:StopInstances, the latter
 # limited to the NameNodes' instances (by a tag, say): that limit is the guard. An address that
@@ -40,10 +40,18 @@ ask() {
   ec2 describe-instances --output text "$@"
 }
 
-# A terminated instance may still show its address, so it is filtered out.
-instance=$(ask --filters "Name=network-interface.addresses.private-ip-address,Values=$ip" \
-  'Name=instance-state-name,Values=pending,running,stopping,stopped' \
-  --query 'Reservations[].Instances[].InstanceId') || fail 'the cloud cannot be asked'
+find_instance() {
+  ask --filters "Name=network-interface.addresses.private-ip-address,Values=$ip" \
+    "Name=instance-state-name,Values=$1" --query 'Reservations[].Instances[].InstanceId'
+}
+
+# A terminated instance may still show an address that another one has by now. So it counts only if
+# no other instance has the address. An instance that EC2 no longer lists proves nothing, because
+# the region or the account may be the wrong one.
+for states in pending,running,stopping,stopped shutting-down terminated; do
+  instance=$(find_instance "$states") || fail 'the cloud cannot be asked'
+  [ -z "$instance" ] || break
+done
 case $instance in
   '') fail "no instance has the address $ip" ;;
   *[[:space:]]*) fail "more than one instance has the address $ip: $instance" ;;
@@ -57,8 +65,8 @@ ec2 stop-instances --force --skip-os-shutdown --instance-ids "$instance" >/dev/n
 state=unknown
 while [ "$polls" -gt 0 ] && [ "$SECONDS" -lt "$BATON_FENCING_LIMIT_SECONDS" ]; do
   state=$(ask --instance-ids "$instance" --query 'Reservations[].Instances[].State.Name')
-  if [ "$state" = stopped ]; then
-    echo "$instance ($ip) is stopped"
+  if [ "$state" = stopped ] || [ "$state" = terminated ]; then
+    echo "$instance ($ip) is $state"
     exit 0
   fi
   polls=$((polls - 1))

@@ -293,6 +293,16 @@ describe('the fencing examples', () => {
       ])
     })
 
+    test.each(['running', 'shutting-down', 'terminated'])(
+      'an instance that is %s at first counts as fenced once it is terminated',
+      async first => {
+        const filter = `[[ $* != *InstanceId* || $* == *${first}* ]] || exit 0`
+        await program('aws', `${filter}\n${cloud('i-1', 'terminated')}`)
+        const { exitCode, all } = run('cloud-stop-instance.sh', variables)
+        expect([exitCode, all]).toEqual([0, 'i-1 (192.0.2.1) is terminated'])
+      },
+    )
+
     test('the script also stops the instance if aws does not know --skip-os-shutdown', async () => {
       await program('aws', `[[ $* != *--skip-os* ]] || exit 252\n${cloud('i-1', 'stopped')}`)
       expect(run('cloud-stop-instance.sh', variables).exitCode).toBe(0)
@@ -307,7 +317,7 @@ describe('the fencing examples', () => {
     })
 
     test.each([
-      ['An error occurred (DryRunOperation)', 0, 'i-1 (192.0.2.1) may be stopped'],
+      ['An error occurred (DryRunOperation)', 0, 'PROOF=partly\ni-1 (192.0.2.1) may be stopped'],
       ['An error occurred (UnauthorizedOperation)', 1, 'may not be stopped'],
     ])(
       'the check, and the script in a rehearsal of release 0.4, only ask for the permission to stop the instance (the cloud answers "%s")',
@@ -330,6 +340,7 @@ describe('the fencing examples', () => {
       ['', 'stopped', 'no instance'],
       ['i-1\\ti-2', 'stopped', 'more than one'],
       ['i-1', 'stopping', 'not stopped'],
+      ['i-1', 'shutting-down', 'not stopped'],
     ])(
       'the cloud fencing script fails unless exactly one instance is found and stops (instances "%s", state %s)',
       async (instances, state, words) => {
