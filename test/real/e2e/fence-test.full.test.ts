@@ -81,9 +81,9 @@ test('--really refuses a standby whose host has the only coordination server', a
 })
 
 test('--really exposes a method that reports success without fencing', async () => {
-  const methods = ['-D', 'dfs.ha.fencing.methods=shell(false)\nshell(echo done)']
+  const methods = ['-D', 'dfs.ha.fencing.methods=shell(false)\nshell(sleep 0)']
   const { stdout, exitCode } = await rig.baton([...methods, ...REALLY, 'nn2'], 'y\n')
-  expect(stdout).toContain('shell(echo …) reported success, but nn2 still accepts connections')
+  expect(stdout).toContain('shell(sleep …) reported success, but nn2 still accepts connections')
   expect(exitCode).toBe(1)
 })
 

@@ -69,6 +69,7 @@ test.each([
   [{ exitCode: 1 }, /exit code 1/],
   [{ exitCode: 127 }, /not found/],
   [{ exitCode: 126 }, /may not be executed/],
+  [{ exitCode: 126, whyNotStarted: 'no memory' }, /could not be started: no memory$/],
   [{ exitCode: 137 }, /exit code 137, which usually means signal 9/],
   [{ exitCode: 255 }, /exit code 255$/],
   [{ exitCode: 0, timedOut: true }, /killed after 300000 ms.*unknown whether/],

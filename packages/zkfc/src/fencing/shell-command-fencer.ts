@@ -29,6 +29,7 @@ import {
   readDeclaredMs,
   type ScriptQuery,
 } from './script-examiner.ts'
+import { idleProgram } from './idle-command.ts'
 import { shownCommand, splitShellArgument } from './shell-argument.ts'
 import { parseChecks, SHELL_CHECKS } from './shell-checks.ts'
 
@@ -90,7 +91,7 @@ export class ShellCommandFencer implements FenceMethod {
       runtime.logger.warn(fields, atLine(line, warning))
     }
     const neverFences = commands.some(command => NEVER_FENCES.test(command))
-    const program = shownCommand(argument)
+    const program = idleProgram(argument) ?? shownCommand(argument)
     // `baton status` knows only the method's name, which must therefore not hide this script.
     const shown = neverFences && !NEVER_FENCES.test(program) ? `${program}/always-fail.sh` : program
     this.text = `shell(${shown})`
@@ -137,11 +138,8 @@ export class ShellCommandFencer implements FenceMethod {
       longestMs = Math.max(longestMs, declaredMs)
       onLimit?.(longestMs + DECLARED_MARGIN_MS)
     }
-    if (onLimit !== undefined && !fencesNothing(this.text)) {
-      void readDeclaredMs(this.#scriptQuery(signal)).then(declare)
-    }
     try {
-      const result = await exec.run(['bash', '-e', '-c', command], {
+      const running = exec.run(['bash', '-e', '-c', command], {
         timeoutMs: this.timeoutMs,
         env: shellEnvironment(this.#sources, variables),
         signal,
@@ -150,6 +148,11 @@ export class ShellCommandFencer implements FenceMethod {
           declare(declaredMsIn(line))
         },
       })
+      // The file is read only now, because the failover waits for the start of the command.
+      if (onLimit !== undefined && !fencesNothing(this.text)) {
+        void readDeclaredMs(this.#scriptQuery(signal)).then(declare)
+      }
+      const result = await running
       const { exitCode, timedOut } = result
       const ok = exitCode === 0 && !timedOut && !signal.aborted
       return verdictOn(result, { ok, cause: this.#describeExit(result, signal) })

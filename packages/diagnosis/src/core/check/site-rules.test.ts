@@ -44,6 +44,14 @@ test("a time-out with a nameservice's suffix is judged, and one without is repor
   expect(find('time-out', { [key]: '1000' })).toEqual([expect.stringContaining(`${key}: 1000 ms`)])
 })
 
+test.each([
+  ['shell(/bin/true)', 1],
+  ['shell(echo "switching")', 1],
+  ['shell(echo off | nc pdu 23)', 0],
+])('the method %s gets %i warnings that it fences nothing', (method, count) => {
+  expect(find('fences-nothing', { 'dfs.ha.fencing.methods': method })).toHaveLength(count)
+})
+
 test('sshfence alone is reported if one nameservice has no lease', () => {
   const keys = { 'dfs.ha.fencing.methods': 'sshfence' }
   expect(find('ssh-alone', keys)).toEqual([])

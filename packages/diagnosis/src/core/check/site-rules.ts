@@ -26,6 +26,7 @@ import { cmd, formatAddress, nearest, type Address } from '@baton/runtime'
 import {
   BadFencingConfigurationError,
   FENCING_METHODS_KEY,
+  idleProgram,
   parseChecks,
   parseFencingMethods,
   SHELL_CHECKS,
@@ -181,11 +182,11 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     severity: 'warning',
     find: ({ conf }) =>
       checkFencing(conf, ({ methods }) => {
-        const idle = methods.find(method => FENCES_NOTHING.test(method))
+        const idle = methods.find(isIdle)
         if (idle === undefined) return undefined
         const why = `${idle} fences nothing, but counts as a success. A valid lease is still awaited. Without one, the old active NameNode may keep answering reads with old data`
         // Without such a method, a lost host is replaced only if the lease works.
-        const remedy = methods.every(method => FENCES_NOTHING.test(method))
+        const remedy = methods.every(isIdle)
           ? 'put sshfence on a line before it'
           : `remove it only when the lease works, or when another method can switch a host off. ${cmd`baton status`} says whether the lease works`
         return { why, remedy }
@@ -343,8 +344,10 @@ function findHealthBackoff(conf: Configuration): readonly Found[] {
   return [...new Map(found.map(one => [`${one.key} ${listNameservices(one)}`, one])).values()]
 }
 
-const FENCES_NOTHING =
-  /^(?:shell|[\w.]*ShellCommandFencer)\(\s*(?:(?:\/usr)?\/bin\/true|true|:|exit 0)\s*\)$/
+function isIdle(method: string): boolean {
+  const [, argument] = /^(?:shell|[\w.]*ShellCommandFencer)\((.*)\)$/s.exec(method) ?? []
+  return argument !== undefined && idleProgram(argument) !== undefined
+}
 
 const TIME_OUTS: readonly {
   readonly setting: Setting<number>

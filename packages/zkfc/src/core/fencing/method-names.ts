@@ -10,8 +10,10 @@ export const LEASE_METHOD = 'lease'
 /**
  * Matches the names of fencing methods that succeed without doing anything. If the same name occurs
  * twice in the configuration, a number is appended to it, so the pattern allows that.
+ * A command that only prints is named without `…`, which may hide a second command.
  */
-const NO_OP = /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|exit( .*)?)\s*\)(?: \d+)?$/
+const NO_OP =
+  /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|echo|printf|logger|exit( .*)?)\s*\)(?: \d+)?$/
 const ALWAYS_FAIL = /^shell\((?:.*\/)?always-fail\.sh\b/
 
 /** True for a method that succeeds without fencing, such as `shell(/bin/true)`. */
