@@ -25,6 +25,16 @@ async function resume(status, ...args) {
   }
 }
 
+test('baton resume does not advise to start a controller if the pause keeps newer blocks', async () => {
+  const status = reporting(BY_GUARD, { ...BY_GUARD, hasFutureBlocks: true })
+  expect(await resume(status)).toMatchObject({
+    rc: 1,
+    sentCount: 0,
+    stdout: expect.stringMatching(/^(?![^]*Start the controller)[^]*ends by itself/),
+  })
+  expect((await resume(status, '--force')).stdout).toContain('pauses failovers again')
+})
+
 test.each([[[]], [['nn1']], [['--json']]])(
   'baton resume %j refuses to end a pause that protects safe mode, and says why',
   async args => {

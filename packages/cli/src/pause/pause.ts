@@ -157,12 +157,13 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
   const foot = [
     ...(others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]),
-    ...(ofFutureBlocks ? [`If ${ofFutureBlocks.namenodeId} ${PAUSED_AGAIN}`] : []),
+    ...(ofFutureBlocks ? [PAUSED_AGAIN] : []),
   ]
   return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
 }
 
-const PAUSED_AGAIN = 'is still active and protects newer blocks in a minute, it is paused again'
+const PAUSED_AGAIN =
+  "If the active NameNode still protects newer blocks in a minute, Baton's controller on its host pauses failovers again"
 
 function refuseToResume(
   io: CliIo,

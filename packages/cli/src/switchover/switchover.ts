@@ -3,8 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { cmd, durationText, minuteText } from '@baton/runtime'
-import { describeFencing, LAG_TXNS_MAX, roleChanges } from '@baton/zkfc'
-import { isSerious, preflight, type CatchUpPlan, type Preflight } from '@baton/diagnosis/switchover'
+import { describeFencing, roleChanges } from '@baton/zkfc'
+import {
+  isLagRefused,
+  isSerious,
+  preflight,
+  type CatchUpPlan,
+  type Preflight,
+} from '@baton/diagnosis/switchover'
 import {
   busyOutageText,
   estimateBusyOutage,
@@ -141,10 +147,9 @@ class Switchover {
     if ('obstacle' in first.plan || !first.plan.isReady) return this.#move(first)
     const { from, to } = first.plan
     const catchUp = new CatchUp(this.#tools, first.plan)
-    // The target's controller may know of a lag that this host does not see.
-    const isLagRefused = (to.behindTxns ?? 0) > LAG_TXNS_MAX || to.obstacle?.kind === 'lag'
-    const wait = await catchUp.prepare(first.status, this.#options.catchUp ?? isLagRefused)
-    if (wait === undefined) return this.#move(isLagRefused ? await this.#check(to.id) : first)
+    const isNeeded = isLagRefused(to)
+    const wait = await catchUp.prepare(first.status, this.#options.catchUp ?? isNeeded)
+    if (wait === undefined) return this.#move(isNeeded ? await this.#check(to.id) : first)
     if (this.#options.dryRun) return this.#move(first, wait.plan)
     const result = await unlessInterrupted(this.#tools.io, signal => catchUp.wait(wait, signal))
     if (result === undefined) return this.#cancel()

@@ -120,13 +120,29 @@ test('if /jmx becomes unreadable, the pause lasts as long as the safe mode', asy
   await untilResumed(6000)
 })
 
+test("a standby's controller sets the pause if the active NameNode's controller does not, but only once", async () => {
+  await start()
+  cluster.options.entries.push(['dfs.namenode.http-address.mycluster.nn1', 'nn1:1'])
+  kill('controllers', 'nn1')
+  cluster.controllers.get('nn1').start()
+  cluster.oldImage.report('nn1')
+  await until(() => pausedInTree().includes('nn1'), 12_000)
+  expect(await pausesOf('nn2')).toMatchObject([{ owner: 'the controller of nn2' }])
+  await resumeByForce()
+  await cluster.sim.runFor(25_000)
+  expect(pausedInTree()).toEqual([])
+})
+
 test('a pause that the others have missed ends when one of them has taken over', async () => {
   await start()
   cluster.sim.network.cut('nn1', 'zk')
+  cluster.sim.network.cut('nn1', 'nn2')
   cluster.oldImage.report('nn1')
   await cluster.sim.runFor(1500)
   expect(await pausesOf('nn1')).toHaveLength(1)
   await untilActive('nn2', 15_000)
+  // nn1 was fenced.
+  cluster.nameNodes.get('nn1').start()
   cluster.sim.network.healAll()
   await cluster.sim.runFor(15_000)
   expect([await pausesOf('nn1'), await pausesOf('nn2')]).toEqual([[], []])

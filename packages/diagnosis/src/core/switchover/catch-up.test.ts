@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasCaughtUp, isHostSilent, planCatchUp, whyNotWait } from './catch-up.ts'
+import { hasCaughtUp, isHostSilent, isLagRefused, planCatchUp, whyNotWait } from './catch-up.ts'
 
 const DEFAULTS = { rollMs: 120_000, sleepMs: 60_000 }
 const lag = (behindTxns, more = {}) => ({
@@ -7,6 +7,15 @@ const lag = (behindTxns, more = {}) => ({
   loadedTxnsPerSecond: 100_000,
   writtenTxnsPerMs: 5,
   ...more,
+})
+
+test.each([
+  ['the command sees', { behindTxns: 2_000_000, obstacle: null }, true],
+  ['only the controller sees', { behindTxns: 0, obstacle: { kind: 'lag' } }, true],
+  ['the command cannot measure', { behindTxns: null, obstacle: { kind: 'lag' } }, true],
+  ['nobody sees', { behindTxns: null, obstacle: null }, false],
+])('whether a large lag that %s needs a wait', (_, target, isRefused) => {
+  expect(isLagRefused(target)).toBe(isRefused)
 })
 
 test('the wait lasts until the first attempt after the roll period has loaded the segment', () => {

@@ -37,6 +37,11 @@ export interface CatchUpPlan {
   readonly leftTxns: number
 }
 
+/** True if a switchover without a wait is refused. The standby's controller may see a larger lag. */
+export function isLagRefused({ behindTxns, obstacle }: NameNodeStatus): boolean {
+  return (behindTxns ?? 0) > LAG_TXNS_MAX || obstacle?.kind === 'lag'
+}
+
 /** True if the lag costs so much that a wait is worth planning. */
 export function isCostlyLag(behindTxns: number, loadedTxnsPerSecond: number | undefined): boolean {
   return (

@@ -152,6 +152,15 @@ test("--force ends the pause for newer blocks, but no operator's pause", () => {
     expect(force(pauses).isReady).toBe(false)
 })
 
+test("a lag that only the target's controller sees is named in the refusal", () => {
+  const obstacle = { kind: 'lag', text: 'nn2 lacks 2000000 edits' }
+  const { checks } = preflight(status([nn1, { ...nn2, isReady: false, obstacle }]), undefined, [])
+  expect(checks.find(({ name }) => name === 'edits that nn2 lacks')).toMatchObject({
+    shownValue: expect.stringContaining(obstacle.text),
+    isOk: false,
+  })
+})
+
 test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
     {

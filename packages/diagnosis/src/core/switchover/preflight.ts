@@ -334,7 +334,7 @@ function runChecks(
   to: NameNodeStatus,
   allowLag: boolean,
 ): readonly Check[] {
-  const { id, state, isHealthy, isInSafeMode, behindTxns, obstacle, dataNodeCount } = to
+  const { id, state, isHealthy, isInSafeMode, obstacle, dataNodeCount } = to
   // A lag is the last of all obstacles, so it hides no other.
   const isReady = (allowLag && obstacle?.kind === 'lag') || to.isReady
   const serving = coordinationServers.filter(
@@ -368,11 +368,7 @@ function runChecks(
           },
         ]
       : []),
-    {
-      name: `edits that ${id} lacks`,
-      value: behindTxns === null ? 'not known' : String(behindTxns),
-      isOk: behindTxns === null ? null : behindTxns <= LAG_TXNS_MAX || (allowLag ? null : false),
-    },
+    checkLag(to, allowLag),
     ...[from, to].map(controllerCheck),
     {
       name: `fencing of ${from.id}`,
@@ -402,6 +398,18 @@ function runChecks(
     },
     ...(journalNodes.length === 0 ? [] : [journalCheck(journalNodes)]),
   ]
+}
+
+function checkLag({ id, behindTxns, obstacle }: NameNodeStatus, allowLag: boolean): Check {
+  const check = {
+    name: `edits that ${id} lacks`,
+    value: behindTxns === null ? 'not known' : String(behindTxns),
+  }
+  const isOk = allowLag ? null : false
+  if ((behindTxns ?? 0) > LAG_TXNS_MAX) return { ...check, isOk }
+  if (obstacle?.kind !== 'lag') return { ...check, isOk: behindTxns === null ? null : true }
+  const shownValue = `${check.value} as seen from here, but its controller says that ${obstacle.text}`
+  return { ...check, shownValue, isOk }
 }
 
 function controllerCheck({ id, controller }: NameNodeStatus): Check {

@@ -57,7 +57,7 @@ function adviseOnNewerBlocks(node: NameNodeFacts): Advice {
   return {
     remedy:
       `${LASTS}: the DataNodes have blocks that are newer than the namespace.` +
-      ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits.' +
+      ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits, with the steps of "Start from an old image" in deploy/backup.md.' +
       ` Only if you have gone back to an older state on purpose: ${dfsadminOn(node, '-safemode forceExit')}, which deletes those blocks`,
     never: 'fail over before that: a standby does not notice those blocks, and would delete them',
   }
