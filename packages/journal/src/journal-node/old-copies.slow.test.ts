@@ -1,6 +1,6 @@
 /* Backups that are copied over a running JournalNode, or from which a stopped one returns. */
 import { expect, test } from 'vitest'
-import { ops } from '../../test/journal-world.ts'
+import { op, ops } from '../../test/journal-world.ts'
 import { QuorumCluster } from '../../test/quorum-cluster.ts'
 import { finalizedName, inProgressName } from './storage/jn-files.ts'
 import { journalBeans } from './web/journal-beans.ts'
@@ -203,6 +203,30 @@ test('a JournalNode that no longer knows which edits were committed keeps them u
   await next.run(async journal => journal.purgeLogsOlderThan(13))
   await sim.runFor(1_000)
   expect(cluster.segments('jn1')).toEqual([inProgressName(13)])
+})
+
+test('a recovery that brings other edits for committed txids does not delete them', async () => {
+  const { cluster, sim, writer, write, takeOver, bean, has } = await start({ isSynced: false })
+  await writer.run(journal => journal.finalizeLogSegment(1, 3))
+  await sim.runFor(200)
+  sim.network.cut('nn1', 'jn3')
+  await writer.segment(4)
+  await write(5, 7)
+  // jn2 returns from a backup without that segment, while jn1 is out of reach.
+  cluster.kill('jn2')
+  for (const name of [inProgressName(4), 'committed-txid'])
+    sim.host('jn2').disk.remove(pathOf(name), '', sim.host('jn2'))
+  cluster.startNode('jn2')
+  sim.network.cut('nn2', 'jn1')
+  const next = await takeOver()
+  await next.segment(4)
+  const others = [5, 6, 7, 8].map(txid => op(txid, Uint8Array.of(1, 2, 3)))
+  await next.run(journal => journal.journal(5, 4, Buffer.concat(others)))
+  await takeOver()
+  await sim.runFor(1_000)
+  expect(has('jn1', finalizedName(4, 8), 6)).toBe(false)
+  expect(has('jn1', `${inProgressName(4)}.conflict.1`, 6)).toBe(true)
+  expect(bean('jn1').ConflictFiles).toBe(1)
 })
 
 test.each([false, true])('abandoned edits are no conflict (with a restart: %s)', async restarts => {

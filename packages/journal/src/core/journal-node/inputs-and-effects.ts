@@ -152,7 +152,10 @@ export type StorageOperation =
    * overwritten with padding.
    */
   | { readonly kind: 'settleSegment'; readonly txid: number; readonly endTxid: number }
-  /** Downloads a segment into a temporary file, checks that it ends at `endTxid` and syncs it. */
+  /**
+   * Downloads a segment into a temporary file, checks that it ends at `endTxid` and syncs it. The
+   * outcome is `otherEdits` if the local in-progress file has other edits for the same txids.
+   */
   | {
       readonly kind: 'fetchSegment'
       readonly txid: number
@@ -226,6 +229,7 @@ export type StorageOutcome =
   | { readonly kind: 'done' }
   /** The open segment was closed, and its file lacks edits that were appended. */
   | { readonly kind: 'overwritten' }
+  | { readonly kind: 'otherEdits' }
   | { readonly kind: 'epoch'; readonly epoch: number }
   | { readonly kind: 'segment'; readonly segment: Segment | undefined }
   | { readonly kind: 'stored'; readonly stored: StoredJournal }

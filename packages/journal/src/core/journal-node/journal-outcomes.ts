@@ -13,6 +13,7 @@ import { toJournalState } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
 import { noteOverwritten } from './overwritten-segment.ts'
 import { byFirstTxid, dropSegment, putSegment } from './segment-list.ts'
+import { keepOtherEdits } from './surplus-edits.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
 
@@ -86,10 +87,11 @@ export function onOutcome(
       const canRollBack = outcome.kind === 'answer' && outcome.answer
       return [{ kind: 'answer', response: { canRollBack } }]
     }
+    case 'fetchSegment':
+      return outcome.kind === 'otherEdits' ? keepOtherEdits(j, operation) : []
     case 'keepAside':
     case 'copyAside':
     case 'settleSegment':
-    case 'fetchSegment':
     case 'finalizeUpgrade':
       return
     default:

@@ -104,3 +104,44 @@ test('the recovery of a segment that was already finalized leaves no decision be
   expect(world.call(writer().finalize(5, 8))).toEqual({})
   expect(world.kinds).toEqual(['deleteAccepted'])
 })
+
+const nextWriter = committed => Object.assign(new Writer(2), { committed })
+
+/** Writes the txids 1 to 5. The writer reports `committedTxid` afterwards. */
+function writeSegment(committedTxid) {
+  const world = new JournalWorld()
+  const writer = new Writer(1)
+  for (const call of [writer.newEpoch(), writer.start(1), writer.journal(1, 1, 5)]) world.call(call)
+  writer.committed = committedTxid
+  world.call(writer.heartbeat())
+  return world
+}
+
+test('a JournalNode that lags behind its writer lets no recovery shorten its segment', () => {
+  expect(writeSegment(9).call(nextWriter(undefined).accept(1, 4))).toMatchObject({
+    message: expect.stringContaining('would discard already-committed txn 5'),
+  })
+})
+
+test("a later writer's committed txid does not make abandoned edits committed", () => {
+  const next = nextWriter(9)
+  const world = writeSegment(3)
+  expect(world.call(next.accept(1, 4))).toEqual({})
+})
+
+test('an overwritten segment is named to a new writer, but is neither described nor kept', () => {
+  const world = writeSegment(3)
+  world.outcomes = ({ kind }) => {
+    if (kind === 'abandonSegment') return { kind: 'overwritten' }
+    // The file has no edit left.
+    const listed = { kind: 'listed', deleted: [], added: [], rivals: [], overwrittenTxid: 1 }
+    return kind === 'listDirectory' ? listed : undefined
+  }
+  const next = nextWriter(undefined)
+  expect(world.call(next.newEpoch())).toEqual({ lastSegmentTxId: 1 })
+  for (const call of [next.prepare(1), next.finalize(1, 5)])
+    expect(world.call(call)).toMatchObject({ message: expect.stringContaining('overwritten') })
+  expect(world.call(next.accept(1, 5))).toEqual({})
+  expect(world.kinds.slice(-3)).toEqual(['fetchSegment', 'saveAccepted', 'installSegment'])
+  expect(world.call(next.finalize(1, 5))).toEqual({})
+})

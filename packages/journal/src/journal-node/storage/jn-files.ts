@@ -27,11 +27,11 @@ export const TRASH = '.trash'
 export const OVERLAPPED = '.overlapped'
 /** The suffix that a purge by Hadoop's JournalNode gives to in-progress segments. */
 export const STALE = '.stale'
-/** The suffix of an in-progress segment that had more edits than the copy that replaced it. */
+/** The suffix of an in-progress segment with edits that the copy which replaced it lacks. */
 export const SUPERSEDED = '.superseded'
 /** The suffixes that JournalNodes give to in-progress segments, and that a purge removes. */
 const ASIDE = new Set([EMPTY, CORRUPT, TRASH, STALE, OVERLAPPED, SUPERSEDED])
-/** With a number, this takes the place of `SUPERSEDED` if the additional edits were committed. */
+/** With a number, this takes the place of `SUPERSEDED` if those edits were committed. */
 export const CONFLICT = '.conflict'
 
 export function isConflictName(name: string): boolean {

@@ -10,6 +10,7 @@ import type { StorageOperation } from '../../core/journal-node/inputs-and-effect
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import { encodePaxosFile, fetchedName, inProgressName, partName } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
+import { lastCommonTxid } from './segment-comparison.ts'
 import { clearTail } from './segment-files.ts'
 import type { SegmentFiles } from './segment-files.ts'
 import { SegmentScanner } from '../../edit-log/segment-scanner.ts'
@@ -19,6 +20,9 @@ import type { Scan } from '../../edit-log/segment-scanner.ts'
 const SILENCE_MAX_MS = 60_000
 /** The size limit of a download, about fifty times the size at which a NameNode rolls its log. */
 const FETCH_BYTES_MAX = 16 * 1024 ** 3
+
+/** Segments of two writers differ from their second op on, so a failover need not wait for more. */
+const COMPARED_BYTES = 64 * 1024
 
 export type FetchOrder = Extract<StorageOperation, { kind: 'fetchSegment' }>
 
@@ -60,6 +64,16 @@ export class SegmentRecovery {
     } finally {
       this.#fetching = undefined
     }
+  }
+
+  /** True if the download of `order` has other edits than the in-progress file that it will replace. */
+  async hasOtherEdits({ txid, endTxid, epoch }: FetchOrder): Promise<boolean> {
+    const directory = this.#directory
+    const open = directory.path(inProgressName(txid))
+    if (!(await directory.exists(open))) return false
+    const paths = [directory.path(fetchedName(txid, epoch)), open] as const
+    const range = { firstTxid: txid, lastTxid: endTxid }
+    return (await lastCommonTxid(directory.disk, paths, range, COMPARED_BYTES)) === undefined
   }
 
   async #fetchPart(order: FetchOrder, part: string, signal: AbortSignal): Promise<Scan> {
