@@ -10,7 +10,7 @@ import { calmRig } from './calm-rig.ts'
 
 const undisturbed = calmRig()
 
-test('every daemon logs a state report on SIGQUIT, and survives SIGPIPE and SIGXFSZ', () =>
+test('every daemon logs a state report on SIGQUIT, and ignores SIGUSR1, SIGPIPE and SIGXFSZ', () =>
   undisturbed(async rig => {
     const daemons = [
       [rig.server, /"role":"standalone".*"sessions":\d+/],
@@ -19,9 +19,11 @@ test('every daemon logs a state report on SIGQUIT, and survives SIGPIPE and SIGX
       [rig.nameNode('nn1'), /process \d+ has run for/],
     ] as const
     for (const [child, state] of daemons) {
-      for (const signal of ['SIGPIPE', 'SIGXFSZ', 'SIGQUIT'] as const) child.signal(signal)
+      for (const signal of ['SIGUSR1', 'SIGPIPE', 'SIGXFSZ', 'SIGQUIT'] as const)
+        child.signal(signal)
       const report = () => child.log.split('\n').find(line => line.includes('state report'))
       expect(await until(`${child.name} reports`, report, { watch: [child] })).toMatch(state)
+      expect(child.log).not.toContain('Debugger')
       expect(child.exitCode).toBeUndefined()
     }
   }))

@@ -36,6 +36,8 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   // Hadoop's JVMs for a thread dump, and expect the process to continue.
   let reportState = (summary: string): void => stderr(`INFO: state report (SIGQUIT): ${summary}\n`)
   process.on('SIGQUIT', () => reportState(summarizeProcess()))
+  // Without a handler, Node would open a debugger that lets every local user run code in the process.
+  process.on('SIGUSR1', () => {})
   const canHangUp = hasTerminal()
   if (!canHangUp) process.on('SIGHUP', () => {})
   const readLine = lineReader(() => process.stdin)
