@@ -67,29 +67,39 @@ function requireDescriptors(count: number): void {
 }
 
 /**
- * Runs JavaScript in a process of its own, and returns what it has printed. The process is killed
- * after `timeoutMs`. Unlike `Exec`, this function waits for the exit even if the kill has no effect.
+ * Runs a helper program, and returns what it has printed. The program is killed when `signal` aborts.
+ * Unlike `Exec`, this function starts no launcher, and waits for the exit even if the kill has no effect.
  */
-export async function runInNode(
-  code: string,
+export async function outputOf(
+  program: string,
   args: readonly string[],
-  { timeoutMs, ...account }: { readonly timeoutMs: number } & Pick<SpawnOptions, 'uid' | 'gid'>,
+  { signal, ...options }: Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid' | 'signal'>,
 ): Promise<Result<string>> {
-  const started = await startChild(process.execPath, ['-e', code, ...args], {
-    ...account,
-    cwd: '/',
-    env: {},
+  const started = await startChild(program, args, {
+    ...options,
     stdio: ['ignore', 'pipe', 'ignore'],
   })
   if (!started.ok) return started
   const child = started.value
-  const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs)
+  const kill = (): void => void child.kill('SIGKILL')
+  signal?.addEventListener('abort', kill)
+  if (signal?.aborted === true) kill()
   const parts: Buffer[] = []
   child.stdout?.on('data', (part: Buffer) => parts.push(part))
   await new Promise(resolve => {
     child.once('close', resolve)
   })
-  clearTimeout(timer)
+  signal?.removeEventListener('abort', kill)
   if (child.exitCode === 0) return succeed(Buffer.concat(parts).toString('utf8'))
   return fail(child.signalCode ?? `exit code ${child.exitCode}`)
+}
+
+/** Runs JavaScript in a process of its own, as `outputOf` does. */
+export function runInNode(
+  code: string,
+  args: readonly string[],
+  { timeoutMs, ...account }: { readonly timeoutMs: number } & Pick<SpawnOptions, 'uid' | 'gid'>,
+): Promise<Result<string>> {
+  const options = { ...account, cwd: '/', env: {}, signal: AbortSignal.timeout(timeoutMs) }
+  return outputOf(process.execPath, ['-e', code, ...args], options)
 }

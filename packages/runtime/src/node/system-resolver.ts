@@ -17,6 +17,7 @@ import { isIpLiteral, isLoopback } from '../ip-literal.ts'
 import { within } from '../waiting.ts'
 import { nodeClock } from './node-clock.ts'
 import { nameToLookUp } from './own-pod-name.ts'
+import { outputOf } from './start-child.ts'
 
 /** After this time, the second `getent` joins a lookup. */
 const JOIN_AFTER_MS = 150
@@ -110,18 +111,15 @@ async function runGetent(
   signal: AbortSignal,
   options = '',
 ): Promise<readonly string[]> {
-  // oxlint-disable-next-line no-restricted-imports -- loading execa takes longer than a lookup
-  const { execFile } = await import('node:child_process')
   if (programCount >= PROGRAMS_MAX || signal.aborted) return []
   const isReverse = isIpLiteral(name)
   const env = { ...process.env, RES_OPTIONS: `${OPERATORS_OPTIONS} ${options}` }
   const args = ['--', isReverse ? 'hosts' : 'ahosts', name]
   programCount++
-  const output = await new Promise<string>(resolve => {
-    execFile('getent', args, { env, signal }, (error, stdout) => resolve(error ? '' : stdout))
-  }).catch(() => '') // The program could not be started, for example for lack of memory.
+  const output = await outputOf('getent', args, { env, signal })
   programCount--
-  const rows = output.split('\n').map(line => line.split(/\s+/))
+  if (!output.ok) return []
+  const rows = output.value.split('\n').map(line => line.split(/\s+/))
   const found = rows.flatMap(
     ([ip, hostName]) => (isReverse ? hostName : ip?.replace(/^::ffff:(?=\d+\.)/, '')) || [],
   )

@@ -92,3 +92,12 @@ test.each([
     expect(found).toMatchObject({ outcome, text: expect.stringMatching(text) })
   },
 )
+
+test('a rehearsal fails and says why if no process can be started', async () => {
+  const result = { exitCode: 126, stdout: '', stderr: '', whyNotStarted: 'no memory' }
+  const conf = configuration({ 'dfs.ha.fencing.methods': 'shell(/opt/fence.sh)' })
+  const fencer = NodeFencer.create(conf, fencingRuntime({ run: async () => result }))
+  expect(await fencer.rehearse(NN1, never())).toMatchObject([
+    { outcome: 'failed', text: 'no command can be started: no memory' },
+  ])
+})

@@ -50,6 +50,8 @@ interface ScriptFile {
   /** Undefined if this account may not read the file. */
   readonly head: string | undefined
   readonly declaredMs: number | undefined
+  /** Says why no process could be started to examine the file. */
+  readonly whyNotStarted: string | undefined
 }
 
 export interface ScriptQuery {
@@ -85,6 +87,10 @@ export async function examineCommand(query: ScriptQuery): Promise<Examination> {
   let remark: ScriptRemark | undefined
   for (const call of findScriptCalls(command)) {
     const script = await readScript(query, call.file)
+    if (script.whyNotStarted !== undefined) {
+      const text = `no command can be started: ${script.whyNotStarted}`
+      return { remark: broken(text), declaredMs, cannotStart: true }
+    }
     const isProgram = call.file === PROGRAM.exec(command)?.[1]
     if (isProgram && SIMPLE_COMMAND.test(command)) declaredMs = script.declaredMs
     const access = judgeAccess(call, script)
@@ -152,12 +158,13 @@ async function searchPath(
 }
 
 async function readScript(query: ScriptQuery, file: string): Promise<ScriptFile> {
-  const { exitCode, stdout } = await runBash(query, READ_FILE, [file])
+  const { exitCode, stdout, whyNotStarted } = await runBash(query, READ_FILE, [file])
   const head = Buffer.from(/^head (.*)$/m.exec(stdout)?.[1] ?? '', 'base64').toString('latin1')
   return {
     state: FILE_STATES[exitCode],
     head: stdout.startsWith('unreadable') ? undefined : head,
     declaredMs: declaredMsIn(stdout),
+    whyNotStarted,
   }
 }
 
