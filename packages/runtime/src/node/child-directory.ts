@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { accessSync, constants, existsSync, realpathSync } from 'node:fs'
 
 /**
  * Returns the working directory for a child process. The child enters it by name, which fails after
@@ -11,5 +11,20 @@ export function childDirectory(): string {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
     return '/'
+  }
+}
+
+/**
+ * Returns true if a child can simply inherit the working directory, as under a JVM. That also works
+ * if the directory has been renamed, or if its parent is closed.
+ */
+export function canInheritDirectory(): boolean {
+  try {
+    accessSync('.', constants.X_OK)
+    // Unlike `process.cwd`, this asks the kernel each time.
+    realpathSync.native('.')
+    return true
+  } catch {
+    return false // The directory is deleted, or the account may not enter it.
   }
 }

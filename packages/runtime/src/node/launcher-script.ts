@@ -15,6 +15,7 @@
  *    start, so the daemon always knows which processes to kill.
  * 3. The launcher says `exited CODE`. It is outside the child's group, and so outlives a kill.
  */
+import { readFileSync } from 'node:fs'
 import { shellWord } from '../shell-word.ts'
 
 type Environment = Readonly<Record<string, string>>
@@ -62,6 +63,30 @@ export function launcherEnvironment(command: readonly string[], env: Environment
   const words = settings.length === 0 ? command : ['/usr/bin/env', ...settings, ...command]
   return {
     ...Object.fromEntries(variables.filter(([name]) => !SHELL_SETTINGS.has(name))),
-    BATON_LAUNCHER: `set -- ${words.map(shellWord).join(' ')}${SCRIPT}`,
+    BATON_LAUNCHER: `${restoreBytes(env)}set -- ${words.map(shellWord).join(' ')}${SCRIPT}`,
+  }
+}
+
+/**
+ * Returns commands that restore the inherited variables which are not UTF-8. Node has replaced their
+ * bytes with U+FFFD, and cannot pass them on.
+ */
+function restoreBytes(env: Environment): string {
+  const isDamaged = (name: string): boolean =>
+    /^[A-Za-z_]\w*$/.test(name) &&
+    env[name]?.includes('\uFFFD') === true &&
+    env[name] === process.env[name]
+  if (!Object.keys(env).some(isDamaged)) return ''
+  try {
+    return readFileSync('/proc/self/environ', 'latin1')
+      .split('\0')
+      .filter(entry => isDamaged(entry.split('=')[0] ?? ''))
+      .map(
+        entry =>
+          `export $'${Buffer.from(entry, 'latin1').toString('hex').replace(/../g, '\\x$&')}'\n`,
+      )
+      .join('')
+  } catch {
+    return '' // Without /proc or a free descriptor, the values stay as Node has them.
   }
 }

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { execa, execaSync } from 'execa'
 import { afterAll, expect, test, vi } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
@@ -116,6 +116,30 @@ test('a script inherits neither a descriptor nor an ignored signal', async () =>
   expect(await inOwnProcess(shell, `print((await run('${script}')).stdout)`)).toMatch(
     /^0\n1\n2\nSigBlk:\s0+\nSigIgn:\s0+\n$/,
   )
+})
+
+test('a script gets the bytes of an inherited variable that is not UTF-8', async () => {
+  const code = `print((await run('printenv CITY | od -An -tx1', { env: process.env })).stdout)`
+  expect(await inOwnProcess(`CITY=$'M\\xfc' exec "$@"`, code)).toBe(' 4d fc 0a\n')
+})
+
+test('a script runs in the working directory after a rename, and in / after its removal', async () => {
+  const code = `
+    fs.mkdirSync('${directory}/old')
+    process.chdir('${directory}/old')
+    process.cwd()
+    fs.renameSync('${directory}/old', '${directory}/new')
+    const renamed = await run('pwd -P')
+    fs.rmdirSync('${directory}/new')
+    print(renamed.stdout + (await run('pwd -P')).stdout)`
+  expect(await inOwnProcess('exec "$@"', code)).toMatch(/\/new\n\/\n$/)
+})
+
+test('a background process of a script survives its own output after the script has ended', async () => {
+  const [go, done] = [`${directory}/go`, `${directory}/done`]
+  await runScript(`(until [ -e ${go} ]; do sleep 0.02; done; echo late; touch ${done}) &`)
+  writeFileSync(go, '')
+  await vi.waitFor(() => expect(existsSync(done)).toBe(true), 30_000)
 })
 
 test('a program runs on a host without bash', async () => {

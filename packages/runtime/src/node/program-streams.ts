@@ -1,6 +1,10 @@
+import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import type { ExecOptions } from '../exec.ts'
 import { OutputCapture } from './output-capture.ts'
+
+/** The limit keeps a check that leaves a process behind each time from using up the descriptors. */
+const LINGER_MS = 300_000
 
 /** The daemon's ends of a program's standard streams. */
 export interface Ends {
@@ -15,7 +19,9 @@ export class ProgramStreams {
   readonly stderr: OutputCapture
   readonly #input: string | undefined
   readonly #streams: (Readable | Writable)[] = []
-  readonly #outputsClosed: Promise<unknown>[] = []
+  /** Maps each stream of output to the promise of its end. */
+  readonly #outputs = new Map<Readable | Writable, Promise<void>>()
+  #isClosed = false
 
   constructor({ stdin, onLine }: ExecOptions) {
     this.#input = stdin
@@ -38,17 +44,30 @@ export class ProgramStreams {
 
   /** Resolves when no process can write output any more. */
   drained(): Promise<unknown> {
-    return Promise.all(this.#outputsClosed)
+    return Promise.all(this.#outputs.values())
   }
 
+  /**
+   * Closes the streams. The output of a background process is still read and dropped for a while,
+   * because a write to a closed pipe would kill that process.
+   */
   close(): void {
-    for (const stream of this.#streams) stream.destroy()
+    this.#isClosed = true
+    for (const stream of this.#streams) {
+      if (!this.#outputs.has(stream)) stream.destroy()
+      else if (stream instanceof Socket && !stream.destroyed) {
+        const timer = setTimeout(() => stream.destroy(), LINGER_MS).unref()
+        stream.once('close', () => clearTimeout(timer)).unref()
+      }
+    }
   }
 
   #read(stream: Readable | null, capture: OutputCapture): void {
     if (stream === null || stream.destroyed) return
-    this.own(stream).on('data', (bytes: Buffer) => capture.add(bytes))
-    this.#outputsClosed.push(closeOf(stream))
+    this.own(stream).on('data', (bytes: Buffer) => {
+      if (!this.#isClosed) capture.add(bytes)
+    })
+    this.#outputs.set(stream, closeOf(stream))
   }
 }
 

@@ -5,7 +5,7 @@ import { constants } from 'node:os'
 import type { Duplex } from 'node:stream'
 import type { ExecOptions } from '../exec.ts'
 import { fail } from '../result.ts'
-import { childDirectory } from './child-directory.ts'
+import { canInheritDirectory } from './child-directory.ts'
 import { LAUNCHER_ARGUMENTS, launcherEnvironment, PIPE_DESCRIPTORS } from './launcher-script.ts'
 import { OutputCapture } from './output-capture.ts'
 import { closeOf, type Ends, type ProgramStreams } from './program-streams.ts'
@@ -36,7 +36,7 @@ export async function startProgram(
   options: ExecOptions,
   streams: ProgramStreams,
 ): Promise<RunningProgram | StartFailure> {
-  const place = { cwd: childDirectory(), detached: true }
+  const place = { cwd: canInheritDirectory() ? undefined : '/', detached: true }
   const stdin = options.stdin === undefined ? 'ignore' : 'pipe'
   if (process.platform === 'linux') {
     const launcher = await startChild('bash', LAUNCHER_ARGUMENTS, {

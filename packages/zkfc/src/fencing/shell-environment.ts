@@ -25,11 +25,8 @@ export const FALLBACK_ENVIRONMENT: Readonly<Record<string, string>> = {
  */
 export const REHEARSAL_VARIABLE = 'BATON_FENCING_REHEARSAL'
 
-/**
- * The longest configuration value that is passed to a script as an environment variable. Longer
- * values are omitted, because Linux refuses to start a program if a variable exceeds 128 KiB.
- */
-const VALUE_LENGTH_MAX = 32 * 1024
+/** Longer variables are omitted, because Linux would refuse to start the script. */
+const VARIABLE_BYTES_MAX = 128 * 1024 - 1
 
 export interface EnvironmentSources {
   readonly inherited: Readonly<Record<string, string | undefined>> | undefined
@@ -43,7 +40,7 @@ export function shellEnvironment(
 ): Record<string, string> {
   const environment: Record<string, string> = {}
   const put = (name: string, value: string | undefined): void => {
-    if (value === undefined || value.length > VALUE_LENGTH_MAX) return
+    if (value === undefined || Buffer.byteLength(`${name}=${value}`) > VARIABLE_BYTES_MAX) return
     if (name === '' || /[=\0]/.test(name) || value.includes('\0')) return
     environment[name] = value
   }
