@@ -49,6 +49,8 @@ export interface HttpCaller {
   readonly user: string
   /** The full principal, such as `nn/host@REALM`. */
   readonly principal: string
+  /** Present if the caller has only claimed that name, without a ticket: the caller's IP address. */
+  readonly claimedFrom?: string
 }
 
 /**

@@ -37,10 +37,15 @@ async function guarded(
     { conf, runtime, hostName: 'localhost', part: 'journalnode', trustKey: TRUST, onUnprotected },
   )
   await start({ host: 'localhost', port: 0 }, async (_target, { caller }) =>
-    textAnswer(200, `${caller?.user} ${caller?.principal}`),
+    textAnswer(200, `${caller?.user} ${caller?.principal}${caller?.claimedFrom ? ' claimed' : ''}`),
   )
   return async (method, headers = {}, target = '/jmx', isSecured = false) => {
-    const found = await answer(target, { method, header: name => headers[name], isSecured })
+    const found = await answer(target, {
+      method,
+      header: name => headers[name],
+      isSecured,
+      remote: '10.0.0.9',
+    })
     return { ...found, text: new TextDecoder().decode(found.body as Uint8Array) }
   }
 }
@@ -63,7 +68,10 @@ test('the web server accepts the user.name query parameter as a login only if it
   const target = `/jmx?user.name=${encodeURIComponent(NN)}`
   expect((await (await guarded())('GET', {}, target)).status).toBe(401)
   const trusting = await guarded({ [TRUST]: 'true' })
-  expect(await trusting('GET', {}, target)).toMatchObject({ status: 200, text: `nn ${NN}` })
+  const named = await trusting('GET', {}, target)
+  expect(named).toMatchObject({ status: 200, text: `nn ${NN} claimed` })
+  const cookie = named.headers['Set-Cookie']?.split(';')[0] ?? ''
+  expect((await trusting('GET', { cookie })).text).toBe(`nn ${NN} claimed`)
   expect((await trusting('GET')).text).toBe('undefined undefined')
 })
 

@@ -59,7 +59,10 @@ export interface WebLogInOptions {
    * the server never trusts that parameter.
    */
   readonly trustKey?: string
-  /** Is called if the server trusts `user.name` although that setting has no value. */
+  /**
+   * Is called if the server accepts `user.name` although that setting has no value. The server must
+   * then judge such callers by `claimedFrom`.
+   */
   readonly onUnprotected?: () => void
 }
 
@@ -147,8 +150,8 @@ async function decideTrust(identity: WebIdentity, options: WebLogInOptions): Pro
   if (asksForWebTicket(conf) || !(await lacksWebPrincipal(identity, options))) return false
   conf.warn(
     trustKey,
-    `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name=, and ` +
-      `everybody who reaches it can read the edit log. ${TOKEN_KEYS}. Add that principal to ${KEYTAB}, or restrict the port with a firewall and set this key to true`,
+    `the web port has no key for HTTP/${hostName.toLowerCase()}, so it trusts ?user.name= from the hosts of NameNodes and JournalNodes, and ` +
+      `every user of those hosts can read the edit log. ${TOKEN_KEYS}. Add that principal to ${KEYTAB}`,
   )
   options.onUnprotected?.()
   return true
@@ -234,7 +237,7 @@ export class WebLogIn {
   }
 
   async identify(target: string, request: HttpRequest): Promise<Identified | HttpAnswer> {
-    const caller = this.#fromCookie(request.header('cookie') ?? '')
+    const caller = this.#fromCookie(request)
     if (caller !== undefined) return { caller, headers: {} }
     const [, token] = NEGOTIATE.exec(request.header('authorization') ?? '') ?? []
     if (token !== undefined) return this.#onTicket(token, request)
@@ -270,7 +273,7 @@ export class WebLogIn {
 
   #onName(name: string, request: HttpRequest): Identified {
     const [user = ''] = name.split(/[/@]/)
-    const caller = { principal: name, user: this.#shortName(name) ?? user }
+    const caller = { principal: name, user: this.#shortName(name) ?? user, ...claimOf(request) }
     return { caller, headers: this.#cookie(caller, 'simple', request) }
   }
 
@@ -301,7 +304,8 @@ export class WebLogIn {
     return { 'Set-Cookie': `${COOKIE}="${text}&s=${this.#sign(text)}"; Path=/;${secure} HttpOnly` }
   }
 
-  #fromCookie(header: string): HttpCaller | undefined {
+  #fromCookie(request: HttpRequest): HttpCaller | undefined {
+    const header = request.header('cookie') ?? ''
     const [, text = '', signature = ''] =
       /(?:^|;\s*)hadoop\.auth="?([^";]*)&s=([^";&]+)"?/.exec(header) ?? []
     // A string comparison stops at the first difference, so its duration could reveal the expected
@@ -310,14 +314,19 @@ export class WebLogIn {
     if (text === '' || this.#sign(signature) !== this.#sign(this.#sign(text))) return undefined
     const fields = new Map(text.split('&').map(field => [field[0], field.slice(2)]))
     const { runtime, trustsUserName } = this.#options
-    const isProven = fields.get('t') === 'kerberos' || trustsUserName
-    if (!isProven || !(Number(fields.get('e')) > runtime.clock.wallTime())) return undefined
-    return { user: fields.get('u') ?? '', principal: fields.get('p') ?? '' }
+    if (!(Number(fields.get('e')) > runtime.clock.wallTime())) return undefined
+    const caller = { user: fields.get('u') ?? '', principal: fields.get('p') ?? '' }
+    if (fields.get('t') === 'kerberos') return caller
+    return trustsUserName ? { ...caller, ...claimOf(request) } : undefined
   }
 
   #sign(text: string): string {
     return createHmac('sha256', this.#options.secret).update(text).digest('base64')
   }
+}
+
+function claimOf({ remote = '' }: HttpRequest): Pick<HttpCaller, 'claimedFrom'> {
+  return { claimedFrom: remote }
 }
 
 function challenge(proof = ''): HttpAnswer {

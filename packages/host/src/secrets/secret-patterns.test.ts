@@ -17,3 +17,30 @@ test.each([
 test('the value of an ordinary property is no secret', () => {
   expect(clean('<name>dfs.replication</name><value>3</value>')).toContain('>3<')
 })
+
+const OF_METHOD = { nameserviceId: 'c', target: 'nn1' }
+const EVENT = { namenodeId: 'nn2', target: { namenodeId: 'nn1', address: 'nn1:8020' } }
+const ATTEMPT = { method: 'shell(/opt/off)', ok: false, cause: 'exit code 1', output: 'PLANTED' }
+const OLD_CHECK = { method: 'shell(/opt/off)', outcome: 'proven', cause: 'PLANTED' }
+const WITH_ATTEMPT = JSON.stringify({
+  event: { ...EVENT, kind: 'fencingAttempt', attempt: ATTEMPT },
+  msg: '',
+})
+
+test.each([
+  JSON.stringify({ ...OF_METHOD, msg: '/opt/pow...er-off.sh: + true PLANTED' }),
+  JSON.stringify({ ...OF_METHOD, msg: 'namenode-1.east.example.com via ssh: PLANTED' }),
+  JSON.stringify({ event: { ...EVENT, kind: 'fencingRehearsed', ...OLD_CHECK }, msg: 'PLANTED' }),
+  JSON.stringify({ msg: 'not delivered: baton.zkfc.notify exited with code 1: one\nPLANTED' }),
+  WITH_ATTEMPT,
+  WITH_ATTEMPT.replace(/PLANTED.*/, 'PLANTED and the line is cut'),
+  'WARN org.apache.hadoop.ha.ShellCommandFencer: [PID 4711] /opt/off: + true PLANTED',
+])("a script's output is removed from the log line %s", line => {
+  expect(clean(`Jan 5 host baton[1]: ${line}\nnext line`)).not.toContain('PLANTED')
+})
+
+test("the controller's own lines about a method stay", () => {
+  const msg = '/opt/off: still running after 30 s; it is killed after 300 s at the latest'
+  expect(clean(JSON.stringify({ ...OF_METHOD, msg }))).toContain(msg)
+  expect(clean(WITH_ATTEMPT)).toMatch(/shell\(\/opt\/off\).*exit code 1/s)
+})

@@ -12,6 +12,7 @@ import { JournalReadiness } from './journal-readiness.ts'
 import { registerJournalProtocols } from './journal-rpc.ts'
 import { Journals } from './journals.ts'
 import type { JournalsOptions } from './journals.ts'
+import { fetchAfterLogin } from './sync/fetch-after-login.ts'
 import { JournalSyncers } from './sync/journal-syncers.ts'
 import { JournalHttp } from './web/journal-http.ts'
 import type { ProcessFigures } from './web/journal-node-view.ts'
@@ -29,6 +30,8 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly authorize?: IpcServerOptions['authorize'] | undefined
   /** Decides whether a caller may download edits over HTTP. By default, every caller may. */
   readonly mayFetch?: (caller: HttpCaller) => boolean
+  /** Says why a caller without a ticket may not download from its address. By default, it may. */
+  readonly whyUntrusted?: (address: string) => Promise<string | undefined>
   /** True if the web port trusts user names despite Kerberos, and the operator has not chosen that. */
   readonly isWebUnprotected?: boolean
   /** The IP addresses of this machine, used to find this JournalNode in a quorum's address list. */
@@ -55,7 +58,7 @@ export class JournalNode {
   readonly startedMs: number
 
   constructor(options: JournalNodeOptions) {
-    const { runtime, config, fetch, user, kerberos, authorize } = options
+    const { runtime, config, user, kerberos, authorize } = options
     const { rpcAddress: address, requestBytesMax } = config
     this.options = options
     this.startedMs = runtime.clock.wallTime()
@@ -66,8 +69,11 @@ export class JournalNode {
       ...(authorize && { authorize }),
     })
     registerJournalProtocols(this.rpc, this)
-    this.#journals = new Journals(options)
     this.#client = new IpcClient(runtime, { user, ...(kerberos && { logIn: kerberos.logIn }) })
+    const fetch = kerberos
+      ? fetchAfterLogin(options.fetch, this.#client, config.peers)
+      : options.fetch
+    this.#journals = new Journals({ ...options, fetch })
     const parts = {
       runtime,
       config,

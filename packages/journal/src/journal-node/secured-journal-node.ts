@@ -19,6 +19,7 @@ import type { HttpCaller, Runtime, StartHttp } from '@baton/runtime'
 import { TRUSTS_USER_NAME } from '../journal-settings.ts'
 import type { JournalNodeConfig } from './journal-config.ts'
 import type { JournalNodeOptions } from './journal-node.ts'
+import { DaemonHosts } from './web/daemon-hosts.ts'
 
 const NAMENODE_PRINCIPAL = 'dfs.namenode.kerberos.principal'
 const ANY_HOST: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
@@ -32,12 +33,14 @@ interface SecuringOptions {
   readonly user: string
   /** The host name of this machine. */
   readonly hostName: string
+  /** The IP addresses of this machine. */
+  readonly localAddresses: readonly string[]
   readonly startHttp: StartHttp
 }
 
 export interface SecuredParts extends Pick<
   JournalNodeOptions,
-  'authorize' | 'mayFetch' | 'isWebUnprotected' | 'startHttp'
+  'authorize' | 'mayFetch' | 'whyUntrusted' | 'isWebUnprotected' | 'startHttp'
 > {
   /** The Kerberos service, if Kerberos is enabled. */
   readonly kerberos?: KerberosService
@@ -68,10 +71,28 @@ export async function secureJournalNode(options: SecuringOptions): Promise<Secur
     conf.warn('hadoop.security.authorization', text)
   }
   try {
-    return { kerberos, authorize, ...(await secureWeb(options, kerberos.shortName)) }
+    const web = await secureWeb(options, kerberos.shortName)
+    const limits = web.isWebUnprotected && limitToDaemons(options, kerberos.shortName, authorize)
+    return { kerberos, authorize, ...web, ...limits }
   } catch (error) {
     kerberos.close()
     throw error
+  }
+}
+
+/** Accepts a name without a ticket only from the hosts of daemons, which the RPC port helps to find. */
+function limitToDaemons(
+  { conf, runtime, config, localAddresses }: SecuringOptions,
+  ownUser: string,
+  authorize: SecuredParts['authorize'],
+): Pick<SecuredParts, 'authorize' | 'whyUntrusted'> {
+  const hosts = new DaemonHosts({ conf, runtime, peers: config.peers, ownUser, localAddresses })
+  return {
+    authorize: async (protocol, caller) => {
+      await authorize?.(protocol, caller)
+      hosts.onLogin(caller)
+    },
+    whyUntrusted: address => hosts.whyRefused(address),
   }
 }
 

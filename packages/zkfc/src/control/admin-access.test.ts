@@ -21,3 +21,23 @@ test.each([
     expect(await found).toBe(isAllowed)
   },
 )
+
+test.each([
+  ['an administrator with a ticket', { user: 'ann', principal: 'ann@R' }, false, true],
+  ['another user with a ticket', { user: 'root', principal: 'root@R' }, false, false],
+  ["a caller who claims an administrator's name", { user: 'ann' }, false, false],
+  ["a caller who claims the controller's name", { user: 'hdfs' }, false, false],
+  ['a caller who claims to be root', { user: 'root' }, false, false],
+  ['root on this host', { user: 'root' }, true, true],
+  ["the controller's account on this host", { user: 'hdfs' }, true, true],
+  ['a local service that acts for a guest', { user: 'guest' }, true, false],
+])('the output of scripts and %s', async (_, caller, isOwn, maySee) => {
+  const localProcesses = { isOwnConnection: async () => isOwn }
+  const access = new AdminAccess(
+    'hdfs',
+    'ann',
+    { isInAny: () => false },
+    { logger: silentLogger, localProcesses },
+  )
+  expect(await access.maySeeOutput({ ...caller, remote })).toBe(maySee)
+})

@@ -31,6 +31,11 @@ export async function prepareJournalNode(io: CliIo, options: Options) {
   const { logger } = options.runtime
   const makeStart = (tls?: TlsSource): StartHttp => nodeHttp(logger, tls, { idleTimeoutMs })
   const { startHttp, httpsNetwork } = await openWebPorts({ ...options, makeStart })
-  const host = { env: io.env, user: userName(io), hostName: io.process.host }
+  const host = {
+    env: io.env,
+    user: userName(io),
+    hostName: io.process.host,
+    localAddresses: io.localAddresses(),
+  }
   return { httpsNetwork, ...(await secureJournalNode({ ...options, ...host, startHttp })) }
 }

@@ -45,7 +45,7 @@ export class JournalHttp {
       case '/health/ready':
         return this.#readiness()
       case '/getJournal':
-        return this.#refuseIfUnauthorized(caller) ?? this.#getJournal(searchParams)
+        return (await this.#refuseIfUnauthorized(caller)) ?? this.#getJournal(searchParams)
       case '/jmx':
         return this.#jmx(searchParams)
       case '/prom':
@@ -88,14 +88,18 @@ export class JournalHttp {
   /**
    * Returns an error if the caller may not fetch edits (`GetJournalEditServlet.isValidRequestor`).
    */
-  #refuseIfUnauthorized(caller: HttpCaller | undefined): HttpAnswer | undefined {
-    const { mayFetch } = this.#node.options
+  async #refuseIfUnauthorized(caller: HttpCaller | undefined): Promise<HttpAnswer | undefined> {
+    const { mayFetch, whyUntrusted } = this.#node.options
     if (mayFetch === undefined) return undefined
     if (caller === undefined) {
       return failure(500, 'getedit failed. Security enabled but user not authenticated by filter')
     }
-    if (mayFetch(caller)) return undefined
-    return failure(403, 'Only Namenode and another JournalNode may access this servlet')
+    if (!mayFetch(caller)) {
+      return failure(403, 'Only Namenode and another JournalNode may access this servlet')
+    }
+    const why =
+      caller.claimedFrom === undefined ? undefined : await whyUntrusted?.(caller.claimedFrom)
+    return why === undefined ? undefined : failure(403, why)
   }
 
   async #getJournal(query: Query): Promise<HttpAnswer> {

@@ -27,6 +27,7 @@ export interface JournalNodeView {
     readonly version: string
     readonly processFigures?: () => ProcessFigures
     readonly mayFetch?: (caller: HttpCaller) => boolean
+    readonly whyUntrusted?: (address: string) => Promise<string | undefined>
     readonly kerberos?: { whyOverdue(): string | undefined }
     readonly isWebUnprotected?: boolean
     readonly runtime: { readonly clock: Clock }

@@ -237,9 +237,9 @@ export const JOURNAL_NODE_RULES = defineRules([
         .filter(({ answer }) => valueOf(answer)?.isWebUnprotected === true)
         .map(({ address }) => ({
           ...about('journalnode', address),
-          why: 'this JournalNode has no HTTP/ principal for its host, so everybody who reaches its web port can read the edit log. That log contains the master keys of delegation tokens, with which a reader can act as other users',
+          why: "this JournalNode has no HTTP/ principal for its host, so users of the NameNodes' and JournalNodes' hosts can read the edit log without a ticket. That log contains the master keys of delegation tokens, with which a reader can act as other users",
           remedy:
-            'add that principal to dfs.web.authentication.kerberos.keytab, or restrict the port with a firewall and set baton.journalnode.http.trust-user-name=true. Either takes effect at its next start',
+            'add that principal to dfs.web.authentication.kerberos.keytab, and restart the JournalNode. If only administrators use those hosts, this is not urgent',
           reason: { kind: 'ofRule' },
         })),
   },
