@@ -1,4 +1,4 @@
-import { LibGssapi } from '@baton/security'
+import { GssError, LibGssapi } from '@baton/security'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { PlayedGssapi } from '../../../security/test/played-gssapi.ts'
 import { ManualClock, settled } from '../../test/ipc/fake-link.ts'
@@ -49,6 +49,7 @@ test.each([
 test.each([
   ['n1.test:8020', []],
   ['web1.test:8020', ['10.0.0.1']],
+  ['web1.test.example:8020', ['10.0.0.1']],
 ])('with the RPC address %s, a web port needs the reverse lookups %j', async (rpc, expected) => {
   const conf = site('kerberos').conf.with([
     ['dfs.namenode.rpc-address.c.n1', rpc],
@@ -58,6 +59,20 @@ test.each([
   const network = { resolve: async () => ['10.0.0.1'], reverse }
   await webPrincipal('web1.test', { conf, gssapi: new PlayedGssapi(), network })
   expect(reverse.mock.calls.flat()).toEqual(expected)
+})
+
+test.each([
+  ['refuses it', false, ['n1.mgmt', 'n1.mgmt.test', 'n1.mgmt', 'n1.mgmt.test', 'n1.mgmt']],
+  ['is silent', true, ['n1.mgmt', 'n1.mgmt']],
+])('the name of a separate web host is completed only after a refusal, here if the KDC %s', async (_, isSilent, hosts) => {
+  const conf = site('kerberos').conf.with([['dfs.namenode.http-address.c.n1', 'n1.mgmt:9870']])
+  const network = { resolve: async () => ['10.0.0.1'], reverse: async () => 'n1.mgmt.test' }
+  const gssapi = new PlayedGssapi()
+  gssapi.firstStep = vi.fn(gssapi.firstStep).mockRejectedValueOnce(new GssError('no', false, isSilent))
+  const ticketFor = webTickets({ conf, gssapi, network, credential: 'ticketCache' })
+  expect((await ticketFor('n1.mgmt')).problem).toBe(isSilent ? 'no' : undefined)
+  await ticketFor('n1.mgmt')
+  expect(gssapi.asked).toEqual(hosts.map(host => `HTTP/${host}@EXAMPLE.TEST`))
 })
 
 test('a command waits for its tickets only up to the limit', async () => {

@@ -23,9 +23,14 @@ interface Options {
  */
 export function webTickets({ conf, gssapi, credential, network }: Options): GetWebTicket {
   const named = credential === 'ticketCache' ? {} : { userName: credential.principal }
-  return async (host, { isDemanded = true, signal } = {}) => {
+  /** The separate web hosts for whose configured names the KDC has refused a ticket. */
+  const incomplete = new Set<string>()
+  const ticketFor: GetWebTicket = async (host, options = {}) => {
+    const { isDemanded = true, signal } = options
     if (!isDemanded && !asksForWebTicket(conf)) return named
-    const context = gssapi.initiate(await webPrincipal(host, { conf, gssapi, network }), credential)
+    const isIncomplete = incomplete.has(host)
+    const names = await webPrincipal(host, { conf, gssapi, network }, isIncomplete)
+    const context = gssapi.initiate(names, credential)
     const release = (): void => context.release()
     signal?.addEventListener('abort', release, { once: true })
     try {
@@ -34,12 +39,18 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
       return { authorization, sentTicket: context.sentTicket, ...named }
     } catch (error) {
       if (!(error instanceof GssError)) throw error
-      return { problem: error.message, ...named }
+      const isRefused = !error.lacksCredential && !error.isKdcSilent && signal?.aborted !== true
+      if (!isRefused || isIncomplete || !isSeparateWebHost(conf, host)) {
+        return { problem: error.message, ...named }
+      }
     } finally {
       signal?.removeEventListener('abort', release)
       release()
     }
+    incomplete.add(host)
+    return ticketFor(host, options)
   }
+  return ticketFor
 }
 
 /**
@@ -49,9 +60,11 @@ export function webTickets({ conf, gssapi, credential, network }: Options): GetW
 export async function webPrincipal(
   host: string,
   { conf, gssapi, network }: Pick<Options, 'conf' | 'gssapi' | 'network'>,
+  isIncomplete = false,
 ): Promise<ServiceNames> {
   const isIp = isIpLiteral(host)
-  const looksUp = isIp || (completesHostNames(gssapi) && !isSeparateWebHost(conf, host))
+  const mayLackDomain = isIncomplete || !isSeparateWebHost(conf, host)
+  const looksUp = isIp || (completesHostNames(gssapi) && mayLackDomain)
   const canonical = (looksUp ? await canonicalHostName(host, network) : host).toLowerCase()
   const name = isIp ? canonical : host.toLowerCase()
   const ofName = serviceNames(gssapi, `HTTP/${name}`, canonical)
@@ -67,14 +80,16 @@ export async function webPrincipal(
 }
 
 /**
- * True for a name with a dot at which the NameNodes have web ports, but no RPC port. It is taken as
- * complete. Hadoop's RPC needs no reverse lookups in such a network, so nothing may answer them.
+ * True for a name with a dot at which the NameNodes have web ports, unless it is the name of an RPC
+ * port or the beginning of one. Such a name is taken as complete until the KDC refuses it. Hadoop's
+ * RPC needs no reverse lookups in a separate network, so nothing may answer them.
  */
 function isSeparateWebHost(conf: Configuration, host: string): boolean {
-  const prefix = `${host.toLowerCase()}:`
-  const isIn = (keys: RegExp): boolean =>
+  const begins = (keys: RegExp, prefix: string): boolean =>
     [...conf.keys()].some(
       key => keys.test(key) && conf.getRaw(key)?.trim().toLowerCase().startsWith(prefix),
     )
-  return host.includes('.') && isIn(WEB_ADDRESS_KEYS) && !isIn(RPC_ADDRESS_KEYS)
+  const name = host.toLowerCase()
+  const hasRpcPort = begins(RPC_ADDRESS_KEYS, `${name}:`) || begins(RPC_ADDRESS_KEYS, `${name}.`)
+  return name.includes('.') && begins(WEB_ADDRESS_KEYS, `${name}:`) && !hasRpcPort
 }
