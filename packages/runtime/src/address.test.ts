@@ -8,6 +8,10 @@ test('parseAddress parses host:port, bracketed IPv6 addresses and a default port
   expect(parseAddress('zk1', 2181)).toEqual({ host: 'zk1', port: 2181 })
 })
 
+test('the numbers of an IPv4 address are decimal, as in Java', () => {
+  expect(parseAddress('192.000.002.010:8485').host).toBe('192.0.2.10')
+})
+
 test('parseAddress rejects an invalid address with a readable message', () => {
   expect(() => parseAddress('nn1')).toThrow('"nn1" names no port: expected host:port')
   expect(() => parseAddress('nn1:65536')).toThrow('out of range 0-65535')

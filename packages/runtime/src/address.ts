@@ -1,4 +1,6 @@
-/** A TCP endpoint. `host` is a name or an IP address as configured; it is never canonicalized. */
+import { withoutLeadingZeros } from './ip-literal.ts'
+
+/** A TCP endpoint. `host` is a name or an IP address as configured; it is never looked up. */
 export interface Address {
   readonly host: string
   readonly port: number
@@ -27,7 +29,7 @@ export function parseAddress(text: string, defaultPort?: number): Address {
   }
   const port = match[3] === undefined ? (defaultPort ?? 0) : Number(match[3])
   if (port > 65_535) throw new RangeError(`port ${match[3]} of "${text}" is out of range 0-65535`)
-  return { host, port }
+  return { host: withoutLeadingZeros(host), port }
 }
 
 export function sameAddress(a: Address, b: Address): boolean {

@@ -11,7 +11,7 @@
  * stopped name servers give that answer too if nsswitch.conf names a source after `dns`.
  */
 import type { Cancel, Clock } from './clock.ts'
-import { isIpLiteral } from './ip-literal.ts'
+import { isIpLiteral, withoutLeadingZeros } from './ip-literal.ts'
 import type { Logger } from './logger.ts'
 import { NetworkError, type ResolveOptions, type SlowLookup } from './network.ts'
 import { within } from './waiting.ts'
@@ -85,7 +85,7 @@ export class HostNames {
     host: string,
     { isStrict = false }: ResolveOptions = {},
   ): Promise<readonly string[]> {
-    if (isIpLiteral(host)) return [host]
+    if (isIpLiteral(host)) return [withoutLeadingZeros(host)]
     const entry = await this.#request(host, Infinity, isStrict ? STRICT_ANSWER_MS : FRESH_ANSWER_MS)
     const hasFallenSilent = entry.running !== undefined && paceOf(entry) === 'quick'
     if (isStrict && hasFallenSilent) throw unresolved(host, true)
@@ -96,7 +96,7 @@ export class HostNames {
 
   /** Like `resolve`, but gives up a first lookup when it counts as failed. */
   async resolveToConnect(host: string): Promise<readonly string[]> {
-    if (isIpLiteral(host)) return [host]
+    if (isIpLiteral(host)) return [withoutLeadingZeros(host)]
     return addressesIn(host, await this.#request(host, FAILED_LOOKUP_MS))
   }
 

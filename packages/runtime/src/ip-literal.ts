@@ -6,6 +6,14 @@ export function ipv4Bytes(text: string): readonly number[] | undefined {
   return bytes.every(byte => byte <= 255) ? bytes : undefined
 }
 
+/**
+ * Removes the leading zeros from an IPv4 address, and returns any other host unchanged. To Java,
+ * 192.0.2.010 is 192.0.2.10. The C library and Node's URLs take that last number for octal.
+ */
+export function withoutLeadingZeros(host: string): string {
+  return ipv4Bytes(host)?.join('.') ?? host
+}
+
 /** Returns the eight 16-bit groups of an IPv6 address, which may embed an IPv4 address. */
 export function ipv6Groups(text: string): readonly number[] | undefined {
   const [left = '', right, more] = text.split('::')
