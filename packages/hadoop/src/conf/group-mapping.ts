@@ -50,6 +50,13 @@ export function hasHiddenMembers(conf: Configuration, group: string): boolean {
   return !isUnixGroup(conf, group) && conf.getTrimmed(GROUP_MAPPING) !== NULL_MAPPING
 }
 
+/** True if the site's mapping splits the output of `id` at spaces, so `domain admins` is two groups. */
+export function splitsGroupNames(conf: Configuration): boolean {
+  return (
+    conf.getTrimmed(GROUP_MAPPING)?.startsWith('org.apache.hadoop.security.ShellBased') === true
+  )
+}
+
 /** Says what it means for the access lists that Baton cannot follow the mapping, if it cannot. */
 export function describeUnfollowedMapping(conf: Configuration): string | undefined {
   const keysWith = (isAffected: (group: string) => boolean): readonly string[] =>

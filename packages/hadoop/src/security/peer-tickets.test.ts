@@ -64,16 +64,21 @@ test.each([
 test.each([
   ['refuses it', false, ['n1.mgmt', 'n1.mgmt.test', 'n1.mgmt', 'n1.mgmt.test', 'n1.mgmt']],
   ['is silent', true, ['n1.mgmt', 'n1.mgmt']],
-])('the name of a separate web host is completed only after a refusal, here if the KDC %s', async (_, isSilent, hosts) => {
-  const conf = site('kerberos').conf.with([['dfs.namenode.http-address.c.n1', 'n1.mgmt:9870']])
-  const network = { resolve: async () => ['10.0.0.1'], reverse: async () => 'n1.mgmt.test' }
-  const gssapi = new PlayedGssapi()
-  gssapi.firstStep = vi.fn(gssapi.firstStep).mockRejectedValueOnce(new GssError('no', false, isSilent))
-  const ticketFor = webTickets({ conf, gssapi, network, credential: 'ticketCache' })
-  expect((await ticketFor('n1.mgmt')).problem).toBe(isSilent ? 'no' : undefined)
-  await ticketFor('n1.mgmt')
-  expect(gssapi.asked).toEqual(hosts.map(host => `HTTP/${host}@EXAMPLE.TEST`))
-})
+])(
+  'the name of a separate web host is completed only after a refusal, here if the KDC %s',
+  async (_, isSilent, hosts) => {
+    const conf = site('kerberos').conf.with([['dfs.namenode.http-address.c.n1', 'n1.mgmt:9870']])
+    const network = { resolve: async () => ['10.0.0.1'], reverse: async () => 'n1.mgmt.test' }
+    const gssapi = new PlayedGssapi()
+    gssapi.firstStep = vi
+      .fn(gssapi.firstStep)
+      .mockRejectedValueOnce(new GssError('no', false, isSilent))
+    const ticketFor = webTickets({ conf, gssapi, network, credential: 'ticketCache' })
+    expect((await ticketFor('n1.mgmt')).problem).toBe(isSilent ? 'no' : undefined)
+    await ticketFor('n1.mgmt')
+    expect(gssapi.asked).toEqual(hosts.map(host => `HTTP/${host}@EXAMPLE.TEST`))
+  },
+)
 
 test('a command waits for its tickets only up to the limit', async () => {
   const [options, gssapi] = [site('simple'), new PlayedGssapi()]

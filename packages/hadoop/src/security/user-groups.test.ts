@@ -121,6 +121,16 @@ test.each([
   expect(await ask()).toBe(true)
 })
 
+test.each([
+  ['JniBasedUnixGroupsMapping', false],
+  ['ShellBasedUnixGroupsMapping', true],
+])('with %s, a member of "domain ops" is in "ops": %s', async (mapping, expected) => {
+  const key = 'hadoop.security.group.mapping'
+  const { directory, ask } = start({ [key]: `org.apache.hadoop.security.${mapping}` })
+  directory.result = { stdout: 'uid=7(ann) gid=1(domain ops) groups=1(domain ops)\n' }
+  expect(await ask()).toBe(expected)
+})
+
 test('a static mapping that Hadoop refuses is refused', () => {
   const key = 'hadoop.user.group.static.mapping.overrides'
   expect(() => start({ [key]: 'ann=ops,bob=ops' })).toThrow(/overrides.*expected entries/)

@@ -9,7 +9,7 @@
 import { within, type Cancel, type Clock, type Exec, type Logger } from '@baton/runtime'
 import type { ValuesOf } from '@baton/runtime/settings'
 import type { Configuration } from '../conf/index.ts'
-import { hasHiddenMembers, readStaticGroups } from '../conf/group-mapping.ts'
+import { hasHiddenMembers, readStaticGroups, splitsGroupNames } from '../conf/group-mapping.ts'
 import { GROUP_KEYS } from '../conf/hadoop-settings.ts'
 import { lookUpUnixGroups, type UnixGroups } from './unix-groups.ts'
 
@@ -66,8 +66,10 @@ export class UserGroups {
     if (fixed !== undefined) return wanted.some(group => fixed.has(group))
     const groups = await this.#groupsOf(user)
     if (groups === undefined) return undefined
-    if (wanted.some(group => groups.has(group))) return true
-    return wanted.some(group => hasHiddenMembers(this.#source.conf, group)) ? undefined : false
+    const { conf } = this.#source
+    const names = [...groups].flatMap(name => (splitsGroupNames(conf) ? name.split(' ') : name))
+    if (names.some(name => wanted.includes(name))) return true
+    return wanted.some(group => hasHiddenMembers(conf, group)) ? undefined : false
   }
 
   async #groupsOf(user: string): Promise<ReadonlySet<string> | undefined> {
