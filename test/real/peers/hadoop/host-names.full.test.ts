@@ -21,7 +21,10 @@ const NAMES = ['dns', 'file', 'dot'].flatMap((host, at) => [
   `${host}-all.example.test`,
   `+${host}-all.example.test`,
 ])
+/** These are asked again after the name server has failed. `both` is in the DNS and in /etc/hosts. */
+const OUTAGE_NAMES = ['both', ...['both', 'dns', 'dot'].map(host => `${host}.east.example.test`)]
 const ZONE = {
+  'both.east.example.test': '192.0.2.31',
   'dns.east.example.test': '192.0.2.1',
   'dns-b.east.example.test': '192.0.2.2',
   'dns-alias.example.test': '192.0.2.1',
@@ -30,6 +33,7 @@ const ZONE = {
 const FILES = {
   hosts: `127.0.0.1 localhost
 192.0.2.11 file.east.example.test file file.east file-alias.example.test file-all.example.test
+192.0.2.31 both.east.example.test both
 192.0.2.12 file-b.east.example.test file-all.example.test
 192.0.2.21 dot.east.example.test dot dot.east dot-alias.example.test dot-all.example.test
 192.0.2.21 dot.east.example.test dot.east.example.test. dot-alias.example.test. dot-all.example.test.
@@ -61,7 +65,7 @@ describe.runIf(probe.exitCode === 0)('the names of a JournalNode', () => {
     const program = join(import.meta.dirname, 'ask-host-names.ts')
     const node = [process.execPath, '--conditions=source', '--import', 'tsx', program]
     const args = ['--mount', '--net', 'sh', '-ec', SET_UP, ROOT, ...node]
-    const question = JSON.stringify({ zone: ZONE, names: NAMES, java })
+    const question = JSON.stringify({ zone: ZONE, names: NAMES, outageNames: OUTAGE_NAMES, java })
     rows = JSON.parse((await execa('unshare', [...args, question], { cwd: folder.path })).stdout)
   })
 
@@ -76,6 +80,10 @@ describe.runIf(probe.exitCode === 0)('the names of a JournalNode', () => {
   test('keep a standby from taking over exactly if Java cannot resolve them', () => {
     const labelsOf = holds => rows.filter(holds).map(({ label }) => label)
     expect(labelsOf(row => row.isUnresolved)).toEqual(labelsOf(row => row.java.length === 0))
+  })
+
+  test("give Baton the ticket that Java gets, if they are a NameNode's web address", () => {
+    expect(rows.filter(row => row.lacksWebTicket).map(({ label }) => label)).toEqual([])
   })
 
   test('give Baton the addresses and the principals that they give Java', () => {
