@@ -109,6 +109,7 @@ export type Purpose =
   | 'standstill'
   | 'duringStandstill'
   | 'refusal'
+  | 'journalNames'
 
 export interface Surveyed {
   readonly kind: 'surveyed'
