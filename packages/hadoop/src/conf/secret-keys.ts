@@ -52,8 +52,9 @@ export function secretKeys(conf: Keys): (key: string) => boolean {
  */
 export function sensitiveKeys(conf: Keys): (key: string) => boolean {
   const isSecret = secretKeys(conf)
-  const isListed = redactedKeys({ getRaw: () => undefined })
-  return key => isSecret(key) || isListed(key)
+  // A failover waits for this, and one expression is much faster than a list of them.
+  const listed = new RegExp(splitTrimmed(hadoopDefault(SENSITIVE) ?? '').join('|'))
+  return key => isSecret(key) || listed.test(key)
 }
 
 /**

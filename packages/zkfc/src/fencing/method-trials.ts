@@ -1,5 +1,5 @@
 /** Runs single fencing methods and their rehearsals for an operator, outside of any failover. */
-import { untried } from '../core/fencing/fence-results.ts'
+import { showingOutput, untried } from '../core/fencing/fence-results.ts'
 import type { FenceTarget, MethodVerdict, RehearsalVerdict } from '../core/fencing/fence-results.ts'
 import { FENCING_METHODS_KEY, readFencing, REHEARSALS_ENABLED } from './fence-method.ts'
 import type { MethodSetup } from './fence-method.ts'
@@ -34,7 +34,7 @@ export function prepareTrials(
         const verdict = mayRehearse
           ? await method.rehearse(target, signal, text => (output = text))
           : untried(`${REHEARSALS_ENABLED.key} is false`)
-        return { ...verdict, output }
+        return { ...showingOutput(verdict), output }
       },
       fence: signal => method.tryFence({ target, role: 'zkfc', signal }),
     }

@@ -224,11 +224,33 @@ describe('a rehearsal (dry run) of shell fencing', () => {
       const check = `${method} => echo "looks at $target_host"; exit ${code}`
       return rehearse({ [METHODS]: method, [CHECKS]: check }, EXECS, process.env)
     }
-    expect(await endingWith(0)).toMatchObject([{ outcome: 'proven', text: 'looks at host1' }])
+    expect(await endingWith(0)).toMatchObject([
+      {
+        outcome: 'proven',
+        text: "the check 'echo …' has passed",
+        textWithOutput: 'looks at host1',
+      },
+    ])
     expect(await endingWith(3)).toMatchObject([
-      { outcome: 'failed', text: expect.stringMatching(/^looks at host1 .*exit code 3/) },
+      {
+        outcome: 'failed',
+        text: "the check 'echo …' failed: the command ended with exit code 3",
+        textWithOutput: expect.stringMatching(/^looks at host1 .*exit code 3/),
+      },
     ])
     expect(existsSync(join(directory, 'fenced'))).toBe(false)
+  })
+
+  test('the checks may be in a file, which is read for each rehearsal', async () => {
+    const method = `shell(${script('off.sh', FENCES)})`
+    const file = join(directory, 'checks')
+    const rehearseNow = () =>
+      rehearse({ [METHODS]: method, [CHECKS]: `@${file}` }, EXECS, process.env)
+    expect(await rehearseNow()).toMatchObject([
+      { isCheckRefused: true, text: expect.stringContaining(`${file} cannot be read`) },
+    ])
+    writeFileSync(file, `${method} => echo on\n`)
+    expect(await rehearseNow()).toMatchObject([{ outcome: 'proven' }])
   })
 
   test('the dry run reports 30 s, or the limit that the script declares up to the timeout', async () => {

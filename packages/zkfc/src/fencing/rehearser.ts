@@ -108,10 +108,11 @@ export class Rehearser {
     this.#runner.step({ kind: 'rehearsed', found: found.flat() })
   }
 
-  #tell({ namenodeId, method, outcome, text }: NodeRehearsal): void {
+  #tell({ namenodeId, method, outcome, text, textWithOutput }: NodeRehearsal): void {
     const node = this.#options.others.find(other => other.namenodeId === namenodeId)
     if (node === undefined) return
     const target = nodeName(node)
-    this.#options.events.send({ kind: 'fencingRehearsed', target, method, outcome, cause: text })
+    const causes = { cause: text, ...(textWithOutput && { causeWithOutput: textWithOutput }) }
+    this.#options.events.send({ kind: 'fencingRehearsed', target, method, outcome, ...causes })
   }
 }

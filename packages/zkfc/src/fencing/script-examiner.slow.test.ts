@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import { NodeExec } from '@baton/runtime/node'
 import { expect, onTestFinished, test } from 'vitest'
 import { configuration, fencingRuntime, never, NN1 } from '../../test/fencing/fake-exec.ts'
+import { showingOutput } from '../core/fencing/fence-results.ts'
 import { NodeFencer } from './index.ts'
 
 const BOM = '\uFEFF'
@@ -42,7 +43,7 @@ async function rehearse(command, text, { mode = 0o755, directoryMode = 0o777, ..
   const surroundings = { environment: { PATH: '/usr/bin:/bin' }, ...more }
   const fencer = NodeFencer.create(conf, fencingRuntime(exec), surroundings)
   chmodSync(directory, directoryMode)
-  const [found] = await fencer.rehearse(NN1, never())
+  const [found] = (await fencer.rehearse(NN1, never())).map(showingOutput)
   chmodSync(directory, 0o777)
   expect(existsSync(`${file}.ran`)).toBe(false)
   return { found, fence: () => fencer.fence(NN1, { signal: never() }) }

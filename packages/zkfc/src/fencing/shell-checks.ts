@@ -1,9 +1,10 @@
 import { fail, succeed } from '@baton/runtime'
-import type { Result } from '@baton/runtime'
+import type { Exec, Result } from '@baton/runtime'
 import { row, text } from '@baton/runtime/settings'
 import { FENCING_METHODS_KEY } from './fence-method.ts'
 import type { FencingConfiguration, FencingLine } from './fence-method.ts'
 import { shownCommand, splitShellArgument } from './shell-argument.ts'
+import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
 
 /*
  * A check is a command that tests a `shell` method without fencing. Each line of the key has one:
@@ -19,7 +20,7 @@ export const SHELL_CHECKS = row('baton.fencing.shell.checks', text, undefined, {
   unit: 'text',
   since: '0.5',
   reason:
-    'The harmless commands that rehearse `shell` methods. Each line is `shell(COMMAND) => CHECK`',
+    'The harmless commands that rehearse `shell` methods. Each line is `shell(COMMAND) => CHECK`. Or `@FILE` that holds the lines',
 })
 
 export interface CheckLine {
@@ -41,22 +42,41 @@ const WRAPPER =
   /(?<![^\s;&|(])(?:\S*\/)?(?:sudo(?:\s+(?:-\w*[ug]\s+\S+|-\S+))*|timeout(?:\s+(?:-s\s+\S+|[-\d]\S*))*|(?:env|exec|nice|bash|sh)(?:\s+[-\d]\S*)*)(?=\s)/g
 const ASSIGNMENTS = /^(?:\s*\w+=\S*)+/
 
+const READ_LIMIT_MS = 10_000
+/** Longer output of a program may have been cut, and a check must never run in part. */
+const TEXT_LENGTH_MAX = 32 * 1024
+
+/**
+ * Returns the lines of the checks, from the file if the value is `@FILE`. A program reads that file
+ * for each rehearsal, so that a hung disk blocks no thread of the controller.
+ */
+export async function readChecks(
+  conf: FencingConfiguration,
+  exec: Exec,
+  signal: AbortSignal,
+): Promise<Result<string>> {
+  const value = conf.getTrimmed(SHELL_CHECKS.key) ?? ''
+  if (!value.startsWith('@')) return succeed(value)
+  const path = value.slice(1).trim()
+  const options = { timeoutMs: READ_LIMIT_MS, env: FALLBACK_ENVIRONMENT, signal }
+  const { exitCode, timedOut, stdout } = await exec.run(['cat', '--', path], options)
+  const isWhole = exitCode === 0 && !timedOut && stdout.length < TEXT_LENGTH_MAX
+  return isWhole ? succeed(stdout) : fail(`the file ${path} cannot be read, or is too long`)
+}
+
 /**
  * Parses the checks. A check must never run in part, because a fence agent without its last option
  * reboots the host. So `#` begins a comment only where it would in bash, and a check that may
  * continue on the next line is refused.
  */
-export function parseChecks(
-  conf: FencingConfiguration,
-  methods: readonly FencingLine[],
-): readonly CheckLine[] {
+export function parseChecks(value: string, methods: readonly FencingLine[]): readonly CheckLine[] {
   const fencingCommands = methods
     .flatMap(({ name, argument = '' }) =>
       name === 'shell' ? splitShellArgument(argument).commands : [],
     )
     .filter(command => !DOES_NOTHING.test(command))
   const checks: CheckLine[] = []
-  const lines = (conf.get(SHELL_CHECKS.key) ?? '')
+  const lines = value
     .split('\n')
     .map(line => line.replace(/(?:^|\s)#.*/s, '').trim())
     .filter(line => line !== '')

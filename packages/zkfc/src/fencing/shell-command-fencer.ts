@@ -1,4 +1,4 @@
-import type { ExecResult, Result } from '@baton/runtime'
+import type { ExecResult } from '@baton/runtime'
 import { flag, ms, row } from '@baton/runtime/settings'
 import {
   atLine,
@@ -31,7 +31,7 @@ import {
 } from './script-examiner.ts'
 import { idleProgram } from './idle-command.ts'
 import { shownCommand, splitShellArgument } from './shell-argument.ts'
-import { parseChecks, SHELL_CHECKS } from './shell-checks.ts'
+import { parseChecks, readChecks, SHELL_CHECKS } from './shell-checks.ts'
 
 /*
  * The `shell(COMMAND)` method succeeds if `bash -e -c COMMAND` exits with 0 within the time limit.
@@ -70,14 +70,15 @@ export class ShellCommandFencer implements FenceMethod {
   readonly timeoutMs: number
   readonly limitAfterLeaseMs: number
   readonly #commands: readonly [string] | readonly [string, string]
-  readonly #check: Result<string> | undefined
+  readonly #setup: MethodSetup
   readonly #runtime: FencingRuntime
   readonly #sources: EnvironmentSources
   readonly #path: string | undefined
   readonly #isTimeoutSet: boolean
   readonly #warnAfterMs: number
 
-  constructor({ line, lines, conf, runtime, surroundings }: MethodSetup) {
+  constructor(setup: MethodSetup) {
+    const { line, conf, runtime, surroundings } = setup
     const { argument = '' } = line
     if (argument.trim() === '') {
       const text =
@@ -98,7 +99,7 @@ export class ShellCommandFencer implements FenceMethod {
     this.javaText = `${line.className}(${shown})`
     this.leasePolicy = neverFences ? 'requiresOperator' : 'runsToItsEnd'
     this.#commands = commands
-    this.#check = parseChecks(conf, lines).find(({ method }) => method === line.text)?.command
+    this.#setup = setup
     this.#runtime = runtime
     this.#sources = {
       inherited: surroundings.environment,
@@ -175,11 +176,24 @@ export class ShellCommandFencer implements FenceMethod {
     const limitMs = Math.min(declaredMs ?? this.limitAfterLeaseMs, this.timeoutMs)
     if (remark !== undefined && cannotStart)
       return { outcome: 'failed', text: remark.text, limitMs }
-    const check = this.#check
-    const checked = check?.ok
-      ? await this.#runCheck(check.value, target, signal, onOutput)
-      : withoutCheck(check?.reason)
+    const checked = await this.#findAndRunCheck(target, signal, onOutput)
     return { ...withRemark(checked, remark), limitMs }
+  }
+
+  async #findAndRunCheck(
+    target: FenceTarget,
+    signal: AbortSignal,
+    onOutput?: (output: string) => void,
+  ): Promise<RehearsalVerdict> {
+    const { conf, line, lines, surroundings } = this.#setup
+    const read = await readChecks(conf, this.#runtime.exec, signal)
+    // The controller may be able to read a file that the user of a command cannot.
+    if (!read.ok && surroundings.isEnvironmentGuessed) return untried(read.reason)
+    const check = read.ok
+      ? parseChecks(read.value, lines).find(({ method }) => method === line.text)?.command
+      : read
+    if (!check?.ok) return withoutCheck(check?.reason)
+    return this.#runCheck(check.value, target, signal, onOutput)
   }
 
   #scriptQuery(signal: AbortSignal): ScriptQuery {
@@ -209,10 +223,14 @@ export class ShellCommandFencer implements FenceMethod {
     const lastLine = (output.split('\n').at(-1) ?? '').slice(0, LAST_LINE_LENGTH_MAX)
     if (result.exitCode === 0) {
       const outcome = PARTIAL_PROOF.test(result.stdout) ? 'partly' : 'proven'
-      return { outcome, text: lastLine || `${name} has passed` }
+      return { outcome, text: `${name} has passed`, ...(lastLine && { textWithOutput: lastLine }) }
     }
     const why = `${name} failed: ${this.#describeExit(result, signal)}`
-    return { outcome: 'failed', text: lastLine === '' ? why : `${lastLine} (${why})` }
+    return {
+      outcome: 'failed',
+      text: why,
+      ...(lastLine && { textWithOutput: `${lastLine} (${why})` }),
+    }
   }
 
   /** With two commands, the first is for the new active NameNode and the second for the old one. */
@@ -251,11 +269,14 @@ function withoutCheck(refusal: string | undefined): RehearsalVerdict {
 /** Combines the result of the check with what the script's file shows. */
 function withRemark(checked: RehearsalVerdict, remark: ScriptRemark | undefined): RehearsalVerdict {
   if (remark === undefined) return checked
-  const { outcome: checkOutcome } = checked
-  const text = `${checked.text}; ${remark.text}`
-  if (remark.kind === 'unknown' || checkOutcome === 'failed') return { ...checked, text }
+  const { outcome: checkOutcome, text, textWithOutput } = checked
+  const texts = {
+    text: `${text}; ${remark.text}`,
+    ...(textWithOutput && { textWithOutput: `${textWithOutput}; ${remark.text}` }),
+  }
+  if (remark.kind === 'unknown' || checkOutcome === 'failed') return { ...checked, ...texts }
   if (remark.kind === 'broken') return { outcome: 'failed', text: remark.text, checkOutcome }
-  return { ...checked, outcome: 'partly', text, flaw: remark.text, checkOutcome }
+  return { ...checked, ...texts, outcome: 'partly', flaw: remark.text, checkOutcome }
 }
 
 /** Shortens a command to 20 characters for the prefix of its output lines, as Hadoop does. */

@@ -1,4 +1,4 @@
-import { hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
+import { hadoopDefault, keysWithDefault, sensitiveKeys } from '@baton/hadoop'
 import type { FencingConfiguration } from './fence-method.ts'
 import type { FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
 
@@ -10,7 +10,7 @@ import type { FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
  * Each key appears under two names, so that scripts for any Hadoop release work. Hadoop 3.5
  * replaces both "." and "-" with "_" (HADOOP-19228), and earlier releases replace only ".".
  *
- * Unlike Hadoop, Baton omits passwords, because they would be readable in /proc/<pid>/environ of
+ * Unlike Hadoop, Baton omits the sensitive keys, because they would be readable in /proc/<pid>/environ of
  * the command and all its children. `baton.fencing.shell.pass-secrets=true` includes them.
  */
 
@@ -47,7 +47,7 @@ export function shellEnvironment(
   const inherited = sources.inherited ?? FALLBACK_ENVIRONMENT
   for (const [name, value] of Object.entries(inherited)) put(name, value)
   const { conf, passSecrets } = sources
-  const isSecret = secretKeys(conf)
+  const isSecret = sensitiveKeys(conf)
   const keys = [...new Set([...keysWithDefault(), ...conf.keys()])].filter(
     key => passSecrets || !isSecret(key),
   )

@@ -286,7 +286,10 @@ export class SshFenceByTcpPort implements FenceMethod {
         ? this.#tryCommands(target, signal)
         : this.#tryLogin(target, signal),
     ])
-    return { ...login, text: [login.text, ...keys.problems].join('; ') }
+    const withKeys = (text: string): string => [text, ...keys.problems].join('; ')
+    const { text, textWithOutput } = login
+    const quoting = textWithOutput && { textWithOutput: withKeys(textWithOutput) }
+    return { ...login, text: withKeys(text), ...quoting }
   }
 
   async #judgeKeys(signal: AbortSignal): Promise<RehearsalVerdict> {
@@ -474,7 +477,15 @@ const LOGIN_REFUSED = /Permission denied \(|Too many authentication failures/
 function failedLogin(result: ExecResult, target: FenceTarget): RehearsalVerdict {
   const text = loginCause(result, target)
   const isLoginRefused = LOGIN_REFUSED.test(result.stderr)
-  return { outcome: 'failed', text, ...(isLoginRefused && { isLoginRefused }) }
+  const last = lastLineOfLogin(result)
+  const quoting = last && { textWithOutput: `${text} ("${last.slice(-QUOTE_LENGTH_MAX)}")` }
+  return { outcome: 'failed', text, ...quoting, ...(isLoginRefused && { isLoginRefused }) }
+}
+
+/** Returns the last line of a login that has ended by itself. A profile or a forced command wrote it. */
+function lastLineOfLogin({ exitCode, timedOut, stdout, stderr }: ExecResult): string | undefined {
+  if (timedOut || exitCode === MISSING_PROGRAM || exitCode === SSH_OWN_EXIT_CODE) return undefined
+  return `${stderr}\n${stdout}`.trim().split('\n').at(-1)
 }
 
 /** Explains why the dry run of `sshfence` failed when the remote script printed no result. */
@@ -483,10 +494,7 @@ function loginCause(result: ExecResult, target: FenceTarget): string {
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
   if (exitCode === MISSING_PROGRAM) return 'ssh is not installed here'
   if (exitCode === SSH_OWN_EXIT_CODE) return sshCause(result, target)
-  if (result.whyNotStarted) return noVerdictCause(result, target)
-  // The result of a dry run is in no notification, and has no field for the output.
-  const last = `${result.stderr}\n${result.stdout}`.trim().split('\n').at(-1)
-  return noVerdictCause(result, target) + (last ? ` ("${last.slice(-QUOTE_LENGTH_MAX)}")` : '')
+  return noVerdictCause(result, target)
 }
 
 function refutedCause(said: string): string {

@@ -255,7 +255,10 @@ test.each([
   ],
 ])('a rehearsal that %s says so', async (_, result, code, outcome, text) => {
   const { rehearse } = setUp([result], { port: [code], entries: { [REHEARSAL]: 'commands' } })
-  expect(await rehearse()).toEqual({ outcome, text: expect.stringMatching(text) })
+  const { textWithOutput, ...verdict } = await rehearse()
+  expect(verdict.text).not.toContain('No TTY')
+  expect(textWithOutput?.includes('No TTY') ?? false).toBe(/No TTY/.test(result.stderr))
+  expect(verdict).toEqual({ outcome, text: expect.stringMatching(text) })
 })
 
 test('a rehearsal of the login runs no remote command, and can be canceled', async () => {

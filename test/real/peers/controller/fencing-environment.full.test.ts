@@ -27,9 +27,14 @@ const entries = {
 }
 
 /**
- * These variables differ on purpose: the command itself, and a key whose name marks it as a secret.
+ * These variables differ on purpose: the command itself, and the sensitive keys that have a default.
  */
-const OWN = new Set(['dfs_ha_fencing_methods', 'fs_adl_oauth2_access_token_provider_type'])
+const OWN = new Set([
+  'dfs_ha_fencing_methods',
+  'fs_adl_oauth2_access_token_provider_type',
+  'hadoop_security_sensitive_config_keys',
+  'hadoop_security_sensitive-config-keys',
+])
 
 /** Runs `command` as a fencing method of Hadoop and of Baton. Returns the files with its output. */
 async function fenceWithBoth(peer, name, command) {

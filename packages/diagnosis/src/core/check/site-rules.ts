@@ -436,7 +436,10 @@ function findUnusedChecks(conf: Configuration): readonly Found[] {
   const found = nodes.flatMap(({ conf: own, nameserviceId, namenodeId }) => {
     const key = effectiveKey(conf, SHELL_CHECKS.key, nameserviceId, namenodeId)
     const lines = parseFencingMethods(own.get(FENCING_METHODS_KEY) ?? '')
-    return parseChecks(own, lines).flatMap(({ method = '', command }, at) => {
+    const value = own.getTrimmed(SHELL_CHECKS.key) ?? ''
+    // A controller reports the mistakes in a file, which only its user may read.
+    if (value.startsWith('@')) return []
+    return parseChecks(value, lines).flatMap(({ method = '', command }, at) => {
       if (command.ok && methods.includes(method)) return []
       const why = command.ok
         ? `check ${at + 1} does not begin with an exact line of ${FENCING_METHODS_KEY}`

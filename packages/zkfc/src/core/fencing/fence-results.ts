@@ -154,8 +154,7 @@ export interface RehearsalVerdict {
 
 /** Returns the rehearsal with the text that quotes its script, if the caller has got that text. */
 export function showingOutput<T extends RehearsalVerdict>(rehearsal: T): T {
-  const { text, textWithOutput = text, isUntried } = rehearsal
-  return isUntried ? rehearsal : { ...rehearsal, text: textWithOutput }
+  return { ...rehearsal, text: rehearsal.textWithOutput ?? rehearsal.text }
 }
 
 export function untried(why: string): RehearsalVerdict {

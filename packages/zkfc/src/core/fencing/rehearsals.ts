@@ -202,7 +202,8 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
       const last = before.find(isSame(one))
       // `partly` is the outcome of every method without a check, so it is no news as a first result.
       const { outcome } = last ?? { outcome: 'partly' }
-      const isNews = outcome !== one.outcome || (isFailed(one) && last?.text !== one.text)
+      const isOtherText = last?.text !== one.text || last.textWithOutput !== one.textWithOutput
+      const isNews = outcome !== one.outcome || (isFailed(one) && isOtherText)
       if (isNews) this.#effects.emit({ kind: 'tell', found: one })
     }
   }
@@ -221,7 +222,7 @@ const isFailed = ({ outcome }: NodeRehearsal): boolean => outcome === 'failed'
 /** Only the report changes. The controller decides by the last real result, as `checkOutcome`. */
 function asOutdated({ namenodeId, outcome, checkOutcome = outcome }: NodeRehearsal) {
   const why = `the last result is outdated, because ${namenodeId} was away then. The rehearsal is repeated soon`
-  return { ...untried(why), checkOutcome }
+  return { ...untried(why), textWithOutput: undefined, checkOutcome }
 }
 
 const isSame =

@@ -29,7 +29,7 @@ function failureIn(text = ''): FailureKind | undefined {
 }
 
 const QUOTED_BY_CHECK = /^.* \((the check '.*' failed: .*?)\)(; .*)?$/s
-const QUOTED_BY_SSH = / \(".*"\)$/s
+const QUOTED_BY_SSH = / \(".*"\)(?=; |$)/s
 const PASSED_UNQUOTED = /^(?:not tried: |the check (?:'.*' )?has passed(?:; |$))/
 
 /** Before release 0.12, the only text of a rehearsal quoted the last line of the check or the login. */
