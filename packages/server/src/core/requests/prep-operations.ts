@@ -253,6 +253,9 @@ export function removeContainer(
   }
   if (node.childCount > 0) return ErrorCode.notEmpty
   if (node.kind === 'ephemeral') return ErrorCode.badVersion
+  // Since the server chose this container, a pending txn may have put a persistent znode in its
+  // place. ZooKeeper would delete that znode.
+  if (node.kind === 'persistent' && context.sessionId === 0n) return ErrorCode.badVersion
   removeNode(prep, context, node)
   return { type: OpCode.deleteContainer, body: { path: record.path } }
 }

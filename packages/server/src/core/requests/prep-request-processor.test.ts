@@ -139,6 +139,17 @@ describe('delete', () => {
     expect(a.words()).toEqual(['1:0', '2:-111', '3:0', '4:0'])
   })
 
+  test("the server's deletion of a container spares a persistent znode that has replaced it", () => {
+    const world = new PipelineWorld()
+    const a = world.cnxn()
+    world.call(a, OpCode.createContainer, create('/box', 4))
+    world.request(a, 1, OpCode.delete, remove('/box'))
+    world.request(a, 2, OpCode.create, create('/box'))
+    world.pipeline.deleteContainer('/box', world.time())
+    world.sync()
+    expect(world.tree.get('/box')?.kind).toBe('persistent')
+  })
+
   test('a client needs the same permission for deleteContainer as for a normal delete', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
