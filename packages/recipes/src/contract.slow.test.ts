@@ -77,9 +77,10 @@ async function amidAttempts({ near, wait, world }, makeLock, acquire, holderCoun
 }
 
 test('the table has a row for every recipe', () => {
-  expect(Object.keys(TABLE).toSorted()).toEqual(Object.keys(recipes).toSorted())
+  const names = Object.keys(recipes).filter(name => !name.endsWith('Error'))
+  expect(Object.keys(TABLE).toSorted()).toEqual(names.toSorted())
   const withCalls = new Set(Object.keys(CALLS).map(name => name.split('.')[0]))
-  expect([...withCalls].toSorted()).toEqual(Object.keys(recipes).toSorted())
+  expect([...withCalls].toSorted()).toEqual(names.toSorted())
 })
 
 /** Returns the data of the znodes below `/app` that have no children. */
@@ -579,7 +580,8 @@ test('a take that has lost its reply leaves a newer item of the same name in the
       const taking = queue.take()
       await wait(2.7 * ROUND_TRIP_MS)
       world.sim.network.cut('far', 'zk')
-      while (await near.exists('/q')) await wait(1_000)
+      await wait(1_000)
+      await near.delete('/q')
       await other.offer('new')
       world.sim.network.healAll()
       expect([`${await taking}`, `${(await other.poll())?.data}`]).toEqual(['old', 'new'])

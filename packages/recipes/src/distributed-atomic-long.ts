@@ -5,11 +5,11 @@
  * cannot find out whether the change was applied, the call rejects with an error whose
  * `mayHaveHappened` property is true.
  */
-import type { CallOptions, ZooKeeper } from '@baton/client'
+import type { CallOptions, Stat, ZooKeeper } from '@baton/client'
 import { ifThere } from './keep-trying.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
 import { pause } from './pause.ts'
-import { writeIfAt } from './writes.ts'
+import { DataZnode } from './data-znode.ts'
 import { checkRecipe } from './report.ts'
 
 export interface Counted {
@@ -19,11 +19,8 @@ export interface Counted {
 
 interface Present {
   readonly value: bigint
-  /**
-   * The version of the counter's znode. It is undefined if the znode does not exist, in which case
-   * the counter's value is 0.
-   */
-  readonly version: number | undefined
+  /** It is undefined if the znode does not exist, in which case the counter's value is 0. */
+  readonly stat: Stat | undefined
 }
 
 /** After a conflict, a change waits for a random time below a limit that doubles in this range. */
@@ -32,6 +29,7 @@ const BACKOFF_MS = { first: 8, max: 512 }
 export class DistributedAtomicLong {
   readonly #zk: ZooKeeper
   readonly #path: string
+  readonly #znode: DataZnode
   /** Resolves when all changes that were requested through this object have ended. */
   #idle = Promise.resolve()
 
@@ -39,6 +37,7 @@ export class DistributedAtomicLong {
     checkRecipe('DistributedAtomicLong', zk, path)
     this.#zk = zk
     this.#path = path
+    this.#znode = new DataZnode(zk, path)
   }
 
   get(options: CallOptions = {}): Promise<bigint> {
@@ -79,15 +78,15 @@ export class DistributedAtomicLong {
   async #read(signal: AbortSignal): Promise<Present> {
     const read = ifThere(this.#zk, () => this.#zk.getData(this.#path, { signal }))
     const found = await orAbort(signal, read)
-    if (found === undefined) return { value: 0n, version: undefined }
+    if (found === undefined) return { value: 0n, stat: undefined }
     const data = Buffer.from(found.data ?? [])
     // As in Curator, a znode without data represents the value 0. Such a znode exists if an
     // operator created it by hand, or if it was created as the parent of another znode.
-    if (data.length === 0) return { value: 0n, version: found.stat.version }
+    if (data.length === 0) return { value: 0n, stat: found.stat }
     if (data.length !== 8) {
       throw new TypeError(`${this.#path} holds ${data.length} bytes, but a counter must have 8`)
     }
-    return { value: data.readBigInt64BE(), version: found.stat.version }
+    return { value: data.readBigInt64BE(), stat: found.stat }
   }
 
   /**
@@ -110,14 +109,15 @@ export class DistributedAtomicLong {
     next: (value: bigint) => bigint | undefined,
     signal: AbortSignal,
   ): Promise<Counted | undefined> {
-    const [zk, path] = [this.#zk, this.#path]
+    const [zk, znode] = [this.#zk, this.#znode]
     for (let limitMs = BACKOFF_MS.first; ; limitMs = Math.min(2 * limitMs, BACKOFF_MS.max)) {
-      const { value: before, version } = await this.#read(signal)
+      const { value: before, stat } = await this.#read(signal)
       const after = next(before)
       if (after === undefined) return undefined
+      if (stat !== undefined && !(await znode.keep(stat, signal))) continue
       const data = Buffer.alloc(8)
       data.writeBigInt64BE(after)
-      if (await writeIfAt(zk, version, { path, data, signal })) return { before, after }
+      if (await znode.writeIfAt(stat?.version, data, signal)) return { before, after }
       await pause(zk, zk.runtime.random.int(limitMs), signal)
       signal.throwIfAborted()
     }

@@ -2,11 +2,12 @@
  * Blocks all waiting programs until the barrier is removed (Curator `DistributedBarrier`). The
  * barrier is set as long as its znode exists.
  */
-import { CreateMode } from '@baton/client'
-import type { CallOptions, ZooKeeper } from '@baton/client'
-import { waitForAbsence } from './changes.ts'
-import { remove } from './keep-trying.ts'
-import { createIfAbsent } from './own-znode.ts'
+import { CreateMode, isCode } from '@baton/client'
+import type { CallOptions, ReadOptions, ZooKeeper } from '@baton/client'
+import { waitForChange } from './changes.ts'
+import { afterSync, keepTrying, remove } from './keep-trying.ts'
+import { createIfAbsent, NO_DATA } from './own-znode.ts'
+import { pin, removePinned, statOf } from './pin.ts'
 import { withCallOptions } from './call-options.ts'
 import { checkRecipe } from './report.ts'
 
@@ -24,7 +25,10 @@ export class DistributedBarrier {
   setBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'setBarrier', path: this.#path, writes: 'directly' } as const
     return withCallOptions(this.#zk, subject, options, async signal => {
-      await createIfAbsent(this.#zk, this.#path, null, CreateMode.persistent, { signal })
+      const mode = CreateMode.persistent
+      while (!(await createIfAbsent(this.#zk, this.#path, null, mode, { signal }))) {
+        if (await this.#makeLasting(signal)) return
+      }
     })
   }
 
@@ -32,7 +36,8 @@ export class DistributedBarrier {
   removeBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'removeBarrier', path: this.#path, writes: 'directly' } as const
     return withCallOptions(this.#zk, subject, options, signal => {
-      return remove(this.#zk, this.#path, { signal })
+      const [zk, path] = [this.#zk, this.#path]
+      return removePinned(zk, path, () => remove(zk, path, { signal }), signal)
     })
   }
 
@@ -40,7 +45,34 @@ export class DistributedBarrier {
   waitOnBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'waitOnBarrier', path: this.#path }
     return withCallOptions(this.#zk, subject, options, async signal => {
-      while (!(await waitForAbsence(this.#zk, this.#path, signal)));
+      const [zk, path] = [this.#zk, this.#path]
+      const read = (watched: ReadOptions) =>
+        afterSync(zk, path, signal, () => zk.exists(path, watched))
+      while (
+        !(await waitForChange(zk, { path, signal, read, isDone: stat => stat === undefined }))
+      );
     })
+  }
+
+  /**
+   * The existing znode may be the container of a lock, which the servers would delete. Without
+   * children it is replaced, because Curator could not remove a barrier that has a pin. Returns
+   * false if the znode has changed meanwhile.
+   */
+  async #makeLasting(signal: AbortSignal): Promise<boolean> {
+    const [zk, path] = [this.#zk, this.#path]
+    const stat = await statOf(zk, path, signal)
+    if (stat === undefined || stat.cversion === 0) return stat !== undefined
+    if (stat.numChildren > 0 || stat.dataLength > 0)
+      return (await pin(zk, path, signal)) !== undefined
+    const replacement = zk.transaction().delete(path, stat.version).create(path, NO_DATA)
+    try {
+      await keepTrying(zk, () => replacement.commit({ signal }))
+      return true
+    } catch (error) {
+      if (isCode(error, 'noNode', 'notEmpty', 'badVersion')) return false
+      if (isCode(error, 'noAuth')) return (await pin(zk, path, signal)) !== undefined
+      throw error
+    }
   }
 }

@@ -10,6 +10,7 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { join } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
+import { PIN } from './pin.ts'
 import { checkRecipe, Errors } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -67,7 +68,8 @@ export class GroupMember {
 
   /** Maps the ID of each current member to its data. */
   get members(): Members {
-    return new Map([...this.#cache.childrenOf(this.#path)].map(([id, { data }]) => [id, data]))
+    const children = [...this.#cache.childrenOf(this.#path)].filter(([id]) => id !== PIN)
+    return new Map(children.map(([id, { data }]) => [id, data]))
   }
 
   /**

@@ -5,12 +5,14 @@
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { InterProcessMutex } from './inter-process-mutex.ts'
-import { runAndRelease } from './lease.ts'
 import type { Lease } from './lease.ts'
+import { QueueLock } from './lock.ts'
 import type { InterProcessLock } from './lock.ts'
+import { acquireFor, plainRequest, runFor } from './lock-calls.ts'
+import type { LockMethod, LockRequest } from './lock-calls.ts'
 import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
-import { checkListener, checkRecipe } from './report.ts'
+import { checkRecipe } from './report.ts'
 
 export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
@@ -33,7 +35,30 @@ export class InterProcessMultiLock {
     })
   }
 
-  async acquire(options: CallOptions = {}): Promise<MultiLease> {
+  acquire(options: CallOptions = {}): Promise<MultiLease> {
+    return acquireFor(this.#request('acquire'), options)
+  }
+
+  /**
+   * Acquires all locks, runs `work`, and releases them. `work` counts as nested in the `run` of each
+   * lock. Rejects with a `LockLostError` if any lock may have been lost before `work` ended.
+   */
+  run<T>(work: (lease: MultiLease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    return runFor(this.#request('run'), work, options)
+  }
+
+  #request(method: LockMethod): LockRequest<MultiLease> {
+    const requests = this.#locks.map(lock =>
+      lock instanceof QueueLock ? lock.request(method) : plainRequest(lock),
+    )
+    return {
+      scopes: requests.flatMap(request => request.scopes),
+      isInner: requests.some(request => request.isInner),
+      grant: options => this.#grantAll(requests, options),
+    }
+  }
+
+  async #grantAll(requests: readonly LockRequest[], options: CallOptions): Promise<MultiLease> {
     const leases: Lease[] = []
     try {
       await withLockOptions(
@@ -42,7 +67,7 @@ export class InterProcessMultiLock {
         options,
         async (signal, mayWait) => {
           const each = mayWait ? { signal } : { signal, timeoutMs: 0 }
-          for (const lock of this.#locks) leases.push(await lock.acquire(each))
+          for (const request of requests) leases.push(await request.grant(each))
         },
       )
     } catch (error) {
@@ -50,11 +75,6 @@ export class InterProcessMultiLock {
       throw error
     }
     return new MultiLease(leases)
-  }
-
-  async run<T>(work: (lease: MultiLease) => Promise<T> | T, options?: CallOptions): Promise<T> {
-    checkListener(work, 'the first argument of run')
-    return runAndRelease(await this.acquire(options), work)
   }
 }
 
@@ -69,6 +89,11 @@ export class MultiLease {
 
   get isHeld(): boolean {
     return this.leases.every(lease => lease.isHeld)
+  }
+
+  /** @internal */
+  get lostPath(): string | undefined {
+    return this.leases.find(lease => lease.lostPath !== undefined)?.lostPath
   }
 
   async release(): Promise<void> {

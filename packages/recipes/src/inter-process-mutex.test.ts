@@ -49,12 +49,13 @@ test('acquiring a mutex again inside run() rejects instead of waiting if the loc
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
-    await mutex.run(async outer => {
+    const running = mutex.run(async outer => {
       // The session survives the restart, and so does the lock's znode.
       world.restartServer(3 * SESSION_TIMEOUT_MS)
       while (!outer.signal.aborted) await wait(100)
       expect((await failure(mutex.acquire())).message).toContain('may be lost')
     })
+    expect((await failure(running)).name).toBe('LockLostError')
     await mutex.run(() => {})
   })
   await world.end()

@@ -12,6 +12,8 @@ import { withLockOptions } from './call-options.ts'
 import type { Lease } from './lease.ts'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
+import type { LockMethod, LockRequest } from './lock-calls.ts'
+import { holdingInScope, Scope } from './scope.ts'
 import { samePlaceAs } from './sequence-order.ts'
 import { releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
@@ -42,36 +44,62 @@ export class InterProcessReadWriteLock {
 }
 
 class ReadLock extends QueueLock {
-  readonly #zk: ZooKeeper
   readonly #writeLock: QueueLock
 
   constructor(writeLock: QueueLock, zk: ZooKeeper, queue: WaitQueue) {
     super(zk, queue)
-    this.#zk = zk
     this.#writeLock = writeLock
   }
 
+  protected override get isShared(): boolean {
+    return true
+  }
+
+  /** Inside the write lock's `run`, readers take turns with the inner writers. */
+  override request(method: LockMethod): LockRequest {
+    if (holdingInScope(this.#writeLock) === undefined) return super.request(method)
+    const [reading, writing] = [new Scope(this), new Scope(this.#writeLock)]
+    const grant = (options: CallOptions): Promise<Lease> => {
+      const writer = holdingInScope(this.#writeLock)
+      if (writer === undefined) return this.enter(reading, method, options)
+      return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {
+        const { lease: share, endTurn } = await this.takeTurn(writer, signal, mayWait)
+        try {
+          const lease = await this.#enqueueBeside(share, signal)
+          if (method === 'run') reading.open(lease)
+          // A writer that is nested in this reader must not wait for it.
+          writing.open(writer.lease, () => writer.lasts() && !lease.isReleased, writer.upgrades)
+          lease.onRelease(() => writer.upgrades.whenIdle(endTurn))
+          return lease
+        } catch (error) {
+          endTurn()
+          throw error
+        } finally {
+          releaseInBackground(this.zk, share)
+        }
+      })
+    }
+    return { scopes: [reading, writing], isInner: true, grant }
+  }
+
   /**
-   * Acquires the read lock. If the caller holds the write lock, the reader's znode gets the same
+   * Acquires the read lock for the holder of the write lock. The reader's znode gets the same
    * sequence number as the writer's znode, so that no other writer can be queued between them.
    */
-  override async acquire(options: CallOptions = {}): Promise<Lease> {
-    const writer = this.#writeLock.outer
-    if (writer === undefined || this.outer !== undefined) return super.acquire(options)
-    writer.assertHeld()
-    return withLockOptions(this.#zk, this.queue.directory, options, async signal => {
-      const number = await samePlaceAs(this.#zk, writer.path, WRITE, { signal })
-      const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
-      const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, { signal })
-      // Check that the caller still holds the write lock. If the session expired while the reader's
-      // znode was being created, another writer may now hold the lock.
-      try {
-        writer.assertHeld()
-        return lease
-      } catch (error) {
-        releaseInBackground(this.#zk, lease)
-        throw error
-      }
-    })
+  async #enqueueBeside(writer: Lease, signal: AbortSignal): Promise<Lease> {
+    const outer = holdingInScope(this)
+    if (outer !== undefined) return outer.lease.share()
+    const number = await samePlaceAs(this.zk, writer.path, WRITE, { signal })
+    const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
+    const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, { signal })
+    // Check that the caller still holds the write lock. If the session expired while the reader's
+    // znode was being created, another writer may now hold the lock.
+    try {
+      writer.assertHeld()
+      return lease
+    } catch (error) {
+      releaseInBackground(this.zk, lease)
+      throw error
+    }
   }
 }

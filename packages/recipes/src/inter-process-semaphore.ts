@@ -10,15 +10,16 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForAbsence, waitForChange } from './changes.ts'
 import { InterProcessMutex } from './inter-process-mutex.ts'
 import { childrenOf } from './keep-trying.ts'
-import { Hold, Lease, runAndRelease } from './lease.ts'
+import { Hold, Lease } from './lease.ts'
 import { dataOf } from './lock.ts'
 import type { InterProcessLock, LockOptions } from './lock.ts'
+import { plainRequest, runFor } from './lock-calls.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { notFree, orAbort, withCallOptions, withLockOptions } from './call-options.ts'
 import { listInOrder } from './sequence-order.ts'
 import { deleteInBackground, isOfThisSession, releaseInBackground } from './wait-queue.ts'
-import { checkListener, checkRecipe } from './report.ts'
+import { checkRecipe } from './report.ts'
 
 const LEASE = 'lease-'
 /** An attempt without waiting lets the first waiter go ahead for this long. That waiter may be dead. */
@@ -58,10 +59,12 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
     })
   }
 
-  /** Acquires a lease, runs `work`, and releases the lease. A nested call needs a second lease. */
-  async run<T>(work: (lease: Lease) => Promise<T> | T, options?: CallOptions): Promise<T> {
-    checkListener(work, 'the first argument of run')
-    return runAndRelease(await this.acquire(options), work)
+  /**
+   * Acquires a lease, runs `work`, and releases the lease. A nested call needs a second lease.
+   * Rejects with a `LockLostError` if the lease may have been lost before `work` ended.
+   */
+  run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    return runFor(plainRequest(this), work, options)
   }
 
   /** Waits for room while it holds the semaphore's mutex, as Curator's clients expect. */

@@ -50,6 +50,20 @@ export function ifThere<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T | un
 }
 
 /**
+ * Calls `read` so that it sees every write that was committed before, even on a lagging server. It
+ * needs no further round trip, because a server carries out the requests of a session in order.
+ */
+export async function afterSync<T>(
+  zk: ZooKeeper,
+  path: string,
+  signal: AbortSignal,
+  read: () => Promise<T>,
+): Promise<T> {
+  const [, result] = await Promise.all([zk.sync(path, { signal }), read()])
+  return result
+}
+
+/**
  * Lists a znode's children, and retries after a lost connection or session. Returns an empty list
  * if the znode does not exist.
  */

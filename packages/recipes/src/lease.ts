@@ -13,7 +13,7 @@ import { EventType } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
 import { stopWatching } from './changes.ts'
-import { keepTrying, mayPass, remove, RETRY_MS } from './keep-trying.ts'
+import { ifThere, keepTrying, mayPass, remove, RETRY_MS } from './keep-trying.ts'
 import { pause } from './pause.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { report } from './report.ts'
@@ -25,6 +25,8 @@ export class Lease {
   readonly path: string
   readonly #hold: Hold
   #isReleased = false
+  #wasLost = false
+  readonly #onRelease: (() => void)[] = []
 
   /** @internal */
   constructor(hold: Hold) {
@@ -58,8 +60,10 @@ export class Lease {
   async release(): Promise<void> {
     if (this.#isReleased) return
     this.#isReleased = true
+    this.#wasLost = !this.#hold.isHeld
     this.#hold.count -= 1
-    if (this.#hold.count === 0) await this.#hold.end()
+    for (const run of this.#onRelease.splice(0)) run()
+    if (this.#hold.count === 0 && (await this.#hold.end()) === 'missing') this.#wasLost = true
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -69,6 +73,16 @@ export class Lease {
   /** @internal */
   get isReleased(): boolean {
     return this.#isReleased
+  }
+
+  /** @internal After the release, this is `path` if the lease may have been lost before. */
+  get lostPath(): string | undefined {
+    return this.#wasLost ? this.path : undefined
+  }
+
+  /** @internal Calls `run` when the release begins. */
+  onRelease(run: () => void): void {
+    this.#onRelease.push(run)
   }
 
   /** @internal Throws if the lease may have been lost. */
@@ -144,36 +158,27 @@ export class Hold {
     return !this.lost.signal.aborted && this.#guard.isAlive
   }
 
-  async end(): Promise<void> {
+  async end(): Promise<Removal> {
     this.#hasEnded = true
     this.#stop()
     this.#zk.unwatch(this.own.path, this.#watch)
-    await removeUnique(this.#zk, this.own.path)
+    return removeUnique(this.#zk, this.own.path)
   }
 }
 
-/** Runs `work`, and releases the lease even if `work` throws. */
-export async function runAndRelease<L extends Pick<Lease, 'release'>, T>(
-  lease: L,
-  work: (lease: L) => Promise<T> | T,
-): Promise<T> {
-  try {
-    return await work(lease)
-  } finally {
-    await lease.release()
-  }
-}
+/** `missing` means that somebody else had deleted the znode, which its watch may not show yet. */
+type Removal = 'missing' | 'done'
 
 /**
  * Like `removeOwn`, for a znode whose name is never used again. If the server refuses the deletion,
  * it is also repeated in the background, because the znode blocks all waiters behind it.
  */
-export async function removeUnique(zk: ZooKeeper, path: string): Promise<void> {
+export async function removeUnique(zk: ZooKeeper, path: string): Promise<Removal> {
   const retry = async (error: unknown): Promise<void> => {
     if (mayPass(zk, error) && (await pause(zk, RETRY_MS))) void remove(zk, path).catch(retry)
   }
   try {
-    await removeOwn(zk, path)
+    return await removeOwn(zk, path)
   } catch (error) {
     void retry(error)
     throw error
@@ -185,21 +190,30 @@ export async function removeUnique(zk: ZooKeeper, path: string): Promise<void> {
  * session timeout, the promise resolves anyway and the deletion continues in the background. A
  * program can therefore exit while all servers are down.
  */
-export function removeOwn(zk: ZooKeeper, path: string): Promise<void> {
+export function removeOwn(zk: ZooKeeper, path: string): Promise<Removal> {
   return new Promise((resolve, reject) => {
     let isLate = false
     const onLate = (): void => {
       isLate = true
-      resolve()
+      resolve('done')
     }
     const cancel = zk.runtime.clock.after(zk.negotiatedTimeoutMs, onLate)
     const onFailure = (error: unknown): void => {
       // The client has ended for good, and so has its session. The servers delete the session's
       // ephemeral znodes, so the failed deletion is not an error.
-      if (zk.isOver) resolve()
+      if (zk.isOver) resolve('done')
       else if (isLate) report(zk, `deleting ${path}`, error)
       else reject(error as Error)
     }
-    void remove(zk, path).then(resolve, onFailure).finally(cancel)
+    let attemptCount = 0
+    const attempt = async (): Promise<Removal> => {
+      attemptCount += 1
+      await zk.delete(path)
+      return 'done'
+    }
+    // After an outage, an earlier attempt or the end of the session may have deleted the znode.
+    const onAnswer = (removal?: Removal): void =>
+      resolve(removal ?? (attemptCount === 1 ? 'missing' : 'done'))
+    void ifThere(zk, attempt).then(onAnswer, onFailure).finally(cancel)
   })
 }

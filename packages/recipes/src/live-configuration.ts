@@ -3,15 +3,17 @@
  *
  * The `value` property is always valid. If the znode's data cannot be parsed, the error is reported
  * and the last valid value is kept. The property has the value of the `initial` option until a
- * valid value has been read, and while the znode does not exist.
+ * valid value has been read, and while the znode does not exist or has never had data.
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { writeAndSee } from './call-options.ts'
+import { DataZnode } from './data-znode.ts'
+import { isBlank } from './pin.ts'
 import { checkRecipe, Errors, report } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
-import { overwrite } from './writes.ts'
+import type { ChildData } from './tree-cache.ts'
 
 export interface LiveConfigurationOptions<T> {
   readonly initial: T
@@ -25,6 +27,7 @@ export interface LiveConfigurationOptions<T> {
 export class LiveConfiguration<T> {
   readonly #zk: ZooKeeper
   readonly #path: string
+  readonly #znode: DataZnode
   readonly #initial: T
   readonly #parse: (json: unknown) => T
   readonly #cache: TreeCache
@@ -40,6 +43,7 @@ export class LiveConfiguration<T> {
     checkOptions(name, options, { initial: true, parse: true, onChange: true, onBad: true })
     this.#zk = zk
     this.#path = path
+    this.#znode = new DataZnode(zk, path)
     this.#initial = options.initial
     this.#value = options.initial
     this.#parse = options.parse ?? (json => json as T)
@@ -48,7 +52,7 @@ export class LiveConfiguration<T> {
     this.#onBad = this.#errors.listeners(options.onBad)
     this.#cache = new TreeCache(zk, path, { depthMax: 0 })
     this.#cache.onError(error => this.#errors.tell(error))
-    this.#cache.onChange(() => this.#read(this.#cache.get(path)?.data))
+    this.#cache.onChange(() => this.#read(this.#cache.get(path)))
   }
 
   /**
@@ -83,7 +87,7 @@ export class LiveConfiguration<T> {
     this.#decode(data)
     const [zk, path] = [this.#zk, this.#path]
     const subject = { operation: 'set', path, view: this.#cache }
-    await writeAndSee(zk, subject, options, signal => overwrite(zk, { path, data, signal }))
+    await writeAndSee(zk, subject, options, signal => this.#znode.overwrite(data, signal))
   }
 
   /** Registers a listener for errors in the background. Returns a function that removes it. */
@@ -107,13 +111,13 @@ export class LiveConfiguration<T> {
   }
 
   /**
-   * Updates the configuration from the znode's data. If the znode does not exist (`data` is
-   * undefined), the configuration reverts to the `initial` value.
+   * Updates the configuration from the znode's data. If the znode does not exist, or was created
+   * empty, as a lock does with its parents, the configuration has the `initial` value.
    */
-  #read(data: Data | undefined): void {
+  #read(node: ChildData | undefined): void {
     try {
-      const isAbsent = data === undefined
-      this.#value = isAbsent ? this.#initial : this.#decode(data)
+      const isAbsent = node === undefined || isBlank(node.stat)
+      this.#value = isAbsent ? this.#initial : this.#decode(node.data)
     } catch (error) {
       report(this.#zk, `keeping the last valid configuration: reading ${this.#path}`, error)
       return this.#onBad.tell(error)

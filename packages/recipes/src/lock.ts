@@ -1,12 +1,13 @@
 /** The code shared by all locks whose waiters form a queue of znodes. */
 import { checkOptions, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { runAndRelease } from './lease.ts'
 import type { Lease } from './lease.ts'
-import { withLockOptions } from './call-options.ts'
-import { checkListener } from './report.ts'
-import { leaseInScope, runInScope } from './scope.ts'
-import { acquireInQueue } from './wait-queue.ts'
+import { notFree, withLockOptions } from './call-options.ts'
+import { acquireFor, runFor } from './lock-calls.ts'
+import type { LockMethod, LockRequest } from './lock-calls.ts'
+import { holdingInScope, Scope } from './scope.ts'
+import type { Holding } from './scope.ts'
+import { acquireInQueue, releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LockOptions {
@@ -45,33 +46,77 @@ export class QueueLock implements InterProcessLock {
   }
 
   /**
-   * @internal If the current code runs inside this lock's `run` method, returns the lease of that
-   * `run` call. Returns undefined outside `run`, or if that lease has been released.
-   */
-  get outer(): Lease | undefined {
-    const lease = leaseInScope(this)
-    return lease?.isReleased === false ? lease : undefined
-  }
-
-  /**
-   * Waits for the lock. The lock is re-entrant: code that runs inside this object's `run` method
-   * gets it immediately. If the lease of that `run` call might have been lost, this method rejects.
-   * It does not join the queue of waiters, because the znode of that lease might still be ahead in
+   * Waits for the lock. Inside this object's `run`, the call shares the lock of that `run`, and
+   * waits only for parallel inner calls. If that lock might have been lost, this method rejects.
+   * It does not join the queue of waiters, because the znode of that lock might still be ahead in
    * the queue, and the call would then wait forever.
    */
-  async acquire(options: CallOptions = {}): Promise<Lease> {
-    const { outer } = this
-    if (outer === undefined) return this.enqueue(this.queue, options)
-    return withLockOptions(this.zk, this.queue.directory, options, async () => outer.share())
+  acquire(options: CallOptions = {}): Promise<Lease> {
+    return acquireFor(this.request('acquire'), options)
   }
 
   /**
    * Acquires the lock, runs `work`, and releases the lock even if `work` throws. Calls inside `work`
-   * share its lock, so they do not exclude each other if they run in parallel.
+   * share its lock: a nested call enters, and parallel ones take turns. Rejects with a
+   * `LockLostError` if the lock may have been lost before `work` ended.
    */
-  async run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    checkListener(work, 'the first argument of run')
-    return runAndRelease(await this.acquire(options), lease => runInScope(this, lease, work))
+  run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    return runFor(this.request('run'), work, options)
+  }
+
+  /** @internal */
+  request(method: LockMethod): LockRequest {
+    const scope = new Scope(this)
+    return {
+      scopes: [scope],
+      isInner: holdingInScope(this) !== undefined,
+      grant: options => this.enter(scope, method, options),
+    }
+  }
+
+  /** @internal Gets a lease, and opens `scope` with it. */
+  protected async enter(scope: Scope, method: LockMethod, options: CallOptions): Promise<Lease> {
+    const outer = holdingInScope(this)
+    if (outer === undefined) {
+      const lease = await this.enqueue(this.queue, options)
+      if (method === 'run') scope.open(lease)
+      return lease
+    }
+    return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {
+      const { lease, endTurn } = await this.takeTurn(outer, signal, mayWait)
+      // `acquire` is re-entrant only inside `run`, even if its lease outlives that `run`.
+      const lasts = (): boolean => !lease.isReleased && (method === 'run' || outer.lasts())
+      const { turns } = scope.open(lease, lasts)
+      // Calls that were started inside this one may outlive it.
+      lease.onRelease(() => turns.whenIdle(endTurn))
+      return lease
+    })
+  }
+
+  /** @internal True if the holders of this lock do not exclude each other. */
+  protected get isShared(): boolean {
+    return false
+  }
+
+  /** @internal Waits for the parallel calls inside `outer`, and returns a share of its lease. */
+  protected async takeTurn(
+    outer: Holding,
+    signal: AbortSignal,
+    mayWait: boolean,
+  ): Promise<{ readonly lease: Lease; readonly endTurn: () => void }> {
+    // The share keeps the znode if the outer call ends while this one waits.
+    const lease = outer.lease.share()
+    let endTurn = (): void => {}
+    try {
+      if (!mayWait && !outer.turns.isFree(this.isShared)) throw notFree(this.queue.directory)
+      endTurn = await outer.turns.take(signal, this.isShared)
+      lease.assertHeld()
+      return { lease, endTurn }
+    } catch (error) {
+      endTurn()
+      releaseInBackground(this.zk, lease)
+      throw error
+    }
   }
 
   /** @internal */

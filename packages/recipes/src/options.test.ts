@@ -82,7 +82,9 @@ async function inWorld(program) {
   await world.end()
 }
 
-test.each(Object.entries(recipes))('%s says that its client is missing', (name, Recipe) => {
+const CLASSES = Object.entries(recipes).filter(([name]) => !name.endsWith('Error'))
+
+test.each(CLASSES)('%s says that its client is missing', (name, Recipe) => {
   expect(() => new Recipe('/a')).toThrow(`${name}: the first argument is the text "/a"; expected a`)
 })
 

@@ -6,7 +6,7 @@
  * number it got. Each name therefore starts with a random ID, `_c_<uuid>-`, which the client can
  * search for among the parent's children.
  */
-import { CreateMode, isCode, wasCreated } from '@baton/client'
+import { CreateMode, isCode, orAbsent, wasCreated } from '@baton/client'
 import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
 import { isOutage, keepTrying } from './keep-trying.ts'
 
@@ -62,9 +62,7 @@ async function findOwn(
   id: string,
 ): Promise<OwnZnode | undefined> {
   await zk.sync(directory)
-  const stat = await zk.exists(directory)
-  if (stat === undefined) return undefined
-  const { children } = await zk.getChildren(directory)
+  const { children = [] } = (await orAbsent(zk.getChildren(directory))) ?? {}
   const name = children.find(child => child.startsWith(id))
   if (name === undefined) return undefined
   const path = join(directory, name)
@@ -77,16 +75,27 @@ async function findOwn(
  * delete when they become empty. The function sends no create request for an ancestor that already
  * exists, because the program might lack the permission for that request.
  */
-export async function createWithParents(
+export function createWithParents(
   zk: ZooKeeper,
   path: string,
   data: Data,
   mode: ModeOption,
   options: CallOptions = {},
 ): Promise<{ readonly path: string; readonly stat: Stat }> {
+  const create = () => zk.create2(path, data ?? NO_DATA, { ...options, mode })
+  return withParents(zk, path, create, options)
+}
+
+/** Like `createWithParents`, for any request that creates the znode at `path`. */
+export async function withParents<T>(
+  zk: ZooKeeper,
+  path: string,
+  create: () => Promise<T>,
+  options: CallOptions,
+): Promise<T> {
   for (;;) {
     try {
-      return await zk.create2(path, data ?? NO_DATA, { ...options, mode })
+      return await create()
     } catch (error) {
       // Do not try to create `/` as a parent. If `/` does not exist, the client uses a chroot path
       // that is missing on the servers, and the user has to create that path.

@@ -12,6 +12,7 @@ import { ifThere, isOutage } from './keep-trying.ts'
 import { removeOwn } from './lease.ts'
 import { createWithParents, NO_DATA } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
+import { mayBeContainer, pin, removePinned, statOf } from './pin.ts'
 import { checkRecipe, report } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { Task } from './task.ts'
@@ -121,7 +122,8 @@ export class PersistentNode {
   async close(): Promise<void> {
     await this.#task.close()
     this.#isThere = false
-    if (this.#mustRemove) await removeOwn(this.#zk, this.path)
+    const [zk, path] = [this.#zk, this.path]
+    if (this.#mustRemove) await removePinned(zk, path, () => removeOwn(zk, path))
     this.#mustRemove = false
   }
 
@@ -158,6 +160,7 @@ export class PersistentNode {
         mayExist = true
       } catch (error) {
         if (isCode(error, 'nodeExists')) {
+          if (!(await this.#pinIfNeeded())) continue
           const set = await ifThere(zk, () => zk.setData(this.path, this.#data))
           if (set !== undefined) return
         } else if (isOutage(zk, error)) mayExist ||= error.mayHaveHappened
@@ -166,5 +169,13 @@ export class PersistentNode {
         if (!mayExist) signal.throwIfAborted()
       }
     }
+  }
+
+  /** A persistent znode must outlast this program, also as a container. False if it has gone. */
+  async #pinIfNeeded(): Promise<boolean> {
+    if (this.#mode !== CreateMode.persistent && this.#mode !== 'persistent') return true
+    const stat = await statOf(this.#zk, this.path)
+    if (stat === undefined) return false
+    return !mayBeContainer(stat) || (await pin(this.#zk, this.path)) !== undefined
   }
 }

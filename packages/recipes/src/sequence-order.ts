@@ -8,6 +8,7 @@
 import type { CallOptions, Stat, ZooKeeper } from '@baton/client'
 import { childrenOf, keepTrying } from './keep-trying.ts'
 import { join } from './own-znode.ts'
+import { PIN } from './pin.ts'
 
 export interface Sequence {
   readonly directory: string
@@ -30,7 +31,9 @@ export async function listInOrder(
 ): Promise<readonly string[]> {
   const list = (): Promise<readonly string[]> => childrenOf(zk, directory, options)
   for (let names = listed ?? (await list()); ; names = await list()) {
-    const all = names.map(name => ({ name, key: numberIn(name, markers) }))
+    const all = names
+      .filter(name => name !== PIN)
+      .map(name => ({ name, key: numberIn(name, markers) }))
     const numbered = all.filter(({ key }) => !EXHAUSTED.test(key))
     const late = await Promise.all(
       all

@@ -11,6 +11,7 @@ import { withCallOptions, writeAndSee } from './call-options.ts'
 import { childrenOf } from './keep-trying.ts'
 import { join, parentOf, uuid } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
+import { PIN } from './pin.ts'
 import { checkRecipe, Errors, report } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { decodeInstance, encodeInstance } from './service-instance.ts'
@@ -97,8 +98,8 @@ export class ServiceDiscovery<T = unknown> {
   /** Lists the names of the services that are or were registered. */
   names(options: CallOptions = {}): Promise<readonly string[]> {
     const [zk, path] = [this.#zk, this.#path]
-    const list = (signal: AbortSignal): Promise<readonly string[]> =>
-      childrenOf(zk, path, { signal })
+    const list = async (signal: AbortSignal): Promise<readonly string[]> =>
+      (await childrenOf(zk, path, { signal })).filter(name => name !== PIN)
     return withCallOptions(zk, { operation: 'names', path }, options, list)
   }
 
@@ -170,7 +171,8 @@ export class ServiceCache<T = unknown> {
     this.#zk = zk
     this.#source = source
     tree.onSettled(() => {
-      this.#instances = [...tree.childrenOf(path).values()].flatMap(node => {
+      this.#instances = [...tree.childrenOf(path)].flatMap(([id, node]) => {
+        if (id === PIN) return []
         const parsed = this.#parsed.get(node) ?? this.#parse(node)
         this.#parsed.set(node, parsed)
         return parsed

@@ -4,14 +4,14 @@
  * Every program sees the latest value shortly after it was set. `trySetValue` is a compare-and-set:
  * it writes only if the value has not changed since the caller read it.
  */
-import { CreateMode, toData } from '@baton/client'
+import { toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
-import { createIfAbsent, NO_DATA } from './own-znode.ts'
+import { DataZnode } from './data-znode.ts'
+import { NO_DATA } from './own-znode.ts'
 import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
-import { overwrite, writeIfAt } from './writes.ts'
 
 export interface VersionedValue<T> {
   readonly value: T
@@ -25,14 +25,19 @@ export class SharedValue {
   readonly #zk: ZooKeeper
   readonly #path: string
   readonly #seed: Data
+  readonly #znode: DataZnode
   readonly #cache: TreeCache
 
-  /** `seed` is the initial value, which `start` writes if the znode does not exist. */
+  /**
+   * `seed` is the initial value, which `start` writes if the znode does not exist, or has only been
+   * the parent of other znodes, such as those of a lock.
+   */
   constructor(zk: ZooKeeper, path: string, seed: Data | string, onChange?: Listener<[Data]>) {
     checkRecipe('SharedValue', zk, path)
     this.#zk = zk
     this.#path = path
     this.#seed = toData(seed)
+    this.#znode = new DataZnode(zk, path)
     this.#cache = new TreeCache(zk, path, { depthMax: 0 })
     if (onChange !== undefined) this.onChange(onChange)
   }
@@ -41,7 +46,7 @@ export class SharedValue {
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.#path, writes: 'inSteps' } as const
     return withCallOptions(this.#zk, subject, options, async signal => {
-      await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
+      await this.#znode.seed(this.#seed, signal)
       await this.#cache.start({ signal })
     })
   }
@@ -62,7 +67,7 @@ export class SharedValue {
   setValue(value: Data | string, options: CallOptions = {}): Promise<void> {
     const [zk, path, data] = [this.#zk, this.#path, toData(value ?? NO_DATA)]
     const subject = { operation: 'setValue', path, view: this.#cache }
-    return writeAndSee(zk, subject, options, signal => overwrite(zk, { path, data, signal }))
+    return writeAndSee(zk, subject, options, signal => this.#znode.overwrite(data, signal))
   }
 
   /**
@@ -78,9 +83,7 @@ export class SharedValue {
     // `ABSENT` is -1, which ZooKeeper would take to mean any version.
     const version = seen.version === ABSENT ? undefined : seen.version
     const subject = { operation: 'trySetValue', path, view: this.#cache }
-    return writeAndSee(zk, subject, options, signal =>
-      writeIfAt(zk, version, { path, data, signal }),
-    )
+    return writeAndSee(zk, subject, options, signal => this.#znode.writeIfAt(version, data, signal))
   }
 
   /**

@@ -19,6 +19,8 @@ const ALONE = 'clientPort=2181\nclientPortAddress=zk'
 const THREE = [1, 2, 3].map(sid => `server.${sid}=zk${sid}:2888:3888;zk${sid}:2181`).join('\n')
 
 export const SESSION_TIMEOUT_MS = 4_000
+/** The servers look for empty containers ten times a second, instead of once a minute. */
+export const QUICK_CLEANUP = 'znode.container.checkIntervalMs=100\n'
 const LIMIT = { limitMs: 300_000 }
 
 export class World {
@@ -28,9 +30,14 @@ export class World {
   #servers = new Map()
   #running = 0
   #snapshot
+  #settings
 
-  /** `snapshot` is the content of a snapshot file from which the servers start. */
-  constructor(seed = 1, hosts = ['zk'], snapshot = undefined) {
+  /**
+   * `snapshot` is the content of a snapshot file from which the servers start. `settings` are
+   * further lines of their `zoo.cfg`.
+   */
+  constructor(seed = 1, hosts = ['zk'], snapshot = undefined, settings = '') {
+    this.#settings = settings
     this.#snapshot = snapshot
     this.sim = new Simulation({ seed, failOnCrash: true })
     this.connectString = hosts.join()
@@ -51,7 +58,10 @@ export class World {
         await snapshot.write(0, this.#snapshot)
         await snapshot.close()
       }
-      const config = await resolveQuorum(disk, parseZooCfg(CONFIG + lines, 'zoo.cfg'))
+      const config = await resolveQuorum(
+        disk,
+        parseZooCfg(CONFIG + this.#settings + lines, 'zoo.cfg'),
+      )
       this.#servers.get(host).server = await startServer({ runtime, config })
     })
     this.#servers.set(host, { process, server: undefined })

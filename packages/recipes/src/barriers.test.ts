@@ -1,0 +1,87 @@
+/** Tests the barriers with dead members and lagging servers. */
+import { expect, test } from 'vitest'
+import { SESSION_TIMEOUT_MS, World } from '../test/world.ts'
+import { DistributedBarrier, DistributedDoubleBarrier } from './index.ts'
+
+test('a program on a lagging server does not pass a barrier that has been set', async () => {
+  const world = new World(1, ['zk1', 'zk2', 'zk3'])
+  let isSet = false
+  const set = async (zk, wait) => {
+    await wait(3_000)
+    for (const other of ['zk2', 'zk3'])
+      world.sim.network.setLink('zk1', other, { minMs: 200, maxMs: 200 })
+    await new DistributedBarrier(zk, '/gate').setBarrier()
+    isSet = true
+  }
+  const pass = async zk => {
+    await new Promise(resolve => world.when(() => isSet, resolve))
+    expect(await zk.exists('/gate')).toBeUndefined()
+    const waiting = new DistributedBarrier(zk, '/gate').waitOnBarrier({ timeoutMs: 2_000 })
+    await expect(waiting).rejects.toMatchObject({ codeName: 'requestTimeout' })
+  }
+  world.run('setter', set, { connectString: 'zk3' })
+  world.run('waiter', pass, { connectString: 'zk1' })
+  await world.end()
+})
+
+/** Starts a member of a barrier for two, which enters at `atMs` and then calls `work`. */
+function startMember(world, name, atMs, work) {
+  return world.run(name, async (zk, wait, self) => {
+    const barrier = new DistributedDoubleBarrier(zk, '/round', 2)
+    await wait(atMs)
+    await barrier.enter()
+    await work({ barrier, wait, self })
+  })
+}
+
+test('after all members of a round have died, the next round waits for all of its members', async () => {
+  const world = new World()
+  for (const name of ['a', 'b']) {
+    const member = startMember(world, name, 0, ({ wait }) => wait(1_000))
+    world.sim.schedule(500, () => member.kill())
+  }
+  const lastMs = 3 * SESSION_TIMEOUT_MS
+  const enteredAtMs = []
+  const work = ({ barrier }) => enteredAtMs.push(world.sim.now) && barrier.leave()
+  startMember(world, 'c', 2 * SESSION_TIMEOUT_MS, work)
+  startMember(world, 'd', lastMs, work)
+  await world.end()
+  expect(enteredAtMs.map(atMs => atMs > lastMs)).toEqual([true, true])
+  expect(await world.tree()).toEqual(['/round'])
+})
+
+test('a late member joins a round that is under way, and the others wait for it', async () => {
+  const world = new World()
+  const log = []
+  const work =
+    (name, workMs) =>
+    async ({ barrier, wait }) => {
+      await wait(workMs)
+      log.push(`${name} leaves`)
+      await barrier.leave()
+      log.push('out')
+    }
+  startMember(world, 'a', 0, work('a', 100))
+  startMember(world, 'b', 0, work('b', 1_000))
+  startMember(world, 'late', 500, work('late', 1_000))
+  await world.end()
+  expect(log).toEqual(['a leaves', 'b leaves', 'late leaves', 'out', 'out', 'out'])
+})
+
+test('a slow member leaves although a fast one already waits for the next round', async () => {
+  const world = new World()
+  let roundCount = 0
+  for (const name of ['fast', 'slow']) {
+    startMember(world, name, 0, async ({ barrier }) => {
+      for (let round = 0; round < 6; round += 1) {
+        await barrier.leave()
+        await barrier.enter()
+        roundCount += 1
+      }
+      await barrier.leave()
+    })
+  }
+  world.sim.network.setLink('slow', 'zk', { minMs: 50, maxMs: 50 })
+  await world.end()
+  expect(roundCount).toBe(12)
+})

@@ -1,0 +1,142 @@
+/** Tests that no data vanishes with a container znode, and that nothing else stays behind. */
+import { CreateMode, Perms } from '@baton/client'
+import { describe, expect, test } from 'vitest'
+import { QUICK_CLEANUP, World } from '../test/world.ts'
+import * as recipes from './index.ts'
+
+const CLEANUP_MS = 1_000
+
+async function inWorld(program) {
+  const world = new World(1, ['zk'], undefined, QUICK_CLEANUP)
+  world.run('a', (zk, wait) => program({ zk, wait, world }))
+  await world.end()
+}
+
+async function withShared(zk, use) {
+  const shared = new recipes.SharedCount(zk, '/app/it', 7)
+  await shared.start()
+  await use(shared)
+  shared.close()
+}
+
+/** Each function stores something at `/app/it`, and leaves no program that maintains it. */
+const WRITES = {
+  'a counter': zk => new recipes.DistributedAtomicLong(zk, '/app/it').increment(),
+  'a configuration': zk => new recipes.LiveConfiguration(zk, '/app/it', { initial: 0 }).set(1),
+  'the seed of a shared count': zk => withShared(zk, shared => expect(shared.count).toBe(7)),
+  'a shared count': zk => withShared(zk, shared => shared.trySetCount(shared.versioned, 8)),
+}
+
+describe.each(Object.entries(WRITES))('%s', (_, write) => {
+  test.each(['/app/it', '/app/it/below/lock'])('outlasts a lock at %s that came first', path =>
+    inWorld(async ({ zk, wait }) => {
+      const mutex = new recipes.InterProcessMutex(zk, path)
+      await mutex.run(() => write(zk))
+      await wait(CLEANUP_MS)
+      expect((await zk.exists('/app/it')).dataLength).toBeGreaterThan(0)
+      await mutex.run(() => {}, { timeoutMs: 0 })
+    }),
+  )
+
+  test('can be deleted with a plain request if its znode has had no children', () =>
+    inWorld(async ({ zk, wait }) => {
+      await write(zk)
+      await write(zk)
+      await zk.delete('/app/it')
+      await wait(CLEANUP_MS)
+      expect(await zk.exists('/app')).toBeUndefined()
+    }))
+})
+
+test('a counter outlasts a container that gets its first child after the write', () =>
+  inWorld(async ({ zk, wait }) => {
+    await zk.create('/it', '', CreateMode.container)
+    const counter = new recipes.DistributedAtomicLong(zk, '/it')
+    await counter.increment()
+    await new recipes.InterProcessMutex(zk, '/it').run(() => {})
+    await wait(CLEANUP_MS)
+    expect(await counter.get()).toBe(1n)
+  }))
+
+test('a counter that Curator has written into a container is saved by the next change', () =>
+  inWorld(async ({ zk, wait }) => {
+    const counter = new recipes.DistributedAtomicLong(zk, '/it')
+    await new recipes.InterProcessMutex(zk, '/it/lock').run(async () => {
+      await zk.setData('/it', Buffer.from('0000000000000005', 'hex'))
+      await counter.increment()
+    })
+    await wait(CLEANUP_MS)
+    expect(await counter.get()).toBe(6n)
+  }))
+
+test("a configuration outlasts a container that has replaced its znode, and is no error while it's blank", () =>
+  inWorld(async ({ zk, wait }) => {
+    const errors = []
+    const options = { initial: 0, onBad: error => errors.push(error) }
+    const live = new recipes.LiveConfiguration(zk, '/it', options)
+    await live.start()
+    await live.set(1)
+    await zk.delete('/it')
+    await new recipes.InterProcessMutex(zk, '/it').run(() =>
+      Promise.all([2, 3].map(to => live.set(to))),
+    )
+    await wait(CLEANUP_MS)
+    expect([live.value, errors]).toEqual([3, []])
+    live.close()
+  }))
+
+test('a program that may write a znode but not create children still writes', () =>
+  inWorld(async ({ zk }) => {
+    const acl = [{ perms: Perms.read | Perms.write, id: { scheme: 'world', id: 'anyone' } }]
+    await zk.create('/it', '', { acl })
+    expect((await new recipes.DistributedAtomicLong(zk, '/it').increment()).after).toBe(1n)
+  }))
+
+test('an election, a group and service discovery do not list the pin', () =>
+  inWorld(async ({ zk }) => {
+    const latch = new recipes.LeaderLatch(zk, '/latch', { id: 'me' }).start()
+    const member = new recipes.GroupMember(zk, '/group', 'me')
+    const discovery = new recipes.ServiceDiscovery(zk, '/services')
+    await Promise.all([latch.untilLeader(), member.start(), discovery.register({ name: 'web' })])
+    for (const path of ['/latch', '/group', '/services'])
+      await new recipes.DistributedAtomicLong(zk, path).increment()
+    expect(await latch.participants()).toEqual([{ id: 'me', isLeader: true }])
+    expect(await discovery.names()).toEqual(['web'])
+    await member.setData('settled')
+    expect([...member.members.keys()]).toEqual(['me'])
+    await Promise.all([latch.close(), member.close(), discovery.close()])
+  }))
+
+test('a barrier and a persistent node outlast a lock, and can still be removed', () =>
+  inWorld(async ({ zk, wait }) => {
+    const barrier = new recipes.DistributedBarrier(zk, '/gate')
+    const node = new recipes.PersistentNode(zk, '/node', 'data', { mode: 'persistent' })
+    await new recipes.InterProcessMultiLock(zk, ['/gate/lock', '/node']).run(() =>
+      Promise.all([barrier.setBarrier(), node.start()]),
+    )
+    const read = () =>
+      Promise.all(['/gate', '/node'].map(async path => (await zk.exists(path))?.czxid))
+    const before = await read()
+    await wait(CLEANUP_MS)
+    expect(await read()).toEqual(before)
+    await Promise.all([barrier.removeBarrier(), node.close()])
+    expect(await read()).toEqual([undefined, undefined])
+  }))
+
+test("a queue's znode stays when it is empty, and has only items as children", () =>
+  inWorld(async ({ zk, wait }) => {
+    await new recipes.SimpleDistributedQueue(zk, '/jobs').offer('first')
+    await new recipes.SimpleDistributedQueue(zk, '/jobs').take()
+    await wait(CLEANUP_MS)
+    expect((await zk.getChildren('/jobs')).children).toEqual([])
+  }))
+
+test('a consumer keeps the container of a queue that Curator has created, so that no name repeats', () =>
+  inWorld(async ({ zk, wait }) => {
+    await zk.create('/jobs', '', CreateMode.container)
+    const offer = () => zk.create('/jobs/qn-', 'item', CreateMode.persistentSequential)
+    const first = await offer()
+    await new recipes.SimpleDistributedQueue(zk, '/jobs').take()
+    await wait(CLEANUP_MS)
+    expect(await offer()).not.toBe(first)
+  }))

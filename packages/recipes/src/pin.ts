@@ -1,0 +1,79 @@
+/**
+ * Keeps the servers from deleting a znode that a recipe needs.
+ *
+ * Locks create their znode and its ancestors as containers, here and in Curator. The servers delete
+ * a container together with its data once its last child is gone. A client can neither see that a
+ * znode is a container nor change its mode. So a recipe gives a znode that may be one a persistent
+ * child, the pin.
+ */
+import { CreateMode, isCode } from '@baton/client'
+import type { Stat, ZooKeeper } from '@baton/client'
+import { orAbort } from './call-options.ts'
+import { ifThere, keepTrying } from './keep-trying.ts'
+import { join, NO_DATA } from './own-znode.ts'
+
+/** Curator sorts this name after all waiters of a lock and all items of a queue. */
+export const PIN = 'zz-baton-pin'
+
+/** True if the znode is empty and was never written, like one that was created as a parent. */
+export function isBlank({ version, dataLength }: Stat): boolean {
+  return version === 0 && dataLength === 0
+}
+
+/** A container is blank at first, and gets its first child a moment later. */
+export function mayBeContainer(stat: Stat): boolean {
+  return isBlank(stat) || stat.cversion !== 0
+}
+
+/**
+ * Pins the znode, if it exists, and returns its Stat. The znode may be a newer one than the caller
+ * has seen. Returns undefined if there is none.
+ */
+export async function pin(
+  zk: ZooKeeper,
+  path: string,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<Stat | undefined> {
+  const create = (): Promise<string> =>
+    zk.create(join(path, PIN), NO_DATA, { signal, mode: CreateMode.persistent })
+  try {
+    await orAbort(signal, keepTrying(zk, create))
+  } catch (error) {
+    if (isCode(error, 'noNode')) return undefined
+    // An ACL that forbids children to a writer is an operator's, who has created the znode too.
+    if (!isCode(error, 'nodeExists', 'noAuth', 'noChildrenForEphemerals')) throw error
+  }
+  return statOf(zk, path, signal)
+}
+
+/** Reads a znode's Stat. An abort does not count as a write that may have happened. */
+export function statOf(
+  zk: ZooKeeper,
+  path: string,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<Stat | undefined> {
+  return orAbort(
+    signal,
+    keepTrying(zk, () => zk.exists(path, { signal })),
+  )
+}
+
+/**
+ * Deletes a znode with `remove`, and together with its pin if that is its only child. If it has
+ * other children, the pin stays, and the call rejects with `notEmpty`.
+ */
+export async function removePinned(
+  zk: ZooKeeper,
+  path: string,
+  remove: () => Promise<unknown>,
+  signal?: AbortSignal,
+): Promise<void> {
+  try {
+    await remove()
+  } catch (error) {
+    if (!isCode(error, 'notEmpty')) throw error
+    const both = zk.transaction().delete(join(path, PIN)).delete(path)
+    // Without a pin, the znode has gone meanwhile, or another child is in the way.
+    if (!(await ifThere(zk, () => both.commit({ signal })))) await remove()
+  }
+}

@@ -1,0 +1,139 @@
+/** Tests what `run` guarantees for inner calls, and if its lock is lost. */
+import { describe, expect, test } from 'vitest'
+import { LOCKS } from '../test/contract-table.ts'
+import { SESSION_TIMEOUT_MS, World } from '../test/world.ts'
+import { InterProcessMutex, InterProcessReadWriteLock, LockLostError } from './index.ts'
+
+async function inWorld(program) {
+  const world = new World()
+  world.run('a', (zk, wait, self) => program({ zk, wait, self, world }))
+  await world.end()
+}
+
+/** An account that loses a deposit if two of them overlap. */
+function makeAccount(wait) {
+  const account = {
+    balance: 0,
+    async deposit() {
+      const before = account.balance
+      await wait(10)
+      account.balance = before + 1
+    },
+  }
+  return account
+}
+
+const times = (count, run) => Promise.all(Array.from({ length: count }, (_, at) => run(at)))
+const REENTRANT = Object.entries(LOCKS).filter(([name]) => !name.includes('Semaphore'))
+
+describe.each(REENTRANT)('inside run of %s', (_, make) => {
+  test('parallel calls take turns at every depth, and nested ones enter', () =>
+    inWorld(async ({ zk, wait }) => {
+      const [lock, account] = [make(zk), makeAccount(wait)]
+      const nested = () => lock.run(() => times(3, () => lock.run(account.deposit)))
+      await lock.run(() => times(3, at => wait(15 * at).then(nested)))
+      expect(account.balance).toBe(9)
+    }))
+
+  test('parallel calls of acquire take turns, and the calls that follow one enter', () =>
+    inWorld(async ({ zk, wait }) => {
+      const [lock, account] = [make(zk), makeAccount(wait)]
+      const worker = async () => {
+        for (let round = 0; round < 2; round += 1) {
+          const leases = [await lock.acquire(), await lock.acquire()]
+          await lock.run(account.deposit)
+          for (const lease of leases) await lease.release()
+        }
+      }
+      await lock.run(() => times(3, worker))
+      await lock.run(() => times(3, at => wait(5 * at).then(worker)))
+      expect(account.balance).toBe(12)
+    }))
+
+  test('calls that outlive their run exclude each other and other holders', () =>
+    inWorld(async ({ zk, wait }) => {
+      const [lock, account] = [make(zk), makeAccount(wait)]
+      const later = []
+      const start = async () => {
+        later.push(times(6, at => wait(4 * at).then(() => lock.run(account.deposit))))
+        await wait(9)
+      }
+      await lock.run(() => times(2, () => lock.run(start)))
+      await Promise.all([...later, make(zk).run(account.deposit)])
+      expect(account.balance).toBe(13)
+    }))
+
+  test('a call that gives up waiting for its turn leaves the lock free', () =>
+    inWorld(async ({ zk, wait }) => {
+      const lock = make(zk)
+      await lock.run(async () => {
+        const first = lock.run(() => wait(100))
+        for (const timeoutMs of [0, 10]) {
+          const trying = lock.run(() => {}, { timeoutMs })
+          await expect(trying).rejects.toMatchObject({ codeName: 'requestTimeout' })
+        }
+        await first
+        await lock.run(() => {}, { timeoutMs: 0 })
+      })
+      expect(await zk.getEphemerals()).toEqual([])
+    }))
+})
+
+test('readers inside a writer run together, but not with an inner writer, which they may call', () =>
+  inWorld(async ({ zk, wait }) => {
+    const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/l')
+    const log = []
+    const use = (lock, name) =>
+      lock.run(async () => {
+        log.push(name)
+        await wait(50)
+        log.push(`/${name}`)
+      })
+    await writeLock.run(async () => {
+      await Promise.all([use(readLock, 'r'), use(readLock, 'r'), use(writeLock, 'w')])
+      await times(2, () => readLock.run(() => use(writeLock, 'w')))
+      const reader = await readLock.acquire()
+      await use(writeLock, 'w')
+      await reader.release()
+    })
+    expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w w /w')
+  }))
+
+describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
+  test('rejects if its program was suspended for longer than the session', () =>
+    inWorld(async ({ zk, wait, self, world }) => {
+      const running = make(zk).run(async () => {
+        world.sim.schedule(world.sim.now + 5, () => self.stall(2 * SESSION_TIMEOUT_MS))
+        await wait(10)
+        return 'written'
+      })
+      const error = await running.catch(thrown => thrown)
+      expect(error).toBeInstanceOf(LockLostError)
+      expect(error).toMatchObject({ mayHaveHappened: true, result: 'written' })
+      expect(error.message).toContain('The work may have happened')
+    }))
+
+  test('rejects if its znode was deleted, even before the watch has fired', () =>
+    inWorld(async ({ zk }) => {
+      const running = make(zk).run(lease => void zk.delete((lease.leases?.[1] ?? lease).path))
+      await expect(running).rejects.toBeInstanceOf(LockLostError)
+    }))
+})
+
+test('run resolves if the session ends only after its function has released the lease or ended', () =>
+  inWorld(async ({ zk, wait, world }) => {
+    const mutex = new InterProcessMutex(zk, '/l')
+    const expire = () => {
+      world.sim.network.cut('a', 'zk')
+      world.sim.schedule(world.sim.now + 2 * SESSION_TIMEOUT_MS, () => world.sim.network.healAll())
+      return 'done'
+    }
+    expect(await mutex.run(expire)).toBe('done')
+    const releaseEarly = async lease => {
+      await lease.release()
+      expire()
+      await wait(3 * SESSION_TIMEOUT_MS)
+      return 'done'
+    }
+    expect(await mutex.run(releaseEarly)).toBe('done')
+  }))
