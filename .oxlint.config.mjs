@@ -175,6 +175,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
 
 /** These files recognize the messages of other programs, or of earlier releases, by their words. */
 const PARSERS = [
+  'packages/notifications/src/notify/refusal.ts',
   'packages/host/src/collection/collector.ts',
   'packages/host/src/configuration/rights.ts',
   'packages/host/src/secrets/{secret-patterns,secrets}.ts',

@@ -24,6 +24,11 @@ const ANSWERS = {
     authorization
       ? response.end(authorization)
       : response.writeHead(401, { 'WWW-Authenticate': 'Negotiate' }).end(),
+  '/hinting': (_, response) => {
+    response.writeProcessing()
+    response.writeEarlyHints({ link: '</a.css>; rel=preload' })
+    response.end('final')
+  },
   '/slow': (_, response) => response.write('some'),
   '/said': async (request, response) => {
     const body = await request.toArray()
@@ -54,6 +59,10 @@ test('the HTTP client reads chunked, close-delimited and empty response bodies',
   const head = await ask('/pieces', { method: 'HEAD' })
   expect(head).toMatchObject({ status: 200, text: '' })
   expect(Date.parse(head.header('Date'))).toBeGreaterThan(0)
+})
+
+test('the HTTP client skips interim responses', async () => {
+  expect(await ask('/hinting')).toMatchObject({ status: 200, text: 'final' })
 })
 
 test('the HTTP client sends credentials and a JSON body', async () => {

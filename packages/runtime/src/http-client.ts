@@ -55,6 +55,11 @@ export interface HttpQuestion {
   /** The media type of the answer. By default, any type is accepted. */
   readonly accept?: string
   /**
+   * By default, a request has no `User-Agent`. Hadoop's `AltKerberosAuthenticationHandler` takes an
+   * unknown one for a browser, and then accepts no Kerberos ticket.
+   */
+  readonly userAgent?: string
+  /**
    * The timeouts of the request, of which at least one must be set. `withinMs` limits the duration
    * of the whole request. `silenceMs` limits how long the client waits without receiving any data.
    */
@@ -103,6 +108,7 @@ export class HttpError extends Error {
 
 const CONNECT_TIMEOUT_MS = 10_000
 const HEAD_BYTES_MAX = 64 * 1024
+const INTERIM_COUNT_MAX = 100
 const CHUNK_HEAD_BYTES_MAX = 1024
 /**
  * The client stops reading from the connection when more than this many received bytes are buffered
@@ -168,7 +174,12 @@ export async function requestHttp<T>(
 
 async function readHead(incoming: Incoming, ticket: WebTicket): Promise<HttpHead> {
   try {
-    return parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+    for (let count = 0; count <= INTERIM_COUNT_MAX; count += 1) {
+      const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+      // Interim responses precede the final one (RFC 9110, section 15.2). No HTTP follows a 101.
+      if (head.status >= 200 || head.status === 101) return head
+    }
+    throw new HttpError(`the server has sent more than ${INTERIM_COUNT_MAX} interim responses`)
   } catch (error) {
     // The server may have carried the request out, so the new ticket serves only the next request.
     if (error instanceof CutOffError) void ticket.sentTicket?.replace('closed')
@@ -226,18 +237,24 @@ export function askHttp(
   question: HttpQuestion & { readonly withinMs: number; readonly bytesMax: number },
 ): Promise<HttpHead & { readonly text: string }> {
   return requestHttp(access, url, question, async ({ body, ...head }) => {
-    const decoder = new TextDecoder()
-    let text = ''
-    let length = 0
-    for await (const bytes of body) {
-      length += bytes.length
-      if (length > question.bytesMax) {
-        throw new HttpError(`the response body is larger than ${question.bytesMax} bytes`)
-      }
-      text += decoder.decode(bytes, { stream: true })
-    }
-    return { ...head, text: text + decoder.decode() }
+    return { ...head, text: await readHttpText(body, question.bytesMax) }
   })
+}
+
+/** Reads a response body as text. Rejects with an `HttpError`. */
+export async function readHttpText(
+  body: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+): Promise<string> {
+  const decoder = new TextDecoder()
+  let text = ''
+  let length = 0
+  for await (const bytes of body) {
+    length += bytes.length
+    if (length > bytesMax) throw new HttpError(`the response body is larger than ${bytesMax} bytes`)
+    text += decoder.decode(bytes, { stream: true })
+  }
+  return text + decoder.decode()
 }
 
 interface Endpoint {
@@ -276,7 +293,7 @@ function basicLogin({ username, password }: URL): WebTicket {
 function requestBytes(
   address: Address,
   target: string,
-  { method = 'GET', json, accept = '*/*' }: HttpQuestion,
+  { method = 'GET', json, accept = '*/*', userAgent }: HttpQuestion,
   { authorization, userName }: WebTicket,
 ): Uint8Array {
   const separator = target.includes('?') ? '&' : '?'
@@ -287,6 +304,7 @@ function requestBytes(
     `${method} ${target}${name} HTTP/1.1`,
     `Host: ${formatAddress(address)}`,
     ...(authorization === undefined ? [] : [`Authorization: ${authorization}`]),
+    ...(userAgent === undefined ? [] : [`User-Agent: ${userAgent}`]),
     `Accept: ${accept}`,
     ...(json === undefined ? [] : ['Content-Type: application/json']),
     ...(method === 'GET' || method === 'HEAD' ? [] : [`Content-Length: ${body.length}`]),

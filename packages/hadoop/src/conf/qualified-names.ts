@@ -28,7 +28,7 @@ export async function readSearchDomains(
 }
 
 /** A JVM reads the search list once, and does without a file that it cannot read. */
-async function readSearchLine(disk: Disk): Promise<string> {
+export async function readSearchLine(disk: Disk): Promise<string> {
   const bytes = await readFile(disk, '/etc/resolv.conf', RESOLV_CONF_BYTES_MAX).catch(
     (error: unknown) => {
       if (!(error instanceof DiskError)) throw error

@@ -7,6 +7,7 @@ import { describeStall } from '@baton/hadoop'
 import { Effects, markQuoted, type Core } from '@baton/runtime'
 import { FAILURE_ADVICE, ControllerStory, describeChange, stallIn } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
+import { withoutChatMarkup } from './chat-markup.ts'
 
 /** The fields of `baton status --json` that decide about a notification. */
 export interface PolledStatus {
@@ -159,7 +160,13 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   ): void {
     const id = `${nameserviceId}-${namenodeId}-${kind}-${at}`
     const whose = { nameservice: nameserviceId, namenode: namenodeId }
-    const notification = { id, kind, atMs: at, ...whose, text: `${nameserviceId}: ${text}` }
+    const notification = {
+      id,
+      kind,
+      atMs: at,
+      ...whose,
+      text: withoutChatMarkup(`${nameserviceId}: ${text}`),
+    }
     this.#effects.emit({ kind: 'send', notification })
   }
 }

@@ -1,12 +1,17 @@
 /** Delivers notifications by running the operator's program or by posting to a URL. */
-import { HttpError, requestHttp, type Exec, type Runtime, type TlsOptions } from '@baton/runtime'
+import { HttpError, readHttpText, requestHttp } from '@baton/runtime'
+import type { Exec, HttpReply, Runtime, TlsOptions } from '@baton/runtime'
 import type { Notification } from '../core/notification-core.ts'
 import { readHostAuthorities } from '../host-authorities.ts'
+import { findRefusal } from './refusal.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000
 /** Empty options select Node's certificate authorities, and those of `NODE_EXTRA_CA_CERTS`. */
 const NODE_AUTHORITIES: TlsOptions = {}
+const ANSWER_BYTES_MAX = 64 * 1024
+/** Web application firewalls refuse a request that does not name its sender. */
+const USER_AGENT = 'Baton'
 const STDERR_LENGTH_MAX = 300
 
 /** Resolves with undefined on success, or with the reason why the delivery failed. */
@@ -51,11 +56,19 @@ export function byHttp(
   const whom = `${url.host} (baton.zkfc.notify)`
   // The same object is kept, because its TLS context is cached.
   let ofHost: TlsOptions = {}
-  const post = async (json: Notification, tls: TlsOptions): Promise<number | HttpError> => {
+  const post = async (
+    json: Notification,
+    tls: TlsOptions,
+  ): Promise<string | undefined | HttpError> => {
     const access = { clock, network, httpsNetwork: network.secured(() => tls) }
-    const question = { method: 'POST', json, withinMs: HTTP_WITHIN_MS } as const
+    const question = {
+      method: 'POST',
+      json,
+      userAgent: USER_AGENT,
+      withinMs: HTTP_WITHIN_MS,
+    } as const
     try {
-      return await requestHttp(access, url.href, question, async reply => reply.status)
+      return await requestHttp(access, url.href, question, readRefusal)
     } catch (error) {
       if (!(error instanceof HttpError)) throw error
       return error
@@ -72,6 +85,18 @@ export function byHttp(
       const why = result.fault ?? result.code
       return `${whom} does not answer${why === undefined ? '' : ` (${why})`}`
     }
-    return result >= 200 && result < 300 ? undefined : `${whom} answers with HTTP status ${result}`
+    return result && `${whom} answers with ${result}`
+  }
+}
+
+/** Says how an answer refuses the notification, or returns undefined if it accepts it. */
+async function readRefusal({ status, body }: HttpReply): Promise<string | undefined> {
+  if (status < 200 || status >= 300) return `HTTP status ${status}`
+  try {
+    return findRefusal(await readHttpText(body, ANSWER_BYTES_MAX))
+  } catch (error) {
+    if (!(error instanceof HttpError)) throw error
+    // A body that is long or incomplete reports no error, so the status decides.
+    return undefined
   }
 }

@@ -217,3 +217,43 @@ test.each([
   writeFileSync(moved(store), `# The company\n${CLIENT_TLS.ca}`)
   expect(await deliver(NEWS)).toBeUndefined()
 })
+
+test('a webhook gets a User-Agent, and an error in the body of its answer is a failure', async () => {
+  const agents = []
+  let answer = ''
+  const server = createServer((request, response) => {
+    agents.push(request.headers['user-agent'])
+    response.end(answer)
+  })
+  onTestFinished(() => void server.close())
+  await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
+  const deliver = byHttp(createNodeRuntime(), new URL(`http://127.0.0.1:${server.address().port}`))
+  const answering = body => ((answer = body), deliver(NEWS))
+  expect(await answering('{"errcode":40008,"errmsg":"invalid"}')).toMatch(
+    /answers with an error \("errcode": 40008\)$/,
+  )
+  const refusals = [
+    '{"ok":false,"error":"secret"}',
+    '{"code":19001,"msg":"secret"}',
+    '{"success":false}',
+    '{"status":"error"}',
+    '{"error":"secret"}',
+    '{"errors":["secret"]}',
+    'Webhook message delivery failed with error: secret',
+  ]
+  for (const body of refusals)
+    expect(await answering(body), body).toMatch(/^(?!.*secret).* an error/)
+  const successes = [
+    '',
+    'ok',
+    '1',
+    'null',
+    '{"errcode":0,"errmsg":"ok"}',
+    '{"code":200,"msg":"sent"}',
+    '{"code":20000,"msg":"success"}',
+    '{"ok":true,"error":null,"errors":[]}',
+    'x'.repeat(100_000),
+  ]
+  for (const body of successes) expect(await answering(body), body).toBeUndefined()
+  expect(new Set(agents)).toEqual(new Set(['Baton']))
+})

@@ -1,8 +1,14 @@
-import { ConfigurationError, ProblemCollector, resolveIndirection } from '@baton/hadoop'
+import {
+  ConfigurationError,
+  ProblemCollector,
+  readSearchLine,
+  resolveIndirection,
+} from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { readSetting, readSettings, type ValuesOf } from '@baton/runtime/settings'
 import type { ControllerEvent } from '@baton/zkfc'
 import { readHostAuthorities } from '../host-authorities.ts'
+import { clusterAddresses, eventsOfCluster, findClusters, type AddressesOf } from './clusters.ts'
 import { REDIS_KEYS, REDIS_URL } from './event-settings.ts'
 import { RedisEventSink } from './redis-event-sink.ts'
 import { RedisStreamStore } from './redis-stream-store.ts'
@@ -13,6 +19,11 @@ import { parseStoredEvent } from './stream-entry.ts'
 export interface SinkConfiguration {
   getTrimmed(key: string): string | undefined
   environment?(name: string): string | undefined
+}
+
+interface Configured extends ValuesOf<typeof REDIS_KEYS> {
+  readonly store: RedisStreamStore
+  readonly readAddresses: () => Promise<AddressesOf>
 }
 
 type StoreRuntime = Pick<Runtime, 'network' | 'disk' | 'logger'>
@@ -39,8 +50,18 @@ export async function readSharedEvents(
   nameserviceId: string,
 ): Promise<readonly ControllerEvent[] | undefined> {
   const configured = readSinkConfiguration(conf, runtime)
-  const lines = await configured?.store.read(configured.keyPrefix + nameserviceId, 'event')
-  return lines?.flatMap(line => parseStoredEvent(line) ?? [])
+  if (configured === undefined) return undefined
+  const entries = await configured.store.read(configured.keyPrefix + nameserviceId)
+  const stored = entries.flatMap(words => parseStoredEvent(words) ?? [])
+  const addresses = (await configured.readAddresses())(nameserviceId)
+  const clusters = findClusters(stored)
+  if (addresses.length === 0 && clusters.length <= 1) return stored.map(({ event }) => event)
+  const events = eventsOfCluster(stored, addresses)
+  if (events.length > 0 || clusters.length === 0) return events
+  throw new Error(
+    `it has events of ${nameserviceId} only for NameNodes at ${clusters.flat().join(', ')}. If one of ` +
+      `them is in this cluster, use the same address in dfs.namenode.rpc-address.${nameserviceId}.*`,
+  )
 }
 
 /** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */
@@ -49,7 +70,7 @@ export function createSharedEventReader(
   runtime: StoreRuntime & Pick<Runtime, 'clock'>,
 ): SharedEventReader | undefined {
   const configured = readSinkConfiguration(conf, runtime)
-  return configured && new SharedEventReader(runtime.clock, configured.store, configured.keyPrefix)
+  return configured && new SharedEventReader(runtime.clock, configured.store, configured)
 }
 
 /**
@@ -59,7 +80,7 @@ export function createSharedEventReader(
 function readSinkConfiguration(
   conf: SinkConfiguration,
   runtime: StoreRuntime,
-): (ValuesOf<typeof REDIS_KEYS> & { readonly store: RedisStreamStore }) | undefined {
+): Configured | undefined {
   const source = {
     getTrimmed: (key: string) => conf.getTrimmed(key) || undefined,
     problem: (key: string, text: string) =>
@@ -72,10 +93,19 @@ function readSinkConfiguration(
   const { commandTimeoutMs: timeoutMs, streamLengthMax } = values
   const readAuthorities = () => readHostAuthorities(runtime, conf.environment?.('SSL_CERT_FILE'))
   const readUrl = () => resolveIndirection(url, runtime.disk, REDIS_URL.key)
+  const readAddresses = async () => clusterAddresses(conf, await readSearchLine(runtime.disk))
   const { network } = runtime
-  const options = { url, readUrl, streamLengthMax, timeoutMs, network, readAuthorities }
+  const options = {
+    url,
+    readUrl,
+    streamLengthMax,
+    timeoutMs,
+    network,
+    readAuthorities,
+    readAddresses,
+  }
   const store = found.read(() => makeStore(options), undefined)
-  if (store !== undefined && found.problems.length === 0) return { ...values, store }
+  if (store !== undefined && found.problems.length === 0) return { ...values, store, readAddresses }
   throw new ConfigurationError([found.problems.join('; ')])
 }
 

@@ -20,6 +20,8 @@ import { toStreamEntry, type StreamEntry } from './stream-entry.ts'
 export interface StreamConnection {
   /** Resolves once the server confirmed every entry. */
   add(entries: readonly StreamEntry[]): Promise<void>
+  /** True if the server has closed the connection, as it does after its idle timeout. */
+  hasEnded?(): boolean
   /** Closes the connection at once. A pending `add` fails. */
   close(): void
 }
@@ -138,6 +140,7 @@ export class RedisEventSink {
     const dropped = this.#queue.takeDropped()
     const batch = this.#queue.take(BATCH_COUNT_MAX)
     try {
+      if (this.#connection?.hasEnded?.() === true) this.#disconnect()
       this.#connection ??= await this.#connect()
       const entries = batch.map(({ entry }) => entry)
       if (dropped !== undefined) entries.unshift(this.#droppedEntry(dropped))

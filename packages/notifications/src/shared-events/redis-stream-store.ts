@@ -1,7 +1,8 @@
 import { isIpLiteral, preferredIp, type Network } from '@baton/runtime'
 import { Redis } from 'ioredis'
 import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
-import type { StreamEntry } from './stream-entry.ts'
+import type { AddressesOf } from './clusters.ts'
+import { withAddresses, type StreamEntry } from './stream-entry.ts'
 
 /*
  * Accesses Redis Streams through ioredis. The reconnects, the offline queue and the retries of
@@ -34,6 +35,7 @@ export interface RedisStreamOptions {
   readonly network: Pick<Network, 'resolve'>
   /** Returns the host's certificate store as PEM, if it has one. */
   readonly readAuthorities: () => Promise<string | undefined>
+  readonly readAddresses: () => Promise<AddressesOf>
 }
 
 export class RedisStreamStore implements StreamStore {
@@ -48,19 +50,26 @@ export class RedisStreamStore implements StreamStore {
   }
 
   async connect(signal: AbortSignal): Promise<StreamConnection> {
+    const addressesOf = await this.#options.readAddresses()
     const redis = await this.open(signal)
     return {
-      add: entries => addAll(redis, entries, this.#options.streamLengthMax),
+      add: entries =>
+        addAll(
+          redis,
+          entries.map(entry => withAddresses(entry, addressesOf)),
+          this.#options.streamLengthMax,
+        ),
+      hasEnded: () => redis.status !== 'ready',
       close: () => redis.disconnect(),
     }
   }
 
-  /** Reads one field of every entry, the oldest first. A missing stream counts as empty. */
-  async read(key: string, field: string): Promise<readonly string[]> {
+  /** Reads the words of every entry, the oldest first. A missing stream counts as empty. */
+  async read(key: string): Promise<readonly (readonly string[])[]> {
     const redis = await this.open()
     try {
       const rows = await redis.xrange(key, '-', '+')
-      return rows.flatMap(([, words]) => findStreamField(words, field) ?? [])
+      return rows.map(([, words]) => words)
     } catch (error) {
       throw plainError(error)
     } finally {
@@ -152,12 +161,6 @@ async function addAll(
   for (const result of await Promise.allSettled(adding)) {
     if (result.status === 'rejected') throw plainError(result.reason)
   }
-}
-
-/** Finds a field's value in `words`, in which names and values alternate. */
-export function findStreamField(words: readonly string[], field: string): string | undefined {
-  const at = words.findIndex((word, index) => index % 2 === 0 && word === field)
-  return at < 0 ? undefined : words[at + 1]
 }
 
 /**

@@ -1,8 +1,9 @@
 import type { Clock } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
 import type { Redis } from 'ioredis'
-import { findStreamField, plainError, type RedisStreamStore } from './redis-stream-store.ts'
-import { parseStoredEvent } from './stream-entry.ts'
+import { eventsOfCluster, findClusters, type AddressesOf } from './clusters.ts'
+import { plainError, type RedisStreamStore } from './redis-stream-store.ts'
+import { parseStoredEvent, type StoredEvent } from './stream-entry.ts'
 
 /** How many events are kept per nameservice: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
@@ -17,7 +18,14 @@ const FIND_EVERY_MS = 60_000
 interface Stream {
   /** The id of the last entry that was read. */
   id: string
-  events: readonly ControllerEvent[]
+  stored: readonly StoredEvent[]
+  /** The events to show, by the name of their nameservice. */
+  shown: readonly (readonly [string, readonly ControllerEvent[]])[]
+}
+
+interface ReaderOptions {
+  readonly keyPrefix: string
+  readonly readAddresses: () => Promise<AddressesOf>
 }
 
 /**
@@ -27,26 +35,27 @@ interface Stream {
 export class SharedEventReader {
   readonly #clock: Pick<Clock, 'now'>
   readonly #store: RedisStreamStore
-  readonly #keyPrefix: string
+  readonly #options: ReaderOptions
   readonly #streams = new Map<string, Stream>()
   #redis: Redis | undefined
+  #addressesOf: AddressesOf | undefined
   #foundAt = -Infinity
 
-  constructor(clock: Pick<Clock, 'now'>, store: RedisStreamStore, keyPrefix: string) {
+  constructor(clock: Pick<Clock, 'now'>, store: RedisStreamStore, options: ReaderOptions) {
     this.#clock = clock
     this.#store = store
-    this.#keyPrefix = keyPrefix
+    this.#options = options
   }
 
   /** The events read so far, by nameservice, the oldest first. */
   get events(): ReadonlyMap<string, readonly ControllerEvent[]> {
-    const { length } = this.#keyPrefix
-    return new Map([...this.#streams].map(([key, { events }]) => [key.slice(length), events]))
+    return new Map([...this.#streams.values()].flatMap(({ shown }) => shown))
   }
 
   /** Reads new events. Rejects if Redis does not answer; the next call then reconnects. */
   async follow(): Promise<void> {
     try {
+      this.#addressesOf ??= await this.#options.readAddresses()
       this.#redis ??= await this.#store.open()
       const now = this.#clock.now()
       if (now - this.#foundAt >= FIND_EVERY_MS) {
@@ -66,7 +75,7 @@ export class SharedEventReader {
   }
 
   async #findStreams(redis: Redis): Promise<void> {
-    const pattern = `${this.#keyPrefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`
+    const pattern = `${this.#options.keyPrefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`
     let cursor = '0'
     do {
       const [next, keys] = await redis.scan(cursor, 'MATCH', pattern, 'COUNT', PAGE_LENGTH)
@@ -74,7 +83,7 @@ export class SharedEventReader {
       for (const key of keys) {
         if (this.#streams.has(key)) continue
         const newest = await redis.xrevrange(key, '+', '-', 'COUNT', PAGE_LENGTH)
-        this.#streams.set(key, { id: '0', events: [] })
+        this.#streams.set(key, { id: '0', stored: [], shown: [] })
         this.#take(key, newest.toReversed())
       }
     } while (cursor !== '0')
@@ -92,10 +101,22 @@ export class SharedEventReader {
   #take(key: string, rows: readonly [id: string, words: readonly string[]][]): void {
     const stream = this.#streams.get(key)
     if (stream === undefined) return
-    const events = rows.flatMap(
-      ([, words]) => parseStoredEvent(findStreamField(words, 'event') ?? '') ?? [],
-    )
+    const stored = rows.flatMap(([, words]) => parseStoredEvent(words) ?? [])
     stream.id = rows.at(-1)?.[0] ?? stream.id
-    if (events.length > 0) stream.events = [...stream.events, ...events].slice(-EVENTS_MAX)
+    stream.stored = [...stream.stored, ...stored].slice(-EVENTS_MAX)
+    stream.shown = this.#divide(key.slice(this.#options.keyPrefix.length), stream.stored)
+  }
+
+  /** Other clusters whose nameservices have the same name are called `NAME@ADDRESS`. */
+  #divide(id: string, stored: readonly StoredEvent[]): Stream['shown'] {
+    const own = this.#addressesOf?.(id) ?? []
+    if (own.length > 0) return [[id, eventsOfCluster(stored, own)]]
+    const clusters = findClusters(stored)
+    if (clusters.length <= 1) return [[id, stored.map(({ event }) => event)]]
+    return clusters.map(addresses => {
+      const nameserviceId = `${id}@${addresses[0]}`
+      const events = eventsOfCluster(stored, addresses)
+      return [nameserviceId, events.map(event => ({ ...event, nameserviceId }))]
+    })
   }
 }

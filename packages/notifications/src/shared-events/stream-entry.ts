@@ -7,6 +7,20 @@ export interface StreamEntry {
   readonly fields: readonly (readonly [name: string, value: string])[]
 }
 
+/** An event as it is read from a stream. */
+export interface StoredEvent {
+  readonly event: ControllerEvent
+  readonly source: string
+  /** The addresses of the cluster's NameNodes. Releases before 0.12 stored none. */
+  readonly addresses: readonly string[]
+}
+
+interface Origin {
+  readonly keyPrefix: string
+  readonly source: string
+  readonly sequence: number
+}
+
 const JSON_LENGTH_MAX = 16 * 1024
 
 /**
@@ -14,10 +28,7 @@ const JSON_LENGTH_MAX = 16 * 1024
  * drop an entry that was written twice after a lost reply. For a very large event, such as a thread
  * dump, the entry has only the text and not the JSON. No entry has the output of a script.
  */
-export function toStreamEntry(
-  event: ControllerEvent,
-  origin: { readonly keyPrefix: string; readonly source: string; readonly sequence: number },
-): StreamEntry {
+export function toStreamEntry(event: ControllerEvent, origin: Origin): StreamEntry {
   const json = JSON.stringify(eventWithoutOutput(event))
   return {
     key: origin.keyPrefix + event.nameserviceId,
@@ -34,8 +45,23 @@ export function toStreamEntry(
   }
 }
 
-/** Parses the field `event` of an entry. Releases before 0.12 stored the output of scripts in it. */
-export function parseStoredEvent(json: string): ControllerEvent | undefined {
-  const event = parseEventLine(json)
-  return event && eventWithoutOutput(event)
+/** Adds the field by which readers tell the entry's cluster from others. */
+export function withAddresses(
+  { key, fields }: StreamEntry,
+  addressesOf: (nameserviceId: string) => readonly string[],
+): StreamEntry {
+  const addresses = addressesOf(new Map(fields).get('nameservice') ?? '')
+  return { key, fields: [...fields, ['addresses', addresses.join(',')]] }
+}
+
+/** Parses an entry, in whose `words` names and values alternate. Undefined if it has no event. */
+export function parseStoredEvent(words: readonly string[]): StoredEvent | undefined {
+  const field = (name: string): string => {
+    const at = words.findIndex((word, index) => index % 2 === 0 && word === name)
+    return at < 0 ? '' : (words[at + 1] ?? '')
+  }
+  const event = parseEventLine(field('event'))
+  const addresses = field('addresses').split(',').filter(Boolean)
+  // Releases before 0.12 stored the output of scripts in the event.
+  return event && { event: eventWithoutOutput(event), source: field('source'), addresses }
 }

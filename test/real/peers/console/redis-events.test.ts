@@ -11,6 +11,7 @@ import {
 import type { RedisEventSink } from '@baton/notifications'
 import type { Logger } from '@baton/runtime'
 import { createNodeRuntime, nodeClock } from '@baton/runtime/node'
+import { Redis } from 'ioredis'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { run } from '../../../../packages/cli/test/test-io.ts'
 import { CLIENT_TLS } from '../../../support/certificates.ts'
@@ -288,4 +289,67 @@ test("rediss:// trusts an authority once it is in the host's certificate store",
   await expect(readSharedEvents(conf, runtime, 'mycluster')).rejects.toThrow('certificate')
   writeFileSync(values.SSL_CERT_FILE, ca)
   expect(await readSharedEvents(conf, runtime, 'mycluster')).toEqual([])
+})
+
+function openAdministrator() {
+  const administrator = new Redis(redis.url, { protocol: 2 })
+  onTestFinished(() => administrator.disconnect())
+  return administrator
+}
+
+const decision = text => ({
+  at: 1,
+  nameserviceId: 'mycluster',
+  namenodeId: 'nn1',
+  kind: 'decision',
+  text,
+})
+
+test('clusters with one nameservice name see only their own events and old ones, with the rights that the manual lists', async () => {
+  const administrator = openAdministrator()
+  const rights = ['+ping', '+xadd', '+xrange', '+xrevrange', '+xread', '+scan']
+  await administrator.acl('SETUSER', 'baton', 'on', '>word', '~baton:events:*', ...rights)
+  await administrator.xadd(KEY, '*', 'source', 'ab', 'event', JSON.stringify(decision('0.11')))
+  const keysOf = host => ({
+    'baton.events.redis.url': `redis://baton:word@127.0.0.1:${redis.port}`,
+    ...(host && {
+      'dfs.ha.namenodes.mycluster': 'nn1',
+      'dfs.namenode.rpc-address.mycluster.nn1': `${host}:8020`,
+    }),
+  })
+  const confOf = host => ({ getTrimmed: key => keysOf(host)[key] })
+  for (const host of ['a.test', 'b.test']) {
+    makeSink(keysOf(host)).listener(decision(host))
+    await sink.close()
+  }
+  const texts = events => events.map(({ text }) => text)
+  const shown = async host => {
+    const reader = createSharedEventReader(confOf(host), runtime)
+    await reader.follow().finally(() => reader.close())
+    return Object.fromEntries([...reader.events].map(([id, events]) => [id, texts(events)]))
+  }
+  expect(texts(await readSharedEvents(confOf('a.test'), runtime, 'mycluster'))).toEqual([
+    '0.11',
+    'a.test',
+  ])
+  expect(await shown('b.test')).toEqual({ mycluster: ['0.11', 'b.test'] })
+  expect(Object.keys(await shown(undefined))).toEqual(['mycluster@a.test', 'mycluster@b.test'])
+  await administrator.xtrim(KEY, 'MAXLEN', 2)
+  await expect(readSharedEvents(confOf('c.test'), runtime, 'mycluster')).rejects.toThrow(
+    'only for NameNodes at a.test, b.test',
+  )
+})
+
+test('a connection that Redis has closed for being idle causes no warning', async () => {
+  const made = makeSink()
+  made.listener(decision('first'))
+  await drained(made)
+  const administrator = openAdministrator()
+  await administrator.config('SET', 'timeout', '1')
+  const isAlone = async () =>
+    (await administrator.info('clients')).includes('connected_clients:1\r')
+  await until('Redis has closed the connection', isAlone)
+  made.listener(decision('second'))
+  await drained(made)
+  expect([(await readStream()).length, lines]).toEqual([2, []])
 })
