@@ -39,7 +39,8 @@ void repeat(async () => {
   await hold('latch')
   await latch.close()
 })
-const counter = new recipes.DistributedAtomicLong(zk, '/peers/counter')
+// On the mutex's path, the counter adds a pin among the waiters.
+const counter = new recipes.DistributedAtomicLong(zk, '/peers/mutex')
 void repeat(async () => {
   say('count try')
   await counter.increment()
@@ -54,6 +55,17 @@ void repeat(async () => {
   if (taken !== undefined) say(`queue ${taken.data}`)
   await sleep(20)
 })
+async function meet() {
+  for (let round = 0; round < 5; round += 1) {
+    const barrier = new recipes.DistributedDoubleBarrier(zk, `/peers/round${round}`, 2)
+    say(`round${round} comes`)
+    await barrier.enter()
+    say(`round${round} works`)
+    await barrier.leave()
+    say(`round${round} goes`)
+  }
+}
+if (name.endsWith('0')) void meet()
 const discovery = new recipes.ServiceDiscovery(zk, '/peers/services')
 await discovery.register({
   name: 'peer',

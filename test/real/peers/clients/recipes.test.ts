@@ -1,6 +1,6 @@
 /**
- * One program with Curator and one with Baton's recipes share locks, a latch, a counter, a queue
- * and service discovery, and are killed in turn. Both log to one file when they enter and leave.
+ * One program with Curator and one with Baton's recipes share locks, a latch, a counter, a queue,
+ * a double barrier and service discovery, and are killed in turn. Both log to one file when they enter and leave.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -59,7 +59,7 @@ function problems() {
   return found
 }
 
-test("Curator clients and Baton's recipes can share locks, a latch, a counter, a queue and service discovery, even when processes are killed", async () => {
+test("Curator clients and Baton's recipes can share locks, a latch, a counter, a queue, a double barrier and service discovery, even when processes are killed", async () => {
   const server = await startCoordination('apache', { directory, teardown })
   const running = {}
   const start = (kind, turn) => {
@@ -75,7 +75,7 @@ test("Curator clients and Baton's recipes can share locks, a latch, a counter, a
       const steps = ['mutex leave', 'latch leave', 'semaphore leave', 'read leave', 'write leave']
       const hasAll = [...steps, 'count done', 'queue'].every(what => said(what, name).length >= 5)
       const seen = `sees ${java}=of_${java},${ours}=of_${ours}`
-      return hasAll && said(seen, name).length > 0
+      return hasAll && said(seen, name).length > 0 && said('round4 goes', '').length === 2
     })
   }
   start('java', 0)
@@ -92,13 +92,18 @@ test("Curator clients and Baton's recipes can share locks, a latch, a counter, a
   await running.java.child.kill()
   await running.ours.child.kill()
   expect(problems()).toEqual([])
+  for (let round = 0; round < 5; round += 1) {
+    const steps = said(`round${round}`, '').map(line => line.split(' ')[1])
+    expect(steps).toEqual(['comes', 'comes', 'works', 'works', 'goes', 'goes'])
+  }
   const taken = lines().filter(line => line.startsWith('queue '))
   const items = taken.map(line => line.split(' ')[1])
   expect(items.filter((item, at) => items.indexOf(item) !== at)).toEqual([])
 
   const runtime = createNodeRuntime()
   const zk = new ZooKeeper({ runtime, connectString: server.connectString })
-  const count = Number(Buffer.from((await zk.getData('/peers/counter')).data).readBigInt64BE())
+  const count = Number(Buffer.from((await zk.getData('/peers/mutex')).data).readBigInt64BE())
+  expect((await zk.getChildren('/peers/mutex')).children).toContain('zz-baton-pin')
   await zk.close()
   expect(count).toBeGreaterThanOrEqual(said('count done', '').length)
   expect(count).toBeLessThanOrEqual(said('count try', '').length)

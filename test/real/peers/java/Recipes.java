@@ -7,6 +7,7 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.atomic.AtomicValue;
 import org.apache.curator.framework.recipes.atomic.DistributedAtomicLong;
+import org.apache.curator.framework.recipes.barriers.DistributedDoubleBarrier;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.framework.recipes.locks.InterProcessLock;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
@@ -85,7 +86,7 @@ public class Recipes {
       latch.close();
     });
     DistributedAtomicLong counter =
-        new DistributedAtomicLong(client, "/peers/counter", new RetryOneTime(10));
+        new DistributedAtomicLong(client, "/peers/mutex", new RetryOneTime(10));
     repeat(() -> {
       say("count try");
       AtomicValue<Long> value = counter.increment();
@@ -99,6 +100,17 @@ public class Recipes {
       byte[] taken = queue.poll(1, TimeUnit.SECONDS);
       if (taken != null) say("queue " + new String(taken, StandardCharsets.UTF_8));
       Thread.sleep(20);
+    });
+    int[] rounds = {name.endsWith("0") ? 0 : 5};
+    repeat(() -> {
+      if (rounds[0] == 5) Thread.sleep(Long.MAX_VALUE);
+      String round = "round" + rounds[0]++;
+      DistributedDoubleBarrier barrier = new DistributedDoubleBarrier(client, "/peers/" + round, 2);
+      say(round + " comes");
+      barrier.enter();
+      say(round + " works");
+      barrier.leave();
+      say(round + " goes");
     });
     ServiceInstance<String> own =
         ServiceInstance.<String>builder().name("peer").id(name).port(1).payload("of " + name).build();
