@@ -164,7 +164,10 @@ describe('after a start from an old image, with block reports only at the standb
     ]
     await lab.child('nn2').kill()
     await lab.cluster.probe.rollEdits('nn1')
+    // A JournalNode may still be renaming the files of that roll.
+    for (const name of JOURNAL_NODES) lab.child(name).signal('SIGSTOP')
     for (const folder of folders) cpSync(folder, `${folder}.backup`, { recursive: true })
+    for (const name of JOURNAL_NODES) lab.child(name).signal('SIGCONT')
     await store('new', 5)
     await until('all replicas are stored', () => countBlockFiles() === ALL_REPLICAS)
     for (const name of ['nn1', 'datanodes', ...JOURNAL_NODES]) await lab.child(name).kill()
