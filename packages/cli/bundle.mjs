@@ -36,6 +36,10 @@ const shared = {
   legalComments: 'none',
   logLevel: 'warning',
 }
+// CommonJS libraries load Node's built-in modules with `require`.
+const banner = {
+  js: "import { createRequire as nodeRequire } from 'node:module'; const require = nodeRequire(import.meta.url)",
+}
 const { metafile } = await build({
   ...shared,
   entryPoints: {
@@ -45,12 +49,19 @@ const { metafile } = await build({
   outdir,
   splitting: true,
   format: 'esm',
-  // CommonJS libraries load Node's built-in modules with `require`.
-  banner: {
-    js: "import { createRequire as nodeRequire } from 'node:module'; const require = nodeRequire(import.meta.url)",
-  },
+  banner,
   metafile: true,
   sourcemap: true,
+})
+// The watchdog runs beside every controller, so it shares no chunks, which would cost it memory.
+await build({
+  ...shared,
+  entryPoints: { watchdog: 'packages/zkfc/src/node/watchdog-main.ts' },
+  outdir,
+  format: 'esm',
+  // Only code that the watchdog never calls would load this package.
+  external: [...shared.external, 'execa'],
+  banner,
 })
 await bundleLibraries(outdir, shared)
 await build({

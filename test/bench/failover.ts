@@ -1,5 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Teardown, until } from '../support/child.ts'
+import { cpuMsOf, mustRun, Teardown, until } from '../support/child.ts'
 import type { ControllerKind, NameNodeId } from '../support/hadoop-cluster.ts'
 import type { Realm } from '../support/kerberos-cluster.ts'
 import { FailoverRig, otherThan } from './failover-rig.ts'
@@ -112,6 +113,34 @@ const FIGURES: Readonly<Record<string, Figure>> = {
       return rig.controller(active).residentBytes() / 1_000_000
     },
   },
+  watchdogMemory: {
+    name: "the watchdog's own memory after 20 s at rest",
+    unit: 'MB',
+    goal: '15 MB',
+    async measure(rig, kind, active) {
+      if (kind === 'java') return 0
+      await sleep(20_000)
+      const status = readFileSync(`/proc/${await watchdogOf(rig, active)}/status`, 'utf8')
+      return (Number(/^RssAnon:\s+(\d+) kB/m.exec(status)[1]) * 1024) / 1_000_000
+    },
+  },
+  watchdogCpu: {
+    name: "the watchdog's processor time in 20 s at rest",
+    unit: 'ms',
+    goal: '50 ms',
+    async measure(rig, kind, active) {
+      if (kind === 'java') return 0
+      await sleep(2000)
+      const pid = await watchdogOf(rig, active)
+      const beforeMs = cpuMsOf(pid)
+      await sleep(20_000)
+      return cpuMsOf(pid) - beforeMs
+    },
+  },
+}
+
+async function watchdogOf(rig: FailoverRig, id: NameNodeId): Promise<number> {
+  return Number(await mustRun(['pgrep', '-P', String(rig.controller(id).pid), '-f', 'watchdog.js']))
 }
 
 export const FAILOVER_FIGURES: readonly string[] = Object.keys(FIGURES)

@@ -6,6 +6,7 @@ export const AREA_TESTS: Readonly<Record<string, readonly string[]>> = {
   freeze: [
     'zkfc/src/core/lease/unsynced-edits.test.ts',
     'zkfc/src/core/lease/freezer.test.ts',
+    'zkfc/src/core/lease/watchdog.test.ts',
     'zkfc/src/core/lease/lease-keeper-rules.test.ts',
     'zkfc/src/core/lease/lease-keeper.slow.test.ts',
   ],

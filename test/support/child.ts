@@ -140,12 +140,8 @@ export class Child {
     return this.exited
   }
 
-  /** Returns the processor time of the living threads, including their time in the kernel. */
   cpuMs(): number {
-    const folder = `/proc/${this.pid}/task`
-    return readdirSync(folder)
-      .map(task => Number.parseInt(readFileSync(`${folder}/${task}/schedstat`, 'utf8'), 10))
-      .reduce((sum, nanoseconds) => sum + nanoseconds / 1e6, 0)
+    return cpuMsOf(this.pid)
   }
 
   /** Returns the resident memory in bytes, as the kernel reports it. */
@@ -153,6 +149,14 @@ export class Child {
     const status = readFileSync(`/proc/${this.pid}/status`, 'utf8')
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024
   }
+}
+
+/** Returns the processor time of a process's living threads, including their time in the kernel. */
+export function cpuMsOf(pid: number): number {
+  const folder = `/proc/${pid}/task`
+  return readdirSync(folder)
+    .map(task => Number.parseInt(readFileSync(`${folder}/${task}/schedstat`, 'utf8'), 10))
+    .reduce((sum, nanoseconds) => sum + nanoseconds / 1e6, 0)
 }
 
 /** The default time limit of `until`. Only a hang should reach it, even on a busy machine. */

@@ -183,6 +183,8 @@ export interface Exited {
 export interface SpawnOptions {
   /** If true, an uncaught exception ends only the process instead of failing the simulation. */
   readonly mayCrash?: boolean
+  /** The default is the next pid. It seeds the process's random numbers, so it is part of a run. */
+  readonly pid?: number
 }
 
 /**
@@ -228,7 +230,7 @@ export class SimProcess implements Owner {
     this.host = host
     this.name = name
     this.label = `${host.name}/${name}`
-    this.pid = host.sim.pid()
+    this.pid = options.pid ?? host.sim.pid()
     this.startedAtMs = host.sim.now
     this.mayCrash = options.mayCrash ?? false
     this.network = new SimProcessNetwork(this, host.sim.network)

@@ -53,7 +53,7 @@ const frozenUntil = (to, ...strikes) => ({
 const BOTH = [active('nn1', -4, 30), active('nn2', 12, 60)]
 const STALE = application({ marks: [1_000, 15_000], reads: [[20_000, 1]] })
 const CONTENT = { at: 0, exitCode: 0, text: 'nn2 can take over', hasLease: true }
-const UNFENCED = [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 all')]
+const UNFENCED = [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 host2')]
 
 test.for([
   ['a lost change', ['lost'], application({ lost: ['marks 0'], marks: [0], reads: [[9, 0]] })],
@@ -67,6 +67,11 @@ test.for([
   ['two active NameNodes', ['twoActive'], { periods: BOTH }],
   ['two active NameNodes within a limit', [], { periods: BOTH, strikes: UNFENCED, ...STALE }],
   [
+    'two active NameNodes although the watchdog could act',
+    ['twoActive'],
+    { periods: BOTH, strikes: [strike(0, 25, 'kill zkfc1'), strike(1, 50, 'cut host1 all')] },
+  ],
+  [
     'two active NameNodes long after the controller is back',
     ['twoActive'],
     { periods: [active('nn1', -4, 45), active('nn2', 12, 60)], strikes: UNFENCED },
@@ -79,7 +84,7 @@ test.for([
   [
     "two active NameNodes while only the new one's controller is down",
     ['twoActive'],
-    { periods: BOTH, strikes: [strike(0, 40, 'kill zkfc2'), strike(1, 50, 'cut host1 all')] },
+    { periods: BOTH, strikes: [strike(0, 40, 'kill zkfc2'), strike(1, 50, 'cut host1 host2')] },
   ],
   ['a late recovery', ['noRecovery'], { servedAt: 150_000 }],
   ['no recovery', ['noRecovery'], { unsettled: 'nn1 does not answer' }],

@@ -23,6 +23,8 @@ const SERVES_WITHIN_MS = 90_000
 const TWO_ACTIVE_MS_MAX = 1_000
 /** The time for a controller to start, and to freeze or kill its NameNode. */
 const CONTROLLER_BACK_MS = 10_000
+/** The time for a watchdog to notice that its host is cut off. */
+const WATCHDOG_MS = 2_000
 const SUCCESSOR_WITHIN_MS = 20_000
 /** A wait is clearly longer if it exceeds Hadoop's by this time and by half. */
 const LONGER_WAIT_MS = 15_000
@@ -221,7 +223,7 @@ export function endedForFailover(baton: History, hadoop: History): Ending[] {
 
 /**
  * True if `deploy/failover.md` allows two active NameNodes in this interval: the controller of
- * the old one does not run, and no method can fence that NameNode.
+ * the old one does not run, its watchdog cannot act, and no method can fence that NameNode.
  */
 function isDocumented({ from, to }: Interval, history: History, setup: Setup): boolean {
   const begun = history.strikes.filter(strike => strike.from <= from)
@@ -236,8 +238,19 @@ function isDocumented({ from, to }: Interval, history: History, setup: Setup): b
   const controller = new RegExp(`^(?:kill|stop|slow|restart|freeze) (?:zkfc|${hosts})(\\d)`)
   const wasActive = (number = ''): boolean =>
     activeIn(history).some(period => period.nameNode === `nn${number}` && period.from < from)
+  // A controller that is stopped by `restart` withdraws its lease, and its watchdog ends with it.
+  const isWatched = ({ step }: Strike): boolean => {
+    const [, number] = /^(?:kill|stop) zkfc(\d)/.exec(failureOf(step)) ?? []
+    const isCutOff = (cut: Strike): boolean =>
+      failureOf(cut.step) === `cut host${number} all` &&
+      cut.from < from - WATCHDOG_MS &&
+      cut.to > from
+    return begun.some(isCutOff)
+  }
   const isDown = (strike: Strike): boolean =>
-    to <= strike.to + CONTROLLER_BACK_MS && wasActive(controller.exec(failureOf(strike.step))?.[1])
+    !isWatched(strike) &&
+    to <= strike.to + CONTROLLER_BACK_MS &&
+    wasActive(controller.exec(failureOf(strike.step))?.[1])
   return cannotFence && begun.some(isDown)
 }
 

@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { FIRST_SEED_WITH_NEW_KEYS, generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import {
+  FIRST_SEED_WITH_LATE_CONTROLLERS,
+  FIRST_SEED_WITH_NEW_KEYS,
+  generate,
+  SEEDS_PER_CLUSTER,
+} from './generate.ts'
 import { formatSchedule, parseSchedule, SETUPS } from './schedule.ts'
 import { hadoopSetup, TRAITS } from './traits.ts'
 
@@ -38,6 +43,14 @@ test('in later seeds, hosts return with new keys, also while the first KDC is si
   expect(texts.map(parseSchedule)).toEqual(later)
   const rekeyed = texts.filter(text => text.includes('rekey'))
   expect(new Set(rekeyed.map(text => text.includes('stop kdc1')))).toEqual(new Set([true, false]))
+})
+
+test('in the latest seeds, a controller is suspended, killed or restarted, and its host is cut off', () => {
+  const texts = Array.from({ length: 200 }, (_, at) =>
+    formatSchedule(generate(FIRST_SEED_WITH_LATE_CONTROLLERS + at)),
+  )
+  const faults = texts.flatMap(text => /(\w+) zkfc1\n.*cut host1 all$/.exec(text)?.[1] ?? [])
+  expect(new Set(faults)).toEqual(new Set(['stop', 'kill', 'restart']))
 })
 
 test('consecutive seeds have the same site', () => {

@@ -12,6 +12,8 @@ export const SEEDS_PER_CLUSTER = 10
  * new kind of failure must leave the schedules of earlier seeds as they are.
  */
 export const FIRST_SEED_WITH_NEW_KEYS = 1_000_000_000
+/** From this seed on, some schedules strike the active NameNode's controller and cut its host off. */
+export const FIRST_SEED_WITH_LATE_CONTROLLERS = 2_000_000_000
 
 /**
  * The timeouts around which durations cluster: the host timeout, the lease, the session, the limit
@@ -194,6 +196,17 @@ export function generate(seed: number): Schedule {
     const loss = { at: random.int(4), seconds: seconds + duration(), ...draw([failure]) }
     return [{ at: 0, seconds: loss.at + loss.seconds, ...draw(OF_THE_SURROUNDINGS) }, loss]
   }
+  /** The controller hangs, dies or restarts, and its host is cut off briefly or for long. */
+  const withLateController = (): Step[] => {
+    const seconds = random.pick([1, duration(), duration()])
+    const fault = { at: 0, seconds, ...draw(['stop|stop|kill|kill|restart zkfc1']) }
+    const cut = {
+      at: random.pick([0, random.int(15)]),
+      seconds: random.pick([3, 10, 60, duration()]),
+    }
+    return [fault, { ...cut, ...draw(['cut host1 all']) }]
+  }
   const shapes = [overlapping, overlapping, duringFailover, weakened, inBadSurroundings]
+  if (seed >= FIRST_SEED_WITH_LATE_CONTROLLERS) shapes.push(withLateController, withLateController)
   return { setup, steps: random.pick(shapes)() }
 }

@@ -58,6 +58,35 @@ const CAUTIOUS = {
   'under the cautious settings without the lease': 'variant=cautious-without-lease',
 }
 
+/** How the active NameNode's controller fails, and the steps that follow the outage of its host. */
+const LATE_CONTROLLERS = {
+  suspended: ['stop zkfc1', 'until-active nn2; undo stop zkfc1'],
+  killed: ['kill zkfc1', 'until-active nn2; undo kill zkfc1'],
+  restarted: ['kill zkfc1; until-exited zkfc1; undo kill zkfc1', 'for 12s: wait'],
+}
+
+/** No NameNode may end unless the cut lasts until the session has expired. */
+function limitsOfLateController(how: string, seconds: number): string {
+  if (seconds > 10) return 'failover=required'
+  if (seconds === 10) return 'failover=allowed'
+  return how === 'restarted' ? '' : 'failover=required old=survives'
+}
+
+/** The applications rest throughout, because a write would end an old active NameNode. */
+export const WATCHDOG_ROWS: readonly Row[] = Object.entries(LATE_CONTROLLERS).flatMap(
+  ([how, [fault, end]]) =>
+    [0, 3, 10, 60].map(seconds =>
+      row(
+        `the controller is ${how}, and its host ${seconds ? `is cut off for ${seconds} s` : 'stays connected'}`,
+        APART,
+        limitsOfLateController(how, seconds),
+        ['quiet', fault, seconds ? `for ${seconds}s: cut host1 all` : '', end, 'undo quiet'].join(
+          ';',
+        ),
+      ),
+    ),
+)
+
 export const ROWS: readonly Row[] = [
   row(
     'the active NameNode stops reaching the JournalNodes while changes wait',
@@ -213,8 +242,7 @@ export const ROWS: readonly Row[] = [
   row(
     'the controller dies, its host is cut off 5 s later, and it restarts 10 s after the failover',
     SHARED,
-    // Only its own controller can freeze the old active NameNode.
-    'failover=required both=15',
+    'failover=required',
     `kill zkfc1; for 5s: wait; ${unplug('host1')}; until-active nn2; for 10s: wait; undo kill zkfc1`,
   ),
   row(

@@ -7,9 +7,9 @@ import { classesOf } from '../../support/java.ts'
 import { ROOT } from '../../support/paths.ts'
 import { program, someOf, wholeNumber } from '../../support/program.ts'
 import { Campaign, readResults } from './campaign.ts'
-import { FIRST_SEED_WITH_NEW_KEYS, generate, SEEDS_PER_CLUSTER } from './generate.ts'
+import { FIRST_SEED_WITH_LATE_CONTROLLERS, generate, SEEDS_PER_CLUSTER } from './generate.ts'
 import { formatPrices, formatTable, formatViolations, verdictOf } from './results.ts'
-import { ROWS } from './rows.ts'
+import { ROWS, WATCHDOG_ROWS } from './rows.ts'
 import { formatSchedule, parseSchedule, shorten } from './schedule.ts'
 
 const KINDS = ['baton', 'java']
@@ -52,7 +52,13 @@ const command = program('chaos')
 const options = command.opts()
 
 const tell = line => void process.stdout.write(`${line}\n`)
-const { seed = FIRST_SEED_WITH_NEW_KEYS + randomInt(1e6), seeds, minutes, replay, rows } = options
+const {
+  seed = FIRST_SEED_WITH_LATE_CONTROLLERS + randomInt(1e6),
+  seeds,
+  minutes,
+  replay,
+  rows,
+} = options
 if (!existsSync(join(options.baton, 'packages/cli/dist/program/bin.js'))) {
   command.error(`--baton: ${options.baton} is no checkout in which npm run bundle has run`)
 }
@@ -80,7 +86,9 @@ function withChoices(schedule) {
 
 function matchingRows(pattern) {
   try {
-    const matching = ROWS.filter(({ name }) => new RegExp(pattern).test(name))
+    const matching = [...ROWS, ...WATCHDOG_ROWS].filter(({ name }) =>
+      new RegExp(pattern).test(name),
+    )
     if (matching.length === 0)
       throw new Error(`no row matches ${pattern}. --rows . --print lists them`)
     return matching

@@ -17,6 +17,11 @@ export function locateManual(texts: readonly string[]): readonly string[] {
 /** The directory with the files of the console's web page, which the bundler creates. */
 export const PAGE_DIRECTORY = fileURLToPath(new URL('../../dist/program/console', import.meta.url))
 
+/** The program of the controller's watchdog, which the bundler creates. */
+export const WATCHDOG_PROGRAM = fileURLToPath(
+  new URL('../../dist/program/watchdog.js', import.meta.url),
+)
+
 /** Formats the output of `--version`. The version comes first, because scripts parse it. */
 export function versionText({ version, commit, commitDate }: Build): string {
   const source = commit === undefined ? 'unknown commit' : `commit ${commit}, ${commitDate}`

@@ -7,9 +7,11 @@ import {
   createDirectoryCheck,
   createJvmCounterReader,
   createProcLocalProcesses,
+  createWatchdogStarter,
 } from '@baton/zkfc/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
 import { UsageError } from '@baton/runtime/command-errors'
+import { WATCHDOG_PROGRAM } from '../shared/about.ts'
 import { userName, type CliIo } from '../shared/io/cli-io.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import {
@@ -70,6 +72,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       user: userName(io),
       localAddresses: io.localAddresses(),
       localProcesses: createProcLocalProcesses(),
+      startWatchdog: createWatchdogStarter(WATCHDOG_PROGRAM),
       readJvmCounters: createJvmCounterReader(disk),
       examineDirectory: createDirectoryCheck(disk),
       stdout: io.stdout,

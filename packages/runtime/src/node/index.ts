@@ -13,7 +13,7 @@ export { nodeHttp } from './http-server.ts'
 export { LogFile } from './log-file.ts'
 export { tlsFault } from './node-tls.ts'
 export { judgeChain } from './trust-store.ts'
-export { runInNode } from './start-child.ts'
+export { runInNode, startChild } from './start-child.ts'
 export { nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
 export type { NodeDiskOptions, NodeNetworkOptions }
 

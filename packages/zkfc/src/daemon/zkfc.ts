@@ -168,8 +168,9 @@ export class Zkfc {
     const { signal } = this.#startAbort
     const { parts } = controller
     const { config, targets, journal, lookupError } = parts.start
-    await parts.lease?.own.load()
+    void parts.watchdog?.lookUp()
     const earlier = await parts.heartbeat.earlier()
+    await parts.lease?.own.load(earlier?.aliveAtMs)
     controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
     if (config.isUnattended) {
       // Open the HTTP port early, so that liveness probes succeed while the controller waits for
@@ -202,6 +203,8 @@ export class Zkfc {
   #begin(controller: RunningController, address: Address, earlier: LastSeen | undefined): void {
     const { parts } = controller
     this.#hasBegun = true
+    parts.watchdog?.start(address)
+    parts.lease?.own.awaitOldWatchdog()
     parts.fence.start()
     const rpcAddress = formatAddress(address)
     const seen = earlier === undefined ? {} : { earlier }

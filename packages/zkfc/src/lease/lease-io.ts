@@ -8,6 +8,7 @@ import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
 import { TAKEOVER_ANSWER_MS } from '../core/readiness/takeover.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
+import { WATCHDOG_ROUND_MS } from '../core/lease/watchdog.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { replaceExclusively } from '../storage/session-store.ts'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
@@ -30,6 +31,8 @@ export interface LeaseIoOptions {
 }
 
 const RELOAD_MS = 5000
+/** The watchdog of an earlier run ends within this time after the controller has opened its port. */
+const OLD_WATCHDOG_MS = 3 * WATCHDOG_ROUND_MS
 /** SIGSTOP is repeated 40 times in a lease, in which time up to 10,000 threads can be checked. */
 const THREADS_PER_SIGNAL = 256
 const FILE_BYTES_MAX = 64 * 1024
@@ -40,6 +43,11 @@ export class LeaseIo {
   readonly #options: LeaseIoOptions & { readonly leaseMs: number; readonly callPorts: CallPorts }
   #fileWritten: Promise<unknown> = Promise.resolve()
   #cancelReload: Cancel | undefined
+  #cancelCheck: Cancel | undefined
+  /** The process of a restored lease, for as long as the previous run's watchdog may freeze it. */
+  #restored: ProcessIdentity | undefined
+  #isPortOpen = false
+  #isRemovalDeferred = false
   #isClosed = false
   #isCheckingFreeze = false
 
@@ -52,9 +60,10 @@ export class LeaseIo {
 
   /**
    * Reads the lease file after a restart, so that the core keeps the lease of the previous run. If
-   * the disk fails, this is repeated, because the NameNode may be frozen.
+   * the disk fails, this is repeated, because the NameNode may be frozen. `aliveAtMs` is the last
+   * wall-clock time at which that run is known to have been running.
    */
-  async load(): Promise<void> {
+  async load(aliveAtMs?: number): Promise<void> {
     const { runtime, path, processes, step } = this.#options
     const bytes = await readFile(runtime.disk, path, FILE_BYTES_MAX).catch(asDiskError)
     if (bytes instanceof DiskError) {
@@ -63,23 +72,45 @@ export class LeaseIo {
         `${path} cannot be read (${bytes.message}). If the NameNode was frozen before this start, ` +
         'it stays frozen until the file can be read'
       if (this.#cancelReload === undefined) runtime.logger.warn({ path }, text)
-      this.#cancelReload = runtime.clock.after(RELOAD_MS, () => void this.load())
+      this.#cancelReload = runtime.clock.after(RELOAD_MS, () => void this.load(aliveAtMs))
       return
     }
     const record = decodeRecord(bytes)
     if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
-    step({ kind: 'leaseRestored', record, isStopped: processes.isStopped(record.identity) })
+    const isStopped = processes.isStopped(record.identity)
+    if (!this.#isPortOpen) this.#restored = record.identity
+    step({ kind: 'leaseRestored', record, isStopped, aliveAtMs })
+  }
+
+  /**
+   * Call this when the controller has opened its port. Until then, the watchdog of the previous run
+   * may freeze the NameNode, and has nobody to tell.
+   */
+  awaitOldWatchdog(): void {
+    const { runtime, processes, step } = this.#options
+    const identity = this.#restored
+    this.#isPortOpen = true
+    if (identity === undefined) return
+    this.#cancelCheck = runtime.clock.after(OLD_WATCHDOG_MS, () => {
+      this.#restored = undefined
+      if (processes.isStopped(identity)) step({ kind: 'frozenByWatchdog', identity })
+      if (this.#isRemovalDeferred) this.record(undefined)
+    })
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancelReload?.()
+    this.#cancelCheck?.()
     await this.#fileWritten
   }
 
   /** Writes the lease file, or deletes it if `record` is undefined. */
   record(record: LeaseRecord | undefined): void {
     const { processes, step } = this.#options
+    // Without the file, the next run would not continue a NameNode that the old watchdog has frozen.
+    this.#isRemovalDeferred = record === undefined && this.#restored !== undefined
+    if (this.#isRemovalDeferred) return
     this.#fileWritten = this.#fileWritten.then(async () => {
       if (record === undefined) return this.#remove()
       const problem = processes.whyCannotFreeze(record.identity) ?? (await this.#write(record))

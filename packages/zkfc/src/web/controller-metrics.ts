@@ -126,6 +126,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
     'Whether the lease or another protection is off for this cause. baton status gives the remedy.',
     ({ report: { lease, problemKinds = [] } }) => [
       ...byKind(FAULTS, kind => problemKinds.some(one => one === kind)),
+      [['no_watchdog'], problemKinds.includes('noWatchdog')],
       [['cannot_freeze'], lease?.freezeProblem !== undefined],
       [['lease_failed'], Boolean(lease?.problem) && lease?.freezeProblem === undefined],
     ],

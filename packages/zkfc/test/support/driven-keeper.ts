@@ -103,6 +103,7 @@ export class DrivenKeeper {
   // The answers to the keeper's latest requests
 
   recorded = problem => this.#give({ kind: 'leaseRecorded', problem })
+  watchdogFreezes = more => this.#give({ kind: 'frozenByWatchdog', identity: IDENTITY, ...more })
   signalled = (signal, outcome) => this.#give({ kind: 'signalled', signal, outcome })
 
   written(result, { id } = this.last('offer', 'withdraw')) {

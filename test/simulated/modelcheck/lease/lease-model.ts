@@ -8,6 +8,8 @@
  * breadcrumb or write our name back. While our controller is down, an operator may activate the other
  * NameNode for a moment. The restarted controller tests a doubtful epoch with a roll.
  *
+ * The real `Watchdog` runs beside the controller, and outlives its crash or stop.
+ *
  * The bounds limit three kinds of faults:
  *
  *   lost       ZooKeeper or the JournalNodes are cut off, the NameNode falls silent, or the lease
@@ -213,7 +215,11 @@ export class LeaseModel {
     // less than half the lease time since. A planned stop is no excuse unless it has warned.
     const isAway =
       w.controller === 'stopped' ? w.hasWarned : !isRunning(w) || w.backMs > -2 * TICK_MS
-    if (w.successor === 'active' && isServing && !isAway) return 'both NameNodes answer'
+    // On a host that has been cut off for a tick, the watchdog leaves no such excuse.
+    const isExcused = isAway && !(w.wasWatched && !isRunning(w) && w.controller !== 'suspended')
+    if (w.successor === 'active' && isServing && !isExcused) return 'both NameNodes answer'
+    const isUnknown = w.process === 'frozen' && isRunning(w) && !w.isKnownFrozen
+    if (isUnknown) return 'the NameNode is frozen, and its running controller does not know that'
     return w.wrong
   }
 

@@ -6,6 +6,7 @@
  * because a growing clock would give the model infinitely many states.
  */
 import { Shutdown } from '../../../../packages/zkfc/src/core/controller/shutdown.ts'
+import { Watchdog } from '../../../../packages/zkfc/src/core/lease/watchdog.ts'
 import { LeaseCore } from '../../../../packages/zkfc/test/support/lease-core.ts'
 
 export const TICK_MS = 1000
@@ -65,6 +66,13 @@ const INITIAL = {
   isReadOnly: false,
   /** True if a tick has passed without a successor, and the controller has had no fault since. */
   isSettled: false,
+  /** The deadline that the controller has last given its watchdog. */
+  watchdogDueMs: Infinity,
+  /** True if the watchdog has frozen the NameNode, and the controller has not read that yet. */
+  isFreezeUnread: false,
+  isKnownFrozen: false,
+  /** True if the watchdog had the whole last tick to notice that the host is cut off. */
+  wasWatched: false,
 }
 
 export class LeaseWorld {
@@ -130,10 +138,13 @@ export class LeaseWorld {
   save() {
     const { w } = this
     if (w.stage !== 'activating') w.roll = null
+    w.watchdogDueMs = Math.max(w.watchdogDueMs, 0)
+    w.wasWatched &&= w.cut === 'both' && w.successor !== 'standby' && w.successor !== 'gone'
     if (w.backMs <= -2 * TICK_MS) w.backMs = -Infinity
     if (w.mustRunUntilMs <= 0 || w.controller !== 'running') w.mustRunUntilMs = -Infinity
     if (w.controller === 'crashed' || w.controller === 'stopped') return { w }
     const { keeper, znode, observed, context, breadcrumb } = this.#core
+    w.isKnownFrozen = keeper.freezer.phase !== 'running'
     const { state: watch, newest } = keeper.epochs
     const last = watch.probes.at(-1)
     watch.probes = watch.probes.filter(
@@ -177,6 +188,7 @@ export class LeaseWorld {
     if (w.successor === 'waiting') w.waited = Math.min(w.waited + 1, waitTicks)
     if (w.controller === 'suspended') {
       w.suspendedTicks = Math.min(w.suspendedTicks + 1, waitTicks + 1)
+      w.wasWatched = false
       return
     }
     for (const [of, name] of fieldsOf({ w, parts: this.#parts }, POINTS)) of[name] -= TICK_MS
@@ -188,9 +200,37 @@ export class LeaseWorld {
     this.#inputs.push({ kind: 'tick' })
     if (this.#answers) this.#answer({ kind: 'status', state: w.state, askedMs: 0 })
     this.settle()
+    this.#runWatchdog()
     const isAlone = w.crumb === 'ours' && w.lock !== 'theirs' && w.epoch === w.ownEpoch
     w.isSettled ||= isAlone && w.state === 'active' && w.call === null && this.#isUndisturbed
     if (w.late?.input === undefined) w.late = null
+  }
+
+  /**
+   * Runs the real watchdog through the tick that has just passed. It needs no older state, because a
+   * tick is as long as the silence that it waits for. The cut `both` isolates the whole host.
+   */
+  #runWatchdog() {
+    const { w } = this
+    w.wasWatched = w.cut === 'both'
+    if (w.watchdogDueMs > 0) return
+    const watchdog = new Watchdog()
+    const duty = { identity: IDENTITY, dueMs: 0 }
+    const order = { duty, journalNodes: [[{}]], nameNodes: [[{}]], controller: [] }
+    watchdog.step({ kind: 'ordered', order }, -TICK_MS)
+    for (let now = watchdog.wakeAt; now <= 0; now = watchdog.wakeAt) {
+      for (const { kind, target } of watchdog.step({ kind: 'tick' }, now)) {
+        const isAnswered = target === 0 ? !/both|journalNodes/.test(w.cut) : w.cut !== 'both'
+        if (kind === 'connect' && isAnswered) watchdog.step({ kind: 'answered', target }, now)
+        if (kind !== 'freeze' || w.process !== 'running') continue
+        if (w.cut !== 'both') w.wrong = 'the watchdog freezes the NameNode of a connected host'
+        if (w.controller === 'running' && w.backMs <= -2 * TICK_MS) {
+          w.wrong = 'the watchdog freezes the NameNode of a controller that is in time'
+        }
+        const hasReader = w.controller === 'running' || w.controller === 'stalled'
+        Object.assign(w, { process: 'frozen', isFreezeUnread: hasReader })
+      }
+    }
   }
 
   win() {
@@ -283,6 +323,7 @@ export class LeaseWorld {
       w.call === 'sent' ? { state: 'active', epoch: w.epoch + 1, ownEpoch: w.epoch + 1 } : {}
     Object.assign(w, call, { controller, holdsRole: false, stage: undefined, call: null })
     Object.assign(w, { late: null, query: undefined, isStopping: false, mode: undefined })
+    Object.assign(w, { isFreezeUnread: false, isKnownFrozen: false })
   }
 
   restart() {
@@ -305,6 +346,8 @@ export class LeaseWorld {
     while (w.controller === 'running') {
       const isConnected = w.cut !== 'both' && w.cut !== 'zooKeeper'
       if (isConnected && w.lock !== 'ours') Object.assign(w, { holdsRole: false, stage: undefined })
+      if (w.isFreezeUnread) this.#inputs.push({ kind: 'frozenByWatchdog', identity: IDENTITY })
+      w.isFreezeUnread = false
       // A query from the tick of a stall would be outdated, and be repeated without end.
       if (w.query !== undefined && this.#answers && this.#core.context.isCurrent(0)) {
         this.#inputs.push({ kind: 'called', id: w.query.id, outcome: { ok: true, state: w.state } })
@@ -351,6 +394,8 @@ export class LeaseWorld {
     })
     this.#shutdown.advance()
     readRole()
+    // The session may expire at any moment in this model, so the lock gives the watchdog no time.
+    w.watchdogDueMs = core.keeper.watchdogDuty(-Infinity)?.dueMs ?? Infinity
     for (const effect of effects) this.#carryOut[effect.kind]?.(effect)
   }
 

@@ -24,6 +24,7 @@ import { Slot } from '../slot.ts'
 import { lockWatchers, spyOnTree } from './tree-spy.ts'
 import { controllerMain, formatMain, journalNodeMain, nameNodeMain } from './programs.ts'
 import { serverMain } from './programs.ts'
+import { WatchdogChecker } from './watchdog.ts'
 import { runWriter } from './writer.ts'
 
 const CONVERGES_MS = 60_000
@@ -86,6 +87,8 @@ export class Cluster {
    * hang that way.
    */
   isBlind
+  /** While this is true, each new watchdog exits at once. */
+  cannotStartWatchdogs = false
   /** What the sockets of a frozen active NameNode show, as far as they are not idle. */
   sockets
   /** True in a random run until the first fault other than a small step of a clock. */
@@ -124,6 +127,7 @@ export class Cluster {
       new JustifiedKillChecker(violation, this),
       new GentleFencingChecker(violation, this),
       new LockOwnerChecker(violation),
+      new WatchdogChecker(violation, this),
       new PatienceChecker(violation, this),
       new PausedChecker(violation, this),
       new NewerBlocksChecker(violation, this),
@@ -582,7 +586,7 @@ export class Cluster {
     return this.#unkept.has(this.nameNodes.get(id)?.process) || this.#outages.some(isUnread)
   }
 
-  #isBlocked(...names) {
+  isBlocked(...names) {
     const { network } = this.sim
     const [one, other] = names.map(name => network.find(name))
     return network.blocked(one, other) || network.blocked(other, one)
@@ -592,7 +596,7 @@ export class Cluster {
   isCutOff(one, other) {
     const { network } = this.sim
     const { maxMs } = network.link(network.find(one), network.find(other))
-    return maxMs > CUT_DELAY_MS || this.#isBlocked(one, other)
+    return maxMs > CUT_DELAY_MS || this.isBlocked(one, other)
   }
 
   /** True if this NameNode, its controller and ZooKeeper all run and reach each other. */
@@ -682,7 +686,7 @@ export class Cluster {
       random: this.random,
       rangeMs: this.options.fenceRangeMs,
       sleep: ms => this.sim.sleep(ms),
-      isBlocked: () => this.#isBlocked(by, target),
+      isBlocked: () => this.isBlocked(by, target),
       killNameNode: () => this.nameNodes.get(target)?.process?.kill(),
       onEnded: result => {
         signal?.removeEventListener('abort', onAbort)

@@ -1,6 +1,7 @@
 import { LEASE_MS } from './cluster-conf.ts'
 import { anyNode, sampleMs, stopController } from './controller-faults.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
+import { watchdogsOn } from './watchdog.ts'
 
 /*
  * The faults of runs in which the controllers offer leases. Most of them are short sequences,
@@ -55,6 +56,34 @@ function standStill({ world, random }, id) {
   world.pauseNameNode(id, takeoverMs(random))
   if (random.chance(0.5)) kill(controller, takeoverMs(random))
   else controller.process.stall(takeoverMs(random))
+}
+
+/** The controller hangs, is killed or is restarted, and its host is cut off before or after that. */
+function lateAndCutOff({ world, random, undoAfter }, id) {
+  const controller = world.controllers.get(id)
+  const anyMs = () => random.pick([random.between(200, 3000), takeoverMs(random)])
+  const steps = [
+    () => (random.chance(0.5) ? kill(controller, anyMs()) : controller.process?.stall(anyMs())),
+    () => undoAfter(anyMs(), world.cutOff([id], random.pick([[], [], ['client'], ['zk']]))),
+  ]
+  const [first, second] = random.chance(0.7) ? steps : steps.toReversed()
+  first()
+  const delayMs = random.between(0, random.pick([50, 1500, 6000]))
+  world.once(
+    () => true,
+    () => delayMs,
+    second,
+  )
+}
+
+/** The watchdog dies or stalls. For a while, no new one may start. */
+function loseWatchdog({ world, random, undoAfter }, id) {
+  for (const watchdog of watchdogsOn(world.sim.host(id))) {
+    if (random.chance(0.5)) watchdog.kill()
+    else watchdog.stall(sampleMs(random))
+  }
+  world.cannotStartWatchdogs = random.chance(0.3)
+  undoAfter(takeoverMs(random), () => (world.cannotStartWatchdogs = false))
 }
 
 /** For a while, each answer of a NameNode to its own controller may be late. */
@@ -177,6 +206,8 @@ export const LEASE_FAULTS = {
   lateAnswers,
   cutOffActive: onActive(cutOff),
   standStill: onActive(standStill),
+  lateAndCutOff: onActive(lateAndCutOff),
+  loseWatchdog: onActive(loseWatchdog),
   cutAfterActivation: onActive(cutAfterActivation),
   stopAndCutOff: onActive(stopAndCutOff),
   returnInStages: onActive(returnInStages),

@@ -1,8 +1,13 @@
 import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
 import { hasValidLease } from './tree-spy.ts'
+import { hasLostCluster, watchdogsOn } from './watchdog.ts'
 
 /** The time that a stopped controller may need to reconnect to ZooKeeper and withdraw its lease. */
 const WITHDRAW_MS = 3000
+/** The time that a watchdog may need to notice that its host is cut off. */
+const WATCHDOG_MS = 1500
+
+const untilFrozenMs = old => Math.min(old.controllerBackMs + BACK_MS, old.watchedMs + WATCHDOG_MS)
 
 /**
  * The cases of deploy/failover.md, "Two active NameNodes", as far as the simulation can produce
@@ -21,19 +26,19 @@ export const LIMITS = [
     untilMs: () => Infinity,
   },
   {
-    situation: 'The old controller has crashed or gets no time to run, and its host is cut off',
+    situation: 'The old controller is down or gets no time to run, and its watchdog cannot act',
     applies: old => old.wasCutOff && !old.wasStopped,
-    untilMs: old => old.controllerBackMs + BACK_MS,
+    untilMs: untilFrozenMs,
   },
   {
-    situation: 'gets no time to run, and its host is cut off or every fencing method fails',
+    situation: 'the standby cannot reach that host, or every fencing method fails',
     applies: old => old.haveMethodsFailed && !old.wasStopped,
-    untilMs: old => old.controllerBackMs + BACK_MS,
+    untilMs: untilFrozenMs,
   },
   {
     situation: 'You stop a controller whose log says that it cannot withdraw its lease',
     applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.couldNotWithdraw,
-    untilMs: old => old.controllerBackMs + BACK_MS,
+    untilMs: untilFrozenMs,
   },
   {
     situation: 'cannot resume its lease: it lacks its state directory, a KDC or a name server',
@@ -78,6 +83,8 @@ export class OneActiveChecker {
    * Such a NameNode may have a queued `transitionToActive`, and then becomes active after its successor.
    */
   #falselyFenced = new Map()
+  /** The last time at which each host was not cut off or had no running watchdog, by NameNode id. */
+  #unwatchedMs = new Map()
 
   constructor(violation, cluster) {
     this.#violation = violation
@@ -137,6 +144,9 @@ export class OneActiveChecker {
     const { by, cutOff, liedAbout, withoutLease, withoutController } = this.#attempt
     const cluster = this.#cluster
     for (const node of cluster.nodes) {
+      const hasWatchdog = watchdogsOn(cluster.sim.host(node)).some(({ paused }) => !paused)
+      if (!hasWatchdog || !hasLostCluster(cluster, node, other => cluster.isBlocked(node, other)))
+        this.#unwatchedMs.set(node, cluster.sim.now)
       const isTakenOver = by !== undefined && by !== node
       if (isTakenOver || !cluster.canWriteZnodes(node)) this.#hinderedMs.set(node, cluster.sim.now)
       if (!isTakenOver) continue
@@ -248,6 +258,7 @@ export class OneActiveChecker {
       couldNotWithdraw,
       cannotResumeLease: cluster.cannotResumeLease(node),
       controllerBackMs: process?.paused ? Infinity : cluster.controllerBackMs(node),
+      watchedMs: this.#unwatchedMs.get(node),
       /** The time since which the NameNode and its controller run and reach ZooKeeper. */
       inContactMs: outOfContactMs,
     }

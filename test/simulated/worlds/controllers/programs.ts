@@ -9,6 +9,7 @@ import { NAMESERVICE, RPC_PORT, ZKFC_PORT, ZOO_CFG } from './cluster-conf.ts'
 import { SHARED_EDITS, startJournalNode } from './journal-quorum.ts'
 import { cpuMsOf, isCollecting, rejectAsTooBusy } from './jvm.ts'
 import { SessionAnswers } from './session-answers.ts'
+import { watchdogStarter } from './watchdog.ts'
 import { CallFinder, tapNetwork } from './wire-tap.ts'
 
 const MANUAL = ['dfs.ha.automatic-failover.enabled', 'false']
@@ -94,6 +95,7 @@ export async function controllerMain(cluster, id, runtime, self) {
     conf: cluster.conf(id),
     identity: { nameserviceId: NAMESERVICE, namenodeId: id },
     localProcesses: localProcesses(cluster, id),
+    startWatchdog: watchdogStarter(cluster, self, localProcesses(cluster, id, 'watchdog')),
     listeners: [
       event => {
         cluster.sim.note(`${id}/zkfc`, 'event', describeEvent(event))
@@ -275,8 +277,8 @@ const SIGNALS = {
   kill: process => process.kill(),
 }
 
-/** A fake `LocalProcesses` that reports the true state of the simulated host. */
-export function localProcesses(cluster, id) {
+/** A fake `LocalProcesses` that reports the true state of the simulated host to the program `by`. */
+export function localProcesses(cluster, id, by = 'controller') {
   const host = cluster.sim.host(id)
   const bootId = () => `boot-${host.bootCount}`
   const running = () => cluster.nameNodes.get(id)?.process
@@ -307,7 +309,7 @@ export function localProcesses(cluster, id) {
       const found = running()
       if (found?.pid !== identity.pid) return 'gone'
       if (signal === 'probe') return 'done'
-      cluster.observe({ kind: 'nameNodeSignalled', node: id, pid: found.pid, signal })
+      cluster.observe({ kind: 'nameNodeSignalled', node: id, pid: found.pid, signal, by })
       SIGNALS[signal](found)
       return 'done'
     },

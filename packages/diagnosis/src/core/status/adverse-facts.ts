@@ -121,7 +121,8 @@ function readProblems({ daemon, node }: AskedDaemon): readonly string[] {
   if (daemon !== 'zkfc') return []
   return listProblems(node?.controller)
     .filter(
-      ({ kind }) => !isWebRefusal(kind) && kind !== 'notificationLost' && kind !== 'journalSilence',
+      ({ kind }) =>
+        !isWebRefusal(kind) && !['notificationLost', 'journalSilence', 'noWatchdog'].includes(kind),
     )
     .map(({ text }) => text)
 }

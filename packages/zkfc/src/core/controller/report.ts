@@ -122,6 +122,7 @@ export interface ControllerProblem {
     | 'needsRestart'
     | WebRefusal
     | LeaseFault
+    | 'noWatchdog'
     | 'notificationLost'
     | 'ticketsOverdue'
     | 'other'

@@ -10,6 +10,7 @@ import type { Called, Effect, Input, InputBody, ServiceRequest } from '../inputs
 import { LeaseKeeper } from '../lease/lease-keeper.ts'
 import type { RoleFacts } from '../lease/lease-keeper.ts'
 import { OfferedLease } from '../lease/offered-lease.ts'
+import type { WatchdogDuty } from '../lease/watchdog.ts'
 import { ActiveProcess } from '../name-node/active-process.ts'
 import { HealthMonitor } from '../name-node/health-monitor.ts'
 import type { HangFacts, HealthNews } from '../name-node/health-monitor.ts'
@@ -164,6 +165,14 @@ export class ZkFailoverController implements Core<Input, Effect> {
     )
   }
 
+  /** What the watchdog must do if no further step follows. */
+  get watchdogDuty(): WatchdogDuty | undefined {
+    const { election, session } = this
+    const isOpen = session.isConnected || session.link === 'disconnected'
+    const holdsLock = election.isActive && isOpen && session.isWatching
+    return this.lease.watchdogDuty(holdsLock ? session.endsAtMs : -Infinity)
+  }
+
   /** True if automatic failover is paused for our NameNode. */
   get isPaused(): boolean {
     return this.pauses.ours !== undefined
@@ -291,6 +300,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         this.leaseZnode.onOutdated()
         return this.breadcrumb.onChanged()
       case 'leaseRestored':
+      case 'frozenByWatchdog':
       case 'leaseRecorded':
       case 'leaseWritten':
       case 'epochAnswered':

@@ -43,6 +43,7 @@ interface FreezerState {
   check: FreezeCheck | null
   /** Infinity until a confirmation since the freeze. Then the last time without a ready successor. */
   heldBackSinceMs: number
+  isByWatchdog: boolean
   killReason: string
 }
 
@@ -57,11 +58,14 @@ const initialState = (identity: ProcessIdentity | null): FreezerState => ({
   continuedMs: null,
   check: null,
   heldBackSinceMs: Infinity,
+  isByWatchdog: false,
   killReason: '',
 })
 
 const RAN_OUT =
   'the lease ran out, because neither the JournalNodes nor the coordination service renewed it'
+const BY_WATCHDOG =
+  'the watchdog froze it, because this controller did not run in time and its host was cut off'
 
 /** `problem` says why the NameNode cannot be frozen. */
 type FreezerNews =
@@ -151,6 +155,18 @@ export class Freezer {
     this.#signal('stop')
   }
 
+  /**
+   * Dates the present freeze back, because this controller did not see it begin. A write may have
+   * been waiting since `connectedMs`, the last time at which the host is known to have been connected.
+   */
+  backdate(connectedMs: number): void {
+    this.state.writeSinceMs = Math.min(this.state.writeSinceMs, connectedMs)
+  }
+
+  creditWatchdog(): void {
+    this.state.isByWatchdog = true
+  }
+
   /** Returns true if the confirmation is newer than the freeze, and the NameNode's edits are safe. */
   onConfirmed(askedMs: number): boolean {
     const s = this.state
@@ -199,6 +215,7 @@ export class Freezer {
     enterPhase(PHASES, s, 'running')
     s.signalMs = Infinity
     s.hasUnsyncedEdits = false
+    s.isByWatchdog = false
     s.writeSinceMs = this.#context.now
     this.#signal('continue')
     if (s.effect !== 'stopped') return
@@ -237,7 +254,8 @@ export class Freezer {
     // Without this, the next check would be due at once, and no answer would ever be read.
     s.signalMs = this.#context.now + this.#settings.leaseMs / 40
     if (outcome === 'stopped') {
-      if (s.effect !== 'stopped') this.#report('frozen', RAN_OUT, confirmedMs)
+      const cause = s.isByWatchdog ? BY_WATCHDOG : RAN_OUT
+      if (s.effect !== 'stopped') this.#report('frozen', cause, confirmedMs)
       s.effect = 'stopped'
     } else if (s.effect === 'stopped') {
       this.#onContinuedByOther()

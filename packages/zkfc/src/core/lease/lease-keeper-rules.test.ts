@@ -22,6 +22,45 @@ const lockless = () => leased().role({ holdsRole: false })
 /** The NameNode was frozen at 3.5 s, and has no write in flight. */
 const frozen = (keeper = lockless()) => keeper.until(3500).isIdle()
 
+describe('the watchdog', () => {
+  const duty = (keeper, lockedUntilMs = -Infinity) => keeper.core.keeper.watchdogDuty(lockedUntilMs)
+
+  test('its deadline is the end of the lease or of the lock, whichever comes later', () => {
+    expect(duty(leased())).toEqual({ identity: IDENTITY, dueMs: 4000 })
+    expect(duty(leased(), 9000).dueMs).toBe(9000)
+    expect(duty(leased().until(1000).epochs(5), 2000).dueMs).toBe(5000)
+  })
+
+  test.each([
+    ['no lease is offered', holding],
+    ['the NameNode is frozen', frozen],
+    ['the NameNode is a standby', () => leased().reports('standby')],
+  ])('it has no duty while %s', (_, reach) => {
+    expect(duty(reach())).toBeUndefined()
+  })
+
+  test('the keeper holds its freeze, and ends it after a new confirmation', () => {
+    const keeper = leased().stalls(10_000).watchdogFreezes().signalled('stop', 'stopped').isIdle()
+    expect(keeper.last('frozen').event.cause).toMatch(/^the watchdog froze it/)
+    expect([keeper.fate, keeper.epochs(5).fate]).toEqual(['frozen', 'running'])
+  })
+
+  test.each([
+    [undefined, 'killed'],
+    [10_000, 'killed'],
+    [10_001, 'frozen'],
+  ])('after 30 s, a write that can have waited since %s ms leaves it %s', (connectedMs, fate) => {
+    const keeper = leased().stalls(30_000).watchdogFreezes({ connectedMs })
+    expect(keeper.hasUnsyncedEdits().fate).toBe(fate)
+  })
+
+  test('a freeze that has crossed the end of the lease is undone, but not that of an earlier process', () => {
+    expect(new DrivenKeeper().watchdogFreezes().times('continue')).toEqual([0])
+    const identity = { ...IDENTITY, pid: 6 }
+    expect(leased().forget().watchdogFreezes({ identity }).done).toEqual([])
+  })
+})
+
 describe('offering the lease', () => {
   test('the lease is offered only after the lease file names the process and the epochs', () => {
     const keeper = holding().epochs(5).until(900)

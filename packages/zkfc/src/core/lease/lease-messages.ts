@@ -3,6 +3,7 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
 import type { Epochs } from './lease-epochs.ts'
 import type { Facts } from '../survey/facts.ts'
 import type { FreezeCheck } from './unsynced-edits.ts'
+import type { WatchdogFreeze } from './watchdog.ts'
 import type { LeaseProblem } from '../lease-faults.ts'
 
 /**
@@ -57,7 +58,14 @@ export type LeaseSignal = 'stop' | 'continue' | 'kill' | 'probe'
 
 export type LeaseInput =
   /** An earlier run of this controller left a lease file, and the process in it still exists. */
-  | { readonly kind: 'leaseRestored'; readonly record: LeaseRecord; readonly isStopped: boolean }
+  | {
+      readonly kind: 'leaseRestored'
+      readonly record: LeaseRecord
+      readonly isStopped: boolean
+      /** The wall-clock time at which that run was last known to be running. */
+      readonly aliveAtMs?: number | undefined
+    }
+  | ({ readonly kind: 'frozenByWatchdog' } & WatchdogFreeze)
   /** `problem` says why the lease file was not written. */
   | { readonly kind: 'leaseRecorded'; readonly problem?: LeaseProblem }
   | { readonly kind: 'leaseWritten'; readonly id: number; readonly result: LeaseWriteResult }

@@ -106,7 +106,9 @@ export const CONTROLLER_RULES = defineRules([
                 ? adviseOnChangedKeys(view, host, controller)
                 : kind === 'notificationLost'
                   ? `the controller's log on ${host} says why. Correct baton.zkfc.notify or its receiver. A restart of the controller reads that key again, and ends this warning`
-                  : `correct this on ${host}`,
+                  : kind === 'noWatchdog'
+                    ? `if this lasts, look on ${host} for a limit on the controller's processes or memory, or for a missing file of Baton's installation`
+                    : `correct this on ${host}`,
           })),
       ),
   },

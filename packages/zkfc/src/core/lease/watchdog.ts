@@ -1,0 +1,156 @@
+import { unreachable } from '@baton/runtime'
+import type { Address, Core } from '@baton/runtime'
+import type { ProcessIdentity } from '../name-node/process-identity.ts'
+
+/*
+ * The core of the watchdog, a second process beside the controller. A successor takes over from a
+ * silent host when the lease has expired, so that NameNode must be frozen even if its controller
+ * hangs or has died.
+ *
+ * | the controller | the host     | the watchdog                                        |
+ * | is in time     | any          | does nothing                                        |
+ * | is late        | is connected | does nothing, because a step-down is still possible |
+ * | is late        | is cut off   | freezes the NameNode                                |
+ *
+ * The host is cut off if the other NameNodes' hosts and a majority of the JournalNodes have neither
+ * accepted nor refused a connection for `SILENT_ROUNDS` rounds. Rounds are counted instead of time,
+ * so that a stall of the watchdog itself does not look like silence.
+ *
+ * The watchdog never continues or kills a NameNode. The package's README lists its assumptions.
+ */
+
+/** The NameNode that a successor may replace from `dueMs` on, by the host's monotonic clock. */
+export interface WatchdogDuty {
+  readonly identity: ProcessIdentity
+  readonly dueMs: number
+}
+
+/** The numeric addresses of one daemon's host. The list is empty if its name has never resolved. */
+type Host = readonly Address[]
+
+/** The controller's message to its watchdog. Each one replaces the previous one. */
+export interface WatchdogOrder {
+  /** Absent while no successor may rely on the lease, or the NameNode is frozen or not active. */
+  readonly duty?: WatchdogDuty | undefined
+  readonly journalNodes: readonly Host[]
+  readonly nameNodes: readonly Host[]
+  /** The controller's RPC port. It shows when a new controller has replaced one that has died. */
+  readonly controller: Host
+}
+
+export interface WatchdogFreeze {
+  readonly identity: ProcessIdentity
+  /** When the watchdog last found the host connected. Absent if it never did since the order. */
+  readonly connectedMs?: number | undefined
+}
+
+/** A JournalNode or another NameNode, by its position in the order's two lists together. */
+type Target = number | 'controller'
+
+export type WatchdogInput =
+  | { readonly kind: 'tick' | 'controllerEnded' | 'nameNodeGone' }
+  | { readonly kind: 'ordered'; readonly order: WatchdogOrder }
+  /** An attempt to connect has ended with anything but silence. */
+  | { readonly kind: 'answered'; readonly target: Target; readonly isAccepted: boolean }
+
+export type WatchdogEffect =
+  | { readonly kind: 'connect'; readonly target: Target; readonly address: Address }
+  | { readonly kind: 'checkNameNode'; readonly identity: ProcessIdentity }
+  | { readonly kind: 'freeze'; readonly freeze: WatchdogFreeze }
+  | { readonly kind: 'exit' }
+
+export const WATCHDOG_ROUND_MS = 250
+const SILENT_ROUNDS = 4
+export const WATCHDOG_SILENCE_MS = SILENT_ROUNDS * WATCHDOG_ROUND_MS
+/** After a longer gap between rounds, answers may have timed out unread, so the count begins again. */
+const ROUND_GAP_MS_MAX = 3 * WATCHDOG_ROUND_MS
+/** How long the watchdog outlives its controller at most. */
+const ORPHAN_MS_MAX = 600_000
+
+export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
+  #order: WatchdogOrder = { journalNodes: [], nameNodes: [], controller: [] }
+  /** For each target, the number of rounds that have begun since its last answer. */
+  #unansweredRounds: number[] = []
+  #connectedMs: number | undefined
+  #lastRoundMs = -Infinity
+  /** Infinity while the controller's process exists. */
+  #endMs = Infinity
+
+  /** The rounds begin early, so that the freeze can come at the deadline. */
+  get #watchFromMs(): number {
+    return (this.#order.duty?.dueMs ?? Infinity) - WATCHDOG_SILENCE_MS
+  }
+
+  get wakeAt(): number {
+    const nextRoundMs = this.#lastRoundMs + WATCHDOG_ROUND_MS
+    if (this.#lastRoundMs >= this.#watchFromMs) return nextRoundMs
+    // Without its controller, the watchdog has rounds earlier too, to learn when it may end.
+    return this.#endMs === Infinity ? this.#watchFromMs : Math.min(nextRoundMs, this.#watchFromMs)
+  }
+
+  step(input: WatchdogInput, now: number): readonly WatchdogEffect[] {
+    switch (input.kind) {
+      case 'ordered':
+        this.#follow(input.order)
+        return []
+      case 'answered':
+        if (input.target === 'controller') return input.isAccepted ? [{ kind: 'exit' }] : []
+        this.#unansweredRounds[input.target] = 0
+        return []
+      case 'controllerEnded':
+        this.#endMs = now + ORPHAN_MS_MAX
+        return this.#order.duty === undefined ? [{ kind: 'exit' }] : []
+      case 'nameNodeGone':
+        this.#follow({ ...this.#order, duty: undefined })
+        return this.#endMs === Infinity ? [] : [{ kind: 'exit' }]
+      case 'tick':
+        return now >= this.#endMs ? [{ kind: 'exit' }] : this.#runRound(now)
+      default:
+        return unreachable(input)
+    }
+  }
+
+  #follow(order: WatchdogOrder): void {
+    const beforeMs = this.#watchFromMs
+    this.#order = order
+    // A late controller that runs for a moment repeats its deadline, which must not delay the freeze.
+    if (this.#watchFromMs <= beforeMs) return
+    this.#unansweredRounds = []
+    this.#connectedMs = undefined
+  }
+
+  #runRound(now: number): readonly WatchdogEffect[] {
+    const { duty, journalNodes, nameNodes, controller } = this.#order
+    if (duty === undefined) return []
+    const { identity } = duty
+    const effects: WatchdogEffect[] = []
+    const connect = (host: Host, target: Target): void => {
+      for (const address of host) effects.push({ kind: 'connect', target, address })
+    }
+    if (now > this.#lastRoundMs + ROUND_GAP_MS_MAX) this.#unansweredRounds = []
+    this.#lastRoundMs = now
+    if (this.#isSilentFor(SILENT_ROUNDS)) {
+      effects.push({ kind: 'freeze', freeze: { identity, connectedMs: this.#connectedMs } })
+    }
+    if (this.#unansweredRounds.length > 0 && !this.#isSilentFor(1)) this.#connectedMs = now
+    if (now >= this.#watchFromMs) {
+      for (const [target, host] of [...journalNodes, ...nameNodes].entries()) {
+        this.#unansweredRounds[target] = (this.#unansweredRounds[target] ?? 0) + 1
+        connect(host, target)
+      }
+    }
+    if (this.#endMs < Infinity) connect(controller, 'controller')
+    return [...effects, { kind: 'checkNameNode', identity }]
+  }
+
+  /** A JournalNode without an address was never tried, so it does not count as silent. */
+  #isSilentFor(rounds: number): boolean {
+    const { journalNodes, nameNodes } = this.#order
+    const isSilent = (target: number): boolean => (this.#unansweredRounds[target] ?? 0) >= rounds
+    const silentCount = journalNodes.filter((host, at) => host.length > 0 && isSilent(at)).length
+    return (
+      silentCount > journalNodes.length / 2 &&
+      nameNodes.every((_, at) => isSilent(journalNodes.length + at))
+    )
+  }
+}

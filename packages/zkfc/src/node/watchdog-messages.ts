@@ -1,0 +1,28 @@
+/*
+ * The controller and its watchdog exchange one line of JSON per message. `nodeClock` counts from
+ * the start of each process, so the times in a line count from the host's boot instead. A message
+ * that has waited in the pipe then still has the right deadline.
+ */
+import type { Readable, Writable } from 'node:stream'
+
+const PROCESS_START_MS = Number(process.hrtime.bigint()) / 1e6 - performance.now()
+
+const shiftTimes = (byMs: number) => (name: string, value: unknown) =>
+  name.endsWith('Ms') && typeof value === 'number' ? value + byMs : value
+
+export function writeMessage(output: Writable, message: object): void {
+  output.write(`${JSON.stringify(message, shiftTimes(PROCESS_START_MS))}\n`)
+}
+
+export function readMessages<Message>(
+  input: Readable,
+  onMessage: (message: Message) => void,
+): void {
+  let rest = ''
+  // `readline` would also deliver the half line of a writer that was killed.
+  input.setEncoding('utf8').on('data', (text: string) => {
+    const lines = (rest + text).split('\n')
+    rest = lines.pop() ?? ''
+    for (const line of lines) onMessage(JSON.parse(line, shiftTimes(-PROCESS_START_MS)) as Message)
+  })
+}
