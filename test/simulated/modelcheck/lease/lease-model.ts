@@ -86,7 +86,7 @@ const stepsFor = waitTicks => [
   ],
   [
     'the successor takes the lock, finds a valid lease, and raises the epoch',
-    w => mayFence(w) && w.isLeaseValid && w.call === null,
+    w => mayFence(w) && w.isLeaseValid && w.call !== 'sent',
     world => set({ successor: 'waiting', lock: 'theirs', epoch: world.w.epoch + 1 })(world),
   ],
   [

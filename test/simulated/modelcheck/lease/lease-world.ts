@@ -158,6 +158,7 @@ export class LeaseWorld {
     if (keeper.freezer.phase === 'running') {
       Object.assign(keeper.freezer.state, { frozenMs: -Infinity, heldBackSinceMs: Infinity })
     }
+    if (keeper.state.nextEpoch?.wasStandby) keeper.state.nextEpoch.sinceMs = -Infinity
     if (!observed.isActive) observed.state.activeSinceMs = -Infinity
     const saved = {
       w,

@@ -38,6 +38,11 @@ export function isUnchangedAtMajority(baseline: Epochs, current: Epochs): boolea
   return unchanged.length > current.length / 2
 }
 
+/** True if a majority has promised `epoch`, and no JournalNode that has answered a higher one. */
+export function isNewestAtMajority(epoch: number, current: Epochs): boolean {
+  return majorityEpoch(current) === epoch && current.every(one => one === null || one <= epoch)
+}
+
 /**
  * Returns the epoch that a majority has promised, if it is certainly above the NameNode's own.
  *

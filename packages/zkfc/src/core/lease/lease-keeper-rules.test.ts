@@ -200,6 +200,32 @@ describe('freezing in time', () => {
     })
   })
 
+  describe('an activation without ZooKeeper', () => {
+    const winning = () => new DrivenKeeper().reports('standby').role({ stage: 'activating' })
+    const offered = () => winning().until(10).epochs(5).recorded().written(OWN)
+    const activate = keeper => keeper.activates().until(2000).isAnswered({ ok: true })
+
+    test('the JournalNodes renew the lease if they show the very next epoch', () => {
+      const keeper = activate(offered().answers('standby')).epochs(6)
+      expect(keeper.last('recordLease').record.epochs).toEqual([6, 6, null])
+      expect(keeper.until(3000).epochs(6).frozenMs()).toBe(6500)
+    })
+
+    test.each([
+      ['a later epoch', () => activate(offered().answers('standby')).epochs(7)],
+      [
+        'the next epoch, but the NameNode may have had the last one',
+        () => activate(offered()).epochs(6),
+      ],
+      [
+        'the next epoch before the activation has ended',
+        () => offered().answers('standby').activates().until(2000).epochs(6),
+      ],
+    ])('the lease runs out if they show %s', (_, reach) => {
+      expect(reach().frozenMs()).toBe(3510)
+    })
+  })
+
   test('the epochs are probed as soon as the NameNode has become active', () => {
     const keeper = leased().forget().activates().until(300).isAnswered({ ok: true })
     expect(keeper.times('askEpochs')).toEqual([300])
