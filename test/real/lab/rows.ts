@@ -65,7 +65,7 @@ const LATE_CONTROLLERS = {
   restarted: ['kill zkfc1; until-exited zkfc1; undo kill zkfc1', 'for 12s: wait'],
 }
 
-/** No NameNode may end unless the cut lasts until the session has expired. */
+/** No NameNode may end unless the cut lasts until the session can expire, after 9 to 10 s. */
 function limitsOfLateController(how: string, seconds: number): string {
   if (seconds > 10) return 'failover=required'
   if (seconds === 10) return 'failover=allowed'
