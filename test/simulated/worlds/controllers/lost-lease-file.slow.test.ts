@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Cluster } from './cluster.ts'
+import { watchdogsOn } from './watchdog.ts'
 
 /* The active NameNode rejects all calls for 25 s, and its controller restarts without its files. */
 
@@ -27,7 +28,14 @@ test('a controller withdraws the lease that it cannot keep, so no second NameNod
   expect(cluster.activeNameNodes()).toEqual(['nn1'])
 })
 
-test('if the host was cut off before that, the old NameNode is active until it takes calls again', async () => {
+test('if the host was cut off before that, the old watchdog freezes the NameNode', async () => {
+  cluster.cutOff(['nn1'])
+  await cluster.sim.runUntil(() => cluster.activeNameNodes().includes('nn2'))
+  expect(cluster.nameNodes.get('nn1').process.frozen).toBe(true)
+})
+
+test('if the watchdog has died too, the old NameNode is active until it takes calls again', async () => {
+  for (const watchdog of watchdogsOn(cluster.sim.host('nn1'))) watchdog.kill()
   const heal = cluster.cutOff(['nn1'])
   await cluster.sim.runUntil(() => cluster.activeNameNodes().length === 2)
   heal()
