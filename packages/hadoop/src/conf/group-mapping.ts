@@ -76,6 +76,6 @@ export function describeUnfollowedMapping(conf: Configuration): string | undefin
   if (blocking.length === 0) return instead
   return (
     `${instead}. This host may not know all members of a blocked group. So where a group is blocked, Baton admits only its own user, ` +
-    `the daemons' Kerberos principals and the users in ${GROUP_KEYS.overrides.key}. List the NameNodes' user and the administrators in that key`
+    `the cluster's daemons and the users in ${GROUP_KEYS.overrides.key}. List the NameNodes' user and the administrators in that key`
   )
 }

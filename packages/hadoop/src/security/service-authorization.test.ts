@@ -141,6 +141,24 @@ describe('a blocked group', () => {
     expect((await ask({ ...BLOCKED, ...LDAP, ...kerberos }, QJOURNAL, caller)).told).toBeUndefined()
   })
 
+  const ON_NN1 = { 'dfs.namenode.rpc-address.c.nn1': 'NN1.example:8020' }
+  const KERBEROS = { 'hadoop.security.authentication': 'kerberos' }
+
+  test.each([
+    [QJOURNAL, { user: 'hadoop' }, true],
+    [QJOURNAL, { user: 'hadoop', principal: NN }, true],
+    [QJOURNAL, { user: 'hadoop', host: '10.0.0.7' }, false],
+    [QJOURNAL, { user: 'alice', principal: 'alice@EXAMPLE.TEST' }, false],
+    [QJOURNAL, { user: 'gina' }, false],
+    [ZKFC, { user: 'hadoop' }, false],
+  ])(
+    'of LDAP keeps out no NameNode that runs as another user: %s %j',
+    async (protocol, caller, isAdmitted) => {
+      const entries = { ...BLOCKED, ...LDAP, ...ON_NN1, ...(caller.principal && KERBEROS) }
+      expect((await ask(entries, protocol, caller)).told === undefined).toBe(isAdmitted)
+    },
+  )
+
   test('is the only reason to refuse a user whom this host has in a listed group of LDAP', async () => {
     const acl = {
       'security.zkfc.protocol.acl': ' ops',

@@ -27,6 +27,7 @@ interface Policy {
   readonly acl: string
   /** The key that names the only principal that may call this protocol when Kerberos is on. */
   readonly client?: string
+  readonly isForNameNodes?: boolean
 }
 
 const ZKFC: Policy = { acl: 'security.zkfc.protocol.acl' }
@@ -37,6 +38,7 @@ const POLICIES: Readonly<Record<string, Policy>> = {
   [QJournalProtocol.name]: {
     acl: 'security.qjournal.service.protocol.acl',
     client: 'dfs.namenode.kerberos.principal',
+    isForNameNodes: true,
   },
   [InterQJournalProtocol.name]: {
     acl: 'security.interqjournal.service.protocol.acl',
@@ -45,6 +47,7 @@ const POLICIES: Readonly<Record<string, Policy>> = {
 }
 const DEFAULT = 'security.service.authorization.default'
 const EVERYBODY = '*'
+const NAMENODE_ADDRESS = /^dfs\.namenode\.(?:service)?rpc-address/
 /** How long one of the cluster's daemons waits to learn whether it is in a blocked group. */
 const DAEMON_WAIT_MS = 5_000
 /**
@@ -63,6 +66,8 @@ interface Rule {
   readonly blockedUsers: AccessList
   readonly hosts: MachineList
   readonly blockedHosts: MachineList
+  /** The hosts of the NameNodes, if the protocol is meant for them. */
+  readonly nameNodeHosts: readonly string[]
 }
 
 /** Rejects with a `ServiceException` if the caller may not use the protocol. */
@@ -101,7 +106,7 @@ export function serviceAuthorization(options: Options): Authorize | undefined {
   }
 }
 
-function readRule({ acl, client }: Policy, { conf, groups }: Options): Rule {
+function readRule({ acl, client, isForNameNodes }: Policy, { conf, groups }: Options): Rule {
   const list = (key: string, otherwise: string, fallback: string): AccessList =>
     new AccessList(conf.get(key) ?? conf.get(otherwise) ?? fallback, groups)
   const machines = (suffix: string, fallback: string): MachineList => {
@@ -116,7 +121,15 @@ function readRule({ acl, client }: Policy, { conf, groups }: Options): Rule {
     blockedUsers: list(`${acl}.blocked`, `${DEFAULT}.acl.blocked`, ''),
     hosts: machines('', EVERYBODY),
     blockedHosts: machines('.blocked', ''),
+    nameNodeHosts: isForNameNodes === true ? listNameNodeHosts(conf) : [],
   }
+}
+
+/** Skips a malformed address, because a JournalNode does not depend on these keys. */
+function listNameNodeHosts(conf: Configuration): readonly string[] {
+  return [...conf.keys()]
+    .filter(key => NAMENODE_ADDRESS.test(key))
+    .flatMap(key => /([\w.-]+):\d+$/.exec(conf.getTrimmed(key) ?? '')?.[1]?.toLowerCase() ?? [])
 }
 
 interface Refusal {
@@ -168,16 +181,32 @@ async function checkCaller(
 async function judgeUser(
   rule: Rule,
   caller: CallContext,
-  { runtime, ownUser }: Options,
+  options: Options,
 ): Promise<'admitted' | 'denied' | 'mayBeBlocked'> {
   const user = listedName(caller.user, caller)
   if ((await rule.users.has(user)) !== true) return 'denied'
-  const isDaemon =
-    rule.client !== undefined || (ownUser !== undefined && user === listedName(ownUser, caller))
   const asked = rule.blockedUsers.has(user)
-  const isBlocked = await (isDaemon ? within(runtime.clock, DAEMON_WAIT_MS, asked) : asked)
-  if (isBlocked === undefined) return isDaemon ? 'admitted' : 'mayBeBlocked'
+  const isUnknown = (await within(options.runtime.clock, DAEMON_WAIT_MS, asked)) === undefined
+  if (isUnknown && (await isDaemon(rule, caller, options))) return 'admitted'
+  const isBlocked = await asked
+  if (isBlocked === undefined) return 'mayBeBlocked'
   return isBlocked ? 'denied' : 'admitted'
+}
+
+/**
+ * A NameNode may run as another user than its JournalNodes, so it is also recognized by its host.
+ * Without Kerberos, that opens nothing: any caller could claim to be this daemon's own user.
+ */
+async function isDaemon(
+  { client, nameNodeHosts }: Rule,
+  caller: CallContext,
+  { runtime, ownUser }: Options,
+): Promise<boolean> {
+  const { user, principal, remote } = caller
+  if (client !== undefined) return true
+  if (ownUser !== undefined && listedName(user, caller) === listedName(ownUser, caller)) return true
+  if (principal !== undefined) return nameNodeHosts.some(host => principal.includes(`/${host}@`))
+  return new MachineList(nameNodeHosts.join(',')).has(remote.host, runtime.network)
 }
 
 /**
