@@ -492,6 +492,7 @@ export class QuorumPeer {
     this.#attempts = undefined
     this.#countUnavailability(role.name)
     this.#lists.onServing()
+    this.#standAside.onServing()
     const vote = {
       leader: this.#leader,
       zxid: this.#context.log.lastLoggedZxid,

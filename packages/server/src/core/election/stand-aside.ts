@@ -23,6 +23,11 @@ export class StandAside {
     this.#untilMs = -Infinity
   }
 
+  /** Forgets a single failed round, which says nothing about an election on another day. */
+  onServing(): void {
+    if (this.#failedRounds < FAILED_ROUNDS_MIN) this.#failedRounds = 0
+  }
+
   onLooking(): void {
     this.#isReached = false
   }
