@@ -11,6 +11,7 @@ const DAY_MS = 86_400_000
 const DATES = { valid: [-10, 10], expired: [-20, -10], 'not yet valid': [10, 20] }
 const SERVER_ONLY = { name: 'extKeyUsage', serverAuth: true }
 const CLIENT_ONLY = { name: 'extKeyUsage', clientAuth: true }
+const SIGNS_CERTIFICATES = { name: 'keyUsage', keyCertSign: true }
 const UNKNOWN_CRITICAL = { id: '1.3.6.1.4.1.55555.1', critical: true, value: '\x05\x00' }
 const NAMES = {
   name: 'subjectAltName',
@@ -31,7 +32,10 @@ function keyOf(name) {
   return keys.get(name)
 }
 
-/** Makes a certificate without key identifiers. It is self-signed unless `by` is its issuer. */
+/**
+ * Makes a certificate without key identifiers. It is self-signed unless `by` is its issuer, and has
+ * version 1 unless it has `extensions`.
+ */
 function issue(name, { key = name, by, dates = 'valid', extensions, digest = 'sha256' }) {
   const own = pki.privateKeyFromPem(keyOf(key))
   const certificate = pki.createCertificate()
@@ -41,7 +45,8 @@ function issue(name, { key = name, by, dates = 'valid', extensions, digest = 'sh
   certificate.validity = { notBefore, notAfter }
   certificate.setSubject([{ shortName: 'CN', value: name }])
   certificate.setIssuer([{ shortName: 'CN', value: by?.name ?? name }])
-  certificate.setExtensions(extensions.map(one => ({ ...one })))
+  if (extensions === undefined) certificate.version = 0
+  else certificate.setExtensions(extensions.map(one => ({ ...one })))
   // The library's own RSA would take seconds for the whole table.
   const signature = () => {
     const signed = Buffer.from(asn1.toDer(certificate.tbsCertificate).getBytes(), 'latin1')
@@ -136,6 +141,13 @@ export const TRUST_TABLE = [
     NEVER,
     [peer({ by: root, more: [UNKNOWN_CRITICAL] })],
     BOTH_ROOTS,
+  ),
+  row('an expired root of version 1', BOTH, [ofRoot], [issue('root', { dates: 'expired' })]),
+  row(
+    'an expired root without basic constraints',
+    NEVER,
+    [ofRoot],
+    [issue('root', { dates: 'expired', extensions: [SIGNS_CERTIFICATES] })],
   ),
   row('a signature with MD5', NEVER, [peer({ by: root, digest: 'md5' })], BOTH_ROOTS),
 ]

@@ -24,6 +24,9 @@ const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 // oxlint-disable-next-line no-control-regex -- these are the tags and lengths of DER
 const VALIDITY =
   /(\x30[\x1e\x20\x22](?:\x17\x0d|\x18\x0f))(\d{12,14})(Z\x17\x0d|Z\x18\x0f)(\d{12,14})Z/
+/** The field `version` follows the heads of two sequences in DER. Version 1 leaves it out. */
+// oxlint-disable-next-line no-control-regex -- these are the tags and lengths of DER
+const VERSION_3 = /^.{6,8}\xa0\x03\x02\x01\x02/s
 
 class TrustStore {
   readonly #options: TlsOptions
@@ -49,7 +52,7 @@ class TrustStore {
     if (this.#certificates.some(({ raw }) => raw.equals(own.raw))) return undefined
     const whole = chain.length > 1 ? chain : (this.#chains.get(own.fingerprint256) ?? chain)
     let lastError = error
-    for (const authority of this.signersOf(whole)) {
+    for (const authority of this.signersOf(whole).filter(isAuthority)) {
       // OpenSSL never looks for the issuer of a self-signed certificate. If an authority has renewed
       // its own certificate with the same key, the new one takes its place, with its real dates.
       const isRenewal = authority.ca && authority.publicKey.equals(own.publicKey)
@@ -135,6 +138,11 @@ function parseCertificates(texts: readonly string[]): X509Certificate[] {
 /** True if `authority` has signed a certificate in `chain`. That does not make the chain valid. */
 function hasSigned(authority: X509Certificate, chain: readonly X509Certificate[]): boolean {
   return chain.some(one => one.checkIssued(authority) && one.verify(authority.publicKey))
+}
+
+/** Java needs basic constraints in a certificate of version 3. OpenSSL is content with a key usage. */
+function isAuthority({ ca, raw }: X509Certificate): boolean {
+  return ca || !VERSION_3.test(raw.toString('latin1'))
 }
 
 function chainOf(socket: TLSSocket): X509Certificate[] {
