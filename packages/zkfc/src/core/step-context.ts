@@ -26,8 +26,6 @@ export class StepContext {
   suspendedMs = 0
   /** True if another standby should get the first chance to take a released lock. */
   isOutranked = false
-  /** The name of a JournalNode that our NameNode could not resolve, according to the last survey. */
-  unresolvedName: string | undefined
   readonly #effects = new Effects<Effect>()
   private lastId = 0
   /** The end of the last stall or suspension. Undefined before the first input. */

@@ -124,29 +124,19 @@ test.each([
   },
 )
 
-test.each([
-  ['until the name resolves again', ['nn1', 'nn2'], 15_000, 'nn2', [15_000, 17_000]],
-  ['for at most 40 s', ['nn1', 'nn2'], Infinity, undefined, [40_000, 42_000]],
-  ['and lets another one take over', ['nn1', 'nn2', 'nn3'], Infinity, 'nn3', [0, 3_000]],
-])(
-  "if the active NameNode exits while a JournalNode's name does not resolve, a standby waits %s",
-  async (_, nodes, lostMs, successor, [minMs, maxMs]) => {
-    const options = { seed: 'names', nodes, first: 'nn1', isQuiet: true, fencing: 'proven' }
-    const cluster = new TakeoverCluster(options)
-    const { sim } = cluster
-    await cluster.start()
-    await sim.runFor(5_000)
-    HINDRANCES.journalNameLost(cluster, 'nn2')
-    await sim.runFor(11_000)
-    const { process } = cluster.nameNodes.get('nn2')
-    const failedMs = sim.now
-    if (lostMs < Infinity) sim.schedule(failedMs + lostMs, () => cluster.lostNames.clear())
-    HINDRANCES.nameNodeDown(cluster, 'nn1')
-    await sim.runUntil(() => !process.alive || cluster.activeNameNodes().length > 0)
-    const found = process.alive ? cluster.activeNameNodes()[0] : undefined
-    cluster.dispose()
-    expect(found).toBe(successor)
-    expect(sim.now - failedMs).toBeGreaterThan(minMs)
-    expect(sim.now - failedMs).toBeLessThan(maxMs)
-  },
-)
+test('the takeover from a NameNode that has exited waits for no name, because the JVM may know it', async () => {
+  const cluster = new TakeoverCluster({
+    ...{ seed: 'names', nodes: ['nn1', 'nn2'], first: 'nn1', isQuiet: true },
+    fencing: 'proven',
+  })
+  const { sim } = cluster
+  await cluster.start()
+  cluster.areNamesCached = true
+  HINDRANCES.journalNameLost(cluster, 'nn2')
+  await sim.runFor(15_000)
+  const failedMs = sim.now
+  HINDRANCES.nameNodeDown(cluster, 'nn1')
+  await sim.runUntil(() => cluster.activeNameNodes().includes('nn2'))
+  cluster.dispose()
+  expect(sim.now - failedMs).toBeLessThan(3_000)
+})

@@ -25,6 +25,8 @@ export const FENCINGS = {
 export class TakeoverCluster extends Cluster {
   /** The JournalNode whose name does not resolve, by the host on which it does not. */
   lostNames = new Map()
+  /** True if the NameNodes' JVMs still have the lost names in their caches. */
+  areNamesCached = false
   /** The NameNode that is missing from the configuration, by the host on which it is missing. */
   unknownIds = new Map()
   /** The ids of the NameNodes that have been put into safe mode. */
@@ -73,7 +75,7 @@ export class TakeoverCluster extends Cluster {
     super.observe(seen)
     if (seen.kind === 'nameNodeSignalled' && seen.signal === 'kill') this.killed.add(seen.pid)
     const isActivated = seen.kind === 'transitionReceived' && seen.call === 'transitionToActive'
-    if (!isActivated || !this.lostNames.has(seen.node)) return
+    if (!isActivated || this.areNamesCached || !this.lostNames.has(seen.node)) return
     this.sim.schedule(this.sim.now, () => this.nameNodes.get(seen.node).process?.kill())
   }
 

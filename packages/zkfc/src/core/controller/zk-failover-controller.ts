@@ -19,7 +19,6 @@ import type { EndedCall } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import { StepContext } from '../step-context.ts'
 import { EditLogRoller } from '../survey/edit-log-roller.ts'
-import { JournalNameWatch } from '../survey/journal-name-watch.ts'
 import { ReadinessWatch } from '../survey/readiness-watch.ts'
 import { RefusalWatch } from '../survey/refusal-watch.ts'
 import { SafeModePause } from '../survey/safe-mode-pause.ts'
@@ -76,7 +75,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #cedes: CedeRequests
   readonly #surveys = new Surveys(this.#context)
   readonly #refusals: RefusalWatch
-  readonly #journalNames: JournalNameWatch
   readonly #roller: EditLogRoller
   readonly #stopGuard: StopGuard
   readonly #safeModePause: SafeModePause
@@ -137,7 +135,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
     const forHandovers = { context, surveys, successors, cedes: this.#cedes }
     this.readiness = new ReadinessWatch(settings, forHandovers)
     this.#standstill = new StandstillHandover(settings, { ...forHandovers, watch: health.watch })
-    this.#journalNames = new JournalNameWatch(context, surveys)
     this.#roller = new EditLogRoller(context, surveys)
     this.#stopGuard = new StopGuard(settings.local.namenodeId, { context, surveys, pauses })
     this.#safeModePause = new SafeModePause(ids.own, { context, surveys, pauses, nameNode })
@@ -270,7 +267,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.health.begin()
       case 'beginSurveys':
         this.#refusals.begin()
-        this.#journalNames.askLater()
         this.#safeModePause.begin()
         if (this.#settings.rollsEdits) this.#roller.askLater(this.#standing)
         return this.readiness.begin(this.#standing, input.hasMetrics)
@@ -389,9 +385,6 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#standstill.onSurveyed(input, this.#mayResign)
       case 'duringStandstill':
         return this.#standstill.onEarlyAnswer(input)
-      case 'journalNames':
-        if (this.#journalNames.onSurveyed(facts)) this.election.retryNow()
-        return
       case 'refusal':
         this.#refusals.onSurveyed(input)
         return this.#candidacy.onRefusalsKnown(facts)

@@ -6,8 +6,6 @@ import type { StepContext } from '../step-context.ts'
 export interface Failure {
   readonly text: string
   readonly failure?: FailureKind
-  /** The time of the next attempt, if the backoff does not choose it. */
-  readonly nextMs?: number
 }
 
 /** An attempt to make our NameNode active that has failed. */
@@ -73,10 +71,9 @@ const FORGOTTEN_AFTER = 2
 export function scheduleRetry(
   context: StepContext,
   backoff: RetryBackoff,
-  { text, failure, nextMs, startedMs }: Failure & { readonly startedMs: number },
+  { text, failure, startedMs }: Failure & { readonly startedMs: number },
 ): FailedAttempt {
-  const { failures, isNew, ...chosen } = backoff.onFailure(text, startedMs, context.now)
-  const delayMs = nextMs === undefined ? chosen.delayMs : Math.ceil(nextMs - context.now)
+  const { failures, isNew, delayMs } = backoff.onFailure(text, startedMs, context.now)
   // If the same failure happens again, its message is not reported a second time. The scheduled
   // retry is reported every time.
   if (isNew) context.event({ kind: 'decision', text, ...(failure && { failure }) })

@@ -109,7 +109,6 @@ export type Purpose =
   | 'standstill'
   | 'duringStandstill'
   | 'refusal'
-  | 'journalNames'
 
 export interface Surveyed {
   readonly kind: 'surveyed'
