@@ -41,6 +41,7 @@ set -m
   done
   exec -- "$@"
 } &
+exec 2>&- # bash would print the lines above if a signal kills the child
 set +m
 wait $!
 echo "exited $?" >&3`

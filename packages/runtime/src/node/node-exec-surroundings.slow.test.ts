@@ -171,6 +171,16 @@ test.runIf(mayMount)('a script runs without /proc, and the log says what it lack
   expect(lines).toEqual(expect.arrayContaining(['in', expect.stringMatching(/proc is unusable/)]))
 })
 
+test.runIf(mayMount)("without /proc, a killed script's output has no report by bash", async () => {
+  const code = `
+    const { execSync } = await import('node:child_process')
+    execSync('mount -t tmpfs none /proc')
+    print(await run('kill -KILL $$'))`
+  const { exitCode, stderr } = await inOwnProcess('exec unshare -m "$@"', code)
+  expect(exitCode).toBe(137)
+  expect(stderr).not.toContain('baton_answer')
+})
+
 test('with any number of free descriptors, a script runs with pipes or fails and says why', async () => {
   const code = `
     await run('true')
