@@ -120,16 +120,15 @@ function isPausedOnlyForBlocks(pauses: readonly Pause[], { id }: NameNodeStatus)
 }
 
 function checkPause(pauses: readonly Pause[], endsPause: boolean): Check {
-  const name = 'pause'
-  if (endsPause) return { name, value: 'ends, because of --force', isOk: null }
+  if (endsPause) return { name: 'pause', value: 'ends, because of --force', isOk: null }
   const pause = pauses.find(({ hasFutureBlocks }) => hasFutureBlocks) ?? pauses[0]
-  if (pause === undefined) return { name, value: 'none', isOk: true }
+  if (pause === undefined) return { name: 'pause', value: 'none', isOk: true }
   const end = pause.hasFutureBlocks
     ? 'It ends with the protection of safe mode'
     : causeOfPause(pause) === 'safeMode'
       ? `Start the controller of ${pause.namenodeId} to end it`
       : `End it with ${cmd`baton resume`}`
-  return { name, value: `by ${pause.owner}: ${pause.reason}. ${end}`, isOk: false }
+  return { name: 'pause', value: `by ${pause.owner}: ${pause.reason}. ${end}`, isOk: false }
 }
 
 /**
