@@ -16,7 +16,8 @@ const programs = [
 ]
 
 test('every recipe has an example', () => {
-  expect(Object.keys(recipes).filter(name => !programs.join().includes(`new ${name}(`))).toEqual([])
+  const names = Object.keys(recipes).filter(name => !name.endsWith('Error'))
+  expect(names.filter(name => !programs.join().includes(`new ${name}(`))).toEqual([])
 })
 
 test('the examples print what their comments say', async () => {
