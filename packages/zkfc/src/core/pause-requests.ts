@@ -14,7 +14,7 @@ export interface Pause {
    */
   readonly hasFutureBlocks?: true
   /** An operator's pause of the same NameNode, which goes on when the `cause` is over. Since 0.12. */
-  readonly covered?: Pause
+  readonly covered?: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'sinceMs' | 'untilMs'>
   /** The user who requested the pause. */
   readonly owner: string
   readonly sinceMs: number
