@@ -85,6 +85,8 @@ test.each([
 /** Prints one line for each property of the shell that has started it. */
 const PROBE = `#!/bin/bash
 shell=/proc/$PPID
+# The shell holds one more descriptor until it has started the whole pipeline, and waits.
+until grep -q '^State:.S' $shell/status; do :; done
 for file in $shell/fd/[0-9]; do echo "descriptor \${file##*/} $(stat -L -c %F "$file")"; done
 echo "descriptors of the script" $(ls /proc/self/fd)
 echo "input $(wc -c </dev/stdin)"
