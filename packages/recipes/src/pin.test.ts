@@ -7,7 +7,7 @@ import * as recipes from './index.ts'
 const CLEANUP_MS = 1_000
 
 async function inWorld(program) {
-  const world = new World(1, ['zk'], undefined, QUICK_CLEANUP)
+  const world = new World(1, ['zk'], undefined, `${QUICK_CLEANUP}enforceQuota=true\n`)
   world.run('a', (zk, wait) => program({ zk, wait, world }))
   await world.end()
 }
@@ -90,6 +90,17 @@ test('a program that may write a znode but not create children still writes', ()
     const acl = [{ perms: Perms.read | Perms.write, id: { scheme: 'world', id: 'anyone' } }]
     await zk.create('/it', '', { acl })
     expect((await new recipes.DistributedAtomicLong(zk, '/it').increment()).after).toBe(1n)
+  }))
+
+test('a consumer empties a queue that has reached its hard quota', () =>
+  inWorld(async ({ zk }) => {
+    await zk.create('/jobs', '')
+    await zk.create('/jobs/qn-', 'item', CreateMode.persistentSequential)
+    await zk.create('/zookeeper/quota/jobs', '')
+    const limits = 'count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=2'
+    await zk.create('/zookeeper/quota/jobs/zookeeper_limits', limits)
+    await zk.create('/zookeeper/quota/jobs/zookeeper_stats', 'count=0,bytes=0')
+    expect(String(await new recipes.SimpleDistributedQueue(zk, '/jobs').take())).toBe('item')
   }))
 
 test('an election, a group and service discovery do not list the pin', () =>

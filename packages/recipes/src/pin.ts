@@ -40,8 +40,10 @@ export async function pin(
     await orAbort(signal, keepTrying(zk, create))
   } catch (error) {
     if (isCode(error, 'noNode')) return undefined
-    // An ACL that forbids children to a writer is an operator's, who has created the znode too.
-    if (!isCode(error, 'nodeExists', 'noAuth', 'noChildrenForEphemerals')) throw error
+    // An ACL or a quota that forbids the pin is an operator's, and must not stop the recipe. The
+    // consumers of a full queue, for example, are the only ones who can make room.
+    const isForbidden = isCode(error, 'noAuth', 'quotaExceeded', 'noChildrenForEphemerals')
+    if (!isForbidden && !isCode(error, 'nodeExists')) throw error
   }
   return statOf(zk, path, signal)
 }
