@@ -13,6 +13,8 @@ import type { LockMethod, LockRequest } from './lock-calls.ts'
 import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
 import { checkRecipe } from './report.ts'
+import { runInScopes } from './scope.ts'
+import type { Scope } from './scope.ts'
 
 export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
@@ -67,7 +69,13 @@ export class InterProcessMultiLock {
         options,
         async (signal, mayWait) => {
           const each = mayWait ? { signal } : { signal, timeoutMs: 0 }
-          for (const request of requests) leases.push(await request.grant(each))
+          let earlier: readonly Scope[] = []
+          for (const request of requests) {
+            // An inner call would otherwise wait for its own turn at a lock that it names twice.
+            const scopes = request.isInner ? earlier : []
+            leases.push(await runInScopes(scopes, () => request.grant(each)))
+            earlier = [...earlier, ...request.scopes]
+          }
         },
       )
     } catch (error) {

@@ -10,6 +10,9 @@ import type { Holding } from './scope.ts'
 import { acquireInQueue, releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
+/** An inner call that waits this long for its turn is logged, once for each lock. */
+const LONG_WAIT_MS = 60_000
+
 export interface LockOptions {
   /** Data to store in the holder's znode, so that operators can see who holds the lock. */
   readonly data?: Data | string
@@ -38,6 +41,7 @@ export class QueueLock implements InterProcessLock {
   protected readonly zk: ZooKeeper
   /** @internal */
   protected readonly queue: WaitQueue
+  #hasReportedWait = false
 
   /** @internal */
   constructor(zk: ZooKeeper, queue: WaitQueue) {
@@ -107,6 +111,7 @@ export class QueueLock implements InterProcessLock {
     // The share keeps the znode if the outer call ends while this one waits.
     const lease = outer.lease.share()
     let endTurn = (): void => {}
+    const cancelReport = this.zk.runtime.clock.after(LONG_WAIT_MS, () => this.#reportLongWait())
     try {
       if (!mayWait && !outer.turns.isFree(this.isShared)) throw notFree(this.queue.directory)
       endTurn = await outer.turns.take(signal, this.isShared)
@@ -116,7 +121,21 @@ export class QueueLock implements InterProcessLock {
       endTurn()
       releaseInBackground(this.zk, lease)
       throw error
+    } finally {
+      cancelReport()
     }
+  }
+
+  /** Inner calls that wait for each other block every program that needs this lock. */
+  #reportLongWait(): void {
+    if (this.#hasReportedWait) return
+    this.#hasReportedWait = true
+    this.zk.runtime.logger.error(
+      {},
+      `a call inside run of the lock ${this.queue.directory} has waited ${LONG_WAIT_MS / 1000} s for ` +
+        'another inner call. If that one waits for it, or is an acquire whose lease its caller has got ' +
+        'from another function, the wait never ends. Nest such calls with run',
+    )
   }
 
   /** @internal */

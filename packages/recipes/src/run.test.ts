@@ -1,8 +1,9 @@
 /** Tests what `run` guarantees for inner calls, and if its lock is lost. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { LOCKS } from '../test/contract-table.ts'
 import { SESSION_TIMEOUT_MS, World } from '../test/world.ts'
-import { InterProcessMutex, InterProcessReadWriteLock, LockLostError } from './index.ts'
+import { InterProcessMultiLock, InterProcessMutex, InterProcessReadWriteLock } from './index.ts'
+import { LockLostError } from './index.ts'
 
 async function inWorld(program) {
   const world = new World()
@@ -97,6 +98,28 @@ test('readers inside a writer run together, but not with an inner writer, which 
       await reader.release()
     })
     expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w w /w')
+  }))
+
+test("a multi-lock inside a writer's run enters, although its locks share their turns", () =>
+  inWorld(async ({ zk, wait }) => {
+    const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/l')
+    const all = new InterProcessMultiLock(zk, [writeLock, writeLock, readLock])
+    const account = makeAccount(wait)
+    await writeLock.run(() => times(3, () => all.run(account.deposit, { timeoutMs: 5_000 })))
+    expect(account.balance).toBe(3)
+  }))
+
+test('a long wait of inner calls for their turn is logged once', () =>
+  inWorld(async ({ zk, wait }) => {
+    const mutex = new InterProcessMutex(zk, '/l')
+    const logged = vi.spyOn(zk.runtime.logger, 'error')
+    await mutex.run(async () => {
+      const lease = await wait(1).then(() => mutex.acquire())
+      const waiting = times(2, () => mutex.run(() => {}))
+      await wait(61_000)
+      await Promise.all([lease.release(), waiting])
+    })
+    expect(logged.mock.calls).toEqual([[{}, expect.stringContaining('/l has waited 60 s')]])
   }))
 
 describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
