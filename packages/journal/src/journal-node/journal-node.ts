@@ -70,9 +70,7 @@ export class JournalNode {
     })
     registerJournalProtocols(this.rpc, this)
     this.#client = new IpcClient(runtime, { user, ...(kerberos && { logIn: kerberos.logIn }) })
-    const fetch = kerberos
-      ? fetchAfterLogin(options.fetch, this.#client, config.peers)
-      : options.fetch
+    const fetch = kerberos ? fetchAfterLogin(options.fetch, this.#client, config) : options.fetch
     this.#journals = new Journals({ ...options, fetch })
     const parts = {
       runtime,

@@ -1,5 +1,6 @@
 import { InterQJournalProtocol, IpcError, RemoteException, type IpcClient } from '@baton/hadoop'
 import { FetchError, type SegmentFetch } from '../../edit-log/http-get.ts'
+import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalPeers } from './quorum-members.ts'
 
 const FORBIDDEN = 403
@@ -7,21 +8,25 @@ const LOGIN_WITHIN_MS = 2_000
 
 /**
  * Repeats a forbidden download once, after a login at the peers' RPC ports. A peer without an `HTTP/`
- * principal recognizes a host behind NAT only by such a login, and a recovery has none.
+ * principal needs that login if its configuration does not name this host's address, and a recovery
+ * has none.
  */
 export function fetchAfterLogin(
   fetch: SegmentFetch,
   client: Pick<IpcClient, 'call'>,
-  quorums: readonly JournalPeers[],
+  { peers, rpcAddress }: Pick<JournalNodeConfig, 'peers' | 'rpcAddress'>,
 ): SegmentFetch {
   return async (url, limits, onBytes) => {
     try {
       return await fetch(url, limits, onBytes)
     } catch (error) {
       if (!(error instanceof FetchError) || error.status !== FORBIDDEN) throw error
-      const jid = new URL(url).searchParams.get('jid')
-      const quorum = quorums.find(({ journalId }) => journalId === jid)
-      if (quorum === undefined) throw error
+      const { hostname, searchParams } = new URL(url)
+      const journalId = searchParams.get('jid') ?? ''
+      // If the configuration names no peers, they most likely use this JournalNode's RPC port.
+      const source = { host: hostname.replaceAll(/[[\]]/g, ''), port: rpcAddress.port }
+      const guessed = { journalId, nameServiceId: undefined, all: [source] }
+      const quorum = peers.find(one => one.journalId === journalId) ?? guessed
       await logInAt(quorum, client, limits.signal)
       return fetch(url, limits, onBytes)
     }

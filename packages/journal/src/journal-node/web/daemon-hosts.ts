@@ -31,6 +31,11 @@ const REVERSING_MAX = 2
 /** Only one refusal is logged in this time. */
 const QUIET_MS = 60_000
 
+const WITHOUT_PEERS =
+  'this JournalNode has no HTTP/ principal and does not know its peers. It refuses downloads by ' +
+  "JournalNodes of Hadoop or of Baton 0.11, so a NameNode's recovery can fail. Set this key as on " +
+  `the NameNodes, or set ${TRUSTS_USER_NAME.key}=true`
+
 export interface DaemonHostsOptions {
   readonly conf: Configuration
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -67,6 +72,7 @@ export class DaemonHosts {
     this.#services = new Set(valuesOf(DAEMON_PRINCIPAL).map(serviceOf))
     this.#ownIps = new Set(localAddresses.map(normalIp))
     this.#names = new Set(hosts.filter(host => host !== '').map(host => host.toLowerCase()))
+    if (peers.length === 0) conf.warn('dfs.namenode.shared.edits.dir', WITHOUT_PEERS)
     // The addresses must be known before the DNS fails.
     for (const name of this.#names) void this.#lookUp(name)
   }
@@ -106,6 +112,8 @@ export class DaemonHosts {
   #isKnown(ip: string): boolean {
     if (this.#loginIps.has(ip)) return true
     if (this.#ownIps.has(ip)) return this.#sharesHost()
+    // This host's name may lead to 127.0.1.1, which is no interface's address but open to its users.
+    if (isLoopback(ip) && !this.#sharesHost()) return false
     return this.#namedIps.has(ip) || [...this.#ipsOfName.values()].some(ips => ips.includes(ip))
   }
 
