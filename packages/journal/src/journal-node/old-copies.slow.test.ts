@@ -249,3 +249,25 @@ test.each([false, true])('abandoned edits are no conflict (with a restart: %s)',
   expect(cluster.segments('jn1')).toContain(`${OPEN}.superseded`)
   expect(bean('jn1').ConflictFiles).toBe(0)
 })
+
+test.each([
+  ['has no room for a second copy', { code: 'ENOSPC', kinds: ['append'], pathPart: '.part' }],
+  ['has no hard links', { code: 'ENOTSUP', kinds: ['link'] }],
+])('a JournalNode keeps the edits and catches up if its disk %s', async (_, fault) => {
+  const { cluster, sim, has } = await loseEdits()
+  sim.host('jn1').disk.fail(fault)
+  cluster.startNode('jn1')
+  await sim.runFor(1_000)
+  expect(cluster.segments('jn1')).toEqual([finalizedName(1, 3), `${OPEN}.conflict.1`])
+  expect(has('jn1', `${OPEN}.conflict.1`, 8)).toBe(true)
+})
+
+test('a copy that fails leaves the segment as it was, and takes no space', async () => {
+  const { cluster, sim, has } = await loseEdits()
+  sim.host('jn1').disk.fail({ code: 'ENOTSUP', kinds: ['link'] })
+  sim.host('jn1').disk.fail({ code: 'ENOSPC', kinds: ['append'], pathPart: '.part' })
+  cluster.startNode('jn1')
+  await sim.runFor(1_000)
+  expect(cluster.files('jn1').filter(name => name.startsWith('edits'))).toEqual([OPEN])
+  expect(has('jn1', OPEN, 8)).toBe(true)
+})

@@ -12,7 +12,6 @@
  * last and marks this), and neither an undo nor a rollback lowers the promised epoch.
  */
 import type { StorageInfo } from '@baton/hadoop'
-import { DiskError } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {
   COMMITTED_FILE,
@@ -111,23 +110,12 @@ export class JournalUpgrade {
     for (const name of await disk.list(previous)) {
       // As in Hadoop, this includes an operator's files, which so outlive the finalization.
       if (!name.startsWith('edits')) continue
-      await this.#link(`${previous}/${name}`, this.#directory.path(name))
+      await this.#directory.linkOrCopy(`${previous}/${name}`, this.#directory.path(name))
     }
     await this.#directory.syncNames(current)
     await this.#copyMissing(previous)
     const promised = (await this.#directory.readEpoch(`${previous}/${PROMISED_FILE}`)) ?? 0
     await this.#directory.replace(this.#directory.path(PROMISED_FILE), encodeEpoch(promised))
-  }
-
-  /** Linux refuses a link to a file of another user without write access, so that file is copied. */
-  async #link(from: string, to: string): Promise<void> {
-    try {
-      await this.#directory.disk.link(from, to)
-    } catch (error) {
-      if (!(error instanceof DiskError) || error.code !== 'EPERM') throw error
-      const isFile = (await this.#directory.disk.stat(from))?.isDirectory === false
-      if (isFile) await this.#directory.copy(from, to)
-    }
   }
 
   async upgrade(info: StorageInfo, wallTimeMs: number): Promise<void> {

@@ -15,6 +15,8 @@ import {
 import { decodeVersion } from './version-file.ts'
 
 const COPY_BYTES = 1024 * 1024
+/** The file is another user's and not writable, or the file system has no hard links. */
+const NO_LINK: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'ENOSYS'])
 const SMALL_FILE_BYTES_MAX = 64 * 1024
 const ABSENT_FILE = '.baton-never-creates-this-file'
 
@@ -140,6 +142,16 @@ export class JournalDirectory {
         }
       }),
     )
+  }
+
+  /** Gives a file a second name. Where Linux refuses that, the file is copied. A directory is skipped. */
+  async linkOrCopy(from: string, to: string): Promise<void> {
+    try {
+      await this.disk.link(from, to)
+    } catch (error) {
+      if (!(error instanceof DiskError) || !NO_LINK.has(error.code)) throw error
+      if ((await this.disk.stat(from))?.isDirectory === false) await this.copy(from, to)
+    }
   }
 
   /** Syncs a directory, which makes its entries durable. */
