@@ -1,5 +1,5 @@
 import { CoreRunner, isSilence, NetworkError, unreachable } from '@baton/runtime'
-import type { Clock, Network } from '@baton/runtime'
+import type { Address, Clock, Network } from '@baton/runtime'
 import { Watchdog, WATCHDOG_SILENCE_MS } from '../core/lease/watchdog.ts'
 import type { WatchdogEffect, WatchdogFreeze, WatchdogOrder } from '../core/lease/watchdog.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
@@ -20,6 +20,11 @@ export interface WatchdogIo {
 export interface RunningWatchdog {
   onOrder(order: WatchdogOrder): void
   onControllerEnded(): void
+}
+
+/** Many sites disable IPv6. An IPv6 address then has no route, and the host's other addresses decide. */
+function lacksIpv6({ code }: NetworkError, { host }: Address): boolean {
+  return host.includes(':') && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')
 }
 
 /** Runs the watchdog's core in the watchdog's own process. It uses no disk and no name server. */
@@ -58,7 +63,8 @@ export function runWatchdog(io: WatchdogIo): RunningWatchdog {
       runner.step({ kind: 'answered', target, isAccepted: true })
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      if (!isSilence(error)) runner.step({ kind: 'answered', target, isAccepted: false })
+      if (isSilence(error) || lacksIpv6(error, address)) return
+      runner.step({ kind: 'answered', target, isAccepted: false })
     }
   }
 
