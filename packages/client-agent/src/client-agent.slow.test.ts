@@ -1,4 +1,5 @@
 import { ClientProtocol, implement, IpcClient, IpcServer, ServiceException } from '@baton/hadoop'
+import { ProtocolMetaInfo } from '@baton/hadoop'
 import { NetworkError, RepeatedWarnings } from '@baton/runtime'
 import { SimRandom, Simulation } from '@baton/simulation'
 import { describe, expect, test } from 'vitest'
@@ -7,7 +8,10 @@ import { startClientAgent } from './client-agent.ts'
 const PORT = 8020
 
 /** The agent on the host `app`, with scripted NameNodes and a scripted table of sockets. */
-async function world(states, { isDryRun = false, daemonUids = [], errorCode = '' } = {}) {
+async function world(
+  states,
+  { isDryRun = false, daemonUids = [], errorCode = '', areRouters = false } = {},
+) {
   const sim = new Simulation({ seed: 1 })
   const lines = []
   sim.onLog = ({ message }) => void lines.push(message)
@@ -27,6 +31,7 @@ async function world(states, { isDryRun = false, daemonUids = [], errorCode = ''
         getHAServiceState: answer(ClientProtocol.getHAServiceState, () => node.state),
         setSafeMode: answer(ClientProtocol.setSafeMode, () => ({ result: node.isInSafeMode })),
       })
+      server.register(ProtocolMetaInfo.name, listProtocols(areRouters))
       await server.listen()
     })
   }
@@ -44,7 +49,8 @@ async function world(states, { isDryRun = false, daemonUids = [], errorCode = ''
   }
   const sockets = {
     connectedTo: () => [...open].map(socket => ({ ...socket })),
-    uidsListeningOn: () => new Set(daemonUids),
+    listeningOn: () =>
+      daemonUids.map(uid => ({ cookie: 0n, uid, local: { host: '0.0.0.0', port: 8485 } })),
     destroy: listed => open.delete([...open].find(each => each.cookie === listed.cookie)),
   }
   const agent = sim.host('app').spawn('agent', async own => {
@@ -57,6 +63,8 @@ async function world(states, { isDryRun = false, daemonUids = [], errorCode = ''
       nameservices: new Map([['c', addresses]]),
       daemonPorts: [PORT],
       sockets,
+      findRouterSockets: async all =>
+        new Set(all.filter(each => each.isOfRouter).map(each => each.cookie)),
       isDryRun,
     })
   })
@@ -70,6 +78,14 @@ async function world(states, { isDryRun = false, daemonUids = [], errorCode = ''
     nodes.nn2.state = 'active'
   }
   return { sim, lines, requests, nodes, open, connect, agent, socket, sockets, failOver }
+}
+
+function listProtocols(isRouter) {
+  const getProtocolVersions = implement(ProtocolMetaInfo.getProtocolVersions, ({ protocol }) => ({
+    protocolVersions:
+      isRouter && protocol !== ClientProtocol.name ? [] : [{ rpcKind: 'RPC_PROTOCOL_BUFFER' }],
+  }))
+  return { getProtocolVersions }
 }
 
 /** Returns a runtime in which each failed attempt to connect has this code. */
@@ -350,9 +366,10 @@ describe('the agent keeps a connection', () => {
     expect(lines.at(-1)).toEqual(kept(reason))
   })
 
-  test('of the user who runs a NameNode, a controller or a JournalNode', async () => {
+  test('of the user who runs a NameNode, a controller or a JournalNode, except those of a Router', async () => {
     const { sim, open, connect, failOver } = await world(TWO, { daemonUids: [200] })
     const ofDaemon = connect('nn1', { uid: 200 })
+    connect('nn1', { uid: 200, isOfRouter: true })
     await failOver()
     await sim.runFor(10_000)
     expect([...open]).toEqual([ofDaemon])
@@ -379,6 +396,15 @@ describe('the agent keeps a connection', () => {
     await sim.runFor(60_000)
     expect(open.size).toBe(1)
     expect(lines.at(-1)).toEqual(kept(reason))
+  })
+
+  test('to a Router whose host is lost, although another one seems to take over', async () => {
+    const { sim, lines, open, connect, failOver } = await world(TWO, { areRouters: true })
+    await failOver()
+    connect('nn1', { isConnecting: true, receivedCount: 0 })
+    await sim.runFor(60_000)
+    expect(open.size).toBe(2)
+    expect(lines.at(-1)).toEqual(kept('it is a Router'))
   })
 
   test('to a slow Router, while another one leaves its safe mode', async () => {

@@ -15,7 +15,8 @@ import {
   showsTwoActive,
   type Evidence,
 } from './core/reset-decision.ts'
-import type { ListedSocket, SocketTable } from './node/socket-table.ts'
+import type { ListedSocket } from './node/socket-table.ts'
+import { SparedSockets, type HostView } from './spared-sockets.ts'
 import { WatchedNameNode, type Surroundings } from './watched-name-node.ts'
 
 /** A new client is found by two listings and one `SILENCE_MS`, which must fit into a second. */
@@ -32,13 +33,19 @@ const LOOKUP_INTERVAL_MS = 60_000
 /** The answers of one inquiry. `atMs` is the earliest time at which an answer can have arrived. */
 type Answers = Map<WatchedNameNode, { readonly state: ServiceState; readonly atMs: number }>
 
-export interface AgentOptions extends Surroundings {
-  readonly sockets: SocketTable
+type AboutSuccessor = Pick<Evidence, 'isInSafeMode' | 'isRouter'>
+const NOT_ASKED: AboutSuccessor = { isInSafeMode: undefined, isRouter: undefined }
+
+export interface AgentOptions extends Surroundings, HostView {
   /** The RPC address of each NameNode, by nameservice and NameNode id. */
   readonly nameservices: ReadonlyMap<string, ReadonlyMap<string, Address>>
-  /** The RPC ports of NameNodes, controllers and JournalNodes. */
-  readonly daemonPorts: readonly number[]
   readonly isDryRun: boolean
+}
+
+/** What the watches of all nameservices share. */
+interface Shared extends AgentOptions {
+  readonly list: () => readonly ListedSocket[]
+  readonly spared: SparedSockets
 }
 
 /** Starts the agent, and returns a function that stops it. */
@@ -47,9 +54,14 @@ export async function startClientAgent(options: AgentOptions): Promise<Cancel> {
   const addresses = [...nameservices.values()].flatMap(each => [...each.values()])
   const ports = [...new Set(addresses.map(({ port }) => port))]
   const list = (): readonly ListedSocket[] => sockets.connectedTo(ports).filter(s => !s.isOwn)
-  const watches = [...nameservices].map(([id, all]) => new NameserviceWatch(id, all, options, list))
-  const resolve = (): Promise<unknown> =>
-    Promise.all(watches.flatMap(watch => watch.nameNodes.map(each => each.resolve())))
+  const groups = [...nameservices].map(([id, all]) => ({
+    id,
+    members: [...all].map(([name, at]) => new WatchedNameNode(name, at, options)),
+  }))
+  const nameNodes = groups.flatMap(({ members }) => members)
+  const shared = { ...options, list, spared: new SparedSockets(options, runtime.clock, nameNodes) }
+  const watches = groups.map(({ id, members }) => new NameserviceWatch(id, members, shared))
+  const resolve = (): Promise<unknown> => Promise.all(nameNodes.map(each => each.resolve()))
   await resolve()
   const cancels = [
     runtime.clock.every(LOOKUP_INTERVAL_MS, () => void resolve()),
@@ -68,8 +80,7 @@ export async function startClientAgent(options: AgentOptions): Promise<Cancel> {
 class NameserviceWatch {
   readonly nameNodes: readonly WatchedNameNode[]
   readonly #id: string
-  readonly #options: AgentOptions
-  readonly #list: () => readonly ListedSocket[]
+  readonly #options: Shared
   /** The cookies of the sockets that were connecting at the previous listing. */
   #connecting: ReadonlySet<bigint> = new Set()
   #lastListingMs = -Infinity
@@ -87,16 +98,10 @@ class NameserviceWatch {
   /** The lines of the previous inquiry. A line is logged only once while it stays true. */
   #logged: ReadonlySet<string> = new Set()
 
-  constructor(
-    id: string,
-    addresses: ReadonlyMap<string, Address>,
-    options: AgentOptions,
-    list: () => readonly ListedSocket[],
-  ) {
-    this.nameNodes = [...addresses].map(([name, at]) => new WatchedNameNode(name, at, options))
+  constructor(id: string, nameNodes: readonly WatchedNameNode[], options: Shared) {
+    this.nameNodes = nameNodes
     this.#id = id
     this.#options = options
-    this.#list = list
   }
 
   onListing(all: readonly ListedSocket[], listedMs: number): void {
@@ -136,16 +141,21 @@ class NameserviceWatch {
     all: readonly ListedSocket[],
     listedMs: number,
   ): Promise<void> {
-    const { sockets, daemonPorts } = this.#options
+    const { spared, list } = this.#options
     this.#nextInquiryMs = Infinity
-    const answers = await this.#askAll(suspects)
     const listed = all.filter(socket => suspects.some(each => each.isPeerOf(socket)))
+    spared.identifyListeners(listed)
+    const answers = await this.#askAll(suspects)
     // Only a successor justifies the further requests. Without one, a thousand new connections each
     // second would overflow the backlog of an active NameNode that merely pauses.
     const successor = this.nameNodes.find(each => answers.get(each)?.state === 'active')
     const mayReset = successor !== undefined && suspects.some(each => !answers.has(each))
-    const isInSafeMode = mayReset ? await this.#askSafeMode(successor, answers) : undefined
-    const silentAddresses = await this.#findSilent(mayReset ? listed : [])
+    const about = mayReset ? await this.#askSuccessor(successor, answers) : NOT_ASKED
+    const candidates = mayReset ? listed : []
+    const [silentAddresses, routerCookies] = await Promise.all([
+      this.#findSilent(candidates),
+      spared.findRouters(candidates),
+    ])
     const answer = successor && answers.get(successor)
     const answeredMs = answer?.state === 'active' ? answer.atMs : -Infinity
     const nameNodes = this.nameNodes.map(each => ({
@@ -156,11 +166,14 @@ class NameserviceWatch {
       inactiveMs: each.inactiveMs,
       isOverdue: each.isOverdue,
     }))
-    const daemonUids = sockets.uidsListeningOn(daemonPorts)
-    const current = this.#list()
-    const evidence = { answeredMs, nameNodes, isInSafeMode, silentAddresses, current, daemonUids }
     const hasReset = this.#carryOut({
-      ...evidence,
+      ...about,
+      answeredMs,
+      nameNodes,
+      silentAddresses,
+      routerCookies,
+      daemonUids: spared.daemonUids(),
+      current: list(),
       watchedSinceMs: this.#watched.sinceMs,
       twoActiveMs: this.#twoActiveMs,
     })
@@ -192,12 +205,15 @@ class NameserviceWatch {
     else answers.set(nameNode, { state, atMs: Math.max(askedMs, this.#readUpToMs) })
   }
 
-  /** If the answer takes long, the role may move meanwhile, so the state is asked again after it. */
-  async #askSafeMode(successor: WatchedNameNode, answers: Answers): Promise<boolean | undefined> {
-    const isInSafeMode = await successor.askSafeMode()
+  /** If the answers take long, the role may move meanwhile, so the state is asked again after them. */
+  async #askSuccessor(successor: WatchedNameNode, answers: Answers): Promise<AboutSuccessor> {
+    const [isInSafeMode, isRouter] = await Promise.all([
+      successor.askSafeMode(),
+      successor.askIsRouter(),
+    ])
     const ageMs = this.#options.runtime.clock.now() - (answers.get(successor)?.atMs ?? -Infinity)
     if (isInSafeMode === false && ageMs > ANSWER_MS) await this.#askState(successor, answers)
-    return isInSafeMode
+    return { isInSafeMode, isRouter }
   }
 
   /** Tries a new connection to the peer of each socket. The kernel of a busy NameNode accepts it. */

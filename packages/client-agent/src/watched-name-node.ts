@@ -1,5 +1,6 @@
 /** One NameNode as `baton client-agent` knows it: its addresses, and how it has answered. */
 import {
+  askIsRouter,
   ClientProtocol,
   GssError,
   IpcError,
@@ -20,11 +21,16 @@ const OVERDUE_MS = 1_000
  */
 const CALL = { connectTimeoutMs: 2_000, rpcTimeoutMs: 20_000 }
 const TOO_BUSY_PAUSE_MS = 1_000
+const IDENTIFICATION = { ...CALL, onTooBusy: (): number => TOO_BUSY_PAUSE_MS }
 const TIMEOUTS: ReadonlySet<IpcErrorCode> = new Set(['connectTimeout', 'timeout'])
 /** With these errors the NameNode is down, which is none of the agent's business. */
 const DOWN: ReadonlySet<IpcErrorCode> = new Set(['refused', 'reset', 'closed', 'aborted'])
 /** A NameNode rejects calls with this exception while it starts. */
 const TRY_LATER = 'org.apache.hadoop.ipc.RetriableException'
+
+function isExpected(error: unknown): boolean {
+  return [IpcError, RemoteException, GssError].some(kind => error instanceof kind)
+}
 
 export interface Surroundings {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
@@ -42,6 +48,7 @@ export class WatchedNameNode {
   readonly #world: Surroundings
   #ips: ReadonlySet<string> = new Set()
   #unansweredSinceMs = Infinity
+  #identification: Promise<boolean | undefined> | undefined
   readonly #options = {
     ...CALL,
     // A NameNode that rejects a call is not silent. Its silence can begin with the next attempt.
@@ -61,7 +68,7 @@ export class WatchedNameNode {
     return this.#world.runtime.clock.now() - this.#unansweredSinceMs >= OVERDUE_MS
   }
 
-  isPeerOf({ remote }: ClientSocket): boolean {
+  isPeerOf({ remote }: Pick<ClientSocket, 'remote'>): boolean {
     return remote.port === this.address.port && this.#ips.has(remote.host)
   }
 
@@ -104,6 +111,20 @@ export class WatchedNameNode {
     return answer?.result
   }
 
+  /**
+   * Returns undefined if the server does not tell. The question shares the connection of the other
+   * requests and runs beside them, so it delays no reset. A pending question is not repeated.
+   */
+  askIsRouter(): Promise<boolean | undefined> {
+    this.#identification ??= askIsRouter(this.#world.client, this.address, IDENTIFICATION)
+      .catch((error: unknown) => {
+        if (!isExpected(error)) throw error
+        return undefined
+      })
+      .finally(() => (this.#identification = undefined))
+    return this.#identification
+  }
+
   /** Sends a new request. Returns undefined if it fails, or if an earlier one is still pending. */
   async #ask<T>(send: (nowMs: number) => Promise<T>): Promise<T | undefined> {
     if (this.isAsking) return undefined
@@ -128,8 +149,7 @@ export class WatchedNameNode {
     if (error instanceof IpcError && error.code === 'refused') this.activePeriod = undefined
     if (error instanceof IpcError && DOWN.has(error.code)) return
     if (error instanceof RemoteException && error.className === TRY_LATER) return
-    const isExpected = [IpcError, RemoteException, GssError].some(kind => error instanceof kind)
-    if (!isExpected) throw error
+    if (!isExpected(error)) throw error
     const advice =
       'check that the agent may log in to it, and that it has Hadoop 2.10 or 3.3 or newer'
     this.#warn(

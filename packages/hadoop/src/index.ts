@@ -1,3 +1,4 @@
+export { askIsRouter } from './ask-is-router.ts'
 export * from './conf/index.ts'
 export { confirm } from './confirm.ts'
 export * from './ipc/index.ts'

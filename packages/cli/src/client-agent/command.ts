@@ -3,8 +3,14 @@ import { nameserviceOption } from '../shared/command-line/common-options.ts'
 
 export function clientAgentCommand(): BatonCommand {
   return new BatonCommand('client-agent')
-    .description('run on the host of applications, so that they leave a dead NameNode host at once')
-    .addOption(nameserviceOption('only this nameservice'))
+    .description(
+      'run on the host of applications or Routers, so that they leave a dead NameNode host at once',
+    )
+    .addOption(
+      nameserviceOption('only this nameservice; may be repeated').argParser(
+        (name, earlier: readonly string[] = []) => [...earlier, name],
+      ),
+    )
     .option('--dry-run', 'only log which connections would be reset')
     .examples(
       ['systemctl enable --now baton-client-agent', 'the usual way to run it'],

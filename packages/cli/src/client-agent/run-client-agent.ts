@@ -3,7 +3,12 @@ import { IpcClient } from '@baton/hadoop'
 import { RepeatedWarnings } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
-import { startClientAgent, openSocketTable, testKernel } from '@baton/client-agent'
+import {
+  findRouterSockets,
+  startClientAgent,
+  openSocketTable,
+  testKernel,
+} from '@baton/client-agent'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -13,7 +18,7 @@ import { INTERRUPTS, untilSignal, userName } from '../shared/io/cli-io.ts'
 import { prepareClientAgent } from '../shared/daemons/prepare-client-agent.ts'
 
 interface Options {
-  readonly ns?: string
+  readonly ns?: readonly string[]
   readonly dryRun?: true
 }
 
@@ -36,7 +41,7 @@ export async function runClientAgent(given: Invocation<Options>): Promise<number
       if (!isDryRun || !(error instanceof CommandFailure)) throw error
       logger.warn({}, `without --dry-run, the agent would not start: ${error.message}`)
     })
-    const settings = { nameservices, daemonPorts, isDryRun }
+    const settings = { nameservices, daemonPorts, isDryRun, findRouterSockets }
     const stop = await startClientAgent({ ...settings, runtime, client, warnings, sockets })
     const stopped = untilSignal(io, INTERRUPTS)
     const names = [...nameservices.keys()].join(', ')

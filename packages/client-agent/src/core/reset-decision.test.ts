@@ -21,6 +21,7 @@ function decide({ old, successor, third, socket, since, ...changes }) {
   const evidence = {
     ...{ answeredMs: NOW_MS, watchedSinceMs: 0, twoActiveMs: -Infinity, isInSafeMode: false },
     ...{ nameNodes, silentAddresses: new Set(['10.0.0.3:8020']), daemonUids: new Set([200]) },
+    ...{ isRouter: false, routerCookies: new Set() },
     current: [{ ...SOCKET, ...since }],
     ...changes,
   }
@@ -41,6 +42,20 @@ test.each([
   ['nn2 answered 2 s ago', { answeredMs: NOW_MS - 2000 }, 'reset', 'reset'],
   ['nn2 answered earlier', { answeredMs: NOW_MS - 2001 }, 'outdated', 'outdated'],
   ['a daemon owns the socket', { socket: { uid: 200 } }, 'daemon', 'daemon'],
+  [
+    'a Router of that user owns it',
+    { socket: { uid: 200 }, routerCookies: new Set([1n]) },
+    'reset',
+    'reset',
+  ],
+  [
+    'that Router owns another',
+    { socket: { uid: 200 }, routerCookies: new Set([2n]) },
+    'daemon',
+    'daemon',
+  ],
+  ['nn2 is a Router', { isRouter: true }, 'router', 'router'],
+  ['nn2 may be a Router', { isRouter: undefined }, 'mayBeRouter', 'mayBeRouter'],
   ['a new socket has its ports', { since: { cookie: 2n } }, 'ended', 'ended'],
   ['data has arrived', { since: { receivedBytes: 51, receivedCount: 6 } }, 'answers', 'answers'],
   ["a replaced NameNode's kernel acknowledges", { since: { receivedCount: 6 } }, 'reset', 'reset'],

@@ -26,6 +26,9 @@
  *
  * In both cases the agent assumes that the role has not moved there and back while the NameNode was
  * silent, and left the successor unfenced.
+ *
+ * None of this holds for Routers, which all serve at once and share no record of calls. So a reset also
+ * needs the successor's word that it is no Router. A Router's own connection to a NameNode is a client's.
  */
 import { formatAddress, type Address } from '@baton/runtime'
 import type { ServiceState } from '@baton/hadoop'
@@ -82,12 +85,16 @@ export interface Evidence<Socket = ClientSocket> {
   readonly nameNodes: readonly NameNodeEvidence<Socket>[]
   /** The answer of the only active NameNode, or undefined if there is none. */
   readonly isInSafeMode: boolean | undefined
+  /** Says whether the server that calls itself active is a Router. Undefined if it has not answered. */
+  readonly isRouter: boolean | undefined
   /** The addresses, as `ip:port`, at which a new connection was neither accepted nor refused. */
   readonly silentAddresses: ReadonlySet<string>
   /** A second listing, made after all answers. */
   readonly current: readonly ClientSocket[]
   /** The users that run a NameNode, a controller or a JournalNode on this host. */
   readonly daemonUids: ReadonlySet<number>
+  /** The cookies of the sockets of those users that provably belong to a Router's process. */
+  readonly routerCookies: ReadonlySet<bigint>
 }
 
 export const REASONS_TO_KEEP = {
@@ -97,10 +104,13 @@ export const REASONS_TO_KEEP = {
   ended: 'they have ended meanwhile',
   noActive: 'no other NameNode says that it is active',
   severalActive: 'two NameNodes say that they are active',
+  router: 'it is a Router, which could run a repeated call twice',
+  mayBeRouter: 'the server that is active has not said whether it is a Router',
   safeModeUnknown: 'the active NameNode has not said whether it is in safe mode',
   safeMode: 'the active NameNode is in safe mode',
   outdated: 'the answers are too old',
-  daemon: 'they belong to the user of a NameNode, controller or JournalNode',
+  daemon:
+    'they belong to the user of a NameNode, controller or JournalNode, and to no process that the agent recognizes as a Router (see "Routers" in deploy/federation.md)',
 } as const
 
 export type Verdict =
@@ -118,6 +128,7 @@ export function decideReset(
   const [successor, rival] = evidence.nameNodes.filter(({ state }) => state === 'active')
   if (nameNode.state !== undefined) return keep('answers')
   if (successor === undefined) return keep('noActive')
+  if (evidence.isRouter) return keep('router')
   if (rival !== undefined) return keep('severalActive')
   const isHostSilent = evidence.silentAddresses.has(formatAddress(socket.remote))
   const seemsReplaced = wasReplaced(nameNode, successor, evidence.watchedSinceMs)
@@ -131,8 +142,10 @@ export function decideReset(
   if (!socket.isConnecting && hasOutlasted(nameNode, successor)) return keep('severalActive')
   if (evidence.isInSafeMode === undefined) return keep('safeModeUnknown')
   if (evidence.isInSafeMode) return keep('safeMode')
+  if (evidence.isRouter === undefined) return keep('mayBeRouter')
   if (nowMs - evidence.answeredMs > EVIDENCE_MS_MAX) return keep('outdated')
-  if (evidence.daemonUids.has(socket.uid)) return keep('daemon')
+  if (evidence.daemonUids.has(socket.uid) && !evidence.routerCookies.has(socket.cookie))
+    return keep('daemon')
   return { kind: 'reset', successor: successor.id, isHostSilent }
 }
 

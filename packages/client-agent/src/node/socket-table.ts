@@ -17,13 +17,18 @@ export interface ListedSocket extends ClientSocket {
   readonly identity: Buffer
   /** True for a socket of the agent itself. */
   readonly isOwn: boolean
+  readonly inode: number
+  /** The control group in which the socket was created. Linux tells it since 5.8. */
+  readonly cgroupId: bigint | undefined
 }
+
+export type Listener = Pick<ClientSocket, 'cookie' | 'local' | 'uid'>
 
 export interface SocketTable {
   /** Lists the sockets that are connected or connecting to one of the ports, on any host. */
   connectedTo(ports: readonly number[]): readonly ListedSocket[]
-  /** Returns the users that listen on one of the ports. */
-  uidsListeningOn(ports: readonly number[]): ReadonlySet<number>
+  /** Lists the sockets that listen on one of the ports. */
+  listeningOn(ports: readonly number[]): readonly Listener[]
   /** Ends the connection with ECONNABORTED. Returns false if the socket no longer exists. */
   destroy(socket: ListedSocket): boolean
 }
@@ -38,6 +43,7 @@ const FLAGS = { list: 0x301, destroy: 0x5 } // NLM_F_REQUEST with NLM_F_DUMP, or
 const STATE = { established: 1, synSent: 2, listen: 10 }
 const FILTER = { attribute: 1, jump: 1, sourceMatches: 7, destinationMatches: 8 }
 const INET_DIAG_INFO = 2
+const INET_DIAG_CGROUP_ID = 21
 const HEADER_BYTES = 16
 const RESPONSE_BYTES_MAX = 32 * 1024
 /** Offsets in `inet_diag_msg`. Its `inet_diag_sockid` reaches from `id` to `idEnd`. */
@@ -69,11 +75,13 @@ export async function openSocketTable(): Promise<SocketTable> {
     connectedTo(ports) {
       const found = new Map<bigint, ListedSocket>()
       let ownFiles: ReadonlySet<string> | undefined
-      const owns = (inode: number): boolean => (ownFiles ??= openFiles()).has(`socket:[${inode}]`)
+      const owns = (inode: number): boolean =>
+        (ownFiles ??= openFiles('self')).has(`socket:[${inode}]`)
       const states = (1 << STATE.established) | (1 << STATE.synSent)
       list(listRequest(states, FILTER.destinationMatches, ports), message => {
         const cookie = message.readBigUInt64LE(AT.cookie)
-        const { identity, local, remote, uid, isOwn } = known.get(cookie) ?? parse(message, owns)
+        const { identity, local, remote, uid, isOwn, inode, cgroupId } =
+          known.get(cookie) ?? parse(message, owns)
         const isConnecting = message[AT.state] === STATE.synSent
         const { receivedCount, receivedBytes } = parseReceived(message)
         found.set(cookie, {
@@ -83,6 +91,8 @@ export async function openSocketTable(): Promise<SocketTable> {
           remote,
           uid,
           isOwn,
+          inode,
+          cgroupId,
           isConnecting,
           receivedCount,
           receivedBytes,
@@ -91,11 +101,13 @@ export async function openSocketTable(): Promise<SocketTable> {
       known = found
       return [...found.values()]
     },
-    uidsListeningOn(ports) {
-      const uids = new Set<number>()
-      const request = listRequest(1 << STATE.listen, FILTER.sourceMatches, ports)
-      list(request, message => uids.add(message.readUInt32LE(AT.uid)))
-      return uids
+    listeningOn(ports) {
+      const found: Listener[] = []
+      list(listRequest(1 << STATE.listen, FILTER.sourceMatches, ports), message => {
+        const cookie = message.readBigUInt64LE(AT.cookie)
+        found.push({ cookie, local: parseEnd(message, 0), uid: message.readUInt32LE(AT.uid) })
+      })
+      return found
     },
     destroy({ identity }) {
       // The body is an `inet_diag_req_v2`: family, protocol, six unused bytes, and the socket's id.
@@ -182,12 +194,16 @@ function parse(
   message: Buffer,
   owns: (inode: number) => boolean,
 ): Omit<ListedSocket, 'cookie' | 'isConnecting' | keyof Received> {
+  const inode = message.readUInt32LE(AT.inode)
+  const cgroupAt = findAttribute(message, INET_DIAG_CGROUP_ID)
   return {
     identity: Buffer.from(message.subarray(0, AT.idEnd)),
     local: parseEnd(message, 0),
     remote: parseEnd(message, 1),
     uid: message.readUInt32LE(AT.uid),
-    isOwn: owns(message.readUInt32LE(AT.inode)),
+    isOwn: owns(inode),
+    inode,
+    cgroupId: cgroupAt === undefined ? undefined : message.readBigUInt64LE(cgroupAt + 4),
   }
 }
 
@@ -203,26 +219,31 @@ function parseEnd(message: Buffer, end: 0 | 1): Address {
 
 type Received = Pick<ClientSocket, 'receivedCount' | 'receivedBytes'>
 
+/** Returns the offset of an attribute, which has its length and type in four bytes before its value. */
+function findAttribute(message: Buffer, type: number): number | undefined {
+  for (let at = AT.attributes; at < message.length; at += aligned(message.readUInt16LE(at)))
+    if (message.readUInt16LE(at + 2) === type) return at
+  return undefined
+}
+
 function parseReceived(message: Buffer): Received {
-  for (let at = AT.attributes; at < message.length; at += aligned(message.readUInt16LE(at))) {
-    const isInfo = message.readUInt16LE(at + 2) === INET_DIAG_INFO
-    if (isInfo && message.readUInt16LE(at) > 4 + SEGMENTS_IN_AT) {
-      return {
-        receivedCount: message.readUInt32LE(at + 4 + SEGMENTS_IN_AT),
-        receivedBytes: Number(message.readBigUInt64LE(at + 4 + BYTES_IN_AT)),
-      }
+  const at = findAttribute(message, INET_DIAG_INFO)
+  if (at !== undefined && message.readUInt16LE(at) > 4 + SEGMENTS_IN_AT) {
+    return {
+      receivedCount: message.readUInt32LE(at + 4 + SEGMENTS_IN_AT),
+      receivedBytes: Number(message.readBigUInt64LE(at + 4 + BYTES_IN_AT)),
     }
   }
   throw new CommandFailure(`the kernel does not count the packets of a socket. ${OTHER_REMEDY}`)
 }
 
-/** Returns what the descriptors of this process refer to, such as `socket:[4711]`. */
-function openFiles(): ReadonlySet<string> {
-  const targets = readdirSync('/proc/self/fd').flatMap(descriptor => {
+/** Returns what the descriptors of a process refer to, such as `socket:[4711]`. */
+export function openFiles(pid: string): ReadonlySet<string> {
+  const targets = readdirSync(`/proc/${pid}/fd`).flatMap(descriptor => {
     try {
-      return [readlinkSync(`/proc/self/fd/${descriptor}`)]
+      return [readlinkSync(`/proc/${pid}/fd/${descriptor}`)]
     } catch (error) {
-      // The descriptor of the directory itself has been closed meanwhile.
+      // The descriptor has been closed meanwhile.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
       return []
     }

@@ -165,8 +165,9 @@ export class IpcClient {
     request: Request,
     options: CallOptions,
   ): Promise<Response> {
-    const key = poolKey(address, method.protocol)
-    const pooled = await this.#pooled(key, address, method.protocol, options)
+    const protocol = method.connectionProtocol ?? method.protocol
+    const key = poolKey(address, protocol)
+    const pooled = await this.#pooled(key, address, protocol, options)
     try {
       return await pooled.connection.call(method, request, options)
     } catch (error) {

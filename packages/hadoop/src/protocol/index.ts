@@ -17,6 +17,7 @@ export { CONTROL_PROTOCOL, defineJsonMethod } from './json-method.ts'
 export { ProtocolError } from './message-codec.ts'
 export { ClientProtocol, SAFEMODE_GET } from './client-protocol.ts'
 export { NamenodeProtocol } from './namenode-protocol.ts'
+export { ProtocolMetaInfo } from './protocol-meta-info.ts'
 export {
   defineMethod,
   emptyShape,

@@ -5,6 +5,8 @@ import { decodeMessage, encodeMessage } from './message-codec.ts'
 export interface Method<Request, Response> {
   readonly protocol: string
   readonly name: string
+  /** The protocol of the connection that carries the call, if that is not `protocol`. */
+  readonly connectionProtocol?: string
   encodeRequest(request: Request): Uint8Array
   /** Decodes the method's request. Throws `ProtocolError` if the request is malformed. */
   decodeRequest(bytes: Uint8Array): Request

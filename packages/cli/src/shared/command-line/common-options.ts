@@ -7,7 +7,10 @@ const COUNT = /^[1-9]\d{0,8}$/
 
 /** `-ns`, as Hadoop spells it. Like every long option, it works with one dash or two. */
 export function nameserviceOption(description = 'the nameservice, if there are several'): Option {
-  return new Option('--ns <nameserviceId>', description)
+  return new Option('--ns <nameserviceId>', description).argParser((name, earlier?: string) => {
+    if (earlier === undefined || earlier === name) return name
+    throw new UsageError(`-ns names both ${earlier} and ${name}: run the command once for each`)
+  })
 }
 
 export function jsonOption(description = 'print the result as JSON'): Option {

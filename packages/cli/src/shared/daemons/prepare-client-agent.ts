@@ -16,8 +16,8 @@ const JOURNALNODE_PORT_DEFAULT = 8485
 interface Options {
   readonly conf: Configuration
   readonly runtime: Runtime
-  /** The only nameservice to watch. */
-  readonly only?: string | undefined
+  /** The only nameservices to watch. */
+  readonly only?: readonly string[] | undefined
 }
 
 /** Rejects with `ConfigurationError`. The caller must close `kerberos`. */
@@ -38,8 +38,11 @@ export async function prepareClientAgent(io: CliIo, { conf, runtime, only }: Opt
 }
 
 /** Returns all nameservices with a standby, including those of remote clusters. */
-function readNameservices(conf: Configuration, only?: string): AgentOptions['nameservices'] {
-  const unknown = problemOfNameservice(conf, only)
+function readNameservices(
+  conf: Configuration,
+  only?: readonly string[],
+): AgentOptions['nameservices'] {
+  const unknown = only?.map(name => problemOfNameservice(conf, name)).find(Boolean)
   if (unknown !== undefined) throw unknown
   const withAddress = (nameservice: string, id: string): [string, Address] => {
     const key = suffixed('dfs.namenode.rpc-address', nameservice, id)
@@ -47,7 +50,7 @@ function readNameservices(conf: Configuration, only?: string): AgentOptions['nam
     if (address === undefined) throw conf.problem(key, `set it to the host:port of ${id}`)
     return [id, address]
   }
-  const found = (only === undefined ? getNameServiceIds(conf) : [only])
+  const found = (only ?? getNameServiceIds(conf))
     .map(nameservice => [nameservice, getNameNodeIds(conf, nameservice)] as const)
     .filter(([, ids]) => ids.length > 1)
     .map(([name, ids]) => [name, new Map(ids.map(id => withAddress(name, id)))] as const)

@@ -1,0 +1,30 @@
+import type { Address } from '@baton/runtime'
+import type { CallOptions, IpcClient } from './ipc/ipc-client.ts'
+import { RemoteException } from './ipc/ipc-error.ts'
+import { CLASS_NO_SUCH_PROTOCOL } from './ipc/rpc-constants.ts'
+import { ClientProtocol } from './protocol/client-protocol.ts'
+import { HAServiceProtocol } from './protocol/ha-service-protocol.ts'
+import { ProtocolMetaInfo } from './protocol/protocol-meta-info.ts'
+
+/**
+ * Returns true if an HDFS Router answers at a clients' address, and false if another server does. Only
+ * a Router serves the clients' protocol without HAServiceProtocol, which a NameNode has even without HA
+ * (Hadoop 3.4 `RouterRpcServer` and `NameNodeRpcServer`). Rejects if the server is silent or refuses.
+ */
+export async function askIsRouter(
+  client: IpcClient,
+  address: Address,
+  options: CallOptions,
+): Promise<boolean> {
+  const serves = async (protocol: string): Promise<boolean> => {
+    const method = ProtocolMetaInfo.getProtocolVersions
+    return (await client.call(address, method, { protocol }, options)).protocolVersions.length > 0
+  }
+  try {
+    return !(await serves(HAServiceProtocol.name)) && (await serves(ClientProtocol.name))
+  } catch (error) {
+    // Every Router knows the question. Baton's own servers, such as the demo's NameNode, do not.
+    if (error instanceof RemoteException && error.className === CLASS_NO_SUCH_PROTOCOL) return false
+    throw error
+  }
+}
