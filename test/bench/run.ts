@@ -11,6 +11,7 @@ import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchLarge, LARGE_FIGURES } from './large/large.ts'
+import { benchRouters, ROUTER_SIDES } from './routers.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 import { benchWaiting, WAITING_FIGURES } from './waiting.ts'
 
@@ -72,6 +73,10 @@ bench('busy', BUSY_FIGURES, benchBusy, 1)
 
 bench('client-agent', SOCKET_COUNTS, benchClientAgent, 1).description(
   'the processor time, requests and memory of the client agent, in one run; needs root',
+)
+
+bench('routers', ROUTER_SIDES, benchRouters, 3).description(
+  "what an application behind a Router waits when the active NameNode's host is lost; needs root",
 )
 
 bench('failover', FAILOVER_FIGURES, benchFailover, 10).description(

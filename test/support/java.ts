@@ -24,6 +24,7 @@ export type JavaPeer =
   | `hadoop@${string}`
   | 'hadoop-benchmark'
   | 'hadoop-keys'
+  | 'hadoop-routers'
   | 'hbase'
   | 'zookeeper'
   | `zookeeper@${string}`
@@ -156,7 +157,7 @@ export function fetchPeers(): void {
   const files = readdirSync(join(ROOT, 'test/real/peers/maven')).map(file =>
     file.replace('.xml', ''),
   )
-  const rarelyNeeded = ['hadoop-benchmark', 'hbase']
+  const rarelyNeeded = ['hadoop-benchmark', 'hadoop-routers', 'hbase']
   for (const peer of files) if (!rarelyNeeded.includes(peer)) jarsOf(peer as JavaPeer)
   hadoopArchive()
 }

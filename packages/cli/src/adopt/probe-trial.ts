@@ -17,6 +17,7 @@ import {
 } from '../shared/daemons/try-daemons.ts'
 import { readJournalNodeSettings } from '../shared/daemons/prepare-journal-node.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { readServerConfig } from './probe-view.ts'
@@ -63,7 +64,7 @@ async function tryServer(io: CliIo, file: string): Promise<Trial> {
 
 async function tryHadoopDaemon(given: Invocation, part: Part, directory: string): Promise<Trial> {
   const { io } = given
-  const conf = await loadConfiguration(io, given, () => {})
+  const conf = await skipRouters(io, await loadConfiguration(io, given, () => {}))
   if (part === 'namenode') {
     return { ...NOTHING, directories: await realPaths(nameDirectoriesOf(await ownView(io, conf))) }
   }

@@ -4,6 +4,7 @@ import { viewEnsemble } from '@baton/setup/probes/server'
 import { UsageError } from '@baton/runtime/command-errors'
 import { daemonLogin } from '../shared/cluster/command-login.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { readServerConfig, rollEdits, viewHdfs } from './probe-view.ts'
@@ -22,7 +23,8 @@ export async function runProbe(given: Invocation): Promise<number> {
     const login = await daemonLogin(io, conf, part === 'journalnode' ? part : 'namenode')
     // The probe keeps running, because a new process would try a rejected key again.
     if (!login.ok) return { failure: `as ${io.processUser}, ${login.reason}` }
-    return (question === 'roll' ? rollEdits : viewHdfs)(io, conf, login.value)
+    const own = await skipRouters(io, conf, { login: login.value })
+    return (question === 'roll' ? rollEdits : viewHdfs)(io, own, login.value)
   }
   io.stdout('ready\n')
   for (let question = await io.readLine(); question; question = await io.readLine()) {

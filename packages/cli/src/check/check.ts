@@ -48,6 +48,8 @@ import type { CliIo } from '../shared/io/cli-io.ts'
 import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
+import { identifyNameservices, requireNameNodes } from '../shared/cluster/routers.ts'
+import { withoutRouters, type Identified } from '../shared/cluster/routers.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
 import { detectPage } from '../shared/io/text-page.ts'
@@ -93,7 +95,10 @@ export async function runCheck({
   const ownUnits = paths.length === 0 && !client ? await readBoot(io, DEPLOY_DIRECTORY) : undefined
   const start = ownUnits?.find(({ serverStart }) => serverStart)?.serverStart
   const named = await readFiles(io, own, paths, start)
-  const all = isEmpty(named) ? await readDemoFiles(io) : named
+  const read = isEmpty(named) ? await readDemoFiles(io) : named
+  const identified = await identify(io, read, { ns, offline, client })
+  const sites = read.sites.map(site => ({ ...site, conf: withoutRouters(site.conf, identified) }))
+  const all = { ...read, sites }
   const files = ns === undefined ? all : restrictToNameservice(all, ns)
   const isAboutThisHost = files.sites.some(({ isHere }) => isHere)
   const atBoot =
@@ -121,7 +126,10 @@ export async function runCheck({
     ...joinFindings(found, asked),
   ])
   const findings = await withNameservices(io, all, distinct, ns)
-  const clients = await clientWaits(files)
+  const clients = await clientWaits(
+    files,
+    identified.filter(one => (ns ?? one.nameservice) === one.nameservice),
+  )
   const boot = atBoot.map(forecastBoot)
   const page = detectPage(io)
   if (json) printJson(io, { ...toJson(files, findings), daemons: tried.daemons, clients, boot })
@@ -131,6 +139,25 @@ export async function runCheck({
     io.stdout(render({ ...files, ...tried, findings, clients, boot }, page, isBrief))
   }
   return Math.max(0, maxOf(findings.map(({ severity }) => EXIT[severity])))
+}
+
+/** Finds the Routers in this host's files, or else in those of the first host. */
+async function identify(
+  io: CliIo,
+  { sites }: Files,
+  { ns, offline, client }: { ns: string | undefined; offline: boolean; client: boolean },
+): Promise<readonly Identified[]> {
+  const { conf } = sites.find(({ isHere }) => isHere) ?? sites[0] ?? {}
+  if (conf === undefined) return []
+  const identified = await identifyNameservices(io, conf, { isOffline: offline })
+  // Only the check of a client has something to say about Routers.
+  if (!client)
+    requireNameNodes(
+      conf,
+      identified.filter(one => (ns ?? one.nameservice) === one.nameservice),
+      ns,
+    )
+  return identified
 }
 
 function isEmpty({ sites, servers, problems }: Files): boolean {

@@ -15,27 +15,41 @@ import {
   type Finding,
 } from '@baton/diagnosis/check'
 import { readTcpRetries } from '@baton/host/resources/tcp-retries'
+import { routersAmong, type Identified } from '../shared/cluster/routers.ts'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 
-/** The estimate for a nameservice, or the invalid value that prevents it. */
-export type ClientAdvice = ClientWait | { readonly nameservice: string; readonly problem: string }
+/** The estimate for a nameservice, or the reason why there is none. */
+export type ClientAdvice =
+  | (ClientWait & { readonly mayBeRouters?: true })
+  | { readonly nameservice: string; readonly problem: string; readonly isOfRouters?: true }
+
+const BEHIND_ROUTERS = `its servers are Routers, so the connection that waits for a lost NameNode host is a Router's. Run ${cmd`baton client-agent`} on the Routers' hosts, because it does not help on this host. No agent shortens the wait for a lost Router's host`
 
 /** Returns an entry for each nameservice in this host's files that has a standby. */
-export async function clientWaits({ sites }: Files): Promise<readonly ClientAdvice[]> {
+export async function clientWaits(
+  { sites }: Files,
+  identified: readonly Identified[],
+): Promise<readonly ClientAdvice[]> {
   const conf = sites.find(({ isHere }) => isHere)?.conf
   if (conf === undefined) return []
   const tcpRetries = await readTcpRetries()
-  return nameservicesOf(conf)
-    .filter(nameservice => getNameNodeIds(conf, nameservice).length > 1)
-    .map(nameservice => {
+  const ofRouters = routersAmong(identified).map(
+    ({ nameservice }) => ({ nameservice, problem: BEHIND_ROUTERS, isOfRouters: true }) as const,
+  )
+  const kindOf = (name: string) => identified.find(({ nameservice }) => nameservice === name)?.kind
+  const ofNameNodes = nameservicesOf(conf)
+    .filter(name => getNameNodeIds(conf, name).length > 1 && kindOf(name) !== 'routers')
+    .map((nameservice): ClientAdvice => {
       try {
-        return clientWait(conf, nameservice, tcpRetries)
+        const wait = clientWait(conf, nameservice, tcpRetries)
+        return kindOf(nameservice) === 'unknown' ? { ...wait, mayBeRouters: true } : wait
       } catch (error) {
         if (!(error instanceof ConfigurationError)) throw error
         return { nameservice, problem: error.message }
       }
     })
+  return [...ofNameNodes, ...ofRouters]
 }
 
 /** Checks the files of each host. Only this host's kernel can be asked for its parameter. */
@@ -55,13 +69,13 @@ export async function clientFindings(
 
 export function renderClientWaits(all: readonly ClientAdvice[], page: Page): string {
   if (all.length === 0) return ''
+  const isOnlyRouters = all.every(advice => 'isOfRouters' in advice)
+  const remedy = isOnlyRouters
+    ? 'see "Routers" in deploy/federation.md'
+    : `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`
   const lines = [
     ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
-    ...wrap(
-      `  -> run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`,
-      page,
-      '     ',
-    ),
+    ...wrap(`  -> ${remedy}`, page, '     '),
   ]
   return linesText([...lines, ''])
 }
@@ -73,5 +87,6 @@ function describe(advice: ClientAdvice): string {
   const wait = `if the host of the active NameNode dies, ${clients} wait up to ${durationText(waitMs)} (${limitedBy})`
   const older = `; clients of Hadoop 3.3 or older wait up to ${durationText(beforeHadoop34Ms)}`
   const agent = `With Baton's controllers, and while ${cmd`baton client-agent`} runs on this host, they wait up to ${durationText(withAgentMs)}`
-  return `${wait}${beforeHadoop34Ms === waitMs ? '' : older}. ${agent}`
+  const doubt = `. These times hold only if the servers of ${advice.nameservice} are NameNodes, which this check has not confirmed. If they are Routers, the agent belongs on the Routers' hosts`
+  return `${wait}${beforeHadoop34Ms === waitMs ? '' : older}. ${agent}${advice.mayBeRouters ? doubt : ''}`
 }

@@ -12,6 +12,7 @@ import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { callerLogin } from '../shared/cluster/command-login.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -80,14 +81,16 @@ interface Flags {
 
 async function serve(io: CliIo, generic: GenericOptions, options: Options): Promise<number> {
   const { nameservice } = options
-  const conf = (await loadNearest(io, generic)).forOtherShells()
-  requireOffered(conf, ['rpc'])
+  const site = (await loadNearest(io, generic)).forOtherShells()
+  requireOffered(site, ['rpc'])
   const runtime = await io.runtime()
   const access = await openAccess(options, {
-    conf,
+    conf: site,
     runtime: { ...runtime, logger: cliLogger(io.stderr) },
     hostName: io.process.host,
   })
+  const login = await callerLogin(io, site)
+  const conf = await skipRouters(io, site, { ns: nameservice, login })
   const serveWatches = async (watches: readonly NameserviceWatch[]): Promise<number> => {
     const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
     const feed = new ConsoleFeed(runtime.clock, {
@@ -107,7 +110,6 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
       history.close()
     }
   }
-  const login = await callerLogin(io, conf)
   return withWatches(io, conf, nameservice, serveWatches, {
     reusesBeans: true,
     isForOthers: true,

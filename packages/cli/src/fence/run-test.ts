@@ -3,6 +3,7 @@ import { CREATE_KEY_FOR_HADOOP, EXIT_CODES, judgeForHadoop } from '@baton/diagno
 import { fencesNothing, needsHost, type MethodTrial } from '@baton/zkfc'
 import { UsageError } from '@baton/runtime/command-errors'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
@@ -28,7 +29,7 @@ export async function runFenceTest({
   if (options.really && named === undefined) {
     throw new UsageError('--really needs the id of the standby NameNode to fence')
   }
-  const conf = await loadNearest(io, generic)
+  const conf = await skipRouters(io, await loadNearest(io, generic), { ns: options.ns })
   const site = { io, runtime, conf, nameservice: oneNameservice(conf, options.ns) }
   const subjects = await findSubjects(site, { named, method: options.method })
   const report = new TestReport(site, options.json === true)

@@ -3,10 +3,10 @@ import {
   commandCompleter,
   ConfigurationError,
   getNameNodeIds,
-  getNameServiceIds,
   GssError,
   isAutomaticFailoverEnabled,
   isDenial,
+  ownNameServiceIds,
   requireOffered,
   zkfcAddress,
   type Configuration,
@@ -35,7 +35,7 @@ export async function askControllers(
   conf: Configuration,
   nameservice: string | undefined,
 ): Promise<readonly Asked[]> {
-  const nameservices = nameservice === undefined ? getNameServiceIds(conf) : [nameservice]
+  const nameservices = nameservice === undefined ? ownNameServiceIds(conf) : [nameservice]
   try {
     const controllers = nameservices
       .filter(id => isAutomaticFailoverEnabled(conf, id))

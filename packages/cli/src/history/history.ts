@@ -7,6 +7,7 @@ import { markQuoted } from '@baton/runtime'
 import { printWarnings, type CliIo } from '../shared/io/cli-io.ts'
 import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
@@ -65,7 +66,7 @@ async function runWithEvents(
   show: Show,
 ): Promise<number> {
   const given = toQuery(options, args, runtime.clock.wallTime())
-  const conf = await loadNearest(io, generic)
+  const conf = await skipRouters(io, await loadNearest(io, generic), { ns: given.ns })
   const unknown = problemOfNameservice(conf, given.ns)
   if (unknown !== undefined) throw unknown
   const asked = await askControllers(io, conf, given.ns)

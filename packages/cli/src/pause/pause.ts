@@ -14,6 +14,7 @@ import { UsageError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { skipRouters } from '../shared/cluster/routers.ts'
 import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -55,7 +56,7 @@ async function carryOut(
     const remedy = 'give a reason, so that others know why it is paused: --reason "new disks"'
     throw new UsageError(remedy).advising(remedy)
   }
-  const conf = await loadNearest(io, generic)
+  const conf = await skipRouters(io, await loadNearest(io, generic), { ns: options.ns })
   requireOffered(conf, ['rpc'])
   const controllers = await Controllers.find(io, conf, options.ns)
   try {

@@ -7,6 +7,8 @@ import { sleep } from '@baton/runtime'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
+import { identifyNameservices, requireNameNodes, routersAmong } from '../shared/cluster/routers.ts'
+import type { Identified } from '../shared/cluster/routers.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -14,6 +16,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import { render } from '../shared/reports/render-status.ts'
 import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
+import { isSilent, renderRouters } from './render-routers.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**
@@ -31,26 +34,72 @@ interface Options {
   readonly threadDump?: boolean
 }
 
-type Query = (stalls: StallQuery) => Promise<readonly NameserviceStatus[]>
+interface Report {
+  readonly nameservices: readonly NameserviceStatus[]
+  readonly routers: readonly Identified[]
+}
+
+type Query = (stalls: StallQuery) => Promise<Report>
 
 export async function runStatus({ io, options, ...generic }: Invocation<Options>): Promise<number> {
-  const conf = await loadNearest(io, generic)
-  requireOffered(conf, ['rpc'])
+  const site = await loadNearest(io, generic)
+  requireOffered(site, ['rpc'])
   const show = options.watch ? watch : once
-  const quoter = new LogQuoter(io, conf)
   // The verdict is the first line on the screen, so the notes about the login follow the status.
   const notes: Parameters<CliIo['stderr']>[] = []
   const loginIo: CliIo = options.watch ? io : { ...io, stderr: (...note) => void notes.push(note) }
-  return withWatches(loginIo, conf, options.ns, watches =>
-    show(
-      io,
-      async stalls => quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
-      options,
-    ),
-  ).finally(() => notes.forEach(([text, fields]) => io.stderr(text, fields)))
+  const identify = () => identifyNameservices(loginIo, site, options)
+  try {
+    const routers = routersAmong(await identify())
+    const conf = requireNameNodes(site, routers, options.ns)
+    const quoter = new LogQuoter(io, conf)
+    const latest = options.watch ? refreshing(routers, identify) : () => routers
+    return await withWatches(loginIo, conf, options.ns, watches => {
+      const query: Query = async stalls => ({
+        nameservices: await quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
+        routers: latest(),
+      })
+      return show(io, query, options)
+    })
+  } finally {
+    for (const [text, fields] of notes) io.stderr(text, fields)
+  }
 }
 
-function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
+/** Returns the latest answers of the Routers and asks again, so that a silent Router delays no status. */
+function refreshing(
+  first: readonly Identified[],
+  ask: () => Promise<readonly Identified[]>,
+): () => readonly Identified[] {
+  let latest = first
+  let isAsking = false
+  return () => {
+    if (first.length === 0 || isAsking) return latest
+    isAsking = true
+    void ask().then(all => {
+      // Routers that have fallen silent are still Routers.
+      latest = all.filter(one => first.some(({ nameservice }) => nameservice === one.nameservice))
+      isAsking = false
+    })
+    return latest
+  }
+}
+
+function toJson({ nameservices, routers }: Report): object {
+  const described = routers.map(one => ({
+    nameservice: one.nameservice,
+    isSilent: isSilent(one),
+    members: one.members.map(({ id, address, isRouter = false, why = null }) => ({
+      id,
+      address,
+      answers: isRouter,
+      why,
+    })),
+  }))
+  return { nameservices, ...(routers.length > 0 && { routers: described }) }
+}
+
+function exitCodeOf({ nameservices: statuses }: Report): number {
   const codes = statuses.map(({ verdict }) => EXIT_CODES[verdict.outcome])
   return WORST_FIRST.find(code => codes.includes(code)) ?? CANNOT_TELL
 }
@@ -60,20 +109,21 @@ async function once(
   query: Query,
   { json, verbose, threadDump: mayDump = false }: Options,
 ): Promise<number> {
-  const nameservices = await query({ isPatient: true, mayDump })
-  if (json) printJson(io, { nameservices })
-  else io.stdout(linesText(formatStatuses(io, nameservices, verbose)))
-  return exitCodeOf(nameservices)
+  const report = await query({ isPatient: true, mayDump })
+  if (json) printJson(io, toJson(report))
+  else io.stdout(linesText(formatStatuses(io, report, verbose)))
+  return exitCodeOf(report)
 }
 
 /** Only a terminal gets the short form, because scripts read the output of a pipe. */
 function formatStatuses(
   io: CliIo,
-  statuses: readonly NameserviceStatus[],
+  { nameservices, routers }: Report,
   isVerbose = false,
 ): readonly string[] {
   const page = detectPage(io)
-  return (isVerbose || page.columns === undefined ? render : renderBrief)(statuses, page)
+  const renderStatuses = isVerbose || page.columns === undefined ? render : renderBrief
+  return [...renderStatuses(nameservices, page), ...renderRouters(routers, page)]
 }
 
 /**
@@ -92,7 +142,7 @@ async function watch(
   })
   const cancel = io.onSignal(INTERRUPTS, () => over.abort())
   const screen = json || io.columns() === undefined ? undefined : new LiveScreen(io)
-  let last: readonly NameserviceStatus[] | undefined
+  let last: Report | undefined
   let printed = ''
   try {
     screen?.show(() => ['querying …'])
@@ -101,7 +151,7 @@ async function watch(
       const found = await Promise.race([asked, isOver])
       if (found === undefined) break
       last = found
-      if (json) io.stdout(`${JSON.stringify({ nameservices: found })}\n`)
+      if (json) io.stdout(`${JSON.stringify(toJson(found))}\n`)
       else if (screen !== undefined) {
         screen.show(() => [...formatStatuses(io, found, verbose), '', footer(found)])
       } else if (printed !== (printed = fingerprint(found))) {
@@ -124,12 +174,12 @@ async function watch(
  * pipe, `baton status --watch` prints the status again only when this string changes. The string
  * covers the overall results and the problems found, but no txids or logs, which change all the time.
  */
-function fingerprint(statuses: readonly NameserviceStatus[]): string {
-  const results = statuses.map(({ verdict, findings }) => [verdict, findings])
+function fingerprint({ nameservices, routers }: Report): string {
+  const results = [nameservices.map(({ verdict, findings }) => [verdict, findings]), routers]
   return JSON.stringify(results, (key, value: unknown) => (key === 'logs' ? undefined : value))
 }
 
-function footer([first]: readonly NameserviceStatus[]): string {
+function footer({ nameservices: [first] }: Report): string {
   return first === undefined
     ? ''
     : `updated at ${new Date(first.atMs).toISOString().slice(11, 19)} UTC`

@@ -9,6 +9,7 @@ import {
   type Configuration,
   type Identity,
 } from '@baton/hadoop'
+import { hasNameNodeKeys, ownNameServiceIds } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { KeytabCredential } from '@baton/security'
 import type { HostIo } from '../access/host-io.ts'
@@ -26,9 +27,12 @@ export async function findOwnNameNodes(
   conf: Configuration,
 ): Promise<readonly Identity[]> {
   const resolve = (host: string): Promise<readonly string[]> => network.resolve(host)
-  return conf.getTrimmed('dfs.ha.namenode.id')
-    ? [await localIdentity(conf, io.localAddresses(), resolve)]
-    : localNameNodes(conf, io.localAddresses(), resolve)
+  if (conf.getTrimmed('dfs.ha.namenode.id'))
+    return [await localIdentity(conf, io.localAddresses(), resolve)]
+  // The files list a Router of this host like a NameNode, but not as a part of this cluster.
+  return (await localNameNodes(conf, io.localAddresses(), resolve)).filter(
+    ({ nameserviceId: id }) => ownNameServiceIds(conf).includes(id) || hasNameNodeKeys(conf, id),
+  )
 }
 
 /**

@@ -130,12 +130,14 @@ function switchoverOf({ nameservice }: Group, { user, conf }: Daemon): string {
   return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
 }
 
+const START_AGENT = `So that applications leave a lost NameNode host at once, run ${cmd`sudo systemctl enable --now baton-client-agent`} on their hosts, or on the Routers' hosts if they use Routers: see deploy/clients.md.`
+
 function describeEnd(view: View, { isUndo }: Progress): string {
   const seesHdfs = view.groups.some(({ nameNodes }) => nameNodes.length > 0)
   const parts = 'controllers, JournalNodes and coordination servers'
   if (!isUndo) {
     return seesHdfs
-      ? `Nothing is left to adopt: all ${parts} are Baton's.`
+      ? `Nothing is left to adopt: all ${parts} are Baton's. ${START_AGENT}`
       : `All coordination servers are Baton's. For HDFS, run ${cmd`baton adopt`} on the host of a NameNode.`
   }
   if (partsOf(view).some(({ isBaton }) => isBaton))

@@ -9,10 +9,10 @@ import {
 import {
   ConfigurationError,
   getNameNodeIds,
-  getNameServiceIds,
   isKerberosOn,
   openKerberosLogIn,
   openWebTickets,
+  ownNameServiceIds,
   type Configuration,
 } from '@baton/hadoop'
 import { findPortOwners } from '@baton/host/daemons/port-owners'
@@ -106,14 +106,10 @@ export function queryStatuses(
 }
 
 function selectNameservices(conf: Configuration, named: string | undefined): readonly string[] {
-  const known = getNameServiceIds(conf)
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown
   if (named !== undefined) return [named]
-  // If `dfs.internal.nameservices` is set, it lists the nameservices of this cluster. All other
-  // nameservices belong to remote clusters and are skipped.
-  const own = conf.getTrimmedStrings('dfs.internal.nameservices')
-  const all = own.length === 0 ? known : known.filter(id => own.includes(id))
+  const all = ownNameServiceIds(conf)
   if (all.length === 0) {
     // Without any setting, the files have not been found, and the cluster may well have a standby.
     const isEmpty = [...conf.keys()].every(key => conf.sourceOf(key) === 'default')

@@ -20,6 +20,7 @@ import type { GenericOptions } from '../command-line/generic-options.ts'
 import { openLogin, type Login } from '../cluster/command-login.ts'
 import { ipcClients } from '../cluster/ipc-clients.ts'
 import { loadNearest } from '../cluster/load-nearest.ts'
+import { skipRouters } from '../cluster/routers.ts'
 import { oneNameservice } from '../cluster/named-nameservice.ts'
 import { withWatches } from '../cluster/watches.ts'
 
@@ -54,7 +55,7 @@ export async function withTools<T>(
   }: { readonly ns?: string; readonly reason?: string; readonly command: string },
   task: (tools: Tools) => Promise<T>,
 ): Promise<T> {
-  const conf = await loadNearest(io, generic)
+  const conf = await skipRouters(io, await loadNearest(io, generic), { ns })
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const nameservice = oneNameservice(conf, ns)

@@ -5,6 +5,7 @@ import {
   effectiveKey,
   getNameNodeIds,
   getNameServiceIds,
+  hasNameNodeKeys,
   HADOOP_SETTINGS,
   isAutomaticFailoverEnabled,
   automaticFailoverKey,
@@ -484,6 +485,9 @@ function listListeners(conf: Configuration): readonly Listener[] {
       const address = addressOf(conf, at(base))
       return address === undefined ? [] : [{ key: at(base), what: `${what} of ${name}`, address }]
     })
+    const isAutomatic = isAutomaticFailoverEnabled(conf, nameserviceId)
+    // These may be Routers, which have other web ports and no controllers.
+    if (!isAutomatic && !hasNameNodeKeys(conf, nameserviceId)) return own
     const web = openWebAddresses(conf, { nameserviceId, namenodeId }).map(
       ({ scheme, address }) => ({
         key: keyOf(`dfs.namenode.${scheme}-address`),
@@ -491,6 +495,7 @@ function listListeners(conf: Configuration): readonly Listener[] {
         address,
       }),
     )
+    if (!isAutomatic) return [...own, ...web]
     const controller = zkfcAddress(conf, nameserviceId, namenodeId)
     return [
       ...own,
