@@ -81,11 +81,10 @@ async function world(
 }
 
 function listProtocols(isRouter) {
-  const getProtocolVersions = implement(ProtocolMetaInfo.getProtocolVersions, ({ protocol }) => ({
-    protocolVersions:
-      isRouter && protocol !== ClientProtocol.name ? [] : [{ rpcKind: 'RPC_PROTOCOL_BUFFER' }],
+  const getProtocolSignature = implement(ProtocolMetaInfo.getProtocolSignature, ({ protocol }) => ({
+    protocolSignature: isRouter && protocol !== ClientProtocol.name ? [] : [{ version: 1 }],
   }))
-  return { getProtocolVersions }
+  return { getProtocolSignature }
 }
 
 /** Returns a runtime in which each failed attempt to connect has this code. */

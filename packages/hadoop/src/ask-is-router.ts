@@ -17,8 +17,9 @@ export async function askIsRouter(
   options: CallOptions,
 ): Promise<boolean> {
   const serves = async (protocol: string): Promise<boolean> => {
-    const method = ProtocolMetaInfo.getProtocolVersions
-    return (await client.call(address, method, { protocol }, options)).protocolVersions.length > 0
+    const method = ProtocolMetaInfo.getProtocolSignature
+    const request = { protocol, rpcKind: 'RPC_PROTOCOL_BUFFER' } as const
+    return (await client.call(address, method, request, options)).protocolSignature.length > 0
   }
   try {
     return !(await serves(HAServiceProtocol.name)) && (await serves(ClientProtocol.name))

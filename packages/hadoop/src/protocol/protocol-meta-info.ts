@@ -12,13 +12,15 @@ export const ProtocolMetaInfo = {
    * Returns an empty list if the server does not serve the protocol. Like Hadoop's `RpcClientUtil`,
    * Baton sends the call on a client's connection, so every client of HDFS may make it.
    */
-  getProtocolVersions: {
+  getProtocolSignature: {
     ...defineMethod(
       NAME,
-      'getProtocolVersions',
-      javaShape<{ readonly protocol: string }>(pb.GetProtocolVersionsRequestSchema),
-      javaShape<{ readonly protocolVersions: readonly { readonly rpcKind: string }[] }>(
-        pb.GetProtocolVersionsResponseSchema,
+      'getProtocolSignature',
+      javaShape<{ readonly protocol: string; readonly rpcKind: 'RPC_PROTOCOL_BUFFER' }>(
+        pb.GetProtocolSignatureRequestSchema,
+      ),
+      javaShape<{ readonly protocolSignature: readonly { readonly version: number }[] }>(
+        pb.GetProtocolSignatureResponseSchema,
       ),
     ),
     connectionProtocol: ClientProtocol.name,

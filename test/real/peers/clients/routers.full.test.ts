@@ -47,7 +47,8 @@ test('no command takes a Router for a NameNode', async () => {
   expect((await baton(JOURNAL_HOST, 'ok-to-stop')).text).not.toMatch(/\bfed\b/)
   expect((await baton(1, 'history')).text).not.toMatch(/\bfed\b/)
   const { findings } = JSON.parse((await baton(JOURNAL_HOST, 'check --json')).stdout)
-  expect(JSON.stringify(findings)).not.toMatch(/\bfed\b/)
+  // The controllers report that keys such as dfs.ha.namenodes.fed have been added since their start.
+  expect(JSON.stringify(findings)).not.toMatch(/[^.]\bfed\b/)
   expect((await baton(CLIENT_HOST, 'check --client')).text).toContain("on the Routers' hosts")
 })
 

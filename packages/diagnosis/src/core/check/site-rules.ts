@@ -495,7 +495,6 @@ function listListeners(conf: Configuration): readonly Listener[] {
         address,
       }),
     )
-    if (!isAutomatic) return [...own, ...web]
     const controller = zkfcAddress(conf, nameserviceId, namenodeId)
     return [
       ...own,

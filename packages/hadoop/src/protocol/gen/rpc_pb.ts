@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file rpc.proto.
  */
 export const file_rpc: GenFile = /*@__PURE__*/
-  fileDesc("CglycGMucHJvdG8SEGJhdG9uLmhhZG9vcC5ycGMiNgoQUnBjQ2FsbGVyQ29udGV4dBIPCgdjb250ZXh0GAEgAigJEhEKCXNpZ25hdHVyZRgCIAEoDCK/AQoQUnBjUmVxdWVzdEhlYWRlchIQCghycGNfa2luZBgBIAEoDRIOCgZycGNfb3AYAiABKA0SDwoHY2FsbF9pZBgDIAIoERIRCgljbGllbnRfaWQYBCACKAwSFwoLcmV0cnlfY291bnQYBSABKBE6Ai0xEjoKDmNhbGxlcl9jb250ZXh0GAcgASgLMiIuYmF0b24uaGFkb29wLnJwYy5ScGNDYWxsZXJDb250ZXh0EhAKCHN0YXRlX2lkGAggASgDItkBChFScGNSZXNwb25zZUhlYWRlchIPCgdjYWxsX2lkGAEgAigNEg4KBnN0YXR1cxgCIAIoDRIeChZzZXJ2ZXJfaXBjX3ZlcnNpb25fbnVtGAMgASgNEhwKFGV4Y2VwdGlvbl9jbGFzc19uYW1lGAQgASgJEhEKCWVycm9yX21zZxgFIAEoCRIUCgxlcnJvcl9kZXRhaWwYBiABKA0SEQoJY2xpZW50X2lkGAcgASgMEhcKC3JldHJ5X2NvdW50GAggASgROgItMRIQCghzdGF0ZV9pZBgJIAEoAyI8Cg9Vc2VySW5mb3JtYXRpb24SFgoOZWZmZWN0aXZlX3VzZXIYASABKAkSEQoJcmVhbF91c2VyGAIgASgJIl4KFElwY0Nvbm5lY3Rpb25Db250ZXh0EjQKCXVzZXJfaW5mbxgCIAEoCzIhLmJhdG9uLmhhZG9vcC5ycGMuVXNlckluZm9ybWF0aW9uEhAKCHByb3RvY29sGAMgASgJImwKDVJlcXVlc3RIZWFkZXISEwoLbWV0aG9kX25hbWUYASACKAkSJQodZGVjbGFyaW5nX2NsYXNzX3Byb3RvY29sX25hbWUYAiACKAkSHwoXY2xpZW50X3Byb3RvY29sX3ZlcnNpb24YAyACKAQiaAoLUnBjU2FzbEF1dGgSDgoGbWV0aG9kGAEgAigJEhEKCW1lY2hhbmlzbRgCIAIoCRIQCghwcm90b2NvbBgDIAEoCRIRCglzZXJ2ZXJfaWQYBCABKAkSEQoJY2hhbGxlbmdlGAUgASgMImYKB1JwY1Nhc2wSDwoHdmVyc2lvbhgBIAEoDRINCgVzdGF0ZRgCIAIoDRINCgV0b2tlbhgDIAEoDBIsCgVhdXRocxgEIAMoCzIdLmJhdG9uLmhhZG9vcC5ycGMuUnBjU2FzbEF1dGgiLgoaR2V0UHJvdG9jb2xWZXJzaW9uc1JlcXVlc3QSEAoIcHJvdG9jb2wYASACKAkiIwoPUHJvdG9jb2xWZXJzaW9uEhAKCHJwY19raW5kGAEgAigJIlsKG0dldFByb3RvY29sVmVyc2lvbnNSZXNwb25zZRI8ChFwcm90b2NvbF92ZXJzaW9ucxgBIAMoCzIhLmJhdG9uLmhhZG9vcC5ycGMuUHJvdG9jb2xWZXJzaW9u");
+  fileDesc("CglycGMucHJvdG8SEGJhdG9uLmhhZG9vcC5ycGMiNgoQUnBjQ2FsbGVyQ29udGV4dBIPCgdjb250ZXh0GAEgAigJEhEKCXNpZ25hdHVyZRgCIAEoDCK/AQoQUnBjUmVxdWVzdEhlYWRlchIQCghycGNfa2luZBgBIAEoDRIOCgZycGNfb3AYAiABKA0SDwoHY2FsbF9pZBgDIAIoERIRCgljbGllbnRfaWQYBCACKAwSFwoLcmV0cnlfY291bnQYBSABKBE6Ai0xEjoKDmNhbGxlcl9jb250ZXh0GAcgASgLMiIuYmF0b24uaGFkb29wLnJwYy5ScGNDYWxsZXJDb250ZXh0EhAKCHN0YXRlX2lkGAggASgDItkBChFScGNSZXNwb25zZUhlYWRlchIPCgdjYWxsX2lkGAEgAigNEg4KBnN0YXR1cxgCIAIoDRIeChZzZXJ2ZXJfaXBjX3ZlcnNpb25fbnVtGAMgASgNEhwKFGV4Y2VwdGlvbl9jbGFzc19uYW1lGAQgASgJEhEKCWVycm9yX21zZxgFIAEoCRIUCgxlcnJvcl9kZXRhaWwYBiABKA0SEQoJY2xpZW50X2lkGAcgASgMEhcKC3JldHJ5X2NvdW50GAggASgROgItMRIQCghzdGF0ZV9pZBgJIAEoAyI8Cg9Vc2VySW5mb3JtYXRpb24SFgoOZWZmZWN0aXZlX3VzZXIYASABKAkSEQoJcmVhbF91c2VyGAIgASgJIl4KFElwY0Nvbm5lY3Rpb25Db250ZXh0EjQKCXVzZXJfaW5mbxgCIAEoCzIhLmJhdG9uLmhhZG9vcC5ycGMuVXNlckluZm9ybWF0aW9uEhAKCHByb3RvY29sGAMgASgJImwKDVJlcXVlc3RIZWFkZXISEwoLbWV0aG9kX25hbWUYASACKAkSJQodZGVjbGFyaW5nX2NsYXNzX3Byb3RvY29sX25hbWUYAiACKAkSHwoXY2xpZW50X3Byb3RvY29sX3ZlcnNpb24YAyACKAQiaAoLUnBjU2FzbEF1dGgSDgoGbWV0aG9kGAEgAigJEhEKCW1lY2hhbmlzbRgCIAIoCRIQCghwcm90b2NvbBgDIAEoCRIRCglzZXJ2ZXJfaWQYBCABKAkSEQoJY2hhbGxlbmdlGAUgASgMImYKB1JwY1Nhc2wSDwoHdmVyc2lvbhgBIAEoDRINCgVzdGF0ZRgCIAIoDRINCgV0b2tlbhgDIAEoDBIsCgVhdXRocxgEIAMoCzIdLmJhdG9uLmhhZG9vcC5ycGMuUnBjU2FzbEF1dGgiQQobR2V0UHJvdG9jb2xTaWduYXR1cmVSZXF1ZXN0EhAKCHByb3RvY29sGAEgAigJEhAKCHJwY19raW5kGAIgAigJIiQKEVByb3RvY29sU2lnbmF0dXJlEg8KB3ZlcnNpb24YASACKAQiXwocR2V0UHJvdG9jb2xTaWduYXR1cmVSZXNwb25zZRI/ChJwcm90b2NvbF9zaWduYXR1cmUYASADKAsyIy5iYXRvbi5oYWRvb3AucnBjLlByb3RvY29sU2lnbmF0dXJl");
 
 /**
  * @generated from message baton.hadoop.rpc.RpcCallerContext
@@ -290,55 +290,60 @@ export const RpcSaslSchema: GenMessage<RpcSasl> = /*@__PURE__*/
   messageDesc(file_rpc, 7);
 
 /**
- * ProtocolMetaInfoPB.getProtocolVersions, which every RPC server of Hadoop answers.
+ * ProtocolMetaInfoPB.getProtocolSignature, which every RPC server of Hadoop answers.
  *
- * @generated from message baton.hadoop.rpc.GetProtocolVersionsRequest
+ * @generated from message baton.hadoop.rpc.GetProtocolSignatureRequest
  */
-export type GetProtocolVersionsRequest = Message<"baton.hadoop.rpc.GetProtocolVersionsRequest"> & {
+export type GetProtocolSignatureRequest = Message<"baton.hadoop.rpc.GetProtocolSignatureRequest"> & {
   /**
    * @generated from field: required string protocol = 1;
    */
   protocol: string;
-};
 
-/**
- * Describes the message baton.hadoop.rpc.GetProtocolVersionsRequest.
- * Use `create(GetProtocolVersionsRequestSchema)` to create a new message.
- */
-export const GetProtocolVersionsRequestSchema: GenMessage<GetProtocolVersionsRequest> = /*@__PURE__*/
-  messageDesc(file_rpc, 8);
-
-/**
- * @generated from message baton.hadoop.rpc.ProtocolVersion
- */
-export type ProtocolVersion = Message<"baton.hadoop.rpc.ProtocolVersion"> & {
   /**
-   * @generated from field: required string rpc_kind = 1;
+   * @generated from field: required string rpc_kind = 2;
    */
   rpcKind: string;
 };
 
 /**
- * Describes the message baton.hadoop.rpc.ProtocolVersion.
- * Use `create(ProtocolVersionSchema)` to create a new message.
+ * Describes the message baton.hadoop.rpc.GetProtocolSignatureRequest.
+ * Use `create(GetProtocolSignatureRequestSchema)` to create a new message.
  */
-export const ProtocolVersionSchema: GenMessage<ProtocolVersion> = /*@__PURE__*/
-  messageDesc(file_rpc, 9);
+export const GetProtocolSignatureRequestSchema: GenMessage<GetProtocolSignatureRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 8);
 
 /**
- * @generated from message baton.hadoop.rpc.GetProtocolVersionsResponse
+ * @generated from message baton.hadoop.rpc.ProtocolSignature
  */
-export type GetProtocolVersionsResponse = Message<"baton.hadoop.rpc.GetProtocolVersionsResponse"> & {
+export type ProtocolSignature = Message<"baton.hadoop.rpc.ProtocolSignature"> & {
   /**
-   * @generated from field: repeated baton.hadoop.rpc.ProtocolVersion protocol_versions = 1;
+   * @generated from field: required uint64 version = 1;
    */
-  protocolVersions: ProtocolVersion[];
+  version: bigint;
 };
 
 /**
- * Describes the message baton.hadoop.rpc.GetProtocolVersionsResponse.
- * Use `create(GetProtocolVersionsResponseSchema)` to create a new message.
+ * Describes the message baton.hadoop.rpc.ProtocolSignature.
+ * Use `create(ProtocolSignatureSchema)` to create a new message.
  */
-export const GetProtocolVersionsResponseSchema: GenMessage<GetProtocolVersionsResponse> = /*@__PURE__*/
+export const ProtocolSignatureSchema: GenMessage<ProtocolSignature> = /*@__PURE__*/
+  messageDesc(file_rpc, 9);
+
+/**
+ * @generated from message baton.hadoop.rpc.GetProtocolSignatureResponse
+ */
+export type GetProtocolSignatureResponse = Message<"baton.hadoop.rpc.GetProtocolSignatureResponse"> & {
+  /**
+   * @generated from field: repeated baton.hadoop.rpc.ProtocolSignature protocol_signature = 1;
+   */
+  protocolSignature: ProtocolSignature[];
+};
+
+/**
+ * Describes the message baton.hadoop.rpc.GetProtocolSignatureResponse.
+ * Use `create(GetProtocolSignatureResponseSchema)` to create a new message.
+ */
+export const GetProtocolSignatureResponseSchema: GenMessage<GetProtocolSignatureResponse> = /*@__PURE__*/
   messageDesc(file_rpc, 10);
 

@@ -1,0 +1,65 @@
+import { ClientProtocol, implement, IpcServer, ProtocolMetaInfo } from '@baton/hadoop'
+import { beforeAll, expect, test } from 'vitest'
+import { SITE, ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
+import { runOn } from '../../test/simulated-site.ts'
+
+const OWN = Object.fromEntries(SITE)['dfs.nameservices']
+const KEYS = [
+  `dfs.nameservices=fed,${OWN}`,
+  'dfs.ha.namenodes.fed=r1,r2',
+  'dfs.namenode.rpc-address.fed.r1=h2:8888',
+  'dfs.namenode.rpc-address.fed.r2=h3:8888',
+]
+let cluster
+let router
+const baton = line => runOn(cluster, 'h3', `${KEYS.map(key => `-D ${key}`).join(' ')} ${line}`)
+
+beforeAll(async () => {
+  cluster = await ThreeHosts.start(1)
+  router = cluster.sim.host('h3').spawn('router', async runtime => {
+    const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: 8888 } })
+    const getProtocolSignature = implement(
+      ProtocolMetaInfo.getProtocolSignature,
+      ({ protocol }) => ({
+        protocolSignature: protocol === ClientProtocol.name ? [{ version: 1 }] : [],
+      }),
+    )
+    server.register(ProtocolMetaInfo.name, { getProtocolSignature })
+    await server.listen()
+  })
+}, 60_000)
+
+test.each(['', '-D dfs.internal.nameservices=' + OWN + ' '])(
+  '%sstatus lists the Routers, and judges only the NameNodes',
+  async key => {
+    const { rc, stdout } = await baton(`${key}status`)
+    expect(stdout).toMatch(/Routers of fed:\n.*r1 .*does not answer.*\n.*r2 .*answers\n$/)
+    expect(rc).toBe(0)
+  },
+)
+
+test.each(['ok-to-stop', 'history', 'explain --why-not'])(
+  '%s leaves the Routers out',
+  async line => {
+    const { stdout, stderr } = await baton(line)
+    expect(stdout + stderr).not.toMatch(/\b(?:fed|r1|r2)\b/)
+  },
+)
+
+test('a command about the active role refuses the Routers, and two nameservices', async () => {
+  expect((await baton('switchover -ns fed')).stderr).toContain('the servers of fed are Routers')
+  expect((await baton(`status -ns fed -ns ${OWN}`)).stderr).toContain('-ns names both')
+})
+
+test("check --client promises the Routers' clients no wait", async () => {
+  const { clients } = JSON.parse((await baton('check --client --json')).stdout)
+  expect(clients.filter(({ nameservice }) => nameservice === 'fed')).toEqual([
+    { nameservice: 'fed', isOfRouters: true, problem: expect.stringContaining("Routers' hosts") },
+  ])
+})
+
+test('status warns if no Router answers', async () => {
+  router.kill()
+  const { stdout } = await baton('-D dfs.federation.router.rpc-address=0.0.0.0:8888 status')
+  expect(stdout).toContain('WARNING no Router of fed answers')
+})
