@@ -158,7 +158,9 @@ export class LeaseWorld {
     if (keeper.freezer.phase === 'running') {
       Object.assign(keeper.freezer.state, { frozenMs: -Infinity, heldBackSinceMs: Infinity })
     }
-    if (keeper.state.nextEpoch?.wasStandby) keeper.state.nextEpoch.sinceMs = -Infinity
+    const { nextEpoch } = keeper.state
+    if (nextEpoch && observed.wasInactiveSince(nextEpoch.sinceMs)) nextEpoch.sinceMs = -Infinity
+    observed.state.wasInactiveMs = -Infinity
     if (!observed.isActive) observed.state.activeSinceMs = -Infinity
     const saved = {
       w,

@@ -211,6 +211,11 @@ describe('freezing in time', () => {
       expect(keeper.until(3000).epochs(6).frozenMs()).toBe(6500)
     })
 
+    test("a slow NameNode's report of standby counts even if it arrives during the activation", () => {
+      const keeper = offered().activates().until(2000).answers('standby').isAnswered({ ok: true })
+      expect(keeper.epochs(6).frozenMs()).toBe(5500)
+    })
+
     test.each([
       ['a later epoch', () => activate(offered().answers('standby')).epochs(7)],
       [

@@ -15,6 +15,8 @@ interface Observation {
   askedMs: number
   /** Since when every observation has shown an active NameNode. */
   activeSinceMs: number
+  /** When the newest answer that showed an inactive NameNode was requested, even an outdated one. */
+  wasInactiveMs: number
   /** When the last transitionToActive ended. Infinity while one is pending. */
   activatedMs: number
   /** True if a transitionToActive went unanswered, so that the NameNode may still carry it out. */
@@ -31,6 +33,7 @@ export class ObservedState {
     value: 'unknown',
     askedMs: -Infinity,
     activeSinceMs: -Infinity,
+    wasInactiveMs: -Infinity,
     activatedMs: -Infinity,
     mayActLate: false,
     query: null,
@@ -80,6 +83,11 @@ export class ObservedState {
     return this.state.askedMs
   }
 
+  /** True if the NameNode has been inactive at some moment since `ms`, whatever it is now. */
+  wasInactiveSince(ms: number): boolean {
+    return this.state.wasInactiveMs >= ms
+  }
+
   get mayActLate(): boolean {
     return this.state.mayActLate
   }
@@ -90,6 +98,7 @@ export class ObservedState {
 
   onAnswer(state: ServiceState, askedMs: number): void {
     const s = this.state
+    if (state !== 'active') s.wasInactiveMs = Math.max(s.wasInactiveMs, askedMs)
     if (askedMs < s.askedMs || !this.#context.isCurrent(askedMs)) return
     if (state !== 'active') return this.#set('inactive', askedMs)
     if (s.mayActLate) s.activatedMs = askedMs
