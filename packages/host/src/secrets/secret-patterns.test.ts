@@ -35,6 +35,10 @@ test.each([
   WITH_ATTEMPT,
   WITH_ATTEMPT.replace(/PLANTED.*/, 'PLANTED and the line is cut'),
   'WARN org.apache.hadoop.ha.ShellCommandFencer: [PID 4711] /opt/off: + true PLANTED',
+  'INFO org.apache.hadoop.ha.ShellCommandFencer: /opt/pow...er-off.sh: PLANTED',
+  'INFO ha.ShellCommandFencer: /opt/off...d PLANTED: ',
+  'WARN  ha.ShellCommandFencer (StreamPumper.java:pump(88)) - /opt/off: PLANTED',
+  'INFO org.apache.hadoop.ha.SshFenceByTcpPort: nc -z nn1 8020 via ssh: PLANTED',
 ])("a script's output is removed from the log line %s", line => {
   expect(clean(`Jan 5 host baton[1]: ${line}\nnext line`)).not.toContain('PLANTED')
 })

@@ -52,6 +52,9 @@ const ARGUMENTS: readonly RegExp[] = [
  */
 const OUTPUT: readonly RegExp[] = [
   /\[PID \w+\] (.+)/dg,
+  // Since Java 9, Hadoop finds no pid. Each line then begins with 20 characters of the command.
+  /\bShellCommandFencer(?::| -| \(\S+\) -) (.{1,20}: .*)/dg,
+  /\bSshFenceByTcpPort\b.{1,200} via ssh: (.+)/dg,
   /baton\.zkfc\.notify exited with code \d+: (.+)/dgs,
   /"(?:output|causeWithOutput)":"((?:\\.|[^"\\\n])+)/dg,
 ]
