@@ -3,6 +3,7 @@
  * ZooKeeper, and Baton's JSON. It looks only at the form of a line, never at what the line means.
  */
 import { withoutLoggedOutput } from '../secrets/logged-output.ts'
+import { findOutput } from '../secrets/secret-patterns.ts'
 
 /** `plain` is a line without a level, such as the output of a script or of the JVM. */
 export type Level = 'error' | 'warning' | 'info' | 'plain'
@@ -187,7 +188,10 @@ function parseTextHead(line: string): Head | undefined {
   if (start === undefined || level === undefined) return undefined
   const text = rest.slice(start.length)
   const [named = '', source = ''] = SOURCES.map(one => one.exec(text)).find(Boolean) ?? []
-  return { level, time, source, message: text.slice(named.length) }
+  // A script's output is recognized by its source, which the message no longer contains.
+  const [outputAt] = findOutput(text)[0] ?? []
+  const message = text.slice(named.length, outputAt) + (outputAt === undefined ? '' : '[removed]')
+  return { level, time, source, message }
 }
 
 /** Parses a line of Baton's log. The fields that add something follow its message. */

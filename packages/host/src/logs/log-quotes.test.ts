@@ -174,3 +174,8 @@ test('the warnings of every start are not quoted', () => {
   const routine = `${AT} WARN util.NativeCodeLoader: Unable to load native-hadoop library for your platform`
   expect(messages(`${AT} WARN a.B: slow\n${routine}\n`)).toEqual(['slow'])
 })
+
+test("a quote from the log of Hadoop's controller has no output of a script", () => {
+  const line = `${AT} WARN org.apache.hadoop.ha.ShellCommandFencer: /opt/off: + true PLANTED\n`
+  expect(messages(line)).toEqual(['[removed]'])
+})
