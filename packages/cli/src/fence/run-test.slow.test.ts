@@ -54,6 +54,20 @@ test.each([
     3,
     'partly tried',
   ],
+  [
+    'the check says after a long output that it proves only part',
+    [],
+    { [CHECKS]: `${FENCE} => seq 30000; echo BATON_FENCING_PROOF=partly` },
+    3,
+    'partly tried',
+  ],
+  [
+    'the check says on standard error that it proves only part',
+    [],
+    { [CHECKS]: `${FENCE} => echo BATON_FENCING_PROOF=partly >&2` },
+    3,
+    'partly tried',
+  ],
   ['there is no check', [], { [CHECKS]: '' }, 3, 'not tried'],
   [
     'rehearsals are off',

@@ -209,10 +209,15 @@ export class ShellCommandFencer implements FenceMethod {
     const { exec } = this.#runtime
     const name = `the check '${shownCommand(check)}'`
     const variables = this.variables(target)
+    let isPartial = false
     const result = await exec.run(['bash', '-e', '-c', check], {
       timeoutMs: REHEARSAL_LIMIT_MS,
       env: shellEnvironment(this.#sources, { ...variables, [REHEARSAL_VARIABLE]: 'true' }),
       signal,
+      // The result has only the beginning of a long output.
+      onLine: line => {
+        isPartial ||= PARTIAL_PROOF.test(line)
+      },
     })
     const output = boundedOutput(result.stdout.replace(PARTIAL_PROOF, ''), result.stderr)
     onOutput?.(output)
@@ -222,7 +227,7 @@ export class ShellCommandFencer implements FenceMethod {
     }
     const lastLine = (output.split('\n').at(-1) ?? '').slice(0, LAST_LINE_LENGTH_MAX)
     if (result.exitCode === 0) {
-      const outcome = PARTIAL_PROOF.test(result.stdout) ? 'partly' : 'proven'
+      const outcome = isPartial ? 'partly' : 'proven'
       return { outcome, text: `${name} has passed`, ...(lastLine && { textWithOutput: lastLine }) }
     }
     const why = `${name} failed: ${this.#describeExit(result, signal)}`
