@@ -35,7 +35,10 @@ interface Notifying {
 export async function createNotifier(given: Notifying): Promise<Partial<Notifier> | undefined> {
   try {
     const destination = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
-    return destination === '' ? undefined : await buildNotifier(destination, given)
+    if (destination !== '') return await buildNotifier(destination, given)
+    const value = given.conf.getTrimmed(KEY) ?? ''
+    if (value === '') return undefined
+    throw new ConfigurationError([`${KEY} = "${value}": the file is empty`])
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
     given.runtime.logger.warn({ key: KEY }, `failover notifications are disabled: ${error.message}`)
