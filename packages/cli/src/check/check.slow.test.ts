@@ -479,6 +479,16 @@ test('baton check reports files with passwords that other users of the host can 
   ])
 })
 
+test('a directory in place of a password file is an error, and its mode is left alone', async () => {
+  chmodSync(join(root, 'nn1'), 0o755)
+  const property = `<property><name>ha.zookeeper.auth</name><value>@${root}/nn1</value></property>`
+  edit('nn1/core-site.xml', '</configuration>', `${property}$&`)
+  const { findings } = await check('--conf', join(root, 'nn1'))
+  expect(findings.filter(({ why }) => why.includes('password of the znodes'))).toMatchObject([
+    { rule: 'key-missing', why: expect.stringContaining('is a directory') },
+  ])
+})
+
 test.each([
   [['/no/such'], /no such file or directory/],
   [['--ofline'], /unknown option '--ofline'/],

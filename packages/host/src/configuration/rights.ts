@@ -59,7 +59,7 @@ export async function findSensitiveFiles(
       .filter(({ path }) => path.startsWith('/'))
       .map(async one => ({
         ...one,
-        mode: await readFileMode(hostPath(one.path)),
+        ...(await readFileMode(hostPath(one.path))),
         isReadable: await access(hostPath(one.path), constants.R_OK).then(
           () => true,
           () => false,
@@ -152,15 +152,16 @@ async function holdsPublicKey(path: string): Promise<boolean> {
   return PUBLIC_KEY.test(text) && !text.includes('PRIVATE KEY-----')
 }
 
-async function readFileMode(path: string): Promise<number | undefined> {
+async function readFileMode(path: string): Promise<Pick<SensitiveFile, 'mode' | 'isDirectory'>> {
   try {
-    return (await stat(path)).mode & 0o777
+    const file = await stat(path)
+    return { mode: file.mode & 0o777, isDirectory: file.isDirectory() }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     // If this user may not even stat the file, return mode 0, so that the file is not reported as
     // readable by other users.
-    if (code === 'EACCES') return 0
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
+    if (code === 'EACCES') return { mode: 0, isDirectory: false }
+    if (code === 'ENOENT' || code === 'ENOTDIR') return { mode: undefined, isDirectory: false }
     throw error
   }
 }

@@ -31,8 +31,9 @@ export interface Certificates {
   readonly nowMs: number
 }
 
-const RENEW =
-  "put a renewed certificate into this key store. Baton's daemons use it within a minute, and Java's may need a restart"
+const TAKES_EFFECT = "Baton's daemons use it within a minute, and Java's may need a restart"
+const RENEW = `put a renewed certificate into this key store. ${TAKES_EFFECT}`
+const REPLACE = `put a certificate without this fault into this key store. ${TAKES_EFFECT}`
 const RENEW_AUTHORITY =
   "add the authority's renewed certificate to this trust store, and remove the old one. Baton and Java ignore the dates of a trusted authority, but programs such as curl do not"
 const TRUST = 'add this certificate or its authority to the trust stores of all hosts'
@@ -48,7 +49,7 @@ export const CERTIFICATE_RULES: readonly Rule<Certificates>[] = [
     name: 'certificate-refused',
     severity: 'error',
     find: ({ refused }) =>
-      refused.filter(one => one.hasTrustedAuthority).map(one => describeRefusal(one, RENEW)),
+      refused.filter(one => one.hasTrustedAuthority).map(one => describeRefusal(one, REPLACE)),
   },
   {
     name: 'certificate-untrusted',

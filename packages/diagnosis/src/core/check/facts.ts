@@ -63,6 +63,7 @@ export interface SensitiveFile {
   readonly what: string
   /** The permission bits, such as `0o600`, or undefined if the file does not exist. */
   readonly mode: number | undefined
+  readonly isDirectory: boolean
   /** True if the user who runs `baton check` can read the file. */
   readonly isReadable: boolean
   /** True if the file should hold a private ssh key, and holds a public one. */

@@ -14,8 +14,17 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
     severity: 'error',
     find: guarded =>
       guarded
-        .filter(({ key, mode }) => mode === undefined && key !== STATE_KEY)
-        .map(({ key, source, path, what }) => {
+        .filter(one => (one.mode === undefined && one.key !== STATE_KEY) || isWrongDirectory(one))
+        .map(({ key, source, path, what, isDirectory }) => {
+          if (isDirectory) {
+            const why = `${path}, which should hold the ${what}, is a directory`
+            return {
+              key,
+              files: [source],
+              why,
+              remedy: 'correct the path, so that it names a file',
+            }
+          }
           const why =
             key === FENCING_METHODS_KEY
               ? `the fencing script ${path} does not exist`
@@ -57,7 +66,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
     severity: 'warning',
     find: guarded =>
       guarded
-        .filter(({ isPublicKey }) => !isPublicKey)
+        .filter(one => !one.isPublicKey && !isWrongDirectory(one))
         .filter(
           ({ mode = 0, ...one }) =>
             one.key !== FENCING_METHODS_KEY && (mode & forbiddenBits(one)) !== 0,
@@ -72,6 +81,11 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
         }),
   },
 ]
+
+/** The path of a fencing script is exempt, because it is known only up to its first variable. */
+function isWrongDirectory({ key, isDirectory }: SensitiveFile): boolean {
+  return isDirectory && key !== STATE_KEY && key !== FENCING_METHODS_KEY
+}
 
 /**
  * Returns the permission bits that must not be set on a file that contains a secret. Normally only
