@@ -7,6 +7,7 @@ import { derAt, derValues, objectIdentifier, octets, iterationCount } from './de
 import { KeyStoreError, toPem, WrongPasswordError, type KeyStore } from './key-store.ts'
 import { deriveBytes, decrypt } from './pkcs12-cipher.ts'
 
+const INTEGER = 0x02
 const ENCRYPTED_DATA = '1.2.840.113549.1.7.6'
 const LOCAL_KEY_ID = '1.2.840.113549.1.9.21'
 const BAG = '1.2.840.113549.1.12.10.1.'
@@ -27,6 +28,12 @@ interface Bag {
 
 /** Reads a PKCS #12 store. If the password is empty, the MAC is not verified. */
 export async function readPkcs12(bytes: Buffer, password: string): Promise<KeyStore> {
+  // A store begins with its version number. A certificate, as in a `.cer` file, does not.
+  if (derAt(bytes, 0).tag !== INTEGER) {
+    throw new KeyStoreError(
+      'the file is not a key store. If it is a certificate in DER format, convert it with openssl x509 -inform der -in FILE -out FILE.pem',
+    )
+  }
   const content = octets(derAt(bytes, 1, 1, 0))
   const [, , mac] = derValues(derAt(bytes).content)
   if (mac !== undefined && password !== '') checkMac(mac.whole, content, password)

@@ -65,6 +65,11 @@ test('readKeyStore reports a truncated store and a file that is not a key store'
   await expect(readKeyStore(Buffer.from('hello'), { store: '' })).rejects.toThrow('not a key store')
 })
 
+test('readKeyStore says how to convert a certificate in DER format', async () => {
+  const { raw } = new X509Certificate(read('key.pem'))
+  await expect(readKeyStore(raw, { store: 'secret' })).rejects.toThrow('openssl x509 -inform der')
+})
+
 test('readKeyStore reads a password that keytool has imported', async () => {
   const { secrets } = await readKeyStore(read('quick.jceks'), { store: 'secret' })
   expect(secrets.get('zk.pass')().toString()).toBe('hello')
