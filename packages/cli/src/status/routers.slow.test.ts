@@ -58,8 +58,11 @@ test("check --client promises the Routers' clients no wait", async () => {
   ])
 })
 
-test('status warns if no Router answers', async () => {
+test('status warns if no Router answers, or names the key if the files do not show Routers', async () => {
   router.kill()
   const { stdout } = await baton('-D dfs.federation.router.rpc-address=0.0.0.0:8888 status')
   expect(stdout).toContain('WARNING no Router of fed answers')
+  const unproven = await baton('status')
+  expect(unproven.stdout).not.toContain('Routers of fed:')
+  expect(unproven.stdout).toContain('dfs.internal.nameservices')
 })

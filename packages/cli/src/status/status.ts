@@ -16,7 +16,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import { render } from '../shared/reports/render-status.ts'
 import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
-import { isSilent, renderRouters } from './render-routers.ts'
+import { isSilent, listDoubtful, renderDoubtful, renderRouters } from './render-routers.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**
@@ -37,6 +37,7 @@ interface Options {
 interface Report {
   readonly nameservices: readonly NameserviceStatus[]
   readonly routers: readonly Identified[]
+  readonly doubtful: readonly string[]
 }
 
 type Query = (stalls: StallQuery) => Promise<Report>
@@ -50,7 +51,10 @@ export async function runStatus({ io, options, ...generic }: Invocation<Options>
   const loginIo: CliIo = options.watch ? io : { ...io, stderr: (...note) => void notes.push(note) }
   const identify = () => identifyNameservices(loginIo, site, options)
   try {
-    const routers = routersAmong(await identify())
+    const identified = await identify()
+    const routers = routersAmong(identified)
+    // Under --watch, the note would outlive the silence.
+    const doubtful = options.watch ? [] : listDoubtful(site, identified)
     const conf = requireNameNodes(site, routers, options.ns)
     const quoter = new LogQuoter(io, conf)
     const latest = options.watch ? refreshing(routers, identify) : () => routers
@@ -58,6 +62,7 @@ export async function runStatus({ io, options, ...generic }: Invocation<Options>
       const query: Query = async stalls => ({
         nameservices: await quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
         routers: latest(),
+        doubtful,
       })
       return show(io, query, options)
     })
@@ -118,12 +123,16 @@ async function once(
 /** Only a terminal gets the short form, because scripts read the output of a pipe. */
 function formatStatuses(
   io: CliIo,
-  { nameservices, routers }: Report,
+  { nameservices, routers, doubtful }: Report,
   isVerbose = false,
 ): readonly string[] {
   const page = detectPage(io)
   const renderStatuses = isVerbose || page.columns === undefined ? render : renderBrief
-  return [...renderStatuses(nameservices, page), ...renderRouters(routers, page)]
+  return [
+    ...renderStatuses(nameservices, page),
+    ...renderRouters(routers, page),
+    ...renderDoubtful(doubtful, page),
+  ]
 }
 
 /**
