@@ -314,9 +314,12 @@ export class QuorumPeer {
     })
   }
 
-  #candidacyAt(nowMs: number): { mayLead: boolean; lookAgainAt: number | undefined } {
+  #candidacyAt(
+    nowMs: number,
+  ): Pick<ElectionInput & { kind: 'lookForLeader' }, 'mayLead' | 'refusesOlder' | 'lookAgainAt'> {
     const asideUntilMs = this.#standAside.untilMs(nowMs)
-    if (asideUntilMs !== undefined) return { mayLead: false, lookAgainAt: asideUntilMs }
+    if (asideUntilMs !== undefined)
+      return { mayLead: false, refusesOlder: true, lookAgainAt: asideUntilMs }
     return { lookAgainAt: this.#lists.lookAgainAt(nowMs), mayLead: this.#lists.mayLead(nowMs) }
   }
 

@@ -38,7 +38,7 @@ export type ElectionInput =
    * - `blank` means that the data directory was empty and had no `initialize` file.
    * - `promised` means that the server has accepted an epoch, so other servers have a history.
    * - `mayLead` is false if the server votes only for other servers. That may change at the time
-   *   `lookAgainAt`.
+   *   `lookAgainAt`. With `refusesOlder`, it votes for none whose history is older than its own.
    */
   | {
       readonly kind: 'lookForLeader'
@@ -47,6 +47,7 @@ export type ElectionInput =
       readonly blank: boolean
       readonly promised?: boolean
       readonly mayLead?: boolean
+      readonly refusesOlder?: boolean
       readonly lookAgainAt?: number | undefined
     }
   | { readonly kind: 'notification'; readonly from: number; readonly message: Notification }
@@ -86,6 +87,8 @@ export interface ElectionState {
   proposal: Vote
   blank: boolean
   mayLead: boolean
+  /** A server that may not lead votes only for a better candidate than this. */
+  floor: Vote | undefined
   /** True if this server started without data, and has learned that another server has data. */
   knowsHistory: boolean
   /** The last ballot of each voter that is not down. Only a server without data records them. */
@@ -129,6 +132,7 @@ export function initialElectionState(): ElectionState {
     proposal: NO_VOTE,
     blank: false,
     mayLead: true,
+    floor: undefined,
     knowsHistory: false,
     heard: new Map(),
     abstaining: false,

@@ -71,6 +71,19 @@ test('a server that was not a voter in the old configuration votes for another s
   expect(world.leader()).toBe(2)
 })
 
+test.each([
+  [{ zxid: 9, peerEpoch: 2 }, true],
+  [{ zxid: 8, peerEpoch: 2 }, false],
+  [{ zxid: 10, peerEpoch: 1 }, false],
+])('a server that stands aside votes for no older history: %j', (history, isSupported) => {
+  const core = newCore(3, OLD)
+  const own = { zxid: 9, peerEpoch: 2, blank: false }
+  core.step({ kind: 'lookForLeader', ...own, mayLead: false, refusesOlder: true }, 0)
+  const message = { leader: 1, ...history, state: 'looking', electionEpoch: 1, version: 2 }
+  core.step({ kind: 'notification', from: 1, message }, 10)
+  expect(core.state.proposal.leader === 1).toBe(isSupported)
+})
+
 test('an election that passes its deadline lookAgainAt asks its caller to start a new round, and elects no leader', () => {
   const core = newCore(1, OLD)
   core.step({ kind: 'lookForLeader', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)

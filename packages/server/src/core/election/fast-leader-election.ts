@@ -175,6 +175,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.started = true
     state.state = 'looking'
     state.mayLead = mayLead
+    state.floor = input.refusesOlder === true ? { ...NO_VOTE, zxid, peerEpoch } : undefined
     state.lookAgainAt = lookAgainAt
     state.own = observer ? NO_VOTE : { leader: sid, zxid, peerEpoch: mayLead ? peerEpoch : 0 }
     state.blank = blank && !observer
@@ -279,8 +280,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
    */
   #beginsToVote(ballot: Ballot): boolean {
     const { state } = this
-    const { blank, mayLead, own } = state
+    const { blank, floor, mayLead, own } = state
     if (mayLead || blank || own.zxid === ABSTAINING_ZXID) return false
+    if (floor !== undefined && !isLaterVote(ballot, floor)) return false
     const isChoice = this.#mayLead(ballot.leader) && !state.gone.has(ballot.leader)
     if (isChoice) state.abstaining = false
     return isChoice

@@ -5,6 +5,9 @@
  * for example after its host has got a new address. With the best vote, it would win every round. So
  * after rounds that it has won in vain, it votes only for other servers for a short time. Then it
  * tries again, because it may be the only server that can lead. Safety does not depend on this.
+ *
+ * It votes for no server with an older history. That leader would have to give up, and a Java leader
+ * does so only after `initLimit`.
  */
 
 /** A single round also fails if the other servers crash, or find a better candidate. */
