@@ -26,8 +26,10 @@ export function byProgram(
   command: string,
   environment: Readonly<Record<string, string>>,
 ): Deliver {
+  // The command may come from a file with CRLF line ends, and bash takes CR as part of a word.
+  const script = command.replaceAll('\r\n', '\n')
   return async notification => {
-    const result = await exec.run(['bash', '-c', command], {
+    const result = await exec.run(['bash', '-c', script], {
       timeoutMs: WITHIN_MS,
       env: { ...environment, BATON_NEWS: notification.text, BATON_NEWS_KIND: notification.kind },
       stdin: `${JSON.stringify(notification)}\n`,

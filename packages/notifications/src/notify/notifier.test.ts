@@ -163,6 +163,11 @@ test('a notification program receives the notification on stdin, and a failure o
   expect(await deliver(NEWS)).toBe('baton.zkfc.notify exited with code 1: no mail')
 })
 
+test('a notification command from a file with CRLF line ends keeps its meaning', async () => {
+  const command = 'to=admins\r\ntest "$to" = admins'
+  expect(await byProgram(createNodeRuntime().exec, command, {})(NEWS)).toBeUndefined()
+})
+
 test('a notification command that cannot be started fails, and says why', async () => {
   const exec = { run: async () => ({ exitCode: 126, stderr: '', whyNotStarted: 'no memory' }) }
   expect(await byProgram(exec, 'mail admins', {})(NEWS)).toBe(
