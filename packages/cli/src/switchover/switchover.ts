@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { cmd, durationText, minuteText } from '@baton/runtime'
-import { describeFencing, roleChanges } from '@baton/zkfc'
+import { warnOfLongReason, describeFencing, roleChanges } from '@baton/zkfc'
 import {
   isLagRefused,
   isSerious,
@@ -37,6 +37,7 @@ import {
 import { renderPreflight } from '../shared/switchover/render-preflight.ts'
 import { moveRole } from '../shared/switchover/move-role.ts'
 import { fetchAllEvents, isActive, withTools, type Tools } from '../shared/switchover/tools.ts'
+import { printWarnings } from '../shared/io/cli-io.ts'
 import { CatchUp, describeWait, type WaitResult } from './catch-up.ts'
 import { observeOldNameNode, type Observation } from './old-name-node.ts'
 
@@ -63,6 +64,7 @@ export async function runSwitchover({
   }
   const options = named === undefined ? flags : { ...flags, to: named }
   const atMs = parseStartTime(options, runtime.clock.wallTime())
+  printWarnings(io, warnOfLongReason(options.reason))
   const command = repeatCommand('switchover', named, flags)
   return withTools(io, generic, { ...options, command }, tools => {
     const ids = getNameNodeIds(tools.conf, tools.nameservice)

@@ -4,15 +4,36 @@
  */
 const CLI = 'CLI'
 const BEGIN = `${CLI}: `
-const REASON_CHARS_MAX = 200
+const REASON_CHARS_MAX = 500
 
 export function formatCallerContext(reason = ''): string {
-  const text = reason.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
-  return text === '' ? CLI : BEGIN + text.slice(0, REASON_CHARS_MAX)
+  const text = shorten(toOneLine(reason))
+  return text === '' ? CLI : BEGIN + text
 }
 
 /** Extracts the reason from a caller context. Returns an empty object if there is none. */
 export function reasonIn(callerContext = ''): { readonly reason?: string } {
   if (!callerContext.startsWith(BEGIN)) return {}
-  return { reason: callerContext.slice(BEGIN.length, BEGIN.length + REASON_CHARS_MAX) }
+  return { reason: shorten(callerContext.slice(BEGIN.length)) }
+}
+
+/** Returns a warning if the history will keep only the beginning of this reason. */
+export function warnOfLongReason(reason = ''): readonly string[] {
+  const text = toOneLine(reason)
+  return shorten(text) === text
+    ? []
+    : [
+        `the reason is longer than ${REASON_CHARS_MAX} characters, so the history keeps only its beginning`,
+      ]
+}
+
+function toOneLine(text: string): string {
+  return text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
+}
+
+/** Cuts between two characters as a reader sees them, and marks the cut. */
+function shorten(text: string): string {
+  if (text.length <= REASON_CHARS_MAX) return text
+  const cut = new Intl.Segmenter().segment(text).containing(REASON_CHARS_MAX - 1)
+  return `${text.slice(0, cut?.index)}…`
 }
