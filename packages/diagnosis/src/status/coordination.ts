@@ -20,6 +20,7 @@ import {
   mayHaveList,
   type ServerSessions,
 } from './server-sessions.ts'
+import { areSeparateServers, listSharedAddresses } from './shared-names.ts'
 
 interface CoordinationOptions {
   readonly runtime: Runtime
@@ -116,9 +117,13 @@ export async function askCoordination(
       ({ answer }) => answer.kind !== 'answered',
     )
   }
-  const [first, listed] = await Promise.all([
+  // In a list of names, several addresses of one name are usually the networks of one host. With
+  // TLS, a server's certificate is not valid for its bare address.
+  const [only] = servers.length === 1 && tls === undefined ? servers : []
+  const [first, listed, behindName] = await Promise.all([
     lastAnswers.orLastSilence('election', askElection()),
     Promise.all(servers.map(askState)),
+    only ? listSharedAddresses(runtime, only).then(all => Promise.all(all.map(askState))) : [],
   ])
   // Opening a session takes longer than `srvr`, so on a busy host only the session may be late.
   const isServed = listed.every(({ answer }) => (valueOf(answer) ?? null) !== null)
@@ -146,7 +151,10 @@ export async function askCoordination(
     return { ...server, own: await lastAnswers.orLast(`list of ${address}`, asked, () => true) }
   }
   const ask = (server: Address) => askState(server).then(addList)
-  const configured = await Promise.all(listed.map(addList))
+  const separate = await Promise.all(behindName.map(addList))
+  const configured = areSeparateServers(separate)
+    ? separate
+    : await Promise.all(listed.map(addList))
   // The session of the election reaches any server, but the report must not alternate between lists.
   const config = chooseConfig(configured) || (seen?.config ?? '')
   const members = membersIn(election.kind === 'answered' ? config : '', tls !== undefined)

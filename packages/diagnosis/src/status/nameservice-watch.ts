@@ -33,6 +33,9 @@ import {
 import type { EventsPage, EventsRequest, HaServiceTarget, TakeoverVerdict } from '@baton/zkfc'
 import { completeAdvice } from '../core/advice.ts'
 import { CALL_LIMITS } from './answer-of.ts'
+import { atMostEvery } from './at-most-every.ts'
+import { findExitDuringScript } from './exit-during-script.ts'
+import { withoutSharedNames } from './shared-names.ts'
 import { askController } from './ask-controller.ts'
 import { askJournalNodes, type PendingWriter } from './ask-journal-nodes.ts'
 import {
@@ -82,6 +85,7 @@ import {
   hostOf,
   isBusy,
   isLate,
+  isRefused,
   reportOf,
   unlessStuck,
   valueOf,
@@ -134,6 +138,9 @@ export interface Inspection {
   readonly web: NameNodeTools['web']
 }
 
+/** How long repeated polls reuse what a controller's events say about the exit of its NameNode. */
+const EXIT_REUSE_MS = 5_000
+
 type Asked = Omit<NameNodeFacts, 'fencing'>
 
 interface Part {
@@ -151,6 +158,7 @@ export class NameserviceWatch {
   readonly #recent: RecentBeans | undefined
   readonly #askIsManual: readonly (() => Promise<boolean | undefined>)[]
   readonly #askStorage: readonly ReturnType<typeof storageReader>[]
+  readonly #askExit: readonly (() => Promise<NameNodeFacts['exitDuringScript']>)[]
   readonly #control: ControlClient
   readonly #parts: readonly Part[]
   readonly #stalls = new Map<string, RemoteStalls>()
@@ -194,6 +202,11 @@ export class NameserviceWatch {
     this.#askDataNodes = dataNodeReader(this.#pollTools, targets, runtime.clock)
     this.#askIsManual = targets.map(target => manualFailoverReader(this.#tools, target))
     this.#askStorage = targets.map(target => storageReader(this.#tools, target))
+    this.#askExit = targets.map(({ namenodeId }) =>
+      atMostEvery(runtime.clock, EXIT_REUSE_MS, async () =>
+        findExitDuringScript((await this.askEvents(namenodeId, {}))?.events ?? []),
+      ),
+    )
     this.#comparison = new StandbyComparison(this.#tools, targets[0]?.conf ?? options.conf)
     this.#lists = new PartyLists(this.#pollTools, {
       runtime,
@@ -298,7 +311,10 @@ export class NameserviceWatch {
       ? await Promise.all(nameNodes.map(node => this.#withService(node, nameNodes, holder, stalls)))
       : nameNodes
     const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive(reports)
-    const members = [...coordination.coordinationServers, ...(journalNodes ?? [])]
+    const members = [
+      ...(await withoutSharedNames(runtime, coordination.coordinationServers)),
+      ...(journalNodes ?? []),
+    ]
     const hosts = await groupByHost(
       runtime,
       this.#options.localAddresses,
@@ -331,6 +347,7 @@ export class NameserviceWatch {
         (coordination.election && valueOf(coordination.election)?.sessionTimeoutMs) ||
         conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
       healthTimeoutMs: this.#healthTimeoutMs,
+      connectionLimit: Number(conf.getTrimmed('ipc.server.max.connections')) || undefined,
       tailsInProgress: this.#options.conf.read(QJOURNAL_KEYS.isTailed),
       deleteBreadcrumbCommand: this.#coordination?.deleteBreadcrumbCommand,
     }
@@ -354,6 +371,10 @@ export class NameserviceWatch {
   /** Lists the daemons whose logs belong to a finding of the latest poll. */
   logSubjectsOf(finding: Finding): readonly LogSubject[] {
     return this.#troubled === undefined ? [] : findLogSubjects(this.#troubled, finding)
+  }
+
+  get nameservice(): string {
+    return this.#options.nameservice
   }
 
   get nameNodeIds(): readonly string[] {
@@ -453,15 +474,20 @@ export class NameserviceWatch {
     const { nameNodes, coordinationServers, furtherServers = [], journalNodes = [] } = facts
     const journalnode = journalNodes.map(({ address }) => address)
     const server = [...coordinationServers, ...furtherServers].map(({ address }) => address)
+    const configured = this.#coordination?.servers.map(formatAddress) ?? []
     const told = await this.#lists.read(nameNodes, {
-      configured: { journalnode, server: this.#coordination?.servers.map(formatAddress) ?? [] },
+      configured: { journalnode, server: configured },
       asked: { journalnode, server },
       voters: facts.lists?.[0]?.addresses ?? [],
       observers: coordinationServers
         .filter(({ answer }) => valueOf(answer)?.mode === 'observer')
         .map(({ address }) => address),
       onlyServer:
-        coordinationServers.length === 1 && furtherServers.length > 0 ? server[0] : undefined,
+        configured.length === 1 &&
+        server.length > 1 &&
+        (furtherServers.length > 0 || !server.includes(configured[0] ?? ''))
+          ? configured[0]
+          : undefined,
     })
     const lists = [...(facts.lists ?? []), ...told]
     const named = told.flatMap(({ part, addresses }) => (part === 'journalnode' ? addresses : []))
@@ -561,8 +587,10 @@ export class NameserviceWatch {
       mayTakeOver && report
         ? await lastAnswers.orLast(`takeover by ${id}`, this.#askTakeover(target), () => true)
         : undefined
+    const mayHaveFenced = isRefused(status) && Boolean(report?.lastFailover ?? report?.fencing)
     return {
       id,
+      exitDuringScript: mayHaveFenced ? await this.#askExit[at]?.() : undefined,
       address: formatAddress(target.address),
       host: target.address.host,
       webUrl: target.web,

@@ -76,8 +76,11 @@ export class PartyLists {
     return all.map(told => {
       const { part, party, node } = told
       const list = { part, party, name: node.id }
-      const expand = (list: Addresses): Addresses => (list.some(standsForAll) ? asked.server : list)
-      const addresses = expand(spell(told))
+      const expand = (one: Told): Addresses =>
+        [...(valueOf(one.answer) ?? []), ...spell(one)].some(standsForAll)
+          ? asked.server
+          : spell(one)
+      const addresses = expand(told)
       // Names of another network say nothing about the servers that this host sees.
       const isForeign = part === 'server' && !addresses.some(one => asked.server.includes(one))
       const answer = isForeign ? NOT_REPORTED : told.answer
@@ -85,9 +88,7 @@ export class PartyLists {
       const isLasting = answer.kind === 'withheld' && (answer.cause !== undefined || isWebHidden)
       return {
         ...list,
-        addresses: expand(
-          spell({ ...told, answer: { kind: 'answered', value: configured[part] } }),
-        ),
+        addresses: expand({ ...told, answer: { kind: 'answered', value: configured[part] } }),
         unknown: { why: answer.why, isLasting },
       }
     })

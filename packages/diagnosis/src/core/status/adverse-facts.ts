@@ -3,7 +3,7 @@
  * is shown whichever rule has fired, also for a fault that no rule knows.
  */
 import { isWebRefusal } from '@baton/hadoop'
-import { WITHHELD_OUTPUT } from '@baton/zkfc'
+import { timeOfDay, WITHHELD_OUTPUT } from '@baton/zkfc'
 import type { AdverseFact } from '../findings.ts'
 import { about, includesDaemon, isAbout, named } from '../subjects.ts'
 import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
@@ -20,6 +20,8 @@ type Read = (daemon: AskedDaemon, view: View) => readonly string[]
 const READERS: readonly (readonly [AdverseFact['kind'], Read])[] = [
   ['process', readProcess],
   ['port', readPort],
+  ['port', readConnectionLimit],
+  ['controller', readExit],
   ['obstacle', readObstacles],
   ['controller', readHealth],
   ['controller', readProblems],
@@ -83,6 +85,21 @@ function readPort({ daemon, address }: AskedDaemon, view: View): readonly string
   // The fact about its fault has named the daemon's own process.
   if (process.fault !== undefined && !process.isForeign && outside === '') return []
   return [`${port} process ${process.pid} (${process.program}, user ${user})${outside}`]
+}
+
+function readConnectionLimit({ daemon, answer }: AskedDaemon, view: View): readonly string[] {
+  const { connectionLimit = 0 } = view
+  return daemon === 'namenode' && answer.kind === 'silent' && answer.isClosed && connectionLimit > 0
+    ? [`it closes new connections, and ipc.server.max.connections is ${connectionLimit}`]
+    : []
+}
+
+function readExit({ daemon, node }: AskedDaemon): readonly string[] {
+  if (daemon !== 'namenode' || node?.exitDuringScript === undefined) return []
+  const { atMs, method, target } = node.exitDuringScript
+  return [
+    `it was lost at ${timeOfDay(atMs)}, just as its own controller ran ${method} against ${target}`,
+  ]
 }
 
 function readUnit({ daemon, address, answer }: AskedDaemon, view: View): readonly string[] {

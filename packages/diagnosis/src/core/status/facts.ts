@@ -156,6 +156,8 @@ export interface NameserviceFacts {
   readonly sessionTimeoutMs: number
   /** The value of `ha.health-monitor.rpc-timeout.ms` in this host's configuration. */
   readonly healthTimeoutMs: number
+  /** The value of `ipc.server.max.connections` in this host's configuration, if it sets a limit. */
+  readonly connectionLimit?: number | undefined
   /** The value of `dfs.ha.tail-edits.in-progress` in this host's configuration. */
   readonly tailsInProgress?: boolean
   /** The command that deletes the breadcrumb. Undefined if ZooKeeper is not used. */
@@ -302,9 +304,17 @@ export interface NameNodeFacts {
   readonly service?: ServiceReport | undefined
   /** Where a thread dump has found the handlers of a NameNode that is busy, but does not stall. */
   readonly handlers?: string | undefined
+  readonly exitDuringScript?: ExitDuringScript | undefined
   /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
+}
+
+/** A NameNode went away while its own controller ran `method` against the NameNode `target`. */
+export interface ExitDuringScript {
+  readonly atMs: number
+  readonly method: string
+  readonly target: string
 }
 
 export interface ControllerFacts {

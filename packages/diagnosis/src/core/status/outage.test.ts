@@ -1,8 +1,9 @@
 import { judgeTakeover } from '@baton/zkfc'
 import { expect, test } from 'vitest'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
+import { findExitDuringScript } from '../../status/exit-during-script.ts'
 import { listCauses } from '../findings.ts'
-import { NO_ANSWER, REFUSED } from './facts.ts'
+import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
 import { buildStatus } from './status.ts'
 
 /* The hosts h1 to h3 as seen from h2. nn1 has the lock, and nothing answers on its host. */
@@ -20,7 +21,14 @@ const REPORT = {
 }
 
 /** `report` and `survey` change what the controller of nn2 reports, and what it has found. */
-function screenOf({ report = {}, survey = {}, silence = NO_ANSWER, lockedMs = 0, ...more } = {}) {
+function screenOf({
+  report = {},
+  survey = {},
+  silence = NO_ANSWER,
+  lockedMs = 0,
+  first = {},
+  ...more
+} = {}) {
   const controller = { ...REPORT, ...report }
   const nameNode = { id: 'nn2', status: STANDBY, safeMode: '' }
   const found = { nameNode, others: [], controller, unresolved: [] }
@@ -46,7 +54,10 @@ function screenOf({ report = {}, survey = {}, silence = NO_ANSWER, lockedMs = 0,
     buildStatus({
       ...{ nameservice: 'ns', atMs: NOW, adviceOnRights: '', misconfigured: '' },
       ...{ sessionTimeoutMs: 10_000, healthTimeoutMs: 45_000 },
-      nameNodes: [node(1, silence, silence), node(2, tell(STANDBY), tell(controller))],
+      nameNodes: [
+        { ...node(1, silence, silence), ...first },
+        node(2, tell(STANDBY), tell(controller)),
+      ],
       election: tell({ isFormatted: true, lock, breadcrumb: 'nn1', pauses: [] }),
       coordinationServers: members(2181, FOLLOWER),
       journalNodes: members(8485, JOURNAL),
@@ -55,6 +66,7 @@ function screenOf({ report = {}, survey = {}, silence = NO_ANSWER, lockedMs = 0,
     }),
   )
   const shown = listCauses(findings).map(({ why, remedy }) => `${why} -> ${remedy}`)
+  shown.push(...findings.flatMap(({ facts = [] }) => facts.map(({ text }) => text)))
   return [verdict.text, ...shown].join('\n')
 }
 
@@ -134,4 +146,35 @@ test('nobody is told to give up data while the majority waits for a snapshot', (
   const screen = screenOf({ coordinationServers, election: NO_ANSWER })
   expect(screen).toMatch(/-> wait: h2:2181 is copying the leader's snapshot/)
   expect(screen).not.toContain('initialize')
+})
+
+const controllerOfFirst = more => ({
+  address: 'h1:8019',
+  answer: tell({ ...REPORT, namenodeId: 'nn1', ...more }),
+})
+
+test.each(['active', 'standby'])(
+  'a NameNode that closes connections at its limit is not called a firewall (%s)',
+  reported => {
+    const first = { status: CLOSED, controller: controllerOfFirst({ nameNode: { reported } }) }
+    const screen = screenOf({ first, connectionLimit: 60 })
+    expect(screen).toContain(
+      '-> do not restart it: it has probably reached ipc.server.max.connections',
+    )
+    expect(screen).toContain('ipc.server.max.connections is 60')
+  },
+)
+
+test('the exit of a NameNode is shown with the fencing script that its own controller ran', () => {
+  const target = { namenodeId: 'nn2' }
+  const attempt = { method: 'shell(fence.sh)', durationMs: 2_000 }
+  const script = { kind: 'fencingAttempt', at: 10_000, target, attempt }
+  const screenAfter = at => {
+    const lost = { kind: 'healthChanged', at, from: 'healthy', to: 'notResponding' }
+    const controller = controllerOfFirst({ health: { state: 'notResponding' } })
+    const exitDuringScript = findExitDuringScript([script, lost])
+    return screenOf({ first: { status: REFUSED, controller, exitDuringScript } })
+  }
+  expect(screenAfter(9_000)).toContain('its own controller ran shell(fence.sh) against nn2')
+  expect(screenAfter(7_000) + screenAfter(60_000)).not.toContain('fence.sh')
 })

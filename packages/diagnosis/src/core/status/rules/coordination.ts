@@ -304,7 +304,7 @@ export const COORDINATION_SERVER_RULES = defineRules([
       return view.coordinationServers.flatMap(member => {
         const { address, answer } = member
         if (answer.kind === 'silent') {
-          const why = `this coordination server does not answer: ${answer.why}`
+          const why = `this coordination server does not answer${isLate(answer) ? ' in time' : `: ${answer.why}`}`
           // A service that is only slow could lose its majority by the restart.
           const wait = isOnlySlow(view) ? 'check again first, and only if this lasts: ' : ''
           return [

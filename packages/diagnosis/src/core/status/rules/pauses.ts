@@ -20,7 +20,11 @@ export const PAUSE_RULES = defineRules([
           : about('nameservice', view.nameservice)),
         why: `${pausedUntil(pause)}. Until then there is no failover, even if the active NameNode dies`,
         ...(adviseOnSafeModePause(view, [pause]) ?? {
-          remedy: `once the work is done: ${cmd`baton resume`}`,
+          // During an outage, the finding about that outage says when to end the pause.
+          remedy:
+            view.active.length === 0
+              ? 'follow the advice above. No failover happens before this pause ends'
+              : `once the work is done: ${cmd`baton resume`}`,
         }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,

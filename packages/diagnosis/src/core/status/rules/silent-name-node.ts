@@ -3,8 +3,8 @@
  * firewall may be in the way, or it may be collecting garbage. Only its own controller can prove
  * that it hangs.
  */
-import { ageText } from '@baton/runtime'
-import { causeOf, evidenceOf, isLate, isRefused, reportOf } from '../answers.ts'
+import { ageText, cmd } from '@baton/runtime'
+import { causeOf, evidenceOf, isLate, isRefused, portOf, reportOf } from '../answers.ts'
 import { adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
 import { firewallOf, startCommandFor } from '../commands.ts'
 import { adviseBootstrap } from '../conversion.ts'
@@ -26,6 +26,26 @@ export function answersItsController({ status, controller }: NameNodeFacts): boo
 
 /** Returns the advice that makes a silent NameNode answer again. */
 export function adviseOnSilence(view: View, node: NameNodeFacts): string {
+  const { id, exitDuringScript: exit } = node
+  const advice = adviseOnAnswer(view, node)
+  if (exit === undefined) return advice
+  return `${advice}. Before the next failover, make sure that ${exit.method} acts on the host of ${exit.target}, and does not stop ${id}`
+}
+
+/** Hadoop's RPC server accepts a connection beyond its limit, and closes it at once. */
+function adviseOnClosing(view: View, node: NameNodeFacts): string | undefined {
+  const { id, host, address, status } = node
+  const isLimited = (view.connectionLimit ?? 0) > 0
+  if (status.kind !== 'silent' || !status.isClosed) return undefined
+  if (!isLimited && !answersItsController(node)) return undefined
+  const reached = isLimited
+    ? 'it has probably reached ipc.server.max.connections'
+    : 'it accepts connections and closes them, as it does if its own files set ipc.server.max.connections'
+  const list = cmd`ss -tn sport = :${portOf(address)}`
+  return `do not restart it: ${reached}. On ${host}, ${list} shows the clients. Stop the one with the most connections, or raise the limit for the next start of ${id}. If there are only a few, ${commandForLog(view, 'namenode', [host])}`
+}
+
+function adviseOnAnswer(view: View, node: NameNodeFacts): string {
   const { id, host, address, status, lastTxid, controller } = node
   const start = startCommandFor(view, node)
   const instead = adviseInsteadOfStart(view, 'namenode', host, status)
@@ -33,6 +53,8 @@ export function adviseOnSilence(view: View, node: NameNodeFacts): string {
   const pod = podOf(view, host)
   const local = pod ? undefined : adviseOnProcess(view, 'namenode', status)
   if (local !== undefined) return local
+  const onClosing = adviseOnClosing(view, node)
+  if (onClosing !== undefined) return onClosing
   if (answersItsController(node)) {
     // The controller's connection is old, so it does not show that the NameNode accepts new ones.
     const first = isLate(status)
