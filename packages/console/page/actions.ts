@@ -59,7 +59,7 @@ function list(all: readonly Entry[]): Element {
   const rows = all.map(({ atMs, text }) => {
     const datetime = new Date(atMs).toISOString()
     const time = element('time', { datetime }, `${dayOf(atMs)} ${timeOfDay(atMs)}`)
-    return element('li', {}, time, element('p', {}, withCode(sentence(text))))
+    return element('li', { 'data-key': atMs }, time, element('p', {}, withCode(sentence(text))))
   })
   return element('ol', {}, rows)
 }

@@ -50,10 +50,7 @@ function nodesOf(child: Child): readonly (Node | string)[] {
   return child instanceof Node ? [child] : child.flatMap(nodesOf)
 }
 
-/**
- * Changes the DOM element `shown` so that it matches `wanted`. A child element that has an `id` is
- * reused even if its position has changed.
- */
+/** Changes the DOM element `shown` so that it matches `wanted`. Children are paired by `keyOf`. */
 export function update(shown: Element, wanted: Element): void {
   for (const { name } of [...shown.attributes]) {
     if (!wanted.hasAttribute(name)) shown.removeAttribute(name)
@@ -61,27 +58,41 @@ export function update(shown: Element, wanted: Element): void {
   for (const { name, value } of wanted.attributes) {
     if (shown.getAttribute(name) !== value) shown.setAttribute(name, value)
   }
-  const byId = new Map([...shown.children].map(child => [child.id, child]))
-  let at = shown.firstChild
-  for (const next of [...wanted.childNodes]) {
-    const id = idOf(next)
-    const same = id === '' ? at : byId.get(id)
-    if (!same || same.nodeName !== next.nodeName || idOf(same) !== id) {
-      shown.insertBefore(next, at)
-      continue
-    }
-    if (same === at) at = at.nextSibling
-    else shown.insertBefore(same, at)
-    if (same instanceof Element && next instanceof Element) update(same, next)
-    else if (same.nodeValue !== next.nodeValue) same.nodeValue = next.nodeValue
+  const unused = new Map<string, ChildNode[]>()
+  for (const child of shown.childNodes) {
+    const key = keyOf(child)
+    unused.set(key, [...(unused.get(key) ?? []), child])
   }
-  while (at !== null) {
-    const rest: ChildNode | null = at.nextSibling
-    at.remove()
-    at = rest
+  const pairs = [...wanted.childNodes].map(next => ({
+    next,
+    same: unused.get(keyOf(next))?.shift(),
+  }))
+  for (const child of [...unused.values()].flat()) child.remove()
+  let at = shown.firstChild
+  for (const { next, same } of pairs) {
+    // A node loses the focus and the selection if it is moved, so its neighbors move instead.
+    if (same && (same === at || (isInUse(same) && isBefore(at, same)))) at = same.nextSibling
+    else shown.insertBefore(same ?? next, at)
+    if (same instanceof Element && next instanceof Element) update(same, next)
+    else if (same && same.nodeValue !== next.nodeValue) same.nodeValue = next.nodeValue
   }
 }
 
-function idOf(node: Node): string {
-  return node instanceof Element ? node.id : ''
+/**
+ * Identifies a node among its siblings. Nodes with the same key are paired in their order. The
+ * commands of a text belong to its key, so that a selected command never turns into another one.
+ */
+function keyOf(node: Node): string {
+  if (!(node instanceof Element)) return node.nodeName
+  const own = node.id || (node.getAttribute('data-key') ?? node.classList[0])
+  const commands = [...node.children].filter(({ localName }) => localName === 'code')
+  return JSON.stringify([node.nodeName, own, commands.map(({ textContent }) => textContent)])
+}
+
+function isInUse(node: Node): boolean {
+  return node.contains(document.activeElement) || node.contains(getSelection()?.anchorNode ?? null)
+}
+
+function isBefore(one: Node | null, other: Node): boolean {
+  return one?.compareDocumentPosition(other) === Node.DOCUMENT_POSITION_FOLLOWING
 }

@@ -3,9 +3,11 @@ import { groupByCause, listCauses } from '@baton/diagnosis/findings'
 import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
 import { withCode } from './advice.ts'
 import { element, folded, type Child, type Toggled } from './dom.ts'
+import { SWITCHOVER_RULES } from './verdict.ts'
 import { countText, sentence } from './words.ts'
 
 export interface ShownFinding {
+  readonly rule?: string
   readonly severity: string
   readonly about: string
   readonly why: string
@@ -15,9 +17,6 @@ export interface ShownFinding {
   readonly never?: string | undefined
   readonly consequences?: { readonly id: string; readonly all: readonly ShownFinding[] }
 }
-
-/** These rules report the usual steps of a planned switchover, which are no problem then. */
-const SWITCHOVER_RULES: readonly Finding['rule'][] = ['no-active', 'transition-runs']
 
 export function withConsequences(
   status: NameserviceStatus,
@@ -52,10 +51,10 @@ export function findings(all: readonly ShownFinding[], toggled: Toggled): Child 
 }
 
 function finding(one: ShownFinding, toggled: Toggled): Element {
-  const { severity, about, why, facts = [], remedy, never, consequences } = one
+  const { rule = '', severity, about, why, facts = [], remedy, never, consequences } = one
   return element(
     'li',
-    { class: severity },
+    { class: severity, 'data-key': `${rule} ${about}` },
     element('p', { class: 'about' }, element('span', {}, severity), ' ', about),
     element('p', { class: 'why' }, withCode(sentence(why))),
     facts.map(fact =>
@@ -71,6 +70,11 @@ function finding(one: ShownFinding, toggled: Toggled): Element {
   )
 }
 
-function consequence({ about, why }: ShownFinding): Element {
-  return element('li', {}, element('b', {}, `${about}: `), withCode(why))
+function consequence({ rule, about, why }: ShownFinding): Element {
+  return element(
+    'li',
+    { 'data-key': `${rule} ${about}` },
+    element('b', {}, `${about}: `),
+    withCode(why),
+  )
 }

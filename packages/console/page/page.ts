@@ -1,8 +1,10 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
-import { ageText, unmarked, visibleText } from '@baton/runtime'
+import { ageText, cmd, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
+import { withCode } from './advice.ts'
+import { Connection, type Trouble } from './connection.ts'
 import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
 import { findings, withConsequences, type ShownFinding } from './findings.ts'
@@ -13,97 +15,40 @@ import {
   sortByUrgency,
   summarize,
   summarizeOtherCluster,
+  titleOf,
   verdict,
   type Summary,
 } from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
-/** The console counts as lost after this long without a message. It sends one at least every 2 s. */
-const SILENT_AFTER_MS = 6_000
-/** A status of this age is marked as old. A lost host delays one status by a little over 2 s. */
-const OLD_AFTER_MS = 5_000
-/**
- * The poll interval of a hidden browser tab. It is long because only the tab's title is visible,
- * and browsers limit the number of open connections.
- */
-const BACKGROUND_EVERY_MS = 30_000
-
-interface Update {
-  readonly nameservices?: readonly NameserviceStatus[]
-  readonly history?: ConsoleHistory
-}
-
 let nameservices: readonly NameserviceStatus[] = []
+let problem: string | undefined
 let history: ConsoleHistory | undefined
-let heardAt = performance.now()
-let statusAt = heardAt
-let isBroken = false
-let stream: EventSource | undefined
 const toggled = new Map<string, boolean>()
 
-const page = document.querySelector('#page') as Element
+const page = document.querySelector('#page') as HTMLElement
 const news = document.querySelector('#news') as Element
 
-function connect(): void {
-  stream?.close()
-  heardAt = performance.now()
-  stream = new EventSource('events?marked')
-  stream.addEventListener('status', ({ data }: MessageEvent<string>) => take(JSON.parse(data)))
-  stream.addEventListener('history', ({ data }: MessageEvent<string>) => {
-    take({ history: JSON.parse(data) as ConsoleHistory })
-  })
-  stream.addEventListener('waiting', () => take({}))
-  stream.addEventListener('error', onBroken)
-}
-
-function take(received: Update): void {
+const connection = new Connection(received => {
   history = received.history ?? history
   if (received.nameservices !== undefined) {
     nameservices = received.nameservices
-    statusAt = performance.now()
+    problem = received.problem
   }
-  heardAt = performance.now()
-  isBroken = false
   show()
-}
-
-function onBroken(): void {
-  isBroken = true
-  show()
-}
-
-function isLost(): boolean {
-  return isBroken || (!document.hidden && performance.now() - heardAt > SILENT_AFTER_MS)
-}
-
-function isOld(): boolean {
-  return !document.hidden && performance.now() - statusAt > OLD_AFTER_MS
-}
-
-connect()
-document.addEventListener('visibilitychange', () => {
-  if (document.hidden) stream?.close()
-  else connect()
 })
-setInterval(() => {
-  if (document.hidden || !isLost()) return
-  show()
-  // The browser reconnects by itself after a network error, but not after an HTTP error.
-  if (stream?.readyState === EventSource.CLOSED) connect()
-}, 1_000)
-setInterval(() => {
-  if (!document.hidden) return
-  fetch('status.json')
-    .then(async answer => take((await answer.json()) as Update))
-    .catch(onBroken)
-}, BACKGROUND_EVERY_MS)
 
 // A closed `<details>` section has no content in the DOM. So this handler opens and closes sections
 // in place of the browser, and renders the page again.
 page.addEventListener('click', event => {
-  const details = (event.target as Element).closest('summary')?.parentElement
-  if (!(details instanceof HTMLDetailsElement)) return
+  const summary = (event.target as Element).closest('summary')
+  const details = summary?.parentElement
+  if (!summary || !(details instanceof HTMLDetailsElement)) return
   event.preventDefault()
+  // A drag selects text. The second click of a double click still undoes the first one.
+  const selection = getSelection()
+  const isSelecting = selection?.type === 'Range' && selection.containsNode(summary, true)
+  if (isSelecting && event.detail !== 0 && event.detail !== 2) return
   toggled.set(details.id, !details.open)
   show()
 })
@@ -115,7 +60,7 @@ interface Part extends Summary {
 
 function buildParts(): readonly Part[] {
   const asked = nameservices.map(status => {
-    const { failovers: past, turns, stalls: stalled } = historyFor(status.nameservice)
+    const { failovers: past, turns, stalls: stalled, gaps } = historyFor(status.nameservice)
     const { atMs, lastActive } = status
     const soFar =
       lastActive === null
@@ -132,13 +77,18 @@ function buildParts(): readonly Part[] {
       history && [
         lanes(status, turns, stalled),
         stalls(status.nameservice, stalled, toggled),
-        failovers({ failovers: past, problems: history.problems, open: toggled, soFar }),
+        failovers({
+          failovers: past,
+          problems: [...history.problems, ...gaps],
+          open: toggled,
+          soFar,
+        }),
       ],
     ]
     return { ...summarize(status, past[0]), content }
   })
   const heard = (history?.heard ?? []).map(one => {
-    const { failovers: past, stalls: stalled } = historyFor(one.nameservice)
+    const { failovers: past, stalls: stalled, gaps } = historyFor(one.nameservice)
     const content = (): Child => [
       findings(one.nameNodes.map(heardFinding), toggled),
       actions(
@@ -149,7 +99,7 @@ function buildParts(): readonly Part[] {
       stalls(one.nameservice, stalled, toggled),
       failovers({
         failovers: past,
-        problems: [],
+        problems: [...(history?.problems ?? []), ...gaps],
         open: toggled,
         soFar: undefined,
       }),
@@ -165,62 +115,69 @@ function heardFinding(node: HeardNameservice['nameNodes'][number]): ShownFinding
   return { severity, about: id, why: reason, remedy: advice }
 }
 
-function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns' | 'stalls'> {
+function historyFor(
+  name: string,
+): Pick<ConsoleHistory, 'failovers' | 'turns' | 'stalls'> & { readonly gaps: readonly string[] } {
   const isOwn = ({ nameservice }: { readonly nameservice: string }): boolean => nameservice === name
-  const { failovers: all = [], turns = [], stalls: past = [] } = history ?? {}
+  const { failovers: all = [], turns = [], stalls: past = [], gaps = [] } = history ?? {}
   const stalled = past.filter(({ nameserviceId }) => nameserviceId === name)
-  return { failovers: all.filter(isOwn), stalls: stalled, turns: turns.filter(isOwn) }
+  return {
+    failovers: all.filter(isOwn),
+    stalls: stalled,
+    turns: turns.filter(isOwn),
+    gaps: gaps.filter(isOwn).map(({ text }) => text),
+  }
 }
 
 function show(): void {
-  if (nameservices.length === 0 && !isLost()) return
+  const { trouble } = connection
+  const [first] = nameservices
+  if (first === undefined && trouble === undefined) return
   const parts = buildParts()
   const [only, another] = parts
-  const [first] = nameservices
-  const warning = isLost() ? lost() : isOld() ? waiting() : undefined
   const wanted = element(
     'main',
-    { id: 'page', class: warning && 'outdated' },
-    warning,
-    first === undefined ? undefined : [clock(first.atMs), verdict(parts)],
+    { id: 'page', class: trouble && 'outdated' },
+    trouble && banner(trouble),
+    problem && element('p', { class: 'files' }, withCode(sentence(problem))),
+    first === undefined ? undefined : [clock(first.atMs), verdict(parts, problem !== undefined)],
     only !== undefined && another === undefined
       ? only.content()
       : sortByUrgency(parts).map(oneOfMany),
   )
   update(page, wanted)
-  const text = warning?.firstChild?.textContent ?? visibleText(unmarked(titleText(parts)))
+  const current = (problem === undefined ? '' : 'Old site files. ') + titleOf(parts)
+  const text = trouble ? TROUBLES[trouble].news : visibleText(unmarked(current))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
-  document.title = text
+  // A browser may stop the scripts of a hidden tab, so that its title could not be withdrawn.
+  const isDated = document.hidden && first !== undefined && trouble === undefined
+  document.title = isDated ? `At ${timeOfDay(first.atMs)} UTC: ${text}` : text
 }
 
-function titleText(parts: readonly Summary[]): string {
-  const urgent = parts.filter(({ tone }) => parts.length === 1 || tone !== 'calm')
-  return (
-    urgent.map(({ name, says }) => `${name}: ${says}`).join('; ') || 'All nameservices are healthy'
-  )
+const TROUBLES: Readonly<Record<Trouble, { readonly news: string; readonly advice: string }>> = {
+  lost: {
+    news: 'The console does not answer.',
+    advice: ` This page keeps trying. Meanwhile, run ${cmd`baton status`} on the host of a NameNode.`,
+  },
+  refused: {
+    news: 'The console refuses your login.',
+    advice: ' Reload this page to log in again. With Kerberos, renew your ticket first.',
+  },
+  late: { news: 'The console is waiting for answers from the cluster.', advice: '' },
+  resuming: { news: 'This page is waiting for the console.', advice: '' },
 }
 
-function lost(): Element {
-  const [first] = nameservices
+function banner(trouble: Trouble): Element {
+  const { news, advice } = TROUBLES[trouble]
+  const age = ` What you see here is ${ageText(connection.ageMs)} old.`
   return element(
     'p',
     { class: 'connection' },
-    element('b', {}, 'The console does not answer.'),
-    first && ageSentence(),
-    ' This page tries again every second. Meanwhile, run ',
-    element('code', {}, 'baton status'),
-    ' on the host of a NameNode.',
+    element('b', {}, news),
+    nameservices.length === 0 ? undefined : age,
+    withCode(advice),
   )
-}
-
-function waiting(): Element {
-  const news = element('b', {}, 'The console is waiting for answers from the cluster.')
-  return element('p', { class: 'connection' }, news, ageSentence())
-}
-
-function ageSentence(): string {
-  return ` What you see here is ${ageText(performance.now() - statusAt)} old.`
 }
 
 function clock(atMs: number): Element {
@@ -232,10 +189,11 @@ function clock(atMs: number): Element {
   )
 }
 
-/** Renders one of several nameservices. It is expanded by default if it has a problem. */
+/** Renders one of several nameservices. A problem expands it, and only the reader closes it. */
 function oneOfMany({ name, tone, says, more, content }: Part): Element {
   const id = `ns-${name}`
-  const isOpen = toggled.get(id) ?? tone !== 'calm'
+  if (tone !== 'calm' && !toggled.has(id)) toggled.set(id, true)
+  const isOpen = toggled.get(id) === true
   const text = [sentence(says), more].join(' ')
   return element(
     'details',

@@ -87,7 +87,7 @@ function part({ grade, name, webUrl, state, address, software, facts }: Part): E
   const runs = software.implementation === null ? 'software unknown' : softwareText(software)
   return element(
     'li',
-    { class: `part ${grade}` },
+    { class: `part ${grade}`, 'data-key': address },
     element(
       'p',
       { class: 'state' },
@@ -156,7 +156,7 @@ function nameNode(node: NameNodeStatus): Part {
   const known = { name, address, webUrl, software }
   if (node.isDenied) return { ...known, ...NOT_CHECKED }
   if (state === null) {
-    return { ...known, grade: 'missing', state: 'no answer', facts: [silence] }
+    return { ...known, grade: 'missing', state: 'no answer', facts: [silence, ...failedRuns(node)] }
   }
   const isServing = isHealthy !== false && !obstacle && node.takeover?.isPossible !== false
   const { lastTxid, behindTxns } = node
@@ -168,6 +168,7 @@ function nameNode(node: NameNodeStatus): Part {
     dataNodesText(node),
     lastTxid === null ? undefined : `txid ${numberText(lastTxid)}`,
     lagText(behindTxns ?? 0),
+    ...failedRuns(node),
     fencingText(node),
   ]
   if (node.stall) return { ...known, grade: 'missing', state: `${state}, stalled`, facts }
@@ -179,6 +180,13 @@ function dataNodesText({ dataNodeCount, staleDataNodeCount }: NameNodeStatus): s
   if (dataNodeCount === null) return undefined
   const stale = staleDataNodeCount ? `, and ${numberText(staleDataNodeCount)} stale` : ''
   return countText(dataNodeCount, 'DataNode') + stale
+}
+
+/** Describes the methods that have failed against this NameNode in their last failover. */
+function failedRuns({ fencingRuns = [] }: NameNodeStatus): readonly string[] {
+  return fencingRuns
+    .filter(({ ok }) => !ok)
+    .map(({ method, ageMs }) => `real fencing by ${method} FAILED ${unbroken(ageText(ageMs))} ago`)
 }
 
 const FENCING: Readonly<Record<string, string>> = {

@@ -1,6 +1,8 @@
 /** Renders the top of the page: whether HDFS is available, and whether a failover would work. */
-import type { NameserviceStatus } from '@baton/diagnosis/status'
+import { listCauses } from '@baton/diagnosis/findings'
+import type { Finding, NameserviceStatus } from '@baton/diagnosis/status'
 import type { Failover, HeardNameservice } from '@baton/console/web'
+import { maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { element } from './dom.ts'
 import { sentence } from './words.ts'
@@ -18,6 +20,9 @@ const CLIENTS_FAIL: readonly string[] = [
   'active-cannot-serve',
   'active-without-datanodes',
 ]
+
+/** These rules report the usual steps of a planned switchover, which are no problem then. */
+export const SWITCHOVER_RULES: readonly Finding['rule'][] = ['no-active', 'transition-runs']
 
 /** The summary of one nameservice. */
 export interface Summary {
@@ -41,11 +46,15 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
     const more = 'Clients wait until the next NameNode is active.'
     return { name, tone: 'wary', says: 'a planned switchover is under way', more }
   }
-  const isCalm = outcome === 'ready' && severity !== 'error'
+  if (severity !== 'critical' && isOvertaken(status, newest)) {
+    return { name, tone: 'alarm', says: 'a failover has begun', more: sentence(newest.why) }
+  }
+  const isCalm = outcome === 'ready' && (severity ?? 'notice') === 'notice'
   const isOutage =
     severity === 'critical' || status.findings.some(({ rule }) => CLIENTS_FAIL.includes(rule))
   const tone = isOutage ? 'alarm' : isCalm ? 'calm' : 'wary'
-  const more = survival === '' ? undefined : sentence(survival)
+  const sentences = [survival, outcome === 'ready' ? describeConcerns(status) : '']
+  const more = sentences.filter(Boolean).map(sentence).join(' ') || undefined
   const active = nameNodes.find(({ state }) => state === 'active')?.id
   const lost =
     hostLoss === null
@@ -60,6 +69,24 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
   return { name, tone, says: serving, headline, reason, more, hostLoss: lost }
 }
 
+/** Names what needs attention although a failover would work. */
+function describeConcerns({ findings }: NameserviceStatus): string {
+  const concerns = listCauses(findings).filter(({ severity }) => severity !== 'notice')
+  const names = [...new Set(concerns.map(({ about }) => about))]
+  return names.length === 0 ? '' : `needs attention: ${names.join(', ')}`
+}
+
+/** An event that is further ahead of the status than this comes from a host with a wrong clock. */
+const AHEAD_MS_MAX = 10_000
+
+/** True if the history has a failure that the status cannot know yet, because a poll takes longer. */
+function isOvertaken(status: NameserviceStatus, newest: Failover | undefined): newest is Failover {
+  if (newest === undefined || newest.isOver || newest.isPlanned || newest.from === null)
+    return false
+  const aheadMs = maxOf([newest, ...newest.actions].map(({ atMs }) => atMs)) - status.atMs
+  return aheadMs > -ANSWER_AGE_MS_MAX && aheadMs < AHEAD_MS_MAX
+}
+
 /** A planned switchover that takes longer than this is shown like any other outage. */
 const SWITCHOVER_MS_MAX = 20_000
 /** For this long after the end of a switchover, a status may still contain answers from before it. */
@@ -69,6 +96,9 @@ const ANSWER_AGE_MS_MAX = 2_000
 export function isSwitchingOver(status: NameserviceStatus, newest: Failover | undefined): boolean {
   if (status.verdict.outcome !== 'noneActive' || newest?.isPlanned !== true) return false
   if (status.atMs - newest.atMs >= SWITCHOVER_MS_MAX) return false
+  const isOtherDanger = ({ rule, severity }: Finding): boolean =>
+    severity === 'critical' && !SWITCHOVER_RULES.includes(rule)
+  if (status.findings.some(isOtherDanger)) return false
   if (!newest.isOver) return true
   const endMs = newest.steps.at(-1)?.atMs ?? newest.atMs
   return newest.to !== null && status.atMs - endMs < ANSWER_AGE_MS_MAX
@@ -92,16 +122,35 @@ export function sortByUrgency<T extends Summary>(all: readonly T[]): readonly T[
  * Renders the page header: the verdict if there is one nameservice, or else the number of
  * nameservices that need attention.
  */
-export function verdict(all: readonly Summary[]): Element {
+export function verdict(all: readonly Summary[], hasOldFiles: boolean): Element {
+  const summary = summarizeAll(all)
+  return header(hasOldFiles && summary.tone === 'calm' ? { ...summary, tone: 'wary' } : summary)
+}
+
+const TITLE_MARKS: Readonly<Record<Tone, string>> = {
+  alarm: 'ALARM: ',
+  wary: 'Attention: ',
+  calm: '',
+}
+
+/** Returns the title of the page. It begins with the urgency, because a tab shows only a few letters. */
+export function titleOf(all: readonly Summary[]): string {
+  const shown = sortByUrgency(all).filter(({ tone }) => all.length === 1 || tone !== 'calm')
+  const texts = shown.map(({ name, tone, says, more }) =>
+    tone === 'wary' && more ? `${name}: ${says}. ${more}` : `${name}: ${says}`,
+  )
+  return TITLE_MARKS[summarizeAll(all).tone] + (texts.join('; ') || 'All nameservices are healthy')
+}
+
+function summarizeAll(all: readonly Summary[]): Summary {
   const [first, second] = sortByUrgency(all)
-  if (first === undefined) return header(NONE)
-  if (second === undefined) return header(first)
+  if (first === undefined) return NONE
+  if (second === undefined) return first
   const name = `${all.length} nameservices`
   const urgent = sortByUrgency(all).filter(({ tone }) => tone !== 'calm')
-  if (urgent.length === 0)
-    return header({ name, tone: 'calm', says: 'all are healthy', more: undefined })
+  if (urgent.length === 0) return { name, tone: 'calm', says: 'all are healthy', more: undefined }
   const says = `${urgent.length} ${urgent.length === 1 ? 'needs' : 'need'} attention`
-  return header({ name, tone: first.tone, says, more: urgent.map(one => one.name).join(', ') })
+  return { name, tone: first.tone, says, more: urgent.map(one => one.name).join(', ') }
 }
 
 const NONE: Summary = { name: '', tone: 'wary', says: 'there is no nameservice', more: undefined }

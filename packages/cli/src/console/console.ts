@@ -1,22 +1,24 @@
 /** `baton console`: serves the operator's web page. It is a separate, read-only process. */
 import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
-import { requireOffered } from '@baton/hadoop'
+import { requireOffered, type Configuration } from '@baton/hadoop'
 import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
 import type { NameserviceWatch } from '@baton/diagnosis/status'
 import { HistoryReader } from '@baton/console/node/history-reader'
 import { UsageError } from '@baton/runtime/command-errors'
-import { INTERRUPTS, untilSignal, type CliIo } from '../shared/io/cli-io.ts'
+import { INTERRUPTS, printWarnings, untilSignal, type CliIo } from '../shared/io/cli-io.ts'
 import { cliLogger } from '../shared/io/cli-logger.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { callerLogin } from '../shared/cluster/command-login.ts'
+import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { skipRouters } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
+import { FollowingSource, type OpenCluster } from './following-source.ts'
 
 const HOST = 'localhost'
 const PORT = 8490
@@ -89,31 +91,60 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     runtime: { ...runtime, logger: cliLogger(io.stderr) },
     hostName: io.process.host,
   })
+  // The files stay where they were first found, even if the demo or the NameNode that led there ends.
+  const named = { ...generic, conf: generic.conf ?? site.origin.file ?? site.origin.directory }
+  const open = (conf: Configuration): Promise<OpenCluster> => openCluster(io, conf, nameservice)
+  const source = new FollowingSource(
+    {
+      clock: runtime.clock,
+      load: async () => (await loadConfiguration(io, named, () => {})).forOtherShells(),
+      open,
+      warn: text => printWarnings(io, [text]),
+    },
+    site,
+    await open(site),
+  )
+  try {
+    const feed = new ConsoleFeed(runtime.clock, source)
+    const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
+    const scheme = options.isSecured ? 'https' : 'http'
+    io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
+    const stopped = untilSignal(io, INTERRUPTS)
+    io.reportReady()
+    await stopped
+    await server.close()
+    return EXIT.ok
+  } finally {
+    await source.close()
+  }
+}
+
+async function openCluster(
+  io: CliIo,
+  site: Configuration,
+  nameservice: string | undefined,
+): Promise<OpenCluster> {
+  requireOffered(site, ['rpc'])
+  const runtime = await io.runtime()
   const login = await callerLogin(io, site)
   const conf = await skipRouters(io, site, { ns: nameservice, login })
-  const serveWatches = async (watches: readonly NameserviceWatch[]): Promise<number> => {
-    const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
-    const feed = new ConsoleFeed(runtime.clock, {
-      poll: () => queryStatuses(watches, { isPatient: false, mayDump: false }),
-      history: () => history.read(),
-    })
-    try {
-      const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
-      const scheme = options.isSecured ? 'https' : 'http'
-      io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
-      const stopped = untilSignal(io, INTERRUPTS)
-      io.reportReady()
-      await stopped
-      await server.close()
-      return EXIT.ok
-    } finally {
+  const options = { reusesBeans: true, isForOthers: true, login, command: 'console' }
+  return new Promise((resolve, reject) => {
+    const keepOpen = async (watches: readonly NameserviceWatch[]): Promise<void> => {
+      const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
+      await new Promise<void>(release => {
+        resolve({
+          poll: () => queryStatuses(watches, { isPatient: false, mayDump: false }),
+          history: () => history.read(),
+          close: () => {
+            release()
+            return closed
+          },
+        })
+      })
       history.close()
     }
-  }
-  return withWatches(io, conf, nameservice, serveWatches, {
-    reusesBeans: true,
-    isForOthers: true,
-    login,
-    command: 'console',
+    const closed = withWatches(io, conf, nameservice, keepOpen, options)
+    closed.catch(reject)
   })
 }

@@ -92,7 +92,12 @@ export async function serveConsole(
     const [path = '/', query] = target.split('?')
     // The liveness route needs no login: load balancers cannot log in, and it reveals nothing.
     const admission = path === LIVE ? undefined : await logIn?.identify(target, request)
-    if (admission?.status !== undefined) return admission
+    if (admission?.status !== undefined) {
+      // A challenge would leave the page's own request waiting behind the browser's login dialog.
+      const [scheme] = (request.header('authorization') ?? '').split(' ')
+      const isOldPassword = query === 'marked' && scheme === 'Basic'
+      return isOldPassword ? textAnswer(admission.status, 'The login was refused\n') : admission
+    }
     const found = await (routes.get(path) ?? notFound)(query)
     return { ...found, headers: { ...found.headers, ...admission?.headers } }
   }

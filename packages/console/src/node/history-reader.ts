@@ -1,12 +1,17 @@
 import type { SharedEventReader } from '@baton/notifications'
 import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
 import { REDIS_URL } from '@baton/notifications/settings'
-import { type Configuration } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import { isAutomaticFailoverEnabled, type Configuration } from '@baton/hadoop'
+import { cmd, type Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
 import { EventTail } from '../web/event-tail.ts'
-import { buildConsoleHistory, withCompleteCommands, type ConsoleHistory } from '../web/failovers.ts'
+import {
+  buildConsoleHistory,
+  withCompleteCommands,
+  type ConsoleHistory,
+  type Gap,
+} from '../web/failovers.ts'
 
 /**
  * How often the controllers' event files are read. Reading them is expensive, and it is rarely
@@ -30,13 +35,28 @@ export interface HistoryReaderOptions {
   readonly watches: readonly NameserviceWatch[]
 }
 
+interface Controller {
+  readonly nameservice: string
+  readonly id: string
+  readonly tail: EventTail
+}
+
+function describeGap({ nameservice, id, tail: { lack } }: Controller): readonly Gap[] {
+  if (lack === undefined) return []
+  const text =
+    lack === 'newest'
+      ? `the controller of ${id} has not returned its events, so a failover, its length or its reason may be missing. Hadoop's own controller keeps none`
+      : `the oldest events of the controller of ${id} are left out. ${cmd`baton history`} reads all`
+  return [{ nameservice, text }]
+}
+
 /**
  * Collects the failover history for the web console. It merges the events that running controllers
  * send over RPC with the events that are stored in files or in Redis.
  */
 export class HistoryReader {
   readonly #options: HistoryReaderOptions
-  readonly #tails: readonly EventTail[]
+  readonly #controllers: readonly Controller[]
   readonly #shared: SharedEventReader | undefined
   readonly #collect: () => Promise<Collected>
   #fingerprint = ''
@@ -49,9 +69,14 @@ export class HistoryReader {
     this.#collect = atMostEvery(runtime.clock, COLLECT_EVERY_MS, () =>
       collectEvents(files, runtime, nameservice),
     )
-    this.#tails = options.watches.flatMap(watch =>
-      watch.nameNodeIds.map(id => new EventTail(request => watch.askEvents(id, request))),
-    )
+    this.#controllers = options.watches
+      .filter(watch => isAutomaticFailoverEnabled(conf, watch.nameservice))
+      .flatMap(watch =>
+        watch.nameNodeIds.map(id => {
+          const tail = new EventTail(request => watch.askEvents(id, request))
+          return { nameservice: watch.nameservice, id, tail }
+        }),
+      )
   }
 
   static async create(options: HistoryReaderOptions): Promise<HistoryReader> {
@@ -68,16 +93,22 @@ export class HistoryReader {
       this.#followShared(),
       this.#followControllers(),
     ])
-    const live = this.#tails.map(({ events }) => events)
+    const live = this.#controllers.map(({ tail }) => tail.events)
+    const gaps = this.#controllers.flatMap(describeGap)
     const lists = [kept.events, ...live, ...this.#sharedEvents()]
     // The event files on disk are only a fallback for controllers that send no events over RPC. So
     // if every controller has sent events, do not show errors from reading those files.
-    const problems = live.every(events => events.length > 0) ? [] : [...kept.problems]
+    const problems =
+      live.length > 0 && live.every(events => events.length > 0) ? [] : [...kept.problems]
     if (problem !== undefined) problems.push(problem)
-    const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
+    const fingerprint = JSON.stringify([
+      lists.map(list => [list.length, list.at(-1)]),
+      problems,
+      gaps,
+    ])
     if (fingerprint === this.#fingerprint) return undefined
     this.#fingerprint = fingerprint
-    const history = buildConsoleHistory(mergeEvents(lists), kept.nodes, problems)
+    const history = buildConsoleHistory(mergeEvents(lists), kept.nodes, problems, gaps)
     return withCompleteCommands(history, this.#options.conf)
   }
 
@@ -88,7 +119,7 @@ export class HistoryReader {
   async #followControllers(): Promise<void> {
     const { clock } = this.#options.runtime
     const late = new Promise(resolve => clock.after(FOLLOW_WITHIN_MS, () => resolve(undefined)))
-    await Promise.race([Promise.all(this.#tails.map(tail => tail.follow())), late])
+    await Promise.race([Promise.all(this.#controllers.map(({ tail }) => tail.follow())), late])
   }
 
   /** Reads new events from Redis. Returns an error message if that fails. */

@@ -34,6 +34,8 @@ export interface ConsoleSource {
   poll(): Promise<readonly NameserviceStatus[]>
   /** Returns the failover history, or undefined if there are no new events since the last call. */
   history(): Promise<ConsoleHistory | undefined>
+  /** Says why the statuses may describe another cluster than `baton status` would. */
+  readonly problem?: string | undefined
 }
 
 /**
@@ -134,7 +136,7 @@ export class ConsoleFeed {
       if (this.#roles !== '' && roles !== this.#roles) this.#movedAt = this.#clock.now()
       this.#roles = roles
       this.#statuses = nameservices
-      this.#show('status', { nameservices })
+      this.#show('status', { nameservices, problem: this.#source.problem })
     } finally {
       this.#underWay -= 1
     }

@@ -3,11 +3,13 @@ import type { ControllerEvent, EventsPage, EventsRequest } from '@baton/zkfc'
 /** How many events are kept per controller: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
 
-/** Follows the events of one controller. It reads the newest page first, then only new events. */
+/** Follows the events of one controller. It reads the stored events first, then only new ones. */
 export class EventTail {
   readonly #read: (request: EventsRequest) => Promise<EventsPage | undefined>
   #events: readonly ControllerEvent[] = []
   #next = ''
+  #isUpToDate = false
+  #hasDropped = false
   #following: Promise<void> | undefined
 
   /** `read` resolves with undefined if the controller does not answer. */
@@ -20,6 +22,12 @@ export class EventTail {
     return this.#events
   }
 
+  /** Says which events of the controller are missing, if any. */
+  get lack(): 'newest' | 'oldest' | undefined {
+    if (!this.#isUpToDate) return 'newest'
+    return this.#hasDropped ? 'oldest' : undefined
+  }
+
   /** Resolves once all current events of the controller have been read. */
   follow(): Promise<void> {
     this.#following ??= this.#readNew().finally(() => {
@@ -30,10 +38,12 @@ export class EventTail {
 
   async #readNew(): Promise<void> {
     for (;;) {
-      const page = await this.#read(this.#next === '' ? {} : { after: this.#next })
+      const page = await this.#read(this.#next === '' ? { sinceMs: 0 } : { after: this.#next })
+      this.#isUpToDate = page?.hasMore === false
       if (page === undefined) return
       const { events, next, hasMore } = page
       this.#next = next
+      this.#hasDropped ||= this.#events.length + events.length > EVENTS_MAX
       this.#events = [...this.#events, ...events].slice(-EVENTS_MAX)
       if (!hasMore) return
     }

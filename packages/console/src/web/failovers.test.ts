@@ -126,6 +126,7 @@ test('the periods in which each NameNode was active do not include the outages b
 test('the advice on a stall and on another cluster names its nameservice', () => {
   const history = {
     failovers: [],
+    gaps: [],
     stalls: [{ nameserviceId: 'b', advice: cmd`baton switchover` }],
     heard: [{ nameservice: 'far', nameNodes: [{ advice: 'run `baton retry`' }] }],
   }

@@ -1,6 +1,6 @@
 /** Turns the controllers' events into the page's list of failovers and their phases. */
 import { commandCompleter, completeFields, Configuration } from '@baton/hadoop'
-import { durationText, markQuoted } from '@baton/runtime'
+import { cmd, durationText, markQuoted } from '@baton/runtime'
 import {
   describeChange,
   describeClientWait,
@@ -36,6 +36,8 @@ const STEPS_MAX = 60
 export interface ConsoleHistory {
   /** Messages that explain why the history may be incomplete, and what to do. */
   readonly problems: readonly string[]
+  /** What the history of single nameservices lacks. Since 0.12. */
+  readonly gaps: readonly Gap[]
   /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
   /** The newest stalls of all nameservices, the newest first. */
@@ -47,6 +49,11 @@ export interface ConsoleHistory {
   readonly turns: readonly ActivePeriod[]
   /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]
+}
+
+export interface Gap {
+  readonly nameservice: string
+  readonly text: string
 }
 
 /** A nameservice that is known only from the events that its controllers wrote to Redis. */
@@ -135,6 +142,7 @@ export function buildConsoleHistory(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds,
   problems: readonly string[],
+  gaps: readonly Gap[] = [],
 ): ConsoleHistory {
   const changes = roleChanges(events, nodes)
   const counts = new Map<string, number>()
@@ -146,9 +154,23 @@ export function buildConsoleHistory(
   const periods = toActivePeriods(changes)
   const others = events.filter(({ nameserviceId }) => !Object.hasOwn(nodes, nameserviceId))
   const failovers = newest.map(toFailover)
-  const stalls = listStalls(events).slice(-STALLS_MAX).toReversed()
+  const allStalls = listStalls(events)
+  const stalls = allStalls.slice(-STALLS_MAX).toReversed()
+  const omit = (nameservice: string, what: string): Gap => {
+    return { nameservice, text: `${what}. ${cmd`baton history`} lists the older ones` }
+  }
+  const withOlderStalls = new Set(allStalls.slice(0, -STALLS_MAX).map(one => one.nameserviceId))
+  const omissions = [
+    ...[...counts]
+      .filter(([, count]) => count > FAILOVERS_MAX)
+      .map(([id, count]) =>
+        omit(id, `this list has only the newest ${FAILOVERS_MAX} of ${count} entries`),
+      ),
+    ...[...withOlderStalls].map(id => omit(id, 'only the newest stalls are shown')),
+  ]
   return {
     problems,
+    gaps: [...gaps, ...omissions],
     failovers,
     stalls,
     turns: periods,
@@ -174,7 +196,10 @@ export function withCompleteCommands(history: ConsoleHistory, conf: Configuratio
     })
     return { ...one, nameNodes }
   })
-  return { ...history, failovers, stalls, heard }
+  const gaps = history.gaps.map(one =>
+    completeFields(commandCompleter(conf, one.nameservice), one, ['text']),
+  )
+  return { ...history, gaps, failovers, stalls, heard }
 }
 
 function summarizeOtherClusters(

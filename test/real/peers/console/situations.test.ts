@@ -60,7 +60,7 @@ async function onShown({ text, advice }: Shown): Promise<void> {
   })
 }
 
-/** Opens the page of a new console, because a console reads its configuration only at the start. */
+/** Opens the page of a new console, which has the environment of the operator's host. */
 async function withPage(look: (page: Page) => Promise<void>): Promise<void> {
   const own = new Teardown()
   const server = own.start({

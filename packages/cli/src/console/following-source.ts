@@ -1,0 +1,91 @@
+import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
+import { atMostEvery, type NameserviceStatus } from '@baton/diagnosis/status'
+import type { Configuration } from '@baton/hadoop'
+import { cmd, type Clock } from '@baton/runtime'
+
+const READ_EVERY_MS = 3_000
+
+/** The page does not quote the error, because a parser may quote a secret from the files. */
+const UNUSABLE = `the site files cannot be read or used any more, so the console keeps the last good ones. ${cmd`baton status`} on its host says why`
+
+/** The cluster that one version of the site files describes. */
+export interface OpenCluster extends ConsoleSource {
+  close(): Promise<void>
+}
+
+interface Options {
+  readonly clock: Clock
+  readonly load: () => Promise<Configuration>
+  readonly open: (conf: Configuration) => Promise<OpenCluster>
+  readonly warn: (text: string) => void
+}
+
+/** Polls the cluster that the site files describe now. It reads them only while it is polled. */
+export class FollowingSource implements OpenCluster {
+  readonly #options: Options
+  readonly #follow: () => Promise<void>
+  readonly #queries = new Set<Promise<unknown>>()
+  #cluster: OpenCluster
+  #content: string
+  #error: string | undefined
+  #reloading: Promise<void> | undefined
+
+  /** `cluster` was opened with `conf`. */
+  constructor(options: Options, conf: Configuration, cluster: OpenCluster) {
+    this.#options = options
+    this.#cluster = cluster
+    this.#content = contentOf(conf)
+    this.#follow = atMostEvery(options.clock, READ_EVERY_MS, () => {
+      this.#reloading ??= this.#reload().finally(() => (this.#reloading = undefined))
+      return this.#reloading
+    })
+  }
+
+  get problem(): string | undefined {
+    return this.#error === undefined ? undefined : UNUSABLE
+  }
+
+  poll(): Promise<readonly NameserviceStatus[]> {
+    return this.#query(cluster => cluster.poll())
+  }
+
+  history(): Promise<ConsoleHistory | undefined> {
+    return this.#query(cluster => cluster.history())
+  }
+
+  close(): Promise<void> {
+    return this.#cluster.close()
+  }
+
+  async #query<T>(ask: (cluster: OpenCluster) => Promise<T>): Promise<T> {
+    await this.#follow()
+    const query = ask(this.#cluster)
+    this.#queries.add(query)
+    return query.finally(() => this.#queries.delete(query))
+  }
+
+  async #reload(): Promise<void> {
+    const { load, open, warn } = this.#options
+    const old = this.#cluster
+    try {
+      const conf = await load()
+      const content = contentOf(conf)
+      if (content !== this.#content) this.#cluster = await open(conf)
+      this.#content = content
+      this.#error = undefined
+    } catch (error) {
+      if (!(error instanceof Error)) throw error
+      if (error.message !== this.#error)
+        warn(`the console keeps the last good site files: ${error.message}`)
+      this.#error = error.message
+    }
+    if (this.#cluster === old) return
+    // A query whose connections are closed would report healthy daemons as silent.
+    await Promise.allSettled(this.#queries)
+    await old.close()
+  }
+}
+
+function contentOf(conf: Configuration): string {
+  return JSON.stringify([...conf.keys()].map(key => [key, conf.getRaw(key)]))
+}

@@ -1,0 +1,137 @@
+/** Receives the console's updates, and knows whether they are still current. */
+import type { NameserviceStatus } from '@baton/diagnosis/status'
+import type { ConsoleHistory } from '@baton/console/web'
+
+/** The deadline of every request. The console sends a message at least every 2 s. */
+const SILENT_AFTER_MS = 6_000
+/** A status of this age is marked as old. A lost host delays one status by a little over 2 s. */
+const OLD_AFTER_MS = 5_000
+/**
+ * The poll interval of a hidden browser tab. It is long because only the tab's title is visible,
+ * and browsers limit the number of open connections. A refused login is repeated as rarely.
+ */
+const RARELY_MS = 30_000
+
+export interface Update {
+  readonly nameservices?: readonly NameserviceStatus[]
+  /** Says why the statuses may describe another cluster than `baton status` would. */
+  readonly problem?: string
+  readonly history?: ConsoleHistory
+}
+
+/**
+ * Why the page is not current. `late`: the console answers, but has no new status. `resuming`: the
+ * tab was hidden, and the console has not answered since.
+ */
+export type Trouble = 'lost' | 'refused' | 'late' | 'resuming'
+
+/** Returns the time since this call. The monotonic clock may stand still while a laptop sleeps. */
+function startStopwatch(): () => number {
+  const [monotonic, wall] = [performance.now(), Date.now()]
+  return () => Math.max(performance.now() - monotonic, Date.now() - wall)
+}
+
+export class Connection {
+  readonly #onChange: (update: Update) => void
+  #stream: EventSource | undefined
+  #failure: Exclude<Trouble, 'late'> | undefined
+  #sinceStatusMs = startStopwatch()
+  /** The time since the last message or the last new request. */
+  #quietMs = startStopwatch()
+
+  /** `onChange` gets an empty update if only `trouble` or `ageMs` has changed. */
+  constructor(onChange: (update: Update) => void) {
+    this.#onChange = onChange
+    if (document.hidden) void this.#fetchStatus()
+    else this.#connect()
+    document.addEventListener('visibilitychange', () => this.#onVisibilityChange())
+    setInterval(() => this.#onTick(), 1_000)
+  }
+
+  get ageMs(): number {
+    return this.#sinceStatusMs()
+  }
+
+  get trouble(): Trouble | undefined {
+    const isOld = this.ageMs > OLD_AFTER_MS + (document.hidden ? RARELY_MS : 0)
+    if (this.#failure === 'lost' || this.#failure === 'refused') return this.#failure
+    if (!isOld) return undefined
+    return this.#failure ?? (document.hidden ? 'resuming' : 'late')
+  }
+
+  #onVisibilityChange(): void {
+    this.#stream?.close()
+    if (!document.hidden) {
+      this.#failure ??= 'resuming'
+      this.#connect()
+    }
+    this.#onChange({})
+  }
+
+  #onTick(): void {
+    const quietMs = this.#quietMs()
+    if (document.hidden || this.#failure === 'refused') {
+      if (quietMs >= RARELY_MS) void this.#fetchStatus()
+    } else if (quietMs > SILENT_AFTER_MS) {
+      // A connection can stay open although nothing gets through any more.
+      this.#failure = 'lost'
+      this.#connect()
+    } else if (this.#stream?.readyState === EventSource.CLOSED) {
+      // The browser reconnects by itself after a network error, but not after an HTTP error.
+      this.#connect()
+    }
+    if (this.trouble !== undefined) this.#onChange({})
+  }
+
+  #connect(): void {
+    this.#stream?.close()
+    this.#quietMs = startStopwatch()
+    const stream = new EventSource('events?marked')
+    this.#stream = stream
+    stream.addEventListener('status', ({ data }: MessageEvent<string>) => {
+      this.#take(JSON.parse(data) as Update)
+    })
+    stream.addEventListener('history', ({ data }: MessageEvent<string>) => {
+      this.#take({ history: JSON.parse(data) as ConsoleHistory })
+    })
+    stream.addEventListener('waiting', () => this.#take({}))
+    stream.addEventListener('error', () => {
+      // An event stream does not tell the status of an HTTP error, but a plain request does.
+      if (stream.readyState === EventSource.CLOSED) void this.#fetchStatus()
+      else this.#fail('lost')
+    })
+  }
+
+  async #fetchStatus(): Promise<void> {
+    this.#quietMs = startStopwatch()
+    const result = await requestStatus()
+    // A stream that was opened meanwhile has newer data.
+    if (this.#stream?.readyState === EventSource.OPEN) return
+    if (typeof result === 'string') this.#fail(result)
+    else this.#take(result)
+  }
+
+  #take(update: Update): void {
+    if (update.nameservices !== undefined) this.#sinceStatusMs = startStopwatch()
+    this.#quietMs = startStopwatch()
+    this.#failure = undefined
+    this.#onChange(update)
+  }
+
+  #fail(failure: 'lost' | 'refused'): void {
+    this.#failure = failure
+    this.#onChange({})
+  }
+}
+
+async function requestStatus(): Promise<Update | 'lost' | 'refused'> {
+  try {
+    const signal = AbortSignal.timeout(SILENT_AFTER_MS)
+    const answer = await fetch('status.json?marked', { signal })
+    if (answer.status === 401 || answer.status === 403) return 'refused'
+    return answer.ok ? ((await answer.json()) as Update) : 'lost'
+  } catch {
+    // The network has failed, the deadline has passed, or a proxy has sent a page of its own.
+    return 'lost'
+  }
+}

@@ -1,0 +1,291 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { serveConsole } from '@baton/console/node'
+import { buildConsoleHistory } from '@baton/console/web'
+import { cmd, silentLogger, textAnswer, unmarked } from '@baton/runtime'
+import fc from 'fast-check'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { PAGE_DIRECTORY } from '../../../../packages/cli/src/shared/about.ts'
+import { buildStatus } from '../../../../packages/diagnosis/src/core/status/status.ts'
+import { clusters } from '../../../../packages/diagnosis/test/generated-clusters.ts'
+import { freePorts, Teardown, until } from '../../../support/child.ts'
+import { startChromium } from '../../../support/chromium.ts'
+import { BATON, temporaryDirectory } from '../../../support/paths.ts'
+
+/* Tests in Chromium that the console's page never shows old or partial facts as current. */
+
+const teardown = new Teardown()
+let browser
+beforeAll(async () => {
+  browser = await startChromium()
+})
+afterEach(() => teardown.run())
+afterAll(() => browser.close())
+
+const GENERATED = fc
+  .sample(clusters, { seed: 1, numRuns: import.meta.env.MODE === 'peers-all' ? 600 : 40 })
+  .map(facts => buildStatus(facts))
+
+const healthy = (more = {}) => ({
+  ...{ nameservice: 'ns', atMs: 0, findings: [], nameNodes: [], actions: [] },
+  ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },
+  verdict: { outcome: 'ready', severity: null, serving: 'nn1 is active', survival: '' },
+  ...more,
+})
+
+async function newPage() {
+  const page = await browser.newPage()
+  teardown.add(() => page.close())
+  page.on('pageerror', error => expect.soft(error, 'an error in the page').toBeUndefined())
+  return page
+}
+
+/** Opens the page on a console that sends only what the test says. The page's clock stands still. */
+async function open(...statuses) {
+  const viewers = []
+  const site = { viewers, statuses, isRefusing: false, isHanging: false }
+  const send = (message, value) => viewers.at(-1).show(message, JSON.stringify(value))
+  const feed = {
+    join: viewer => {
+      viewers.push(viewer)
+      if (!site.isHanging) send('status', { nameservices: site.statuses })
+      return () => {}
+    },
+    now: () =>
+      site.isHanging ? new Promise(() => {}) : JSON.stringify({ nameservices: site.statuses }),
+  }
+  const logIn = { identify: async () => (site.isRefusing ? textAnswer(401, 'no') : {}) }
+  const access = { logger: silentLogger, logIn }
+  const server = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, PAGE_DIRECTORY, access)
+  const page = await newPage()
+  teardown.add(() => server.close())
+  await page.clock.install({ time: 0 })
+  await page.clock.pauseAt(3_600_000)
+  await page.goto(`http://127.0.0.1:${server.address.port}`)
+  await page.locator('.verdict').waitFor()
+  let atMs = 0
+  /** Resolves when the page has rendered these statuses. */
+  const show = async (...all) => {
+    atMs += 1_000
+    send('status', { nameservices: all.map(one => ({ ...one, atMs })) })
+    await page.locator('.clock', { hasText: new Date(atMs).toISOString().slice(11, 19) }).waitFor()
+  }
+  return Object.assign(site, { page, send, show })
+}
+
+const setHidden = (page, value) =>
+  page.evaluate(isHidden => {
+    Object.defineProperty(document, 'hidden', { value: isHidden, configurable: true })
+    document.dispatchEvent(new Event('visibilitychange'))
+  }, value)
+
+const expectTitle = page => expect.poll(() => page.title(), { timeout: 20_000 })
+
+test('after a silent loss the page says so, stays readable, and connects again', async () => {
+  const site = await open(GENERATED.find(({ verdict }) => verdict.severity === 'error'))
+  const { page, viewers } = site
+  site.isHanging = true
+  await page.clock.runFor(7_000)
+  await page.locator('.outdated .connection', { hasText: 'does not answer' }).waitFor()
+  await until('the page has connected again', () => viewers.length === 2)
+  for (const colorScheme of ['light', 'dark']) {
+    await page.emulateMedia({ colorScheme })
+    expect(await page.evaluate(findLowestContrast), colorScheme).toBeGreaterThanOrEqual(4.5)
+  }
+  site.isHanging = false
+  await page.clock.runFor(7_000)
+  await page.locator('.connection').waitFor({ state: 'detached' })
+})
+
+test('a refused login is called that', async () => {
+  const site = await open(healthy())
+  site.isRefusing = true
+  await site.page.clock.runFor(7_000)
+  await expectTitle(site.page).toBe('The console refuses your login.')
+})
+
+test('a background tab dates its title, withdraws it, and marks old data on its return', async () => {
+  const site = await open(healthy())
+  const { page } = site
+  await setHidden(page, true)
+  await expectTitle(page).toBe('At 00:00:00 UTC: ns: nn1 is active')
+  site.isHanging = true
+  await page.clock.runFor(20_000)
+  await setHidden(page, false)
+  expect(await page.locator('.outdated .connection').textContent()).toContain('20 s old')
+  await setHidden(page, true)
+  await page.clock.runFor(40_000)
+  await expectTitle(page).toBe('The console does not answer.')
+})
+
+test('the title, the header and the row are never calmer than baton status', async () => {
+  const { page, show } = await open(healthy())
+  const tones = new Set()
+  for (const status of [...GENERATED, warned('zk1')]) {
+    const { severity, headline = '' } = status.verdict
+    const isCalm = severity === null || severity === 'notice'
+    const allowed = severity === 'critical' ? ['alarm'] : isCalm ? ['calm'] : ['wary', 'alarm']
+    const read = () =>
+      page.evaluate(() => ({
+        title: document.title,
+        tones: [...document.querySelectorAll('.verdict, #ns-ns')].map(one => one.classList[1]),
+        text: document.querySelector('h1').textContent.toLowerCase(),
+      }))
+    await show(status)
+    const alone = await read()
+    await show(status, healthy({ nameservice: 'other' }))
+    const listed = await read()
+    const [tone] = alone.tones
+    tones.add(tone)
+    expect(allowed, status.verdict.text).toContain(tone)
+    expect(alone.text).toContain(unmarked(headline).toLowerCase())
+    expect(listed.tones).toEqual([tone, tone])
+    for (const { title } of [alone, listed])
+      expect(title).toMatch({ alarm: /^ALARM/, wary: /^Attention/, calm: /^(ns|All)/ }[tone])
+  }
+  expect([...tones]).toEqual(expect.arrayContaining(['alarm', 'wary']))
+})
+
+test('the header follows a failover that only the history knows yet', async () => {
+  const { page, send } = await open(healthy())
+  const begun = { nameservice: 'ns', atMs: 500, from: 'nn1', to: null, why: 'nn1 is frozen' }
+  const failovers = [{ ...begun, isOver: false, outage: null, actions: [] }]
+  send('history', { ...buildConsoleHistory([], {}, []), failovers })
+  await page.locator('.verdict.alarm', { hasText: 'nn1 is frozen' }).waitFor()
+})
+
+test("a NameNode's box shows a failed real fencing before a passed check", async () => {
+  const fencingRuns = [{ method: 'sshfence', ok: false, ageMs: 5_000 }]
+  const fencing = { outcome: 'proven', ageMs: 1_000 }
+  const standby = GENERATED.flatMap(one => one.nameNodes).find(one => one.state === 'standby')
+  const { page } = await open(healthy({ nameNodes: [{ ...standby, fencing, fencingRuns }] }))
+  const text = await page.locator('.part').first().textContent()
+  expect(text).toMatch(/real fencing by sshfence FAILED.*fencing check passed/)
+})
+
+/** Returns a status with a warning about each of these daemons. */
+function warned(...names) {
+  const findings = names.flatMap(about => {
+    const cause = { rule: 'down', about, subjects: [{ kind: 'host', id: about }] }
+    const found = { severity: 'warning', why: 'it is down', remedy: cmd`systemctl start ${about}` }
+    return [
+      { ...cause, ...found },
+      { ...cause, ...found, rule: 'effect', causedBy: cause },
+    ]
+  })
+  return healthy({ findings, verdict: { ...healthy().verdict, severity: 'warning' } })
+}
+
+test('the focus, the selection and an open row stay with their finding', async () => {
+  const { page, show } = await open(warned('a', 'b'))
+  const own = page.locator('.findings > ol > li', { hasText: 'start b' })
+  await own.locator('summary').press('Enter')
+  await own.locator('code').evaluate(code => getSelection().selectAllChildren(code))
+  const readPlace = () =>
+    page.evaluate(() => [String(getSelection()), document.activeElement.closest('[open]')?.id])
+  for (const names of [['c', 'a', 'b'], ['b', 'a'], ['a', 'b'], ['b']]) {
+    await show(warned(...names))
+    expect(await readPlace(), names.join()).toEqual(['systemctl start b', 'ns-down-b'])
+  }
+  const changed = warned('b')
+  changed.findings[0].remedy = cmd`kill -9 1234`
+  await show(changed)
+  expect(await readPlace()).toEqual(['', 'ns-down-b'])
+})
+
+test('a list that stops at 30 says so, and selecting a cause does not open its row', async () => {
+  const { page, send } = await open(healthy())
+  const rows = Array.from({ length: 32 }, (_, number) =>
+    [
+      { kind: 'lockAcquired' },
+      { kind: 'activationEnded', outcome: 'active' },
+      { kind: 'failoverEnded', ok: true, steps: [] },
+    ].map((event, step) => {
+      const at = number * 600_000 + step
+      return { ...event, at, nameserviceId: 'ns', namenodeId: `nn${1 + (number % 2)}` }
+    }),
+  ).flat()
+  send('history', buildConsoleHistory(rows, { ns: ['nn1', 'nn2'] }, []))
+  await page.getByText(/only the newest 30 of 32 entries/).waitFor()
+  const why = page.locator('.failovers .why').first()
+  await why.scrollIntoViewIfNeeded()
+  const { x, y } = await why.boundingBox()
+  await page.mouse.move(x + 2, y + 10)
+  await page.mouse.down()
+  await page.mouse.move(x + 80, y + 10)
+  await page.mouse.up()
+  expect(await page.evaluate(() => String(getSelection()))).not.toBe('')
+  expect(await page.locator('.failovers [open]').count()).toBe(0)
+})
+
+test('a running console follows the site files, keeps the last good ones, and names gaps in the history', async () => {
+  const { path, remove } = temporaryDirectory('console-files')
+  teardown.add(remove)
+  const [server, zkfc, ...ports] = await freePorts(5)
+  const write = first => {
+    const keys = {
+      'dfs.nameservices': 'ns',
+      'dfs.ha.namenodes.ns': 'nn1,nn2',
+      'dfs.namenode.rpc-address.ns.nn1': `127.0.0.1:${first}`,
+      'dfs.namenode.rpc-address.ns.nn2': `127.0.0.1:${ports[2]}`,
+      'dfs.namenode.http-address.ns.nn1': `127.0.0.1:${first}`,
+      'dfs.namenode.http-address.ns.nn2': `127.0.0.1:${ports[2]}`,
+      'dfs.ha.automatic-failover.enabled': 'true',
+      'dfs.ha.zkfc.port': zkfc,
+      'ha.zookeeper.quorum': `127.0.0.1:${server}`,
+      'baton.zkfc.state-dir': path,
+    }
+    const properties = Object.entries(keys).map(
+      ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
+    )
+    writeFileSync(
+      join(path, 'hdfs-site.xml'),
+      `<configuration>${properties.join('')}</configuration>`,
+    )
+  }
+  write(ports[0])
+  const child = teardown.start({
+    name: 'console',
+    command: [...BATON, '--conf', path, 'console', '--http', '127.0.0.1:0'],
+    logFile: join(path, 'console.log'),
+  })
+  const found = () => /http:\S+/.exec(child.log)?.[0]
+  const page = await newPage()
+  await page.goto(await until('the console listens', found, { watch: [child] }))
+  const box = port => page.locator('.part .address', { hasText: `:${port}` })
+  await box(ports[0]).waitFor()
+  await page.getByText('The controller of nn1 has not returned its events').waitFor()
+
+  writeFileSync(join(path, 'hdfs-site.xml'), '<configuration><property>')
+  await page.locator('.files', { hasText: 'keeps the last good ones' }).waitFor()
+  expect(await page.title()).toContain('Old site files')
+  expect(await box(ports[0]).count()).toBe(1)
+  expect(child.log).toContain('hdfs-site.xml')
+
+  write(ports[1])
+  await box(ports[1]).waitFor()
+  expect(await page.locator('.files').count()).toBe(0)
+})
+
+/** Runs in the browser. Returns the lowest contrast of a text to its background, as WCAG defines it. */
+function findLowestContrast(): number {
+  const canvas = document.createElement('canvas').getContext('2d')
+  const paint = (color, opacity) => {
+    Object.assign(canvas, { fillStyle: color, globalAlpha: opacity }).fillRect(0, 0, 1, 1)
+    const [red, green, blue] = [...canvas.getImageData(0, 0, 1, 1).data]
+      .map(byte => byte / 255)
+      .map(part => (part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4))
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
+  }
+  const contrasts = [...document.querySelectorAll('main :is(p, h1, h2, span, code, b)')].map(
+    one => {
+      const styles = []
+      for (let at = one; at !== null; at = at.parentElement) styles.unshift(getComputedStyle(at))
+      const back = styles.map(({ backgroundColor }) => paint(backgroundColor, 1)).at(-1)
+      const opacity = styles.reduce((product, style) => product * style.opacity, 1)
+      const front = paint(styles.at(-1).color, opacity)
+      return Math.max(front / back, back / front)
+    },
+  )
+  return Math.min(...contrasts)
+}
