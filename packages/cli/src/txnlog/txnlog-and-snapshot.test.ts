@@ -127,6 +127,21 @@ test('reading a data directory without its txn logs is refused, because its snap
   expect(await baton(`server check ${dataDir}/version-2/snapshot.0`)).toContain('zxid 0x0')
 })
 
+test('the advice for a kept copy whose txn logs are in dataLogDir makes that copy readable', async () => {
+  const name = 'kept.18.differed-in-epoch-2'
+  const files = join(directory, name, 'version-2')
+  await mkdir(files, { recursive: true })
+  await copyFile(`${FIXTURES}snapshot.0`, `${files}/snapshot.0`)
+  await writeFile(`${files}/logsApart`, '')
+  const show = `snapshot show ${join(directory, name)}`
+  const { rc, stderr } = await run(show.split(' '))
+  const advice = `in ${name}/version-2. Copy the files log.* from there into ${files},`
+  expect([rc, stderr]).toEqual([1, expect.stringContaining(advice)])
+  expect(stderr).not.toContain('zoo.cfg')
+  await copyFile(`${FIXTURES}log.1`, `${files}/log.1`)
+  expect(await baton(show)).toContain('/app')
+})
+
 test('damage and gaps are also reported in old txn logs that a starting server would not read', async () => {
   const old = join(directory, 'old')
   await mkdir(old)

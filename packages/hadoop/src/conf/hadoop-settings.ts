@@ -247,7 +247,10 @@ export const JOURNALNODE_KEYS = {
   httpBindHost: row('dfs.journalnode.http-bind-host', text),
   https: hadoop('dfs.journalnode.https-address', address(8481), '0.2'),
   httpsBindHost: row('dfs.journalnode.https-bind-host', text, undefined, { since: '0.2' }),
-  editsDirectory: hadoop('dfs.journalnode.edits.dir', path),
+  editsDirectory: noted(
+    hadoop('dfs.journalnode.edits.dir', path),
+    'Set it. While it is unset, the JournalNode opens an existing journal, but creates no new one',
+  ),
   /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: noted(
     hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),

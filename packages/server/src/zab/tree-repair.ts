@@ -78,7 +78,7 @@ export class TreeRepair {
     this.#options.logger.error(
       {},
       `this server does not fetch the leader's tree by itself, because ${why}. While the other ` +
-        'servers are up, stop this one, move all its files except myid to another directory, and start it',
+        'servers are up, stop this one, move everything except myid out of its dataDir and dataLogDir, and start it',
     )
   }
 }

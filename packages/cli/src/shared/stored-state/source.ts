@@ -2,6 +2,7 @@
  * Reads stored data, without changing it, from any source that the commands accept: a server's
  * zoo.cfg, its data directory, a directory of backups, or a single snapshot.
  */
+import { resolve } from 'node:path'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
@@ -26,6 +27,8 @@ const LOGS_APART = 'logsApart'
  * directory, next to the subdirectory `version-2`.
  */
 const LOCK = 'baton.lock'
+/** Matches the files that a server has kept before it replaced them, and captures the copy's name. */
+const KEPT_COPY = /\/(kept\.[^/]+)\/version-2$/
 const SNAPSHOT_BEGINNINGS = ['5a4b534e', '1f8b', '82534e41']
 const LOG_BEGINNING = '5a4b4c47'
 const MAGIC_BYTES = 4
@@ -63,10 +66,25 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
   ) {
     throw new UnusableArgument(
       `${path} has only snapshots, so later writes would be missing.`,
-      'If dataLogDir is set for this server, give its zoo.cfg. To read only the newest snapshot, give that file',
+      adviceOnMissingLogs(directory),
     )
   }
   return { snapshots: directory, logs: directory }
+}
+
+/**
+ * A zoo.cfg does not help with a copy that a server has kept: it leads to the current data, and a
+ * comparison would then find nothing missing.
+ */
+function adviceOnMissingLogs(directory: string): string {
+  const copy = KEPT_COPY.exec(resolve(directory))?.[1]
+  if (copy === undefined)
+    return 'If dataLogDir is set for this server, give its zoo.cfg. To read only the newest snapshot, give that file'
+  return (
+    `The txn logs of this copy are in the server's dataLogDir, in ${copy}/${VERSION_DIRECTORY}. ` +
+    `Copy the files log.* from there into ${directory}, and repeat this command. ` +
+    'Only if there are none, give the newest snapshot'
+  )
 }
 
 /**
