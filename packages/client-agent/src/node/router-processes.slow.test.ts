@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { findRouterSockets } from './router-processes.ts'
 import { openSocketTable } from './socket-table.ts'
@@ -13,7 +13,9 @@ test('of two processes with one user and one control group, only the Router is r
   await once(server, 'listening')
   const { port } = server.address()
   const connectAs = async main => {
-    const child = spawn(process.execPath, ['-e', `net.connect(${port}, '127.0.0.1')`, main])
+    const child = execa(process.execPath, ['-e', `net.connect(${port}, '127.0.0.1')`, main], {
+      reject: false,
+    })
     onTestFinished(() => void child.kill())
     const [accepted] = await once(server, 'connection')
     return accepted.remotePort
