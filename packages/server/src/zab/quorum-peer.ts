@@ -471,6 +471,11 @@ export class QuorumPeer {
 
   #onFailedToLead(): void {
     const { logger, runtime, quorum } = this.#context
+    const others = new Set(this.#lists.all.voters)
+    others.delete(quorum.myId)
+    for (const { sid } of this.absent()) others.delete(sid)
+    // If the others cannot elect a leader among themselves, standing aside would only cost time.
+    if (!this.#lists.all.containsQuorum(others)) return
     if (!this.#standAside.onFailedToLead(runtime.clock.now())) return
     logger.warn(
       {},

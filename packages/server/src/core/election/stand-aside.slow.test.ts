@@ -32,7 +32,7 @@ test('a server that nobody can connect to stands aside, and follows the leader o
   )
 })
 
-test('a server that has stood aside leads again if only it has the newest history', () => {
+test('a server does not stand aside while the others have no majority without it', () => {
   const port = { isLost: false }
   return withEnsemble(
     async world => {
@@ -42,12 +42,15 @@ test('a server that has stood aside leads again if only it has the newest histor
       world.kill(2)
       world.start(2)
       await serveAlone(world, [2, 3])
+      const messages = []
+      world.sim.onLog = ({ message }) => messages.push(message)
       port.isLost = true
       world.kill(2)
       world.start(1)
       await world.until('many rounds fail', 60_000, async () => port.lostCount > 10)
       port.isLost = false
       await serveAlone(world, [1, 3])
+      expect(messages.join()).not.toContain('elected repeatedly')
     },
     { prepare: losing(port) },
   )
