@@ -8,6 +8,7 @@ import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import {
   askEnsemble,
   askMember,
+  checkIdentity,
   askStandalone,
   behindBy,
   assessQuorum,
@@ -156,7 +157,9 @@ async function change(run: Invocation<Options>, { joining, leaving }: Asked): Pr
     if (newOne) await untilInSync(run, newOne, { ...before, reach })
     const members = [
       ...before.members,
-      ...(newOne ? [await askMember(reach, newOne, undefined)] : []),
+      ...(newOne
+        ? [await checkIdentity(reach, zk, await askMember(reach, newOne, undefined))]
+        : []),
     ]
     checkQuorumAfterChange(run, before.list, after, members)
     await reconfigure(zk, before.list, { joining, leaving })

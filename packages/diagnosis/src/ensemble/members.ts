@@ -7,6 +7,7 @@ import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { askRunningList } from '../status/ask-coordination-server.ts'
+import { ANSWER_MS_MAX, followsSameLeader } from './same-leader.ts'
 
 export interface Member {
   readonly sid: number
@@ -47,9 +48,43 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
   const { data } = await zk.getConfig()
   const found = await queryMembers(access, String(data ?? ''))
   const config = await readLeadersList(access, found, zk.server)
-  return config === undefined || config === found.list.text
-    ? found
-    : await queryMembers(access, config)
+  const { list, members } =
+    config === undefined || config === found.list.text ? found : await queryMembers(access, config)
+  // The servers are checked in turn, because the sessions of one check would blur another.
+  const checked: Member[] = []
+  for (const member of members) checked.push(await checkIdentity(access, zk, member))
+  return { list, members: checked }
+}
+
+/** Withdraws the answer at a member's address if another server has given it. */
+export async function checkIdentity(
+  access: ServerAccess,
+  zk: ZooKeeper,
+  member: Member,
+): Promise<Member> {
+  const { clients, sid } = member
+  if (clients === undefined || member.problem !== undefined) return member
+  const absent = (problem: string): Member => {
+    return { ...member, mode: undefined, zxid: undefined, software: UNKNOWN_SOFTWARE, problem }
+  }
+  let answering = sid % SIDS_IN_SESSIONS
+  try {
+    const isOurs = await followsSameLeader(access.runtime.clock, zk, task =>
+      withSessionAt(access, clients, async theirs => {
+        const result = await task(theirs)
+        answering = sidOf(theirs)
+        return result
+      }),
+    )
+    if (!isOurs) return absent('a server of another ensemble answers at its address')
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    const problem = `it is unknown which leader it follows (${error.message})`
+    return { ...member, problem, isUnknown: true }
+  }
+  return answering === sid % SIDS_IN_SESSIONS
+    ? member
+    : absent(`server ${answering} answers at its address`)
 }
 
 /**
@@ -137,12 +172,31 @@ export async function findClientAddresses(
  * 256.
  */
 const SIDS_IN_SESSIONS = 256
-const ANSWER_MS_MAX = 3000
+
+function sidOf(zk: ZooKeeper): number {
+  return Number(BigInt.asUintN(64, zk.session?.id ?? 0n) >> 56n)
+}
 
 async function readConfigFrom(
-  { runtime, sasl }: ServerAccess,
+  access: ServerAccess,
   address: Address,
 ): Promise<{ readonly sid: number; readonly config: string } | undefined> {
+  try {
+    return await withSessionAt(access, address, async zk => {
+      const { data } = await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
+      return { sid: sidOf(zk), config: String(data ?? '') }
+    })
+  } catch (error) {
+    if (error instanceof ZooKeeperError) return undefined
+    throw error
+  }
+}
+
+async function withSessionAt<T>(
+  { runtime, sasl }: ServerAccess,
+  address: Address,
+  task: (zk: ZooKeeper) => Promise<T>,
+): Promise<T> {
   const zk = new ZooKeeper({
     runtime,
     connectString: formatAddress(address),
@@ -150,12 +204,7 @@ async function readConfigFrom(
     ...(sasl && { sasl }),
   })
   try {
-    const { data } = await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
-    const sid = Number(BigInt.asUintN(64, zk.session?.id ?? 0n) >> 56n)
-    return { sid, config: String(data ?? '') }
-  } catch (error) {
-    if (error instanceof ZooKeeperError) return undefined
-    throw error
+    return await task(zk)
   } finally {
     await zk.close()
   }

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { connect, createServer } from 'node:net'
+import { pipeline } from 'node:stream'
 import { ZooKeeper } from '@baton/client'
+import { parseAddress } from '@baton/runtime'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startServer } from '../../test/running-server.ts'
 import { run } from '../../test/test-io.ts'
@@ -10,10 +12,23 @@ beforeAll(async () => void (server = await startServer()))
 afterAll(() => server.stop())
 afterEach(() => void vi.restoreAllMocks())
 
-/** Starts a stand-in that answers `srvr` with this mode, and returns its line for zoo.cfg. */
-async function startMember(mode: string, at: number): Promise<string> {
+/**
+ * Starts a stand-in that answers `srvr` with this mode, and returns its line for zoo.cfg. It passes
+ * sessions on to the real server, or to a second one if it is `foreign`.
+ */
+async function startMember(kind: string, at: number): Promise<string> {
+  const mode = kind === 'foreign' ? 'follower' : kind
+  const behind = kind === 'foreign' ? await startServer() : server
+  if (behind !== server) onTestFinished(() => behind.stop())
   const text = mode === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${mode}\n`
-  const member = createServer(socket => socket.once('data', () => socket.end(text)))
+  const member = createServer(socket =>
+    socket.once('data', first => {
+      if (String(first).startsWith('srvr')) return void socket.end(text)
+      const upstream = connect(parseAddress(behind.address))
+      upstream.write(first)
+      pipeline(socket, upstream, socket, () => {})
+    }),
+  )
   await once(member.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void member.close())
   return `server.${at + 1}=127.0.0.1:288${at}:388${at};127.0.0.1:${member.address().port}`
@@ -22,6 +37,9 @@ async function startMember(mode: string, at: number): Promise<string> {
 test.each([
   ['remove 3', 'out', 'out', 0],
   ['remove 2', 'out', 'out', 1],
+  ['remove 2', 'foreign', 'out', 1],
+  ['show', 'foreign', 'out', 1],
+  ['show', 'follower', 'out', 0],
   ['add NEW', 'follower', 'follower', 0],
   ['add NEW', 'follower', 'standalone', 1],
   ['replace 3 NEW', 'out', 'follower', 0],
@@ -32,9 +50,13 @@ test.each([
     const lines = await Promise.all(['follower', 'follower', third, fourth].map(startMember))
     const data = Buffer.from(lines.slice(0, 3).join('\n'))
     vi.spyOn(ZooKeeper.prototype, 'getConfig').mockResolvedValue({ data })
+    vi.spyOn(ZooKeeper.prototype, 'session', 'get').mockImplementation(function () {
+      return { id: BigInt(lines.findIndex(one => one.endsWith(`;${this.server}`)) + 1) << 56n }
+    })
     const reconfig = vi.spyOn(ZooKeeper.prototype, 'reconfig').mockResolvedValue({ data })
     const words = line.replace('NEW', lines[3]).split(' ')
     const { rc, stderr } = await run(['ensemble', ...words, '--server', server.address])
+    if (line === 'show') return expect(rc).toBe(code)
     expect([rc, stderr.includes('nothing was changed')]).toEqual([code, code === 1])
     expect(reconfig).toHaveBeenCalledTimes(code === 0 ? 1 : 0)
   },
