@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nodeClock } from '@baton/runtime/node'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { cmd } from '@baton/runtime'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { cmd, silentLogger, textAnswer } from '@baton/runtime'
 import { ConsoleFeed } from '../web/index.ts'
 import { serveConsole } from './index.ts'
 
@@ -112,4 +112,20 @@ test('a HEAD request for the event stream ends and leaves the connection usable'
   // The next request reuses the connection of the HEAD request.
   expect((await ask('/health/live', { agent })).text).toBe('ok\n')
   agent.destroy()
+})
+
+test("only the page's own request with a wrong password gets no challenge, which would open a dialog", async () => {
+  const refusal = { ...textAnswer(401, 'no'), headers: { 'WWW-Authenticate': 'Basic' } }
+  const access = { logger: silentLogger, logIn: { identify: async () => refusal } }
+  const feed = new ConsoleFeed(nodeClock, source)
+  const locked = await serveConsole({ host: '127.0.0.1', port: 0 }, feed, directory, access)
+  onTestFinished(() => locked.close())
+  const challengeOf = async (path, authorization) => {
+    const url = `http://127.0.0.1:${locked.address.port}${path}`
+    const { status, headers } = await fetch(url, { headers: { authorization } })
+    return [status, headers.get('www-authenticate')]
+  }
+  expect(await challengeOf('/events?marked', 'Basic eDp5')).toEqual([401, null])
+  expect(await challengeOf('/events?marked', '')).toEqual([401, 'Basic'])
+  expect(await challengeOf('/', 'Basic eDp5')).toEqual([401, 'Basic'])
 })
