@@ -26,7 +26,7 @@ beforeEach(async () => {
 afterAll(() => server.stop())
 
 function begin(more) {
-  const conf = new Configuration().with([['ha.zookeeper.quorum', server.address]])
+  const conf = new Configuration(new Map()).with([['ha.zookeeper.quorum', server.address]])
   const tools = { conf, runtime, nameservice: 'ns' }
   const drill = { namenodeId: 'nn1', who: 'joe at nn2', say: text => said.push(text), ...more }
   return DrillLock.begin(tools, drill)

@@ -374,7 +374,10 @@ test('a closed breadcrumb does not hide a lag that only the controller knows', (
   Object.assign(nameNodes[1].controller.takeover, { isPossible: false, obstacles })
   const { isReady, checks } = preflight(status({ nameNodes }), 'nn2', [])
   expect(isReady).toBe(false)
-  expect(checks.filter(({ isOk }) => isOk === false)).toMatchObject([{ name: 'state of nn2' }])
+  expect(checks.filter(({ isOk }) => isOk === false)).toMatchObject([
+    { name: 'state of nn2' },
+    { name: 'edits that nn2 lacks' },
+  ])
   expect(preflight(status({ nameNodes }), 'nn2', [], { allowLag: true }).isReady).toBe(true)
 })
 
