@@ -38,6 +38,7 @@ async function measure(side: keyof typeof SIDES): Promise<number> {
     const routers = new Routers(teardown, lab.cluster, [HOST, 3], nameNodes)
     await routers.start(HOST, { hasUnit: true })
     if (side === 'baton') await routers.startAgent(HOST)
+    await routers.untilServes(HOST)
     const application = await routers.startApplication('bench', HOST)
     const [waitMs] = await measureWaits([application], () => lab.step('power-off host1'))
     const problems = [...(await application.verify()).lost, ...application.failures()]

@@ -118,6 +118,13 @@ export class Routers {
     return agent
   }
 
+  /** Waits until a Router has learned which NameNode is active. */
+  async untilServes(host: number): Promise<void> {
+    const args = ['-mkdir', '-p', `hdfs://${this.#cluster.hosts.name(host)}:${PORT}/served`]
+    const serves = async () => (await this.#cluster.hadoop(CLIENT_HOST, 'dfs', args)).exitCode === 0
+    await until('the Router serves', serves, { everyMs: 1000 })
+  }
+
   /** Starts an unchanged application on a host without an agent. It calls only the Router of `host`. */
   startApplication(name: string, host: number): Promise<Application> {
     return Application.start(this.#cluster, {
