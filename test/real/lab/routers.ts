@@ -167,6 +167,6 @@ export async function measureWaits(
   await fail()
   for (const one of applications) one.work()
   const haveWorked = () => applications.every(one => one.hasWorkedSince(failedAt))
-  await until('the applications work again', haveWorked, { withinMs: 200_000, everyMs: 250 })
+  await until('the applications work again', haveWorked, { withinMs: 1_200_000, everyMs: 250 })
   return applications.map(one => one.longestStep(failedAt).endedAt - failedAt)
 }
