@@ -6,6 +6,9 @@ import { runOn } from '../../test/simulated-site.ts'
 
 test('the nameservices of a federation share one further session at each server', async () => {
   const cluster = await ThreeHosts.start(1)
+  // A controller writes every 30 s, and a busy machine lets the command take that long in the simulation.
+  for (const host of cluster.files.nameNodes) cluster.kill(host, 'zkfc')
+  await cluster.sim.runFor(30_000)
   const names = [...'abcdef']
   const entries = [
     ...names.flatMap(name => nameserviceEntries(name, cluster.files)),
