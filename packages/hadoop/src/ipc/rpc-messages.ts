@@ -60,7 +60,7 @@ interface RequestParts extends CallIdentity {
 export type CallHeader = Pick<
   RpcRequestHeader,
   'rpcKind' | 'rpcOp' | 'callId' | 'clientId' | 'retryCount'
-> & { readonly callerContext?: Pick<RpcCallerContext, 'context'> }
+> & { readonly callerContext?: Pick<RpcCallerContext, 'context'> | undefined }
 
 const requestHeaders = quickCodec<CallHeader>(RpcRequestHeaderSchema)
 

@@ -73,7 +73,7 @@ export type RpcRequestHeader = Message<"baton.hadoop.rpc.RpcRequestHeader"> & {
   /**
    * @generated from field: optional baton.hadoop.rpc.RpcCallerContext caller_context = 7;
    */
-  callerContext?: RpcCallerContext;
+  callerContext?: RpcCallerContext | undefined;
 
   /**
    * @generated from field: optional int64 state_id = 8;
@@ -176,7 +176,7 @@ export type IpcConnectionContext = Message<"baton.hadoop.rpc.IpcConnectionContex
   /**
    * @generated from field: optional baton.hadoop.rpc.UserInformation user_info = 2;
    */
-  userInfo?: UserInformation;
+  userInfo?: UserInformation | undefined;
 
   /**
    * @generated from field: optional string protocol = 3;
