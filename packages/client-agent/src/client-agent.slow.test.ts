@@ -10,7 +10,7 @@ const PORT = 8020
 /** The agent on the host `app`, with scripted NameNodes and a scripted table of sockets. */
 async function world(
   states,
-  { isDryRun = false, daemonUids = [], errorCode = '', areRouters = false } = {},
+  { isDryRun = false, daemonUids = [], errorCode = '', areRouters = false, ...replaced } = {},
 ) {
   const sim = new Simulation({ seed: 1 })
   const lines = []
@@ -31,7 +31,7 @@ async function world(
         getHAServiceState: answer(ClientProtocol.getHAServiceState, () => node.state),
         setSafeMode: answer(ClientProtocol.setSafeMode, () => ({ result: node.isInSafeMode })),
       })
-      server.register(ProtocolMetaInfo.name, listProtocols(areRouters))
+      server.register(ProtocolMetaInfo.name, replaced.metaInfo ?? listProtocols(areRouters))
       await server.listen()
     })
   }
@@ -63,8 +63,7 @@ async function world(
       nameservices: new Map([['c', addresses]]),
       daemonPorts: [PORT],
       sockets,
-      findRouterSockets: async all =>
-        new Set(all.filter(each => each.isOfRouter).map(each => each.cookie)),
+      findRouterSockets: replaced.findRouterSockets ?? findMarkedSockets,
       isDryRun,
     })
   })
@@ -78,6 +77,10 @@ async function world(
     nodes.nn2.state = 'active'
   }
   return { sim, lines, requests, nodes, open, connect, agent, socket, sockets, failOver }
+}
+
+async function findMarkedSockets(all) {
+  return new Set(all.filter(each => each.isOfRouter).map(each => each.cookie))
 }
 
 function listProtocols(isRouter) {
@@ -540,5 +543,37 @@ describe('the requests of the agent', () => {
     }
     await sim.runFor(30_000)
     expect(lines.filter(line => line.startsWith('cannot ask a NameNode'))).toHaveLength(count)
+  })
+})
+
+describe('on a site without Routers', () => {
+  test.each([
+    ['fails', () => Promise.reject(new Error('EMFILE: too many open files'))],
+    ['hangs', () => new Promise(() => {})],
+  ])("an application's connection is reset if the search for Routers %s", async (_, search) => {
+    const options = { daemonUids: [200], findRouterSockets: search }
+    const { sim, open, connect, failOver } = await world(TWO, options)
+    const ofDaemon = connect('nn1', { uid: 200 })
+    await failOver()
+    await sim.runFor(3_000)
+    expect([...open]).toEqual([ofDaemon])
+  })
+
+  test('a successor that lacks the method for the question is no Router', async () => {
+    const { sim, open, failOver } = await world(TWO, { metaInfo: {} })
+    await failOver()
+    await sim.runFor(3_000)
+    expect(open.size).toBe(0)
+  })
+
+  test('the agent logs why a successor has refused the question', async () => {
+    const getProtocolSignature = implement(ProtocolMetaInfo.getProtocolSignature, () => {
+      throw new ServiceException('java.io.IOException', 'not allowed')
+    })
+    const { sim, open, lines, failOver } = await world(TWO, { metaInfo: { getProtocolSignature } })
+    await failOver()
+    await sim.runFor(3_000)
+    expect(open.size).toBe(1)
+    expect(lines.join()).toContain('refuses to say whether it is a Router')
   })
 })

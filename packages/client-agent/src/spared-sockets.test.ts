@@ -1,3 +1,5 @@
+import { sleep } from '@baton/runtime'
+import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { SparedSockets } from './spared-sockets.ts'
 
@@ -25,3 +27,21 @@ test.each([
     expect([...spared.daemonUids()]).toEqual(uids)
   },
 )
+
+test('the wait for a turn counts towards the second that a search may take', async () => {
+  const sim = new Simulation({ seed: 1 })
+  const waitsMs = []
+  sim.host('h').spawn('agent', async ({ clock }) => {
+    const sockets = { listeningOn: () => [{ cookie: 1n, uid: 200 }] }
+    const findRouterSockets = () => sleep(clock, 900).then(() => new Set())
+    const spared = new SparedSockets({ sockets, findRouterSockets }, clock, [])
+    const startMs = clock.now()
+    const search = async () => {
+      await spared.findRouters([{ uid: 200 }])
+      waitsMs.push(clock.now() - startMs)
+    }
+    await Promise.all([search(), search()])
+  })
+  await sim.runFor(3_000)
+  expect(waitsMs).toEqual([expect.closeTo(900, -2), expect.closeTo(1_000, -2)])
+})

@@ -1,13 +1,15 @@
 /** Finds the sockets that the agent never resets, because they may be a daemon's. */
 import { within, type Clock } from '@baton/runtime'
 import type { ListedSocket, Listener, SocketTable } from './node/socket-table.ts'
-import type { WatchedNameNode } from './watched-name-node.ts'
+import type { Surroundings, WatchedNameNode } from './watched-name-node.ts'
 
 /** The search for Routers must leave the other evidence fresh. A late search finds none. */
 const SEARCH_MS = 1_000
+const SEARCH_FAILED =
+  "cannot search this host's processes for Routers, so all connections of the daemons' users stay"
 const WILDCARDS: ReadonlySet<string> = new Set(['0.0.0.0', '0:0:0:0:0:0:0:0'])
 
-export interface HostView {
+export interface HostView extends Pick<Surroundings, 'warnings'> {
   readonly sockets: SocketTable
   /** The RPC ports of NameNodes, controllers and JournalNodes. The files list Routers as NameNodes. */
   readonly daemonPorts: readonly number[]
@@ -53,15 +55,24 @@ export class SparedSockets {
   async findRouters(sockets: readonly ListedSocket[]): Promise<ReadonlySet<bigint>> {
     const uids = this.daemonUids()
     const doubtful = sockets.filter(({ uid }) => uids.has(uid))
-    if (doubtful.length === 0) return new Set()
+    const [first] = doubtful
+    if (first === undefined) return new Set()
     // Searches take turns, so that a process whose command line cannot be read blocks only one thread.
     const untilMs = this.#clock.now() + SEARCH_MS
     while (this.#search !== undefined) {
       if (this.#clock.now() >= untilMs) return new Set()
       await within(this.#clock, untilMs - this.#clock.now(), this.#search)
     }
-    this.#search = this.#host.findRouterSockets(doubtful).finally(() => (this.#search = undefined))
-    return (await within(this.#clock, SEARCH_MS, this.#search)) ?? new Set()
+    this.#search = this.#host
+      .findRouterSockets(doubtful)
+      .catch(({ message }: Error) => {
+        // The connections of the other users must still be reset.
+        this.#host.warnings.warn(first.remote, SEARCH_FAILED, { error: message })
+        return new Set<bigint>()
+      })
+      .finally(() => (this.#search = undefined))
+    const leftMs = Math.max(0, untilMs - this.#clock.now())
+    return (await within(this.#clock, leftMs, this.#search)) ?? new Set()
   }
 
   #listeners(): readonly Listener[] {

@@ -27,6 +27,8 @@ const TIMEOUTS: ReadonlySet<IpcErrorCode> = new Set(['connectTimeout', 'timeout'
 const DOWN: ReadonlySet<IpcErrorCode> = new Set(['refused', 'reset', 'closed', 'aborted'])
 /** A NameNode rejects calls with this exception while it starts. */
 const TRY_LATER = 'org.apache.hadoop.ipc.RetriableException'
+const NOT_IDENTIFIED =
+  'a server refuses to say whether it is a Router, so a failover to it resets nothing'
 
 function isExpected(error: unknown): boolean {
   return [IpcError, RemoteException, GssError].some(kind => error instanceof kind)
@@ -113,12 +115,14 @@ export class WatchedNameNode {
 
   /**
    * Returns undefined if the server does not tell. The question shares the connection of the other
-   * requests and runs beside them, so it delays no reset. A pending question is not repeated.
+   * requests and runs beside them. A pending question is not repeated.
    */
   askIsRouter(): Promise<boolean | undefined> {
     this.#identification ??= askIsRouter(this.#world.client, this.address, IDENTIFICATION)
       .catch((error: unknown) => {
         if (!isExpected(error)) throw error
+        if (error instanceof RemoteException && error.className !== TRY_LATER)
+          this.#warn(NOT_IDENTIFIED, error)
         return undefined
       })
       .finally(() => (this.#identification = undefined))

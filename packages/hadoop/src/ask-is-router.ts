@@ -1,10 +1,12 @@
 import type { Address } from '@baton/runtime'
 import type { CallOptions, IpcClient } from './ipc/ipc-client.ts'
 import { RemoteException } from './ipc/ipc-error.ts'
-import { CLASS_NO_SUCH_PROTOCOL } from './ipc/rpc-constants.ts'
+import { CLASS_NO_SUCH_METHOD, CLASS_NO_SUCH_PROTOCOL } from './ipc/rpc-constants.ts'
 import { ClientProtocol } from './protocol/client-protocol.ts'
 import { HAServiceProtocol } from './protocol/ha-service-protocol.ts'
 import { ProtocolMetaInfo } from './protocol/protocol-meta-info.ts'
+
+const UNKNOWN_CALL: ReadonlySet<string> = new Set([CLASS_NO_SUCH_PROTOCOL, CLASS_NO_SUCH_METHOD])
 
 /**
  * Returns true if an HDFS Router answers at a clients' address, and false if another server does. Only
@@ -25,7 +27,7 @@ export async function askIsRouter(
     return !(await serves(HAServiceProtocol.name)) && (await serves(ClientProtocol.name))
   } catch (error) {
     // Every Router knows the question. Baton's own servers, such as the demo's NameNode, do not.
-    if (error instanceof RemoteException && error.className === CLASS_NO_SUCH_PROTOCOL) return false
+    if (error instanceof RemoteException && UNKNOWN_CALL.has(error.className)) return false
     throw error
   }
 }
