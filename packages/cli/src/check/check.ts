@@ -149,7 +149,8 @@ async function identify(
 ): Promise<readonly Identified[]> {
   const { conf } = sites.find(({ isHere }) => isHere) ?? sites[0] ?? {}
   if (conf === undefined) return []
-  const identified = await identifyNameservices(io, conf, { isOffline: offline })
+  const isOnlyOwn = !client && ns === undefined
+  const identified = await identifyNameservices(io, conf, { isOffline: offline, isOnlyOwn })
   // Only the check of a client has something to say about Routers.
   if (!client)
     requireNameNodes(

@@ -38,24 +38,25 @@ interface Options {
   readonly login?: Login
   /** Goes by the files alone. */
   readonly isOffline?: boolean
+  /** Leaves out the nameservices that `dfs.internal.nameservices` excludes, unless `ns` names one. */
+  readonly isOnlyOwn?: boolean
 }
 
 /** Asks the servers of each nameservice that may consist of Routers. Most sites have no such nameservice. */
 export async function identifyNameservices(
   io: CliIo,
   site: Configuration,
-  { ns, login, isOffline = false }: Options = {},
+  { ns, login, isOffline = false, isOnlyOwn = false }: Options = {},
 ): Promise<readonly Identified[]> {
   let client: IpcClient | undefined
   try {
-    const doubtful = getNameServiceIds(site).filter(
-      id => (ns ?? id) === id && !hasNameNodeKeys(site, id),
-    )
+    const listed = isOnlyOwn && ns === undefined ? ownNameServiceIds(site) : getNameServiceIds(site)
+    const doubtful = listed.filter(id => (ns ?? id) === id && !hasNameNodeKeys(site, id))
     if (doubtful.length === 0) return []
     const conf = await withRouterKeys(io, site)
     const asked = doubtful.filter(id => id === ns || isWorthAsking(conf, id))
     if (!isOffline && asked.length > 0) client = await openClient(io, site, login)
-    return await Promise.all(asked.map(id => identify(conf, id, client)))
+    return await Promise.all(asked.map(id => identify(conf, id, client, id === ns)))
   } catch (error) {
     // All nameservices then count as those of NameNodes, and the command reports the faulty key.
     if (error instanceof ConfigurationError) return []
@@ -103,7 +104,8 @@ export async function skipRouters(
   conf: Configuration,
   options: Options = {},
 ): Promise<Configuration> {
-  return requireNameNodes(conf, await identifyNameservices(io, conf, options), options.ns)
+  const identified = await identifyNameservices(io, conf, { ...options, isOnlyOwn: true })
+  return requireNameNodes(conf, identified, options.ns)
 }
 
 /** Adds the keys of hdfs-rbf-site.xml, which only Routers read. */
@@ -152,6 +154,7 @@ async function identify(
   conf: Configuration,
   nameservice: string,
   client: IpcClient | undefined,
+  isNamed: boolean,
 ): Promise<Identified> {
   const ids = getNameNodeIds(conf, nameservice)
   const listed = (ids.length > 0 ? ids : ['']).flatMap(id => {
@@ -168,7 +171,9 @@ async function identify(
   const members = await Promise.race([all, ...early])
   if (members === undefined) return { nameservice, kind: 'nameNodes', members: [] }
   const answers = members.map(({ isRouter }) => isRouter)
-  const isOfRouters = consistsOfRouters(conf, nameservice, answers)
+  // A command refuses Routers that -ns names. The default port alone is too weak a sign for that.
+  const hasEvidence = !isNamed || answers.includes(true) || hasRouterKeys(conf)
+  const isOfRouters = hasEvidence && consistsOfRouters(conf, nameservice, answers)
   return { nameservice, kind: isOfRouters ? 'routers' : 'unknown', members }
 }
 
