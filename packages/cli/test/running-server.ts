@@ -13,11 +13,14 @@ export interface RunningServer {
 
 /**
  * Starts a coordination server on a free loopback port, with a temporary data directory. `sasl` has
- * the users that may log in.
+ * the users that may log in, and `more` has further lines of zoo.cfg.
  */
-export async function startServer(sasl?: ServerConfig['auth']['sasl']): Promise<RunningServer> {
+export async function startServer(
+  sasl?: ServerConfig['auth']['sasl'],
+  more: readonly string[] = [],
+): Promise<RunningServer> {
   const directory = await mkdtemp(join(tmpdir(), 'baton-cli-server-'))
-  const lines = [`dataDir=${directory}`, 'clientPort=0', 'clientPortAddress=127.0.0.1']
+  const lines = [`dataDir=${directory}`, 'clientPort=0', 'clientPortAddress=127.0.0.1', ...more]
   const parsed = parseZooCfg(`tickTime=2000\n${lines.join('\n')}\n`, 'zoo.cfg')
   const config = { ...parsed, auth: { ...parsed.auth, sasl } }
   const server = await start({ runtime: createNodeRuntime(), config })

@@ -14,17 +14,22 @@ afterEach(() => void vi.restoreAllMocks())
 
 /**
  * Starts a stand-in that answers `srvr` with this mode, and returns its line for zoo.cfg. It passes
- * sessions on to the real server, or to a second one if it is `foreign`.
+ * sessions on to the real server, or to a second one if it is `foreign`. If it is `locked`, it reports
+ * the real server's zxid, and its sessions need a login that the command lacks.
  */
 async function startMember(kind: string, at: number): Promise<string> {
-  const mode = kind === 'foreign' ? 'follower' : kind
-  const behind = kind === 'foreign' ? await startServer() : server
+  const mode = kind.includes('foreign') ? 'follower' : kind
+  const lines = kind.includes('locked')
+    ? ['enforce.auth.enabled=true', 'enforce.auth.schemes=digest']
+    : []
+  const behind = /foreign|locked/.test(kind) ? await startServer(undefined, lines) : server
   if (behind !== server) onTestFinished(() => behind.stop())
   const text = mode === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${mode}\n`
   const member = createServer(socket =>
     socket.once('data', first => {
-      if (String(first).startsWith('srvr')) return void socket.end(text)
-      const upstream = connect(parseAddress(behind.address))
+      const isSrvr = String(first).startsWith('srvr')
+      if (isSrvr && kind !== 'locked') return void socket.end(text)
+      const upstream = connect(parseAddress((isSrvr ? server : behind).address))
       upstream.write(first)
       pipeline(socket, upstream, socket, () => {})
     }),
@@ -40,6 +45,8 @@ test.each([
   ['remove 2', 'foreign', 'out', 1],
   ['show', 'foreign', 'out', 1],
   ['show', 'follower', 'out', 0],
+  ['show', 'locked', 'out', 0],
+  ['show', 'locked and foreign', 'out', 1],
   ['add NEW', 'follower', 'follower', 0],
   ['add NEW', 'follower', 'standalone', 1],
   ['replace 3 NEW', 'out', 'follower', 0],

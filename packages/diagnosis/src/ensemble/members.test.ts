@@ -66,6 +66,19 @@ test.each([
   },
 )
 
+test.each([1, 2, 3])(
+  'a load balancer that leads to server %i is not taken for the address of that server',
+  async behind => {
+    const ask = async ({ host }) => {
+      const sid = host === 'service' ? behind : Number(host.at(-1))
+      return { sid, config: inContainer(sid) }
+    }
+    const servers = [...readQuorumText(inContainer(1)).servers.values()]
+    const found = await findClientAddresses(servers, [parseAddress('service:2181')], ask)
+    expect([...found.values()].map(formatAddress)).toEqual(ALL)
+  },
+)
+
 test.each([
   [{ isUnknown: true }, true, 'It is unknown whether it survives another failure'],
   [{ isSilent: true }, false, 'nothing can be written'],

@@ -7,7 +7,7 @@ import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { askRunningList } from '../status/ask-coordination-server.ts'
-import { ANSWER_MS_MAX, followsSameLeader } from './same-leader.ts'
+import { ANSWER_MS_MAX, followsSameLeader, reportsOurZxid } from './same-leader.ts'
 
 export interface Member {
   readonly sid: number
@@ -67,24 +67,39 @@ export async function checkIdentity(
   const absent = (problem: string): Member => {
     return { ...member, mode: undefined, zxid: undefined, software: UNKNOWN_SOFTWARE, problem }
   }
+  const unknown = (why: string): Member => {
+    return { ...member, problem: `it is unknown which leader it follows (${why})`, isUnknown: true }
+  }
+  const { runtime } = access
   let answering = sid % SIDS_IN_SESSIONS
-  try {
-    const isOurs = await followsSameLeader(access.runtime.clock, zk, task =>
+  const isOurs = await orError(
+    followsSameLeader(runtime.clock, zk, task =>
       withSessionAt(access, clients, async theirs => {
         const result = await task(theirs)
         answering = sidOf(theirs)
         return result
       }),
-    )
-    if (!isOurs) return absent('a server of another ensemble answers at its address')
-  } catch (error) {
-    if (!(error instanceof ZooKeeperError)) throw error
-    const problem = `it is unknown which leader it follows (${error.message})`
-    return { ...member, problem, isUnknown: true }
+    ),
+  )
+  if (isOurs instanceof ZooKeeperError) {
+    // A login may work only under the name in `--server`, or only with `--auth-file`.
+    const askZxid = async (): Promise<number> => (await askAt(runtime, member)).zxid ?? -1
+    const isInStep = await orError(reportsOurZxid(runtime.clock, zk, askZxid))
+    return isInStep === true ? member : unknown(isOurs.message)
   }
+  if (!isOurs) return absent('a server of another ensemble answers at its address')
   return answering === sid % SIDS_IN_SESSIONS
     ? member
     : absent(`server ${answering} answers at its address`)
+}
+
+async function orError<T>(request: Promise<T>): Promise<T | ZooKeeperError> {
+  try {
+    return await request
+  } catch (error) {
+    if (error instanceof ZooKeeperError) return error
+    throw error
+  }
 }
 
 /**
@@ -147,16 +162,30 @@ export async function findClientAddresses(
   const mayGuess = named.every(one => one.port === port) && unlisted.every(one => guess(one))
   const asked =
     mayGuess || unlisted.length === 0 ? [] : [...named, ...servers.flatMap(one => guess(one) ?? [])]
-  const distinct = [...new Map(asked.map(one => [formatAddress(one), one])).values()]
-  const answers = await Promise.all(distinct.map(ask))
-  const answering = distinct.filter((_, at) => answers[at]).map(formatAddress)
+  const answers = new Map<string, Awaited<ReturnType<typeof ask>>>()
+  const askAll = async (addresses: readonly Address[]): Promise<void> => {
+    const distinct = [...new Map(addresses.map(one => [formatAddress(one), one]))]
+    const unasked = distinct.filter(([text]) => !answers.has(text))
+    const found = await Promise.all(unasked.map(([, address]) => ask(address)))
+    for (const [at, [text]] of unasked.entries()) answers.set(text, found[at])
+  }
+  // The lines that the other servers have for this one may show its host.
+  const listGuesses = (server: QuorumServer): readonly Address[] => {
+    const lines = [...answers.values()].flatMap(
+      one => readQuorumRule(one?.config ?? '')?.servers.get(server.sid) ?? [],
+    )
+    return [server, ...lines].flatMap(line => guess(line) ?? [])
+  }
+  await askAll(asked)
+  // A load balancer leads to another server each time, so a server's own address comes first.
+  const mayBeShared = asked.length > 0 && named.length < servers.length
+  if (mayBeShared) await askAll(unlisted.flatMap(listGuesses))
+  const sidAt = (address: Address): number | undefined => answers.get(formatAddress(address))?.sid
   const find = (server: QuorumServer): Address | undefined => {
-    const { sid } = server
-    const own = distinct[answers.findIndex(answer => answer?.sid === sid % SIDS_IN_SESSIONS)]
-    // The lines that the other servers have for this one may show its host.
-    const lines = answers.flatMap(one => readQuorumRule(one?.config ?? '')?.servers.get(sid) ?? [])
-    const guesses = [server, ...lines].flatMap(line => guess(line) ?? [])
-    return own ?? guesses.find(one => !answering.includes(formatAddress(one)))
+    const guesses = listGuesses(server)
+    const candidates = mayBeShared ? [...guesses, ...asked] : asked
+    const own = candidates.find(one => sidAt(one) === server.sid % SIDS_IN_SESSIONS)
+    return own ?? guesses.find(one => sidAt(one) === undefined)
   }
   return new Map(
     unlisted.flatMap(server => {

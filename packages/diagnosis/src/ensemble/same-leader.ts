@@ -21,16 +21,33 @@ export async function followsSameLeader(
   ours: ZooKeeper,
   visit: (task: (theirs: ZooKeeper) => Promise<boolean>) => Promise<boolean>,
 ): Promise<boolean> {
-  const reaches = async (zk: ZooKeeper, zxid: number): Promise<boolean> => {
-    // A new leader reports the first zxid of its epoch, which is no write.
-    if ((await readZxid(zk)) >= zxid || zxid % 2 ** 32 === 0) return true
-    await sleep(clock, APPLY_MS)
-    return (await readZxid(zk)) >= zxid
-  }
   const compare = async (theirs: ZooKeeper): Promise<boolean> =>
-    (await reaches(theirs, await readZxid(ours))) && reaches(ours, theirs.lastZxidSeen)
+    (await reaches(clock, () => readZxid(theirs), await readZxid(ours))) &&
+    reaches(clock, () => readZxid(ours), theirs.lastZxidSeen)
   // Two ensembles may happen to have the same zxid. A second session is a write to only one of them.
   return (await visit(compare)) && visit(compare)
+}
+
+/**
+ * Compares the server of the session `ours` with one that gives this caller no session. `askZxid`
+ * reads its zxid with `srvr`. Without a `sync` it may lag, so false does not prove another leader.
+ */
+export async function reportsOurZxid(
+  clock: Clock,
+  ours: ZooKeeper,
+  askZxid: () => Promise<number>,
+): Promise<boolean> {
+  return (
+    (await reaches(clock, askZxid, await readZxid(ours))) &&
+    reaches(clock, () => readZxid(ours), await askZxid())
+  )
+}
+
+async function reaches(clock: Clock, read: () => Promise<number>, zxid: number): Promise<boolean> {
+  // A new leader reports the first zxid of its epoch, which is no write.
+  if ((await read()) >= zxid || zxid % 2 ** 32 === 0) return true
+  await sleep(clock, APPLY_MS)
+  return (await read()) >= zxid
 }
 
 async function readZxid(zk: ZooKeeper): Promise<number> {
