@@ -152,7 +152,7 @@ export async function askCoordination(
   }
   const ask = (server: Address) => askState(server).then(addList)
   const separate = await Promise.all(behindName.map(addList))
-  const configured = areSeparateServers(separate)
+  const configured = (await areSeparateServers(runtime, separate))
     ? separate
     : await Promise.all(listed.map(addList))
   // The session of the election reaches any server, but the report must not alternate between lists.

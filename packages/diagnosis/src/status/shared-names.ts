@@ -1,8 +1,9 @@
 /** One name in the DNS may stand for several coordination servers. Its answer is that of any one. */
 import { findAddresses, isLoopback, parseAddress, type Address, type Runtime } from '@baton/runtime'
+import { readQuorumRule } from '@baton/server/membership'
 import { isStandalone } from '../core/status/ensemble.ts'
 import type { CoordinationServerFacts } from '../core/status/facts.ts'
-import { isSameServer } from '../core/status/server-lists.ts'
+import { configOf, isSameServer } from '../core/status/server-lists.ts'
 
 type Resolver = Pick<Runtime, 'clock' | 'network'>
 
@@ -30,12 +31,29 @@ export async function withoutSharedNames(
 
 /**
  * True if the answers at the addresses of one name can replace the answer of that name. They cannot
- * if one server has several of the addresses, or if a login works only under the name.
+ * if one server has several of the addresses, if a login works only under the name, or if the
+ * addresses are those of a load balancer.
  */
-export function areSeparateServers(servers: readonly CoordinationServerFacts[]): boolean {
+export async function areSeparateServers(
+  runtime: Resolver,
+  servers: readonly CoordinationServerFacts[],
+): Promise<boolean> {
   const isSeparate = (server: CoordinationServerFacts): boolean =>
     !isStandalone(server) &&
     server.own?.kind !== 'withheld' &&
     servers.every(other => other === server || !isSameServer(server, other))
-  return servers.length > 0 && servers.every(isSeparate)
+  if (servers.length === 0 || !servers.every(isSeparate)) return false
+  const hosts = servers
+    .flatMap(server => [...(readQuorumRule(configOf(server) ?? '')?.servers.values() ?? [])])
+    .flatMap(({ quorumAddress, clientAddress = quorumAddress }) => [
+      quorumAddress.host,
+      clientAddress.host,
+    ])
+  const ips = (
+    await Promise.all([...new Set(hosts)].map(host => findAddresses(runtime, host)))
+  ).flat()
+  // Without a majority, no server tells its list.
+  return (
+    hosts.length === 0 || servers.every(({ address }) => ips.includes(parseAddress(address).host))
+  )
 }
