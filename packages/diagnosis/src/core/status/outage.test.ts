@@ -178,3 +178,13 @@ test('the exit of a NameNode is shown with the fencing script that its own contr
   expect(screenAfter(9_000)).toContain('its own controller ran shell(fence.sh) against nn2')
   expect(screenAfter(7_000) + screenAfter(60_000)).not.toContain('fence.sh')
 })
+
+test.each([
+  ['is unreachable', NO_ANSWER, { nameNode: { reported: 'active' } }],
+  ['is down', REFUSED, { health: { state: 'notResponding' } }],
+])('one finding says how to end a pause if the active NameNode %s', (_, status, report) => {
+  const pauses = [{ reason: 'disks', owner: 'hdfs', sinceMs: 0, untilMs: NOW + 60_000 }]
+  const controller = controllerOfFirst({ ...report, pauses })
+  const screen = screenOf({ first: { status, controller }, report: { pauses } })
+  expect(screen.match(/baton resume/g)).toHaveLength(1)
+})

@@ -33,7 +33,7 @@ import {
 import { adviseOnElection, adviseSecondLook } from './idle-controller.ts'
 import { adviseOnObserver } from './observers.ts'
 import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
-import { adviseOnSafeModePause } from './pauses.ts'
+import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { defineRules, type FindingOf, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController, waitForDump } from './silent-name-node.ts'
 
@@ -139,16 +139,8 @@ export const OUTAGE_RULES = defineRules([
     stopsSwitchover: true,
     logs: 'controllers',
     find: view => {
-      const { active, nameNodes, nameservice } = view
-      const isNamed =
-        isEverythingDown(view) ||
-        frozen(view).length > 0 ||
-        hanging(view).length > 0 ||
-        unreachable(view).length > 0 ||
-        fencesIn(view).length > 0 ||
-        transitionsIn(view).length > 0 ||
-        failuresIn(view).some(({ failure }) => failure.unfenced !== null)
-      if (active.length > 0 || isNamed) return []
+      const { nameNodes, nameservice } = view
+      if (!isPlainOutage(view)) return []
       const silent = nameNodes.filter(({ status }) => status.kind !== 'answered')
       const hidden = silent.length === 0 ? '' : ` (${joinIds(silent)} did not report a state)`
       const can = silent.some(({ status }) => mayServeOthers(status))
@@ -162,6 +154,19 @@ export const OUTAGE_RULES = defineRules([
     },
   },
 ])
+
+/** True if no NameNode is active, and no rule names a more specific cause than `no-active` does. */
+export function isPlainOutage(view: View): boolean {
+  const isNamed =
+    isEverythingDown(view) ||
+    frozen(view).length > 0 ||
+    hanging(view).length > 0 ||
+    unreachable(view).length > 0 ||
+    fencesIn(view).length > 0 ||
+    transitionsIn(view).length > 0 ||
+    failuresIn(view).some(({ failure }) => failure.unfenced !== null)
+  return view.active.length === 0 && !isNamed
+}
 
 /**
  * True if an outage rule in this file already gives advice about the NameNode `id`. Other rules

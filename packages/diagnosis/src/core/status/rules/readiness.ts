@@ -30,7 +30,7 @@ import {
 import { explainDifference } from '../../comparison/findings.ts'
 import { NEVER_FORMAT } from './identity.ts'
 import { adviseOnElection } from './idle-controller.ts'
-import { adviseOnSafeModePause } from './pauses.ts'
+import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
 
 const NEVER_AFTER_OLD_IMAGE =
