@@ -24,7 +24,8 @@ export type ClientAdvice =
   | (ClientWait & { readonly mayBeRouters?: true })
   | { readonly nameservice: string; readonly problem: string; readonly isOfRouters?: true }
 
-const BEHIND_ROUTERS = `its servers are Routers, so the connection that waits for a lost NameNode host is a Router's. Run ${cmd`baton client-agent`} on the Routers' hosts, because it does not help on this host. No agent shortens the wait for a lost Router's host`
+const START_AGENT = `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`
+const BEHIND_ROUTERS = `its servers are Routers, so the connection that waits for a lost NameNode host is a Router's. Run ${cmd`baton client-agent`} on the Routers' hosts, because an agent beside these clients does not help them. No agent shortens the wait for a lost Router's host`
 
 /** Returns an entry for each nameservice in this host's files that has a standby. */
 export async function clientWaits(
@@ -69,15 +70,20 @@ export async function clientFindings(
 
 export function renderClientWaits(all: readonly ClientAdvice[], page: Page): string {
   if (all.length === 0) return ''
-  const isOnlyRouters = all.every(advice => 'isOfRouters' in advice)
-  const remedy = isOnlyRouters
-    ? 'see "Routers" in deploy/federation.md'
-    : `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`
-  const lines = [
-    ...all.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
-    ...wrap(`  -> ${remedy}`, page, '     '),
-  ]
-  return linesText([...lines, ''])
+  const section = (some: readonly ClientAdvice[], remedy: string): readonly string[] => {
+    if (some.length === 0) return []
+    return [
+      ...some.flatMap(advice => wrap(`ADVICE ${describe(advice)}`, page, '  ')),
+      ...wrap(`  -> ${remedy}`, page, '     '),
+    ]
+  }
+  const ofNameNodes = all.filter(advice => !('isOfRouters' in advice))
+  const ofRouters = all.filter(advice => 'isOfRouters' in advice)
+  return linesText([
+    ...section(ofNameNodes, START_AGENT),
+    ...section(ofRouters, 'see "Routers" in deploy/federation.md'),
+    '',
+  ])
 }
 
 function describe(advice: ClientAdvice): string {

@@ -58,6 +58,12 @@ test("check --client promises the Routers' clients no wait", async () => {
   ])
 })
 
+test("the Routers' clients get a remedy of their own, which also holds on a Router's host", async () => {
+  const text = (await baton('check --client')).stdout.replaceAll(/\s+/g, ' ')
+  expect(text).toMatch(/-> [^>]*hosts of applications[^>]*clients of fed[^>]*-> see "Routers"/)
+  expect(text).not.toContain('does not help on this host')
+})
+
 test('status warns if no Router answers, or names the key if the files do not show Routers', async () => {
   router.kill()
   const { stdout } = await baton('-D dfs.federation.router.rpc-address=0.0.0.0:8888 status')
