@@ -104,7 +104,7 @@ function buildParts(): readonly Part[] {
         soFar: undefined,
       }),
     ]
-    return { ...summarizeOtherCluster(one), content }
+    return { ...summarizeOtherCluster(one, history?.isHeardOld === true), content }
   })
   return [...asked, ...heard]
 }

@@ -108,10 +108,16 @@ export function isSwitchingOver(status: NameserviceStatus, newest: Failover | un
  * Summarizes a nameservice of another cluster, which is known only from its controllers' events.
  * Those events do not show whether a failover is possible.
  */
-export function summarizeOtherCluster({ nameservice: name, active }: HeardNameservice): Summary {
-  const more = 'According to the events of its controllers.'
-  if (active === null) return { name, tone: 'alarm', says: 'NO NameNode is active', more }
-  return { name, tone: 'calm', says: `${active} is active`, more }
+export function summarizeOtherCluster(
+  { nameservice: name, active }: HeardNameservice,
+  isOld: boolean,
+): Summary {
+  const more = isOld
+    ? 'This may have changed, because the events of its controllers cannot be read from Redis.'
+    : 'According to the events of its controllers.'
+  const is = isOld ? 'was' : 'is'
+  if (active === null) return { name, tone: 'alarm', says: `NO NameNode ${is} active`, more }
+  return { name, tone: isOld ? 'wary' : 'calm', says: `${active} ${is} active`, more }
 }
 
 export function sortByUrgency<T extends Summary>(all: readonly T[]): readonly T[] {

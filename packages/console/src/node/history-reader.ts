@@ -109,7 +109,8 @@ export class HistoryReader {
     if (fingerprint === this.#fingerprint) return undefined
     this.#fingerprint = fingerprint
     const history = buildConsoleHistory(mergeEvents(lists), kept.nodes, problems, gaps)
-    return withCompleteCommands(history, this.#options.conf)
+    const isHeardOld = problem !== undefined
+    return withCompleteCommands({ ...history, isHeardOld }, this.#options.conf)
   }
 
   close(): void {

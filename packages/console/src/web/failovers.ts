@@ -49,6 +49,8 @@ export interface ConsoleHistory {
   readonly turns: readonly ActivePeriod[]
   /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]
+  /** True while Redis cannot be read, so that `heard` may be outdated. Since 0.12. */
+  readonly isHeardOld?: boolean
 }
 
 export interface Gap {

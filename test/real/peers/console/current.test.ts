@@ -154,6 +154,16 @@ test('the header follows a failover that only the history knows yet', async () =
   await page.locator('.verdict.alarm', { hasText: 'nn1 is frozen' }).waitFor()
 })
 
+test('the row of another cluster is not calm while Redis cannot be read', async () => {
+  const { page, send } = await open(healthy())
+  const heard = [{ nameservice: 'far', atMs: 0, active: 'nn2', nameNodes: [] }]
+  const history = { ...buildConsoleHistory([], {}, []), heard }
+  send('history', { ...history, isHeardOld: true })
+  await page.locator('#ns-far.wary', { hasText: /nn2 was active.*Redis/ }).waitFor()
+  send('history', { ...history, isHeardOld: false })
+  await page.locator('#ns-far.calm', { hasText: 'nn2 is active' }).waitFor()
+})
+
 test("a NameNode's box shows a failed real fencing before a passed check", async () => {
   const fencingRuns = [{ method: 'sshfence', ok: false, ageMs: 5_000 }]
   const fencing = { outcome: 'proven', ageMs: 1_000 }
