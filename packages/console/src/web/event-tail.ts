@@ -3,7 +3,7 @@ import type { ControllerEvent, EventsPage, EventsRequest } from '@baton/zkfc'
 /** How many events are kept per controller: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
 
-/** Follows the events of one controller. It reads the stored events first, then only new ones. */
+/** Follows the events of one controller. It reads the newest page first, then only new events. */
 export class EventTail {
   readonly #read: (request: EventsRequest) => Promise<EventsPage | undefined>
   #events: readonly ControllerEvent[] = []
@@ -36,9 +36,17 @@ export class EventTail {
     return this.#following
   }
 
+  /** The newest page does not say whether older ones exist, so this method asks for the oldest first. */
+  async #readFirst(): Promise<EventsPage | undefined> {
+    const oldest = await this.#read({ sinceMs: 0 })
+    if (oldest?.hasMore !== true) return oldest
+    this.#hasDropped = true
+    return this.#read({})
+  }
+
   async #readNew(): Promise<void> {
     for (;;) {
-      const page = await this.#read(this.#next === '' ? { sinceMs: 0 } : { after: this.#next })
+      const page = await (this.#next === '' ? this.#readFirst() : this.#read({ after: this.#next }))
       this.#isUpToDate = page?.hasMore === false
       if (page === undefined) return
       const { events, next, hasMore } = page
