@@ -16,6 +16,8 @@ export interface Update {
   readonly nameservices?: readonly NameserviceStatus[]
   /** Says why the statuses may describe another cluster than `baton status` would. */
   readonly problem?: string
+  /** The warnings that belong to none of these nameservices. */
+  readonly warnings?: readonly string[]
   readonly history?: ConsoleHistory
 }
 

@@ -23,6 +23,7 @@ import { dayOf, sentence, timeOfDay } from './words.ts'
 
 let nameservices: readonly NameserviceStatus[] = []
 let problem: string | undefined
+let warnings: readonly string[] = []
 let history: ConsoleHistory | undefined
 const toggled = new Map<string, boolean>()
 
@@ -34,6 +35,7 @@ const connection = new Connection(received => {
   if (received.nameservices !== undefined) {
     nameservices = received.nameservices
     problem = received.problem
+    warnings = received.warnings ?? []
   }
   show()
 })
@@ -135,18 +137,19 @@ function show(): void {
   if (first === undefined && trouble === undefined) return
   const parts = buildParts()
   const [only, another] = parts
+  const notes = problem === undefined ? warnings : [problem, ...warnings]
   const wanted = element(
     'main',
     { id: 'page', class: trouble && 'outdated' },
     trouble && banner(trouble),
-    problem && element('p', { class: 'files' }, withCode(sentence(problem))),
-    first === undefined ? undefined : [clock(first.atMs), verdict(parts, problem !== undefined)],
+    notes.map(note => element('p', { class: 'files' }, withCode(sentence(note)))),
+    first === undefined ? undefined : [clock(first.atMs), verdict(parts, notes.length > 0)],
     only !== undefined && another === undefined
       ? only.content()
       : sortByUrgency(parts).map(oneOfMany),
   )
   update(page, wanted)
-  const current = (problem === undefined ? '' : 'Old site files. ') + titleOf(parts)
+  const current = (problem === undefined ? '' : 'Old site files. ') + titleOf(parts, warnings)
   const text = trouble ? TROUBLES[trouble].news : visibleText(unmarked(current))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text

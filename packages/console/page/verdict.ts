@@ -128,9 +128,12 @@ export function sortByUrgency<T extends Summary>(all: readonly T[]): readonly T[
  * Renders the page header: the verdict if there is one nameservice, or else the number of
  * nameservices that need attention.
  */
-export function verdict(all: readonly Summary[], hasOldFiles: boolean): Element {
-  const summary = summarizeAll(all)
-  return header(hasOldFiles && summary.tone === 'calm' ? { ...summary, tone: 'wary' } : summary)
+export function verdict(all: readonly Summary[], hasWarning: boolean): Element {
+  return header(withWarning(summarizeAll(all), hasWarning))
+}
+
+function withWarning(summary: Summary, hasWarning: boolean): Summary {
+  return hasWarning && summary.tone === 'calm' ? { ...summary, tone: 'wary' } : summary
 }
 
 const TITLE_MARKS: Readonly<Record<Tone, string>> = {
@@ -140,12 +143,13 @@ const TITLE_MARKS: Readonly<Record<Tone, string>> = {
 }
 
 /** Returns the title of the page. It begins with the urgency, because a tab shows only a few letters. */
-export function titleOf(all: readonly Summary[]): string {
+export function titleOf(all: readonly Summary[], warnings: readonly string[]): string {
   const shown = sortByUrgency(all).filter(({ tone }) => all.length === 1 || tone !== 'calm')
   const texts = shown.map(({ name, tone, says, more }) =>
     tone === 'wary' && more ? `${name}: ${says}. ${more}` : `${name}: ${says}`,
   )
-  return TITLE_MARKS[summarizeAll(all).tone] + (texts.join('; ') || 'All nameservices are healthy')
+  const mark = TITLE_MARKS[withWarning(summarizeAll(all), warnings.length > 0).tone]
+  return mark + ([...texts, ...warnings].join('; ') || 'All nameservices are healthy')
 }
 
 function summarizeAll(all: readonly Summary[]): Summary {

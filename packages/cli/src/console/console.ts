@@ -13,12 +13,13 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { callerLogin } from '../shared/cluster/command-login.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { skipRouters } from '../shared/cluster/routers.ts'
+import { identifyNameservices, requireNameNodes, routersAmong } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
 import { FollowingSource, type OpenCluster } from './following-source.ts'
+import { RouterWatch } from './router-watch.ts'
 
 const HOST = 'localhost'
 const PORT = 8490
@@ -127,14 +128,24 @@ async function openCluster(
   requireOffered(site, ['rpc'])
   const runtime = await io.runtime()
   const login = await callerLogin(io, site)
-  const conf = await skipRouters(io, site, { ns: nameservice, login })
+  const identify = () => identifyNameservices(io, site, { ns: nameservice, login })
+  const found = routersAmong(await identify())
+  const conf = requireNameNodes(site, found, nameservice)
+  const routers = new RouterWatch(runtime.clock, found, identify)
   const options = { reusesBeans: true, isForOthers: true, login, command: 'console' }
   return new Promise((resolve, reject) => {
     const keepOpen = async (watches: readonly NameserviceWatch[]): Promise<void> => {
       const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
       await new Promise<void>(release => {
         resolve({
-          poll: () => queryStatuses(watches, { isPatient: false, mayDump: false }),
+          poll: async () => {
+            const asked = queryStatuses(watches, { isPatient: false, mayDump: false })
+            const [statuses] = await Promise.all([asked, routers.refresh()])
+            return statuses
+          },
+          get warnings() {
+            return routers.warnings
+          },
           history: () => history.read(),
           close: () => {
             release()

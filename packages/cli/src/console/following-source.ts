@@ -45,6 +45,10 @@ export class FollowingSource implements OpenCluster {
     return this.#error === undefined ? undefined : UNUSABLE
   }
 
+  get warnings(): readonly string[] | undefined {
+    return this.#cluster.warnings
+  }
+
   poll(): Promise<readonly NameserviceStatus[]> {
     return this.#query(cluster => cluster.poll())
   }

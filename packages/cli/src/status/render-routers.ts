@@ -1,7 +1,7 @@
 import { hasNameNodeKeys, INTERNAL_NAMESERVICES, ownNameServiceIds } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { cmd, visibleText } from '@baton/runtime'
-import type { Identified } from '../shared/cluster/routers.ts'
+import { visibleText } from '@baton/runtime'
+import { describeSilence, isSilent, type Identified } from '../shared/cluster/routers.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 
 /** Returns the lines of `baton status` about Routers. A failover does not depend on them. */
@@ -23,20 +23,13 @@ export function renderDoubtful(names: readonly string[], page: Page): readonly s
   })
 }
 
-/** True if no Router of the nameservice answers or refuses. */
-export function isSilent({ members }: Identified): boolean {
-  return members.every(({ isRouter, isRefusing }) => !isRouter && !isRefusing)
-}
-
 function describe(routers: Identified): readonly string[] {
   const { nameservice, members } = routers
   const rows = members.map(({ id, address, isRouter, isRefusing, why = 'it was not asked' }) => {
     const trouble = isRefusing ? 'refuses this user' : 'does not answer'
     return visibleText(`  ${id}  ${address}  ${isRouter ? 'answers' : `${trouble} (${why})`}`)
   })
-  const warning = [
-    `WARNING no Router of ${nameservice} answers this host, so clients of hdfs://${nameservice} may not reach HDFS`,
-    `  -> see on the Routers' hosts whether they run: ${cmd`hdfs --daemon status dfsrouter`}`,
-  ]
+  const { why, remedy } = describeSilence(nameservice)
+  const warning = [`WARNING ${why}`, `  -> ${remedy}`]
   return [`Routers of ${nameservice}:`, ...rows, ...(isSilent(routers) ? warning : [])]
 }

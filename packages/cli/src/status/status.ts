@@ -8,7 +8,7 @@ import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { identifyNameservices, requireNameNodes, routersAmong } from '../shared/cluster/routers.ts'
-import type { Identified } from '../shared/cluster/routers.ts'
+import { isSilent, type Identified } from '../shared/cluster/routers.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -16,7 +16,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import { render } from '../shared/reports/render-status.ts'
 import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
-import { isSilent, listDoubtful, renderDoubtful, renderRouters } from './render-routers.ts'
+import { listDoubtful, renderDoubtful, renderRouters } from './render-routers.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**

@@ -36,6 +36,8 @@ export interface ConsoleSource {
   history(): Promise<ConsoleHistory | undefined>
   /** Says why the statuses may describe another cluster than `baton status` would. */
   readonly problem?: string | undefined
+  /** The warnings that belong to no nameservice of NameNodes, such as that no Router answers. */
+  readonly warnings?: readonly string[] | undefined
 }
 
 /**
@@ -136,7 +138,8 @@ export class ConsoleFeed {
       if (this.#roles !== '' && roles !== this.#roles) this.#movedAt = this.#clock.now()
       this.#roles = roles
       this.#statuses = nameservices
-      this.#show('status', { nameservices, problem: this.#source.problem })
+      const { problem, warnings } = this.#source
+      this.#show('status', { nameservices, problem, warnings })
     } finally {
       this.#underWay -= 1
     }

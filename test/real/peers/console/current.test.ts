@@ -146,6 +146,15 @@ test('the title, the header and the row are never calmer than baton status', asy
   expect([...tones]).toEqual(expect.arrayContaining(['alarm', 'wary']))
 })
 
+test('a warning about the Routers reaches the header and the title, until it ends', async () => {
+  const { page, send, show } = await open(healthy())
+  send('status', { nameservices: [healthy()], warnings: ['no Router of fed answers'] })
+  await page.locator('.verdict.wary').waitFor()
+  expect(await page.title()).toBe('Attention: ns: nn1 is active; no Router of fed answers')
+  await show(healthy())
+  expect(await page.locator('.verdict.calm').count()).toBe(1)
+})
+
 test('the header follows a failover that only the history knows yet', async () => {
   const { page, send } = await open(healthy())
   const begun = { nameservice: 'ns', atMs: 500, from: 'nn1', to: null, why: 'nn1 is frozen' }
@@ -232,7 +241,7 @@ test('a running console follows the site files, keeps the last good ones, and na
   const { path, remove } = temporaryDirectory('console-files')
   teardown.add(remove)
   const [server, zkfc, ...ports] = await freePorts(5)
-  const write = first => {
+  const write = (first, more = {}) => {
     const keys = {
       'dfs.nameservices': 'ns',
       'dfs.ha.namenodes.ns': 'nn1,nn2',
@@ -244,6 +253,7 @@ test('a running console follows the site files, keeps the last good ones, and na
       'dfs.ha.zkfc.port': zkfc,
       'ha.zookeeper.quorum': `127.0.0.1:${server}`,
       'baton.zkfc.state-dir': path,
+      ...more,
     }
     const properties = Object.entries(keys).map(
       ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
@@ -275,6 +285,15 @@ test('a running console follows the site files, keeps the last good ones, and na
   write(ports[1])
   await box(ports[1]).waitFor()
   expect(await page.locator('.files').count()).toBe(0)
+
+  write(ports[1], {
+    'dfs.nameservices': 'ns,fed',
+    'dfs.internal.nameservices': 'ns',
+    'dfs.ha.namenodes.fed': 'r1',
+    'dfs.namenode.rpc-address.fed.r1': `127.0.0.1:${ports[0]}`,
+    'dfs.federation.router.rpc-address': `127.0.0.1:${ports[0]}`,
+  })
+  await page.locator('.files', { hasText: 'No Router of fed answers' }).waitFor()
 })
 
 /** Runs in the browser. Returns the lowest contrast of a text to its background, as WCAG defines it. */

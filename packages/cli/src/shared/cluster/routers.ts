@@ -5,7 +5,7 @@ import { consistsOfRouters, getNameNodeIds, getNameServiceIds, GssError } from '
 import { hasNameNodeKeys, hasRouterKeys, hasRoutersPort } from '@baton/hadoop'
 import { INTERNAL_NAMESERVICES, IpcError, ownNameServiceIds, ProtocolError } from '@baton/hadoop'
 import { RemoteException, requireOffered, type IpcClient } from '@baton/hadoop'
-import { formatAddress, type Address } from '@baton/runtime'
+import { cmd, DiskError, formatAddress, type Address } from '@baton/runtime'
 import type { CliIo } from '../io/cli-io.ts'
 import { openLogin, type Login } from './command-login.ts'
 import { ipcClients } from './ipc-clients.ts'
@@ -70,6 +70,19 @@ export function routersAmong(all: readonly Identified[]): readonly Identified[] 
   return all.filter(({ kind }) => kind === 'routers')
 }
 
+/** True if no Router of the nameservice answers or refuses. */
+export function isSilent({ members }: Pick<Identified, 'members'>): boolean {
+  return members.every(({ isRouter, isRefusing }) => !isRouter && !isRefusing)
+}
+
+/** Returns the warning about a nameservice whose Routers are all silent. */
+export function describeSilence(nameservice: string): Record<'why' | 'remedy', string> {
+  return {
+    why: `no Router of ${nameservice} answers this host, so clients of hdfs://${nameservice} may not reach HDFS`,
+    remedy: `see on the Routers' hosts whether they run: ${cmd`hdfs --daemon status dfsrouter`}`,
+  }
+}
+
 /** Returns the configuration in which `dfs.internal.nameservices` leaves out these Routers. */
 export function withoutRouters(conf: Configuration, all: readonly Identified[]): Configuration {
   const routers = routersAmong(all).map(({ nameservice }) => nameservice)
@@ -113,8 +126,9 @@ async function withRouterKeys(io: CliIo, conf: Configuration): Promise<Configura
   const { disk } = await io.runtime()
   const hdfsSite = conf.files.find(file => file.endsWith('/hdfs-site.xml'))
   const file = hdfsSite && `${dirname(hdfsSite)}/hdfs-rbf-site.xml`
-  if (file === undefined || (await disk.stat(file)) === undefined) return conf
+  if (file === undefined) return conf
   try {
+    if ((await disk.stat(file)) === undefined) return conf
     const own = await Configuration.load({ disk, env: io.env, overrides: [], files: [file] })
     const keys = own.keysWithPrefix('dfs.federation.router.')
     return conf.with(
@@ -123,7 +137,7 @@ async function withRouterKeys(io: CliIo, conf: Configuration): Promise<Configura
     )
   } catch (error) {
     // The file may be closed to this user. The Routers' answers still decide.
-    if (error instanceof ConfigurationError) return conf
+    if (error instanceof ConfigurationError || error instanceof DiskError) return conf
     throw error
   }
 }
