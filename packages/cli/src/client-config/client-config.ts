@@ -1,5 +1,5 @@
 /** `baton client-config`: prints the settings for HDFS clients as Hadoop XML or as JSON. */
-import { escapeXml } from '@baton/hadoop'
+import { ConfigurationError, escapeXml } from '@baton/hadoop'
 import {
   clientSettings,
   type ClientSetting,
@@ -12,6 +12,7 @@ import {
 } from '@baton/diagnosis/client-config/fast-variant'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { oneNameservice } from '../shared/cluster/named-nameservice.ts'
+import { identifyNameservices, routersAmong } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
@@ -24,20 +25,40 @@ interface Options {
 }
 
 const XML_PAGE = { columns: 96, hasColours: false }
+const BEHIND_ROUTERS =
+  "Run baton client-agent on the Routers' hosts, so that they leave a lost NameNode host. If a Router's own host is lost, its clients still wait for 2 minutes or more."
 
 export async function runClientConfig(given: Invocation<Options>): Promise<number> {
   const { io, options } = given
   const conf = await loadNearest(io, given)
   const nameservice = oneNameservice(conf, options.ns)
   const isFast = options.fast === true
+  const identified = await identifyNameservices(io, conf, { ns: nameservice })
+  if (routersAmong(identified).length > 0) {
+    if (isFast) {
+      const text = `the servers of ${nameservice} are Routers, behind which --fast could make a call run twice. ${BEHIND_ROUTERS}`
+      throw new ConfigurationError([{ text, remedy: BEHIND_ROUTERS }])
+    }
+    const heading = [`The servers of ${nameservice} are Routers.`, BEHIND_ROUTERS]
+    print(given, heading, clientSettings(conf, nameservice, undefined, 'Routers'))
+    return EXIT.ok
+  }
   const variant = fastVariant(conf, nameservice)
   const groups = clientSettings(conf, nameservice, isFast ? variant : undefined)
   const heading = isFast ? explainFastVariant(conf, variant) : offerFastVariant(variant)
-  if (options.json === true) printJson(io, toJson(groups))
-  else io.stdout(toXml([{ heading, settings: [] }, ...groups]))
+  print(given, heading, groups)
   // The user must see the risks even if the output goes into a file or a program.
   if (isFast) io.stderr(linesText(heading.flatMap(text => wrap(text, detectPage(io), '   '))))
   return EXIT.ok
+}
+
+function print(
+  { io, options }: Invocation<Options>,
+  heading: readonly string[],
+  groups: readonly SettingsGroup[],
+): void {
+  if (options.json === true) printJson(io, toJson(groups))
+  else io.stdout(toXml([{ heading, settings: [] }, ...groups]))
 }
 
 function toJson(groups: readonly SettingsGroup[]): Record<string, string> {

@@ -22,6 +22,9 @@ export interface SettingsGroup {
   readonly settings: readonly ClientSetting[]
 }
 
+/** What the clients of a nameservice connect to. */
+type Servers = 'NameNodes' | 'Routers'
+
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
 const USUAL_PROVIDER = `${PROVIDERS}.ConfiguredFailoverProxyProvider`
 /** Hadoop's default for how long a NameNode recognizes a repeated call. */
@@ -35,9 +38,10 @@ export function clientSettings(
   conf: Configuration,
   nameservice: string,
   fast: FastVariant | undefined,
+  servers: Servers = 'NameNodes',
 ): readonly SettingsGroup[] {
-  const core = coreSettings(conf, nameservice)
-  const obstacle = whyNoQuickRetries(conf, nameservice)
+  const core = coreSettings(conf, nameservice, servers)
+  const obstacle = whyNoQuickRetries(conf, nameservice, servers)
   return [
     ...(core.length === 0
       ? []
@@ -46,13 +50,13 @@ export function clientSettings(
         ]),
     {
       heading: [`For hdfs-site.xml: how to find ${nameservice}.`],
-      settings: addressSettings(conf, nameservice),
+      settings: addressSettings(conf, nameservice, servers),
     },
     {
       heading: [
         'For the hdfs-site.xml of applications, not of daemons: how long a client waits for an answer. Do not lower ipc.client.rpc-timeout.ms. Give a call of over two minutes, such as a huge -count, the value 0, or it is repeated at every other attempt.',
       ],
-      settings: pingSettings(fast),
+      settings: pingSettings(fast, servers),
     },
     obstacle === undefined
       ? {
@@ -78,17 +82,25 @@ function copied(conf: Configuration, key: string, reason: string): readonly Clie
   return value === '' ? [] : [setting(key, value, reason)]
 }
 
-function coreSettings(conf: Configuration, nameservice: string): readonly ClientSetting[] {
+function coreSettings(
+  conf: Configuration,
+  nameservice: string,
+  servers: Servers,
+): readonly ClientSetting[] {
   const isDefault = conf.getTrimmed('fs.defaultFS')?.replace(/\/$/, '') === `hdfs://${nameservice}`
   const defaultFs = copied(conf, 'fs.defaultFS', 'A path without a host is in this nameservice.')
   const kerberos = [
-    ...copied(conf, 'hadoop.security.authentication', 'The NameNodes require a login.'),
-    ...copied(conf, 'hadoop.rpc.protection', 'The protection that the NameNodes require.'),
+    ...copied(conf, 'hadoop.security.authentication', `The ${servers} require a login.`),
+    ...copied(conf, 'hadoop.rpc.protection', `The protection that the ${servers} require.`),
   ]
   return [...(isDefault ? defaultFs : []), ...(isKerberosOn(conf) ? kerberos : [])]
 }
 
-function addressSettings(conf: Configuration, nameservice: string): readonly ClientSetting[] {
+function addressSettings(
+  conf: Configuration,
+  nameservice: string,
+  servers: Servers,
+): readonly ClientSetting[] {
   const listKey = suffixed('dfs.ha.namenodes', nameservice)
   const ids = getNameNodeIds(conf, nameservice)
   if (ids.length === 0) throw conf.problem(listKey, 'list the NameNodes, such as nn1,nn2')
@@ -108,9 +120,9 @@ function addressSettings(conf: Configuration, nameservice: string): readonly Cli
       getNameServiceIds(conf).join(','),
       'A client finds only the nameservices in this list. Add any others that it uses.',
     ),
-    setting(listKey, ids.join(','), 'The NameNodes of this nameservice.'),
+    setting(listKey, ids.join(','), `The ${servers} of this nameservice.`),
     ...addresses,
-    proxyProvider(conf, nameservice),
+    proxyProvider(conf, nameservice, servers),
     ...(isKerberosOn(conf) ? kerberos : []),
   ]
 }
@@ -120,17 +132,22 @@ function addressSettings(conf: Configuration, nameservice: string): readonly Cli
  * provider is replaced: it does not help a connected client, and repeats calls under a new call id
  * in older releases, so that the retry cache does not recognize them.
  */
-function proxyProvider(conf: Configuration, nameservice: string): ClientSetting {
+function proxyProvider(conf: Configuration, nameservice: string, servers: Servers): ClientSetting {
   const key = suffixed('dfs.client.failover.proxy.provider', nameservice)
   const chosen = conf.getTrimmed(key) ?? ''
   return ['', USUAL_PROVIDER, `${PROVIDERS}.RequestHedgingProxyProvider`].includes(chosen)
-    ? setting(key, USUAL_PROVIDER, 'Tries the NameNodes in turn until one is active.')
+    ? setting(key, USUAL_PROVIDER, `Tries the ${servers} in turn until one is active.`)
     : setting(key, chosen, 'The provider that this cluster has chosen.')
 }
 
 /** Returns the reason why more attempts than Hadoop's 15 would do harm, or undefined. */
-function whyNoQuickRetries(conf: Configuration, nameservice: string): string | undefined {
-  if (proxyProvider(conf, nameservice).value !== USUAL_PROVIDER) {
+function whyNoQuickRetries(
+  conf: Configuration,
+  nameservice: string,
+  servers: Servers,
+): string | undefined {
+  if (servers === 'Routers') return 'Behind a Router, a repeated call could run twice.'
+  if (proxyProvider(conf, nameservice, servers).value !== USUAL_PROVIDER) {
     return (
       'This cluster has chosen its own proxy provider. The one for Observer reads spends all its ' +
       'attempts on an Observer that does not answer, so more attempts would only prolong the wait.'
@@ -147,7 +164,7 @@ function whyNoQuickRetries(conf: Configuration, nameservice: string): string | u
 }
 
 /** The defaults are printed too, so that they replace a short timeout in the user's file. */
-function pingSettings(fast: FastVariant | undefined): readonly ClientSetting[] {
+function pingSettings(fast: FastVariant | undefined, servers: Servers): readonly ClientSetting[] {
   const interval = 'ipc.ping.interval'
   return [
     setting(
@@ -159,7 +176,9 @@ function pingSettings(fast: FastVariant | undefined): readonly ClientSetting[] {
       ? setting(
           interval,
           60_000,
-          "Hadoop's default. For a shorter wait, see baton client-config --fast.",
+          servers === 'Routers'
+            ? "Hadoop's default."
+            : "Hadoop's default. For a shorter wait, see baton client-config --fast.",
         )
       : setting(
           interval,
