@@ -12,7 +12,8 @@ const KEYS = [
 ]
 let cluster
 let router
-const baton = line => runOn(cluster, 'h3', `${KEYS.map(key => `-D ${key}`).join(' ')} ${line}`)
+const baton = (line, host = 'h3') =>
+  runOn(cluster, host, `${KEYS.map(key => `-D ${key}`).join(' ')} ${line}`)
 
 beforeAll(async () => {
   cluster = await ThreeHosts.start(1)
@@ -38,13 +39,29 @@ test.each(['', '-D dfs.internal.nameservices=' + OWN + ' '])(
   },
 )
 
-test.each(['ok-to-stop', 'history', 'explain --why-not'])(
+test.each(['ok-to-stop journalnode', 'history', 'explain --why-not'])(
   '%s leaves the Routers out',
   async line => {
     const { stdout, stderr } = await baton(line)
     expect(stdout + stderr).not.toMatch(/\b(?:fed|r1|r2)\b/)
   },
 )
+
+test('ok-to-stop lets a host with only a Router go, but not the only Router that answers', async () => {
+  const spare = await baton('-D dfs.namenode.rpc-address.fed.r1=h4:8888 ok-to-stop', 'h4')
+  expect([spare.rc, spare.stdout]).toEqual([0, expect.stringContaining('on other hosts: r2.')])
+  const last = await baton('ok-to-stop')
+  expect([last.rc, last.stdout]).toEqual([1, expect.stringContaining('only Router that answers')])
+  expect((await baton('ok-to-stop', 'h4')).rc).toBe(1)
+})
+
+test("client-config gives the Routers' clients no setting that repeats calls sooner", async () => {
+  const { stdout } = await baton('client-config -ns fed')
+  expect(stdout).toContain('The Routers of this nameservice')
+  expect(stdout).not.toMatch(/NameNodes|failover\.max\.attempts|fast/)
+  const fast = await baton('client-config -ns fed --fast')
+  expect(fast).toMatchObject({ rc: 2, stdout: '', stderr: expect.stringContaining('are Routers') })
+})
 
 test('a command about the active role refuses the Routers, and two nameservices', async () => {
   expect((await baton('switchover -ns fed')).stderr).toContain('the servers of fed are Routers')

@@ -10,6 +10,8 @@ import { countLeft, tally, type Quorum } from './tally.ts'
 export interface StopRequest extends Required<Pick<Loss, 'running'>> {
   /** Empty for the whole host. */
   readonly named: readonly Part[]
+  /** True if the files name a Router on this host. The caller judges the Routers. */
+  readonly hasRouter?: boolean
 }
 
 export interface StopDecision {
@@ -20,7 +22,8 @@ export interface StopDecision {
   readonly notJudged: readonly Remark[]
 }
 
-export function decideStop(cluster: ClusterView, { named, running }: StopRequest): StopDecision {
+export function decideStop(cluster: ClusterView, request: StopRequest): StopDecision {
+  const { named, running, hasRouter = false } = request
   const isWholeHost = named.length === 0
   const parts = PARTS.filter(part =>
     isWholeHost ? countHere(cluster, part) > 0 || running.includes(part) : named.includes(part),
@@ -32,7 +35,7 @@ export function decideStop(cluster: ClusterView, { named, running }: StopRequest
     running,
     isNodeUnknown: isWholeHost && cluster.isInPods,
   }
-  const reasons = [...findUnnamed(cluster, loss), ...findReasons(cluster, loss)]
+  const reasons = [...findUnnamed(cluster, loss, hasRouter), ...findReasons(cluster, loss)]
   const names = cluster.nameservices.map(({ name }) => name)
   const ofReplicas: readonly Remark[] = hasDataNode(cluster, loss)
     ? [{ type: 'replicas', nameservices: names }]
@@ -75,7 +78,7 @@ function countHere(
 }
 
 /** The stop of a daemon that the cluster does not name would count for nothing. */
-function findUnnamed(cluster: ClusterView, loss: Loss): readonly Reason[] {
+function findUnnamed(cluster: ClusterView, loss: Loss, hasRouter: boolean): readonly Reason[] {
   const { parts, isWholeHost, running = [] } = loss
   const kind = 'unseen'
   // An unnamed ZooKeeper may belong to another application. `tally` counts it as a lost member.
@@ -83,7 +86,7 @@ function findUnnamed(cluster: ClusterView, loss: Loss): readonly Reason[] {
   const missing = expected.filter(part => countHere(cluster, part) === 0)
   if (missing.length > 0) return missing.map(daemon => ({ type: 'unnamedDaemon', kind, daemon }))
   const isKnown = hasDataNode(cluster, loss) || parts.some(part => countHere(cluster, part) > 0)
-  if (!isKnown) return [{ type: 'unnamedHost', kind }]
+  if (!isKnown && !hasRouter) return [{ type: 'unnamedHost', kind }]
   // A host may run daemons of several clusters. Named parts mean the JournalNode of these files.
   const counted = parts.filter(
     part => part === 'namenode' || (part === 'journalnode' && isWholeHost),
