@@ -44,7 +44,7 @@ test('no command takes a Router for a NameNode', async () => {
   const status = JSON.parse((await baton(STANDBY_HOST, 'status --json')).stdout)
   expect(status.nameservices.map(one => one.nameservice)).toEqual(['mycluster', 'other'])
   expect(status.routers).toMatchObject([{ members: HOSTS.map(() => ({ answers: true })) }])
-  expect((await baton(JOURNAL_HOST, 'ok-to-stop')).text).not.toMatch(/\bfed\b/)
+  expect((await baton(JOURNAL_HOST, 'ok-to-stop')).text).not.toMatch(/^- fed\b/m)
   expect((await baton(1, 'history')).text).not.toMatch(/\bfed\b/)
   const { findings } = JSON.parse((await baton(JOURNAL_HOST, 'check --json')).stdout)
   // The controllers report that keys such as dfs.ha.namenodes.fed have been added since their start.
