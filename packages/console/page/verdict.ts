@@ -44,7 +44,8 @@ export function summarize(status: NameserviceStatus, newest: Failover | undefine
   const { outcome, severity, serving, headline, reason, survival } = judged
   if (isSwitchingOver(status, newest)) {
     const more = 'Clients wait until the next NameNode is active.'
-    return { name, tone: 'wary', says: 'a planned switchover is under way', more }
+    const tone = severity === 'critical' ? 'alarm' : 'wary'
+    return { name, tone, says: 'a planned switchover is under way', more }
   }
   if (severity !== 'critical' && isOvertaken(status, newest)) {
     return { name, tone: 'alarm', says: 'a failover has begun', more: sentence(newest.why) }

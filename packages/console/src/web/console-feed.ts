@@ -126,7 +126,7 @@ export class ConsoleFeed {
     try {
       const nameservices = await this.#source.poll()
       // Only the history says whether a switchover was planned. If the status arrived first, the
-      // page would show an outage for a moment. A read that is under way may have begun too early.
+      // page would show a failure for a moment. A read that is under way may have begun too early.
       if (nameservices.some(mayBeSwitchingOver)) {
         const newest = this.#readHistory().then(() => this.#readHistory())
         await within(this.#clock, HISTORY_WAIT_MS, newest)

@@ -157,7 +157,7 @@ test('with a lost host, the page shows the whole diagram on the first screen, on
   await page.close()
 })
 
-test('a planned switchover is not red, unless it takes too long', async () => {
+test('a planned switchover is red as in status, and is named unless it takes too long', async () => {
   const status = hostLost()
   const outage = { durationMs: 900, seenMs: 900, text: '0.9 s' }
   const noActive = { rule: 'no-active', severity: 'critical', about: 'prod', why: 'none is active' }
@@ -170,7 +170,7 @@ test('a planned switchover is not red, unless it takes too long', async () => {
       failover({ atMs: 1, outage }),
     ],
   )
-  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  await page.locator('.verdict.alarm', { hasText: 'A planned switchover is under way' }).waitFor()
   const [planned, failed] = await page
     .locator('.bar .sure')
     .evaluateAll(bars => bars.map(bar => getComputedStyle(bar).fill))
@@ -180,19 +180,19 @@ test('a planned switchover is not red, unless it takes too long', async () => {
     expect.stringContaining('That host is down'),
   ])
   status.atMs += 60_000
-  await page.locator('.verdict.alarm').waitFor()
+  await page.locator('.verdict.alarm', { hasNotText: 'planned switchover' }).waitFor()
   await page.locator('.findings .critical').waitFor()
   await page.close()
 })
 
-test('a planned switchover is not red if its end is known before the next status', async () => {
+test('a planned switchover is named if its end is known before the next status', async () => {
   const status = hostLost()
   const steps = [{ atMs: status.atMs - 100, who: 'nn2', what: 'it is active', output: [] }]
   const ended = failover({ atMs: status.atMs - 1_000, isPlanned: true, steps })
   const page = await openWith([status], [ended])
-  await page.locator('.verdict.wary', { hasText: 'A planned switchover is under way' }).waitFor()
+  await page.locator('.verdict.alarm', { hasText: 'A planned switchover is under way' }).waitFor()
   status.atMs += 3_000
-  await page.locator('.verdict.alarm').waitFor()
+  await page.locator('.verdict.alarm', { hasNotText: 'planned switchover' }).waitFor()
   await page.close()
 })
 
