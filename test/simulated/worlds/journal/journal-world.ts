@@ -125,6 +125,11 @@ export class JournalWorldSim {
     })
   }
 
+  /** Later tests in this process must not be shown to this world. */
+  dispose() {
+    spyOnJournals(undefined)
+  }
+
   host(name) {
     return this.sim.host(name)
   }

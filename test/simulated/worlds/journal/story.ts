@@ -63,6 +63,15 @@ export class JournalStory {
       wrapWriter: runtime => faults.wrap(runtime),
     })
     faults.world = world
+    try {
+      return await this.#play(story, world)
+    } finally {
+      world.dispose()
+    }
+  }
+
+  async #play(story, world) {
+    const faults = this.#faults
     const { sim } = world
     setTheScene(world)
     await sim.runFor(10)
