@@ -17,6 +17,7 @@ const baton = (line, host = 'h3') =>
 
 beforeAll(async () => {
   cluster = await ThreeHosts.start(1)
+  let isListening = false
   router = cluster.sim.host('h3').spawn('router', async runtime => {
     const server = new IpcServer(runtime, { address: { host: '0.0.0.0', port: 8888 } })
     const getProtocolSignature = implement(
@@ -27,7 +28,9 @@ beforeAll(async () => {
     )
     server.register(ProtocolMetaInfo.name, { getProtocolSignature })
     await server.listen()
+    isListening = true
   })
+  await cluster.sim.runUntil(() => isListening)
 }, 60_000)
 
 test.each(['', '-D dfs.internal.nameservices=' + OWN + ' '])(

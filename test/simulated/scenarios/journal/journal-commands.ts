@@ -64,7 +64,7 @@ export function openJournal() {
     run()
     await sim.runFor(0)
   }
-  return { told, commands }
+  return { told, commands, dispose: () => world.dispose() }
 }
 
 const SHOWS = {

@@ -203,10 +203,6 @@ export class JournalScenarioWorld {
     for (let txid = firstTxid; txid <= lastTxid; txid += 1) end += view.getUint32(end + 1) + 5
     disk.put(path, bytes.slice(0, end))
   }
-
-  dispose() {
-    this.world.dispose()
-  }
 }
 
 function rangeOf(ops) {
