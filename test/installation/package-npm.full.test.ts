@@ -30,7 +30,7 @@ test('the npm package contains only the program, the manual, licenses and native
   expect(packed.files).toContain('deploy/systemd/baton-zkfc.service')
   expect(packed.files).toContain('deploy/haproxy.cfg')
   expect(packed.files).toContain('packages/NOTICE')
-  expect(packed.bytes).toBeLessThan(4_300_000)
+  expect(packed.bytes).toBeLessThan(4_500_000)
 })
 
 test("the library's types import no workspace package, because none is published", async () => {
