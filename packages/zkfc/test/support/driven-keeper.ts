@@ -90,7 +90,8 @@ export class DrivenKeeper {
   reports = state => this.#step(() => this.core.observed.onAnswer(state, this.#now))
   activates = () => this.#step(() => this.core.observed.onActivationSent())
   isAnswered = outcome => this.#step(() => this.core.observed.onActivationEnded(outcome, this.#now))
-  restores = (record, isStopped) => this.#give({ kind: 'leaseRestored', record, isStopped })
+  restores = (record, isStopped, more = {}) =>
+    this.#give({ kind: 'leaseRestored', record, isStopped, ...more })
 
   /** The controller has won the lock, and wants to write its breadcrumb. */
   wins() {

@@ -54,6 +54,18 @@ describe('the watchdog', () => {
     expect(keeper.hasUnsyncedEdits().fate).toBe(fate)
   })
 
+  test.each([
+    [undefined, 'killed'],
+    [29_000, 'frozen'],
+  ])(
+    'a restart dates a freeze from the last sign of life, unless the lease file has its time: %s leaves it %s',
+    (frozenInWriteAt, fate) => {
+      const keeper = new DrivenKeeper().stalls(30_000)
+      keeper.restores({ ...RECORD, frozenInWriteAt }, true, { aliveAtMs: 5000 })
+      expect(keeper.hasUnsyncedEdits().fate).toBe(fate)
+    },
+  )
+
   test('a freeze that has crossed the end of the lease is undone, but not that of an earlier process', () => {
     expect(new DrivenKeeper().watchdogFreezes().times('continue')).toEqual([0])
     const identity = { ...IDENTITY, pid: 6 }
