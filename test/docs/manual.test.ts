@@ -70,7 +70,9 @@ test('every page and heading that a message or a comment names exists', () => {
   const mention = /(?:"([^"\n]+)" in )?(deploy\/[\w/-]+\.md)(?:, "([^"\n]+)"|#([\w-]+))?/g
   const wrong = findWrong([...SOURCES, ...PAGES], mention, ([, before, page, after, anchor]) => {
     const heading = before ?? after
-    return leadsSomewhere(page, heading === undefined ? anchor : anchorOf(heading))
+    // A message names a page by its installed path, which is directly in `deploy`.
+    const path = exists(page) ? page : page.replace('deploy/', 'deploy/manual/')
+    return leadsSomewhere(path, heading === undefined ? anchor : anchorOf(heading))
   })
   expect(wrong).toEqual([])
 })
@@ -86,7 +88,7 @@ test('every command and long option in the manual exists', () => {
   const known = new Set(read('test/docs/surface/public-surface.txt').split('\n'))
   // The words of a command line end at a quote, a comment, a pipe or the next command.
   const commandLine = /(?<=^ *|`|\$ |&& |hdfs |env )baton ([a-z][^`'"#|&\n]*)/gm
-  const written = ['README.md', ...MANUAL].filter(page => page !== 'deploy/commands.md')
+  const written = ['README.md', ...MANUAL].filter(page => page !== 'deploy/manual/commands.md')
   const wrong = findWrong(written, commandLine, ([, line]) => {
     const [first, second, ...rest] = line.trim().split(/ +/)
     const withSubcommand = `baton ${first} ${second}`

@@ -37,14 +37,14 @@ async function sectionsOf({ fullName, commands }, depth) {
   return [heading, ...own, ...(await Promise.all(below)).flat()]
 }
 
-test('deploy/commands.md shows the help of every command', async () => {
+test('deploy/manual/commands.md shows the help of every command', async () => {
   const program = await declareProgram()
   const index = program.commands.map(one => `[${one.name()}](#baton-${one.name()})`).join(', ')
   const commands = [index, ...(await sectionsOf(program, 1))].join('\n\n')
-  await expectParts('deploy/commands.md', 'generated', { commands })
+  await expectParts('deploy/manual/commands.md', 'generated', { commands })
 })
 
-test('deploy/metrics.md shows every metric of the controller', async () => {
+test('deploy/manual/metrics.md shows every metric of the controller', async () => {
   const sorted = CONTROLLER_METRICS.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
   const metrics = markdownTable(sorted, {
     metric: ({ name }) => `\`${name}\``,
@@ -52,5 +52,5 @@ test('deploy/metrics.md shows every metric of the controller', async () => {
     labels: ({ labels }) => labels.map(label => `\`${label}\``).join(', '),
     meaning: ({ help }) => help,
   })
-  await expectParts('deploy/metrics.md', 'generated', { metrics })
+  await expectParts('deploy/manual/metrics.md', 'generated', { metrics })
 })

@@ -26,7 +26,7 @@ const UNITS = ['hadoop-hdfs-namenode', 'baton-zkfc']
   .map(name => `Id=${name}.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled`)
   .join('\n\n')
 
-const sample = name => readFileSync(join(ROOT, 'deploy', name), 'utf8')
+const sample = name => readFileSync(join(ROOT, 'deploy/conf', name), 'utf8')
 const FILES = {
   [`${CONF}/core-site.xml`]: sample('core-site.xml'),
   // The cluster has no power switch, so it lacks the sample's second fencing method.

@@ -23,5 +23,5 @@ test('the samples in the manual are what the commands print', async () => {
   await cluster.sim.runFor(10_000)
   const fault = await sample('nn1', 'status', 0)
 
-  await expectParts('deploy/operation.md', 'sample', { healthy, fault }, isSame)
+  await expectParts('deploy/manual/operation.md', 'sample', { healthy, fault }, isSame)
 })

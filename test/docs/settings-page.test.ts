@@ -1,4 +1,4 @@
-/* Generates the tables of deploy/settings.md from the rows of the keys. */
+/* Generates the tables of deploy/manual/settings.md from the rows of the keys. */
 import { SITE_SETTINGS } from '@baton/diagnosis/settings'
 import { HADOOP_SETTINGS } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
@@ -37,6 +37,6 @@ test("each of Baton's own keys has a unit and a reason", () => {
   expect(own.filter(one => !one.unit || !one.reason).map(key)).toEqual([])
 })
 
-test('deploy/settings.md shows the keys that the code defines', async () => {
-  await expectParts('deploy/settings.md', 'generated', PARTS)
+test('deploy/manual/settings.md shows the keys that the code defines', async () => {
+  await expectParts('deploy/manual/settings.md', 'generated', PARTS)
 })

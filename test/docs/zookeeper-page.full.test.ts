@@ -25,7 +25,7 @@ test('the first commands of zookeeper.md start three servers, fire a watch and c
   const { path: cwd, remove } = temporaryDirectory('zookeeper-page')
   onTestFinished(remove)
   const port = await findClientPort()
-  const page = readFileSync(join(ROOT, 'deploy/zookeeper.md'), 'utf8')
+  const page = readFileSync(join(ROOT, 'deploy/manual/zookeeper.md'), 'utf8')
   const [start, watch, elect] = [...page.matchAll(/```sh\n(.*?)```/gs)].map(([, commands]) =>
     commands.replaceAll(/\b218\d\b/g, usual => String(port + Number(usual) - 2181)),
   )

@@ -19,7 +19,12 @@ const runtime = createNodeRuntime()
 test('the sample site files load without warnings, and their fencing methods are valid', async () => {
   const warnings: string[] = []
   const warn = (text: string): number => warnings.push(text)
-  const conf = await Configuration.load({ directory: DEPLOY, disk: runtime.disk, env: {}, warn })
+  const conf = await Configuration.load({
+    directory: join(DEPLOY, 'conf'),
+    disk: runtime.disk,
+    env: {},
+    warn,
+  })
   const promoted = promoteKeys(conf, 'mycluster', 'nn1')
   expect(promoted.getTrimmed('dfs.namenode.rpc-address')).toBe('nn1.example.com:8020')
   expect(NodeFencer.create(promoted, runtime).methodNames).toEqual(['sshfence(hdfs)'])
@@ -27,19 +32,21 @@ test('the sample site files load without warnings, and their fencing methods are
 })
 
 test('the sample site file has the configuration that the page on fencing recommends', async () => {
-  const [, xml] = /```xml\n(.*?)```/s.exec(await readFile(join(DEPLOY, 'fencing.md'), 'utf8'))
+  const [, xml] = /```xml\n(.*?)```/s.exec(
+    await readFile(join(DEPLOY, 'manual/fencing.md'), 'utf8'),
+  )
   const recommended = [...xml.matchAll(/<name>(.*)<\/name>\s*<value>(.*)<\/value>/g)]
   const sample = [...sampleProperties('hdfs-site.xml')].filter(([key]) => key.includes('.fencing.'))
   expect(sample).toEqual(recommended.map(([, key, value]) => [key, value]))
 })
 
 test('the server accepts the sample zoo.cfg', async () => {
-  const text = await readFile(join(DEPLOY, 'zoo.cfg'), 'utf8')
+  const text = await readFile(join(DEPLOY, 'conf/zoo.cfg'), 'utf8')
   expect(() => parseZooCfg(text, 'zoo.cfg')).not.toThrow()
 })
 
 test('the sample zoo.cfg for an ensemble is valid for each of its servers', async () => {
-  const text = await readFile(join(DEPLOY, 'zoo-ensemble.cfg'), 'utf8')
+  const text = await readFile(join(DEPLOY, 'conf/zoo-ensemble.cfg'), 'utf8')
   const config = parseZooCfg(text, 'zoo.cfg')
   expect([...(config.quorum?.verifier.voters ?? [])]).toEqual([1, 2, 3])
   for (const id of [1, 2, 3]) expect(withMyId(config, id).warnings).toEqual([])
@@ -127,7 +134,7 @@ describe('the fencing examples', () => {
   ])(
     'the script in the manual tells the truth about a machine that %s',
     async (_name, virsh, exitCode) => {
-      const page = await readFile(join(DEPLOY, 'fencing.md'), 'utf8')
+      const page = await readFile(join(DEPLOY, 'manual/fencing.md'), 'utf8')
       await program('own.sh', /#!\/bin\/bash\n(.*?)```/s.exec(page)[1])
       await program('virsh', virsh)
       expect(run(join(directory, 'own.sh'), target).exitCode).toBe(exitCode)

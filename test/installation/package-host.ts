@@ -90,7 +90,7 @@ export async function writeNameNodeUnit(host: SystemdHost, settings = ''): Promi
  * until nn1 is active with a lease. `nameNodeSettings` are added to the units of the NameNodes.
  */
 export async function startCluster(host: SystemdHost, nameNodeSettings = ''): Promise<void> {
-  await host.write('/etc/baton/zoo.cfg', readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8'))
+  await host.write('/etc/baton/zoo.cfg', readFileSync(join(ROOT, 'deploy/conf/zoo.cfg'), 'utf8'))
   await writeNameNodeUnit(host, nameNodeSettings)
   await host.mustRun(`
     sed -E '/^ExecStart=/s/$/-nn2 -D dfs.ha.namenode.id=nn2/; /^StateDirectory=/s/$/-nn2/' \\

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
  * to the working directory, because this file also runs from a bundle.
  */
 export function readCautiousSettings(): readonly Record<string, string>[] {
-  const blocks = readFileSync('deploy/failover.md', 'utf8').split('```xml').slice(1)
+  const blocks = readFileSync('deploy/manual/failover.md', 'utf8').split('```xml').slice(1)
   const property = /<name>(.+)<\/name><value>(.+)<\/value>/g
   return blocks.map(text =>
     Object.fromEntries(Array.from(text.matchAll(property), m => m.slice(1))),

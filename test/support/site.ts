@@ -34,9 +34,9 @@ interface ClusterDescription extends SiteKeys {
 const PROPERTY =
   /<property>\s*<name>([^<]+)<\/name>\s*<value>([\s\S]*?)<\/value>[\s\S]*?<\/property>/g
 
-/** Returns the properties of a sample file in `deploy`. */
+/** Returns the properties of a sample file in `deploy/conf`. */
 export function sampleProperties(file: string): Map<string, string> {
-  const text = readFileSync(join(ROOT, 'deploy', file), 'utf8').replace(/<!--[\s\S]*?-->/g, '')
+  const text = readFileSync(join(ROOT, 'deploy/conf', file), 'utf8').replace(/<!--[\s\S]*?-->/g, '')
   return new Map([...text.matchAll(PROPERTY)].map(([, name = '', value = '']) => [name, value]))
 }
 

@@ -56,7 +56,7 @@ exists /var/lib/baton-server || install -d -o baton -g baton -m 700 /var/lib/bat
 exists /var/log/baton || install -d -m 755 /var/log/baton
 if ! exists /etc/baton/zoo.cfg; then
   copy_missing /etc/baton
-  cp "$deploy/zoo-ensemble.cfg" /etc/baton/zoo.cfg
+  cp "$deploy/conf/zoo-ensemble.cfg" /etc/baton/zoo.cfg
 fi
 copy_missing /etc/baton/fencing "$deploy"/fencing/*.sh
 # needrestart may be installed later.

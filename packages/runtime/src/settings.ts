@@ -1,7 +1,7 @@
 /**
  * Describes configuration keys as tables with one row per key. The rows define the types of the
- * values, their parsing and validation, and the set of known keys. The tables in deploy/settings.md
- * are generated from them.
+ * values, their parsing and validation, and the set of known keys. The tables in
+ * deploy/manual/settings.md are generated from them.
  */
 
 /** Parses and validates the text of a value. */

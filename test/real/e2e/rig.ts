@@ -206,10 +206,11 @@ export class Rig extends StandInCluster {
 }
 
 /**
- * Returns the text of the sample `deploy/zoo.cfg`, in which the keys in `values` have new values.
+ * Returns the text of the sample `deploy/conf/zoo.cfg`, in which the keys in `values` have new
+ * values.
  */
 export function sampleZooCfg(values: Readonly<Record<string, string>>): string {
-  const lines = readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8').split('\n')
+  const lines = readFileSync(join(ROOT, 'deploy/conf/zoo.cfg'), 'utf8').split('\n')
   const replaced = lines.map(line => {
     const key = line.split('=')[0] ?? ''
     return key in values ? `${key}=${values[key]}` : line

@@ -8,7 +8,9 @@ import { BATON, ROOT, temporaryDirectory } from '../../support/paths.ts'
 
 /** Each block of commands, and the words that the paragraph after it quotes from their output. */
 const STEPS = [
-  ...readFileSync(join(ROOT, 'deploy/tutorial.md'), 'utf8').matchAll(/```sh\n([^]*?)```\n\n(.*)/g),
+  ...readFileSync(join(ROOT, 'deploy/manual/tutorial.md'), 'utf8').matchAll(
+    /```sh\n([^]*?)```\n\n(.*)/g,
+  ),
 ].map(([, commands, paragraph]) => ({
   commands,
   quotes: [...paragraph.matchAll(/`(.*?)`/g)].map(([, words]) => words),

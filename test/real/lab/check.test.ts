@@ -332,7 +332,8 @@ test('the table counts ended NameNodes by cause, apart for idle and busy cluster
 })
 
 test('the checker excuses a wait or the end of a NameNode only in cases that the manual names', () => {
-  const page = name => readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), 'utf8')
+  const page = name =>
+    readFileSync(new URL(`../../../deploy/manual/${name}`, import.meta.url), 'utf8')
   const failover = page('failover.md')
   expect(
     [...COSTLY_FAILURES, TOTAL_OUTAGE].filter(({ sentence }) => !failover.includes(sentence)),

@@ -19,7 +19,7 @@ export const NOTICE_SECONDS = 12
 
 /** This leaves time to start a NameNode on a busy machine. */
 const SERVES_WITHIN_MS = 90_000
-/** `deploy/failover.md` allows this after a SIGCONT, and for a host that wakes up. */
+/** `deploy/manual/failover.md` allows this after a SIGCONT, and for a host that wakes up. */
 const TWO_ACTIVE_MS_MAX = 1_000
 /** The time for a controller to start, and to freeze or kill its NameNode. */
 const CONTROLLER_BACK_MS = 10_000
@@ -37,8 +37,8 @@ const FINAL_EXIT_CODES = [3, 4, 5]
 const NO_ZOOKEEPER = 6
 
 /**
- * The failures for which `deploy/failover.md` lets a failover cost the old NameNode a restart.
- * `sentence` quotes the page. In `failure`, N is the number of that NameNode.
+ * The failures for which `deploy/manual/failover.md` lets a failover cost the old NameNode a
+ * restart. `sentence` quotes the page. In `failure`, N is the number of that NameNode.
  */
 export const COSTLY_FAILURES = [
   {
@@ -60,7 +60,7 @@ export const COSTLY_FAILURES = [
 
 /**
  * This wait is excused in a random schedule: a NameNode stays frozen while all JournalNodes
- * and all coordination servers are unreachable. `sentence` quotes `deploy/failover.md`.
+ * and all coordination servers are unreachable. `sentence` quotes `deploy/manual/failover.md`.
  */
 export const TOTAL_OUTAGE = {
   sentence: 'While no majority of the JournalNodes and no majority of the coordination servers',
@@ -71,7 +71,7 @@ export const TOTAL_OUTAGE = {
 
 /**
  * If the first name server is lost with the host, the new active NameNode waits 5 s for the name of
- * each JournalNode, under Hadoop's controller too. `sentence` quotes `deploy/install.md`.
+ * each JournalNode, under Hadoop's controller too. `sentence` quotes `deploy/manual/install.md`.
  */
 export const LOST_NAME_SERVER = { sentence: 'one dead name server can', laterMs: 15_000 }
 
@@ -222,8 +222,8 @@ export function endedForFailover(baton: History, hadoop: History): Ending[] {
 }
 
 /**
- * True if `deploy/failover.md` allows two active NameNodes in this interval: the controller of
- * the old one does not run, its watchdog cannot act, and no method can fence that NameNode.
+ * True if `deploy/manual/failover.md` allows two active NameNodes in this interval: the controller
+ * of the old one does not run, its watchdog cannot act, and no method can fence that NameNode.
  */
 function isDocumented({ from, to }: Interval, history: History, setup: Setup): boolean {
   const begun = history.strikes.filter(strike => strike.from <= from)

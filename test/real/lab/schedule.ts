@@ -79,7 +79,9 @@ const LIMITS = {
   extra: 25,
   /** How long the application with the agent may still wait once the successor is active. */
   agent: Infinity,
-  /** How long two NameNodes may be active. Set it only for a limit in `deploy/failover.md`. */
+  /**
+   * How long two NameNodes may be active. Set it only for a limit in `deploy/manual/failover.md`.
+   */
   both: 0,
   /** How long the cluster may take to serve clients again after the last step. */
   watch: 45,

@@ -159,7 +159,7 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
 }
 
 function readSteps(page: string, heading: string): readonly string[] {
-  const sections = readFileSync(join(ROOT, 'deploy', page), 'utf8').split(/^#+ /m)
+  const sections = readFileSync(join(ROOT, 'deploy/manual', page), 'utf8').split(/^#+ /m)
   const steps = sections.find(one => one.startsWith(`${heading}\n`))?.match(/^\d+\. .*/gm)
   if (!steps) throw new Error(`${page} has no steps under "${heading}"`)
   return steps

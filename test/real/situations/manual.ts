@@ -4,7 +4,10 @@ import { until } from '../../support/child.ts'
 import { ROOT } from '../../support/paths.ts'
 import type { Host, Hosts } from './hosts.ts'
 
-/* Adds or removes the NameNode of host3 by carrying out the numbered steps of `deploy/maintenance.md`. */
+/*
+ * Adds or removes the NameNode of host3 by carrying out the numbered steps of
+ * `deploy/manual/maintenance.md`.
+ */
 
 type Run = (hosts: Hosts, third: Host) => Promise<unknown> | unknown
 
@@ -38,7 +41,7 @@ const INSTRUCTIONS: Readonly<Record<string, Run>> = {
 }
 
 export async function followManual(hosts: Hosts, heading: string): Promise<void> {
-  const text = readFileSync(join(ROOT, 'deploy/maintenance.md'), 'utf8')
+  const text = readFileSync(join(ROOT, 'deploy/manual/maintenance.md'), 'utf8')
   const section = text.split(/^#+ /m).find(one => one.startsWith(`${heading}\n`))
   const steps = section?.match(/^\d\. .*/gm)
   if (!steps) throw new Error(`the manual has no steps under "${heading}"`)

@@ -17,7 +17,7 @@ import { run as runProgram } from '../../test/test-io.ts'
 const NAMES = withNames({ 'zk1.example.com': '192.0.2.11', first: '192.0.2.11' })
 const run = (words, { io = {} } = {}) => runProgram(words, { io: { ...NAMES, ...io } })
 
-const DEPLOY = join(import.meta.dirname, '../../../../deploy')
+const SAMPLES = join(import.meta.dirname, '../../../../deploy/conf')
 
 /** Copies the shipped samples to two NameNode hosts and three coordination servers. */
 let root = ''
@@ -35,7 +35,7 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 function copy(sample: string, to: string): void {
   mkdirSync(dirname(join(root, to)), { recursive: true })
-  cpSync(join(DEPLOY, sample), join(root, to))
+  cpSync(join(SAMPLES, sample), join(root, to))
 }
 
 function edit(file: string, from: string | RegExp, to: string): void {

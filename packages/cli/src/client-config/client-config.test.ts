@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 import { applyRules, CLIENT_RULES, clientWait } from '@baton/diagnosis/check'
 
-const DEPLOY = join(import.meta.dirname, '../../../../deploy')
+const SAMPLES = join(import.meta.dirname, '../../../../deploy/conf')
 const PROVIDER = 'dfs.client.failover.proxy.provider.mycluster'
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
 const RPC_TIMEOUT = 'ipc.client.rpc-timeout.ms'
@@ -21,7 +21,7 @@ const pairs = keys => Object.entries(keys).map(pair => pair.join('='))
 
 /** Runs a command with the sample configuration and these keys. */
 function baton(command: string, keys: readonly string[] = []) {
-  return run(['--conf', DEPLOY, ...keys.flatMap(key => ['-D', key]), ...command.split(' ')])
+  return run(['--conf', SAMPLES, ...keys.flatMap(key => ['-D', key]), ...command.split(' ')])
 }
 
 async function recommended(...keys: readonly string[]): Promise<Record<string, string>> {

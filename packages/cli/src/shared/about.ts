@@ -1,4 +1,6 @@
 /** Paths and version information of the installed package. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Build } from '@baton/runtime'
 
@@ -8,10 +10,14 @@ import type { Build } from '@baton/runtime'
  */
 export const DEPLOY_DIRECTORY = fileURLToPath(new URL('../../../../deploy', import.meta.url))
 
-/** Returns a line that says where the manual is installed, if one of `texts` cites a page of it. */
+/**
+ * Returns a line that says where the manual is, if one of `texts` cites a page of it. Messages cite
+ * the installed path, such as `deploy/runbook.md`. A checkout has the pages in `deploy/manual`.
+ */
 export function locateManual(texts: readonly string[]): readonly string[] {
-  const isCited = texts.some(text => /deploy\/[\w-]+\.md/.test(text))
-  return isCited ? [`deploy/ is the manual, in ${DEPLOY_DIRECTORY}`] : []
+  if (!texts.some(text => /deploy\/[\w-]+\.md/.test(text))) return []
+  const inCheckout = join(DEPLOY_DIRECTORY, 'manual')
+  return [`deploy/ is the manual, in ${existsSync(inCheckout) ? inCheckout : DEPLOY_DIRECTORY}`]
 }
 
 /** The directory with the files of the console's web page, which the bundler creates. */

@@ -1,6 +1,6 @@
 /**
  * The settings that `baton client-config` recommends for HDFS clients. They follow from how the
- * client of Hadoop 2.10 to 3.5 behaves; deploy/clients.md explains them to operators.
+ * client of Hadoop 2.10 to 3.5 behaves; deploy/manual/clients.md explains them to operators.
  *
  * No setting shortens the timeout of a call. A call that times out is repeated, and a NameNode that
  * waits for its edit log confirms a repeated call before the change is safe. The settings only

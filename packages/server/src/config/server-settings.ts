@@ -374,7 +374,7 @@ export type QuorumValues = ValuesOf<typeof QUORUM_KEYS>
 export type AuthValues = ValuesOf<typeof AUTH_KEYS>
 export type TlsValues = ValuesOf<typeof TLS_KEYS>
 
-/** All settings of the server, for `baton check` and deploy/settings.md. */
+/** All settings of the server, for `baton check` and deploy/manual/settings.md. */
 export const SERVER_SETTINGS: readonly Setting[] = [
   SERVER_KEYS,
   CONNECTION_THROTTLE_KEYS,

@@ -134,7 +134,10 @@ export function readZkfcSettings(
 /** The state directory that the shipped systemd unit passes to the controller. */
 const UNIT_STATE_DIRECTORY = '/var/lib/baton-zkfc'
 
-/** In a federation, the copy of that unit for a nameservice adds its name: see deploy/federation.md. */
+/**
+ * In a federation, the copy of that unit for a nameservice adds its name: see
+ * deploy/manual/federation.md.
+ */
 function unitDirectories(conf: Configuration): readonly string[] {
   const all = getNameServiceIds(conf)
   const ofCopies = all.length > 1 ? all.map(name => `${UNIT_STATE_DIRECTORY}-${name}`) : []

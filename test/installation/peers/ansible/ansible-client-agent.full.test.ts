@@ -16,7 +16,7 @@ test.runIf(canBoot)(
     const { hosts } = await bootHosts(folder, teardown, [1])
     const [host] = hosts
     await host.write('/etc/hosts', '192.0.2.1 nn1.example.com\n192.0.2.2 nn2.example.com\n')
-    await host.copy(`${ROOT}deploy`, '/opt/conf')
+    await host.copy(`${ROOT}deploy/conf`, '/opt/conf')
     const vars = { baton_package: await buildDeb(folder), baton_hadoop_conf_dir: '/opt/conf' }
     const ansible = await Ansible.create(folder, { applications: hosts }, vars)
 

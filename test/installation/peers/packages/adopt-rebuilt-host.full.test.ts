@@ -36,7 +36,7 @@ function adopt(operator: Operator): Promise<void> {
   return operator.inTurn(operator.allHosts, host => host.mustRun('baton adopt all --yes'))
 }
 
-/** Follows "Rebuild an adopted host" in deploy/maintenance.md. */
+/** Follows "Rebuild an adopted host" in deploy/manual/maintenance.md. */
 async function loseAndRebuildActiveHost(operator: Operator, deb: string): Promise<void> {
   const { pair } = operator
   const adopted = await pair.daemons()

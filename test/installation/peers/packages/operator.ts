@@ -1,4 +1,6 @@
-/** Maintains a pair as deploy/maintenance.md says, and notices a NameNode that exits unasked. */
+/**
+ * Maintains a pair as deploy/manual/maintenance.md says, and notices a NameNode that exits unasked.
+ */
 import { expect } from 'vitest'
 import type { SystemdHost } from '../../systemd/host.ts'
 import type { JavaPair } from './java-pair.ts'

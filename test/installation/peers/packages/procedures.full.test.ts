@@ -1,7 +1,7 @@
 /**
- * Follows deploy/maintenance.md, deploy/backup.md and deploy/federation.md on the adopted, secured
- * site. A caller has a ticket only where the pages say so. "Rebuild an adopted host" has its own test
- * on this site.
+ * Follows deploy/manual/maintenance.md, deploy/manual/backup.md and deploy/manual/federation.md on
+ * the adopted, secured site. A caller has a ticket only where the pages say so. "Rebuild an adopted
+ * host" has its own test on this site.
  */
 import { onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../support/paths.ts'

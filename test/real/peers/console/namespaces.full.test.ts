@@ -44,7 +44,7 @@ test('the advice gives a standby the namespace of the active NameNode after a fo
   expect((await cluster.baton('switchover', [])).exitCode).toBe(1)
 
   expect(advice).toContain('"Two namespaces" in deploy/runbook.md, in which nn1 is')
-  const runbook = readFileSync(join(ROOT, 'deploy/runbook.md'), 'utf8')
+  const runbook = readFileSync(join(ROOT, 'deploy/manual/runbook.md'), 'utf8')
   const [steps] = /^## Two namespaces$.*?^## /ms.exec(runbook)
   await cluster.nameNodes.get('nn2').stop()
   const [directory, saved] = ['data/nn2', 'saved'].map(name => join(cluster.directory, name))

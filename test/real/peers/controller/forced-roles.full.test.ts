@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { HadoopCluster } from '../../../support/hadoop-cluster.ts'
 
-// This pins a risk that deploy/failover.md calls the same as with Hadoop.
+// This pins a risk that deploy/manual/failover.md calls the same as with Hadoop.
 test("Hadoop's controller trusts its own breadcrumb, and activates a second NameNode after a change by hand", async () => {
   const teardown = new Teardown()
   onTestFinished(() => teardown.run())

@@ -7,11 +7,11 @@ const shipped = (name: string): string => readFileSync(join(ROOT, 'deploy', name
 
 /** Runs HAProxy in the foreground. The path of its configuration must follow. */
 export const HAPROXY = ['/usr/sbin/haproxy', '-db', '-f']
-export const SAMPLE = shipped('haproxy.cfg')
+export const SAMPLE = shipped('conf/haproxy.cfg')
 
 /** Returns the first code block below a heading of the manual's page. */
 export function blockOf(heading: string): string {
-  const [, section] = shipped('proxy.md').split(`## ${heading}\n`)
+  const [, section] = shipped('manual/proxy.md').split(`## ${heading}\n`)
   return section.split(/^```.*\n/m)[1]
 }
 

@@ -1,8 +1,9 @@
 /*
  * A model of the successor. It runs the real `FencingSequence` through any number of attempts, and
- * checks its four rules and the cases of two active NameNodes in `deploy/failover.md`. It relies on
- * two other models: `takeover-model.ts` shows that the old controller has no valid evidence after the
- * expiry, and `lease-model.ts` that a running controller has then frozen its NameNode.
+ * checks its four rules and the cases of two active NameNodes in `deploy/manual/failover.md`. It
+ * relies on two other models: `takeover-model.ts` shows that the old controller has no valid
+ * evidence after the expiry, and `lease-model.ts` that a running controller has then frozen its
+ * NameNode.
  *
  * A method may end at any moment. Each change of the world counts as the fault `lost`, and each late
  * answer as the fault `timeouts`. The rules read only the world, and the effects of the sequence.

@@ -211,8 +211,8 @@ export class LeaseModel {
   check(row) {
     const { w } = this.#states.valueOf(row[0])
     const isServing = w.state === 'active' && w.process === 'running'
-    // These are the cases of `deploy/failover.md`: the controller does not run, or has run for
-    // less than half the lease time since. A planned stop is no excuse unless it has warned.
+    // These are the cases of `deploy/manual/failover.md`: the controller does not run, or has run
+    // for less than half the lease time since. A planned stop is no excuse unless it has warned.
     const isAway =
       w.controller === 'stopped' ? w.hasWarned : !isRunning(w) || w.backMs > -2 * TICK_MS
     // On a host that has been cut off for a tick, the watchdog leaves no such excuse.

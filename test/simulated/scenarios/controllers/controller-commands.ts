@@ -16,8 +16,8 @@ const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
  * restarted. A command's output is the controllers' events, without durations. The controllers
  * offer leases if the scenario has the line "The controllers offer leases.". With the line "There
  * are three NameNodes.", nn3 is a second standby. With the line "The controllers have the cautious
- * settings.", they get the keys that deploy/failover.md recommends for the first weeks. The command
- * `collect` needs the line "The NameNodes have JVMs.".
+ * settings.", they get the keys that deploy/manual/failover.md recommends for the first weeks. The
+ * command `collect` needs the line "The NameNodes have JVMs.".
  */
 export async function openControllers(text) {
   const told = []

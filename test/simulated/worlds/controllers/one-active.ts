@@ -10,8 +10,8 @@ const WATCHDOG_MS = 1500
 const untilFrozenMs = old => Math.min(old.controllerBackMs + BACK_MS, old.watchedMs + WATCHDOG_MS)
 
 /**
- * The cases of deploy/failover.md, "Two active NameNodes", as far as the simulation can produce
- * them. `situation` quotes the page. `applies` gets the facts about the old NameNode (see
+ * The cases of deploy/manual/failover.md, "Two active NameNodes", as far as the simulation can
+ * produce them. `situation` quotes the page. `applies` gets the facts about the old NameNode (see
  * `#factsOf`), and `untilMs` returns the time by which it must be frozen, a standby or dead.
  */
 export const LIMITS = [

@@ -10,13 +10,13 @@ function readSection(page, heading) {
 }
 
 test('the simulation excuses two active NameNodes only in cases that the manual lists', () => {
-  const table = readSection('deploy/failover.md', '### Two active NameNodes')
+  const table = readSection('deploy/manual/failover.md', '### Two active NameNodes')
   expect(LIMITS.filter(({ situation }) => !table.includes(situation))).toEqual([])
 })
 
 test('every other exception of a checker is one of the remaining risks', () => {
   const risks =
-    readSection('deploy/failover.md', '## Remaining risks') +
+    readSection('deploy/manual/failover.md', '## Remaining risks') +
     readSection('packages/zkfc/README.md', '## Known limits')
   expect(Object.values(RISKS).filter(sentence => !risks.includes(sentence))).toEqual([])
 })

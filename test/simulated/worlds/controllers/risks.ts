@@ -1,6 +1,6 @@
 /**
  * The exceptions that the checkers make, besides the `LIMITS` of `one-active.ts`. Each quotes the
- * remaining risks of deploy/failover.md, or the rarer cases to which that section links.
+ * remaining risks of deploy/manual/failover.md, or the rarer cases to which that section links.
  * `Cluster.excuse` counts how often a run needs them.
  */
 export const RISKS = {

@@ -11,8 +11,8 @@
  *
  * The operator may also undo a change halfway, which is handled like any other change.
  *
- * The manual (deploy/maintenance.md) requires that the new servers alone are not a majority. So a
- * change begins only when every server has the history.
+ * The manual (deploy/manual/maintenance.md) requires that the new servers alone are not a majority.
+ * So a change begins only when every server has the history.
  */
 import { ZooKeeper } from '@baton/client'
 import { SESSION_TIMEOUT_MS } from './ensemble.ts'

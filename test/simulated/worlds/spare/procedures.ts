@@ -1,6 +1,7 @@
 /**
- * The procedures of deploy/maintenance.md, step by step. Each begins and ends with a healthy site, and
- * yields the name of every state in between. `needs` is what the site must have at the beginning.
+ * The procedures of deploy/manual/maintenance.md, step by step. Each begins and ends with a healthy
+ * site, and yields the name of every state in between. `needs` is what the site must have at the
+ * beginning.
  */
 import { HAServiceProtocol } from '@baton/hadoop'
 import { hostOf, membershipLines, NEW_HOSTS, plainServers, seatsOf, shuffle } from './layout.ts'

@@ -1,6 +1,6 @@
 /**
  * The rules of `baton check` for client settings that prevent a failover, lose a change or apply it twice.
- * deploy/clients.md explains how a repeated call is confirmed too early.
+ * deploy/manual/clients.md explains how a repeated call is confirmed too early.
  */
 import type { Configuration } from '@baton/hadoop'
 import { cmd, durationText } from '@baton/runtime'

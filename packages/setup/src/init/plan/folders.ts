@@ -54,7 +54,7 @@ export async function makeFolders(
       add('authorized_key', textFile(peer.authorizedKey))
     }
     if (!servers.includes(folder)) continue
-    add('zoo.cfg', textFile(zooCfg(plan, await shipped('zoo-ensemble.cfg'))))
+    add('zoo.cfg', textFile(zooCfg(plan, await shipped('conf/zoo-ensemble.cfg'))))
     add('myid', textFile(`${servers.indexOf(folder) + 1}\n`))
     if (!isKerberosOn(conf)) continue
     add('jaas.conf', textFile(jaasFile(conf, folder)))

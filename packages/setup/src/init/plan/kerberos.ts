@@ -1,4 +1,4 @@
-/** What a cluster with Kerberos needs for its new daemons, following deploy/security.md. */
+/** What a cluster with Kerberos needs for its new daemons, following deploy/manual/security.md. */
 import { isIpLiteral, type Configuration } from '@baton/hadoop'
 import type { Roles } from './layout.ts'
 import type { Problems } from './problems.ts'

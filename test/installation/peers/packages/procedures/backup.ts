@@ -1,4 +1,4 @@
-/** The procedures of deploy/backup.md. */
+/** The procedures of deploy/manual/backup.md. */
 import { expect } from 'vitest'
 import type { SystemdHost } from '../../../systemd/host.ts'
 import { untilPort } from '../java-pair.ts'

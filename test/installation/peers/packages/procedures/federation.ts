@@ -1,4 +1,7 @@
-/** The procedures of deploy/federation.md, and those of deploy/backup.md for a second nameservice. */
+/**
+ * The procedures of deploy/manual/federation.md, and those of deploy/manual/backup.md for a second
+ * nameservice.
+ */
 import { expect } from 'vitest'
 import type { SystemdHost } from '../../../systemd/host.ts'
 import { CONF, untilPort } from '../java-pair.ts'
@@ -39,7 +42,7 @@ export async function adopt({ pair, shared }: FederatedSite): Promise<void> {
   await expect.poll(() => nextStepOn(shared), SLOWLY).toMatch(/^Nothing is left to adopt/)
 }
 
-/** The file with the variables is that of "By hand" in deploy/migrate.md. */
+/** The file with the variables is that of "By hand" in deploy/manual/migrate.md. */
 async function replaceController(host: SystemdHost, name: string): Promise<void> {
   await host.mustRun(SEVERAL('sed', { logs: name }))
   await host.write(

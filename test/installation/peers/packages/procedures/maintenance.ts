@@ -1,4 +1,4 @@
-/** The adoption, and the procedures of deploy/maintenance.md. */
+/** The adoption, and the procedures of deploy/manual/maintenance.md. */
 import { expect } from 'vitest'
 import type { SystemdHost } from '../../../systemd/host.ts'
 import { NAMENODE_UNIT } from '../operator.ts'

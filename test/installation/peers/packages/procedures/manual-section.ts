@@ -14,7 +14,7 @@ export const federation = (heading: string): Section => sectionOf('federation.md
 export const backup = (heading: string): Section => sectionOf('backup.md', heading)
 
 function sectionOf(page: string, heading: string): Section {
-  const sections = readFileSync(join(ROOT, 'deploy', page), 'utf8').split(/^#+ /m)
+  const sections = readFileSync(join(ROOT, 'deploy/manual', page), 'utf8').split(/^#+ /m)
   const text = sections.find(one => one.startsWith(`${heading}\n`)) ?? ''
   const commands = [...text.matchAll(/```\w*\n([^]*?)```|`(.+?)`/g)]
     .flatMap(([, block, span]) => block?.split(BETWEEN_COMMANDS) ?? span)
