@@ -9,6 +9,7 @@ import { benchClientAgent, SOCKET_COUNTS } from './client-agent.ts'
 import { benchClient, CLIENT_FIGURES } from './client.ts'
 import { benchEnsemble, ENSEMBLE_FIGURES } from './ensemble.ts'
 import { benchFailover, FAILOVER_FIGURES } from './failover.ts'
+import { benchGrowth, GROWTH_FIGURES } from './growth/growth.ts'
 import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchLarge, LARGE_FIGURES } from './large/large.ts'
 import { benchRouters, ROUTER_SIDES } from './routers.ts'
@@ -143,6 +144,10 @@ bench('client', CLIENT_FIGURES, benchClient).description(
 
 bench('secured', SECURED_FIGURES, benchSecured).description(
   'what TLS and Kerberos cost; needs a KDC (krb5-kdc krb5-admin-server krb5-user)',
+)
+
+bench('growth', GROWTH_FIGURES, benchGrowth, 3).description(
+  'the processor time of features at a usual size and at ten times that; needs GNU time and a KDC',
 )
 
 await benches.parseAsync()
