@@ -9,6 +9,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readlinkSync, realpathSync, unlinkSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { addCopies } from './package-formats/installed-paths.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const canBuild = () => existsSync(`${root}node_modules/esbuild`)
@@ -33,6 +34,8 @@ if (canBuild()) {
   await import('./bundle.mjs')
   // Only the packed package needs type declarations, and the compiler would slow down installs.
   if (isPacking) await import('./bundle/types.mjs')
+  // npm packs files only from where they lie. `postpack.mjs` removes these copies.
+  if (isPacking) addCopies(root)
 } else {
   process.stderr.write('Baton was not built: that takes the development dependencies\n')
   // An install with --omit=dev may succeed. Packing must fail, or it would ship a stale build.

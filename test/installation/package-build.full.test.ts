@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Child, run, until } from '../support/child.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
+import { expectInstalledManual } from './installed-manual.ts'
 import { BUILD_PACKAGES } from './systemd/packages.ts'
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
@@ -25,7 +26,7 @@ testBuild('a build that is interrupted leaves no package', async () => {
   expect(readdirSync(out)).toEqual(['.part'])
 })
 
-testBuild('one format can be built without the tools for the others', async () => {
+testBuild('one format builds without the tools for the others, and has the manual', async () => {
   const tools = join(folder, 'tools')
   mkdirSync(tools)
   writeFileSync(join(tools, 'rpmbuild'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
@@ -36,4 +37,8 @@ testBuild('one format can be built without the tools for the others', async () =
   const built = await run([...build, '--format', 'deb'], { env, limitMs: 600_000 })
   expect(built.exitCode, built.text).toBe(0)
   expect(readdirSync(join(folder, 'only-deb'))).toContain(`baton-ha_${version}_amd64.deb`)
+
+  const unpacked = join(folder, 'unpacked')
+  await run(['dpkg-deb', '-x', join(folder, `only-deb/baton-ha_${version}_amd64.deb`), unpacked])
+  expectInstalledManual(join(unpacked, 'usr/lib/baton-ha'))
 })

@@ -1,9 +1,11 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { moveToInstalledPaths } from '../../packages/cli/package-formats/installed-paths.mjs'
 import { startServer } from '../../packages/cli/test/running-server.ts'
 import { run } from '../support/child.ts'
 import { ROOT, temporaryDirectory } from '../support/paths.ts'
+import { expectInstalledManual } from './installed-manual.ts'
 import { installPacked } from './packed.ts'
 
 const { path: folder, remove } = temporaryDirectory('package')
@@ -28,9 +30,16 @@ test('the npm package contains only the program, the manual, licenses and native
   ]
   expect(packed.files.filter(file => !kinds.some(kind => kind.test(file)))).toEqual([])
   expect(packed.files).toContain('deploy/systemd/baton-zkfc.service')
-  expect(packed.files).toContain('deploy/haproxy.cfg')
+  expect(packed.files).toContain('deploy/conf/haproxy.cfg')
   expect(packed.files).toContain('packages/NOTICE')
   expect(packed.bytes).toBeLessThan(4_500_000)
+})
+
+test('the system packages get the manual and the samples directly in deploy, with working links', () => {
+  const program = join(folder, 'program')
+  cpSync(join(folder, 'node_modules/baton-ha'), program, { recursive: true })
+  moveToInstalledPaths(program)
+  expectInstalledManual(program)
 })
 
 test("the library's types import no workspace package, because none is published", async () => {

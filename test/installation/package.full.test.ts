@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { canConnect, Child, freePorts, run, until } from '../support/child.ts'
 import { BATON, ROOT, temporaryDirectory } from '../support/paths.ts'
+import { expectInstalledManual } from './installed-manual.ts'
 import { installPacked, npm } from './packed.ts'
 
 const undo: (() => unknown)[] = []
@@ -35,11 +36,12 @@ export const version: number = (await zk.getData('/a', told)).stat.version
 export const code = (error: unknown) => error instanceof ZooKeeperError && error.codeName
 `
 
-test("`npm install -g git+file:` installs the program and the library's types", async () => {
+test("`npm install -g git+file:` installs the program, the manual and the library's types", async () => {
   const folder = emptyFolder()
   await npm(['npm', 'install', '-g', '--prefix', folder, `git+file://${ROOT}`], folder)
   const { stdout } = await run([join(folder, 'bin/baton'), '--version'])
   expect(stdout).toContain((await npm(['git', 'rev-parse', 'HEAD'], ROOT)).trim())
+  expectInstalledManual(join(folder, 'lib/node_modules/baton-ha'))
 
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(join(folder, 'lib/node_modules/baton-ha'), join(folder, 'node_modules/baton-ha'))
