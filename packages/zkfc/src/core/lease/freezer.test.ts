@@ -47,7 +47,7 @@ class Driven extends Freezer {
   /** Returns the time at which the freezer gives the NameNode up, if that is within a minute. */
   killedMs() {
     while (this.context.now < 70_000) {
-      this.at(this.context.now + 100).killIfJustified({})
+      this.at(this.context.now + 100).killIfJustified({ cannotContinue: this.cannotContinue })
       if (this.done.includes('kill')) return this.context.now
     }
   }

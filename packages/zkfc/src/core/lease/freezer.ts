@@ -223,10 +223,15 @@ export class Freezer {
     this.#report('thawed', cause, s.frozenMs)
   }
 
+  /** True if the frozen NameNode could never continue safely as the active one. */
+  get cannotContinue(): boolean {
+    return this.state.phase === 'frozen' && this.#whenSafe === 'never'
+  }
+
   /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
   killIfJustified(facts: KillFacts): void {
     if (this.state.phase !== 'frozen') return
-    const reason = reasonToKill({ ...facts, cannotContinue: this.#whenSafe === 'never' })
+    const reason = reasonToKill(facts)
     if (reason === undefined) return
     enterPhase(PHASES, this.state, 'killing')
     this.state.killReason = reason

@@ -51,7 +51,7 @@ describe('the watchdog', () => {
     [10_001, 'frozen'],
   ])('after 30 s, a write that can have waited since %s ms leaves it %s', (connectedMs, fate) => {
     const keeper = leased().stalls(30_000).watchdogFreezes({ connectedMs })
-    expect(keeper.hasUnsyncedEdits().fate).toBe(fate)
+    expect(keeper.hasUnsyncedEdits().epochs(5).fate).toBe(fate)
   })
 
   test.each([
@@ -62,9 +62,20 @@ describe('the watchdog', () => {
     (frozenInWriteAt, fate) => {
       const keeper = new DrivenKeeper().stalls(30_000)
       keeper.restores({ ...RECORD, frozenInWriteAt }, true, { aliveAtMs: 5000 })
-      expect(keeper.hasUnsyncedEdits().fate).toBe(fate)
+      expect(keeper.hasUnsyncedEdits().epochs(5).fate).toBe(fate)
     },
   )
+
+  test('an overdue write proves nothing while a successor may have sent the NameNode to standby', () => {
+    const overdue = () =>
+      new DrivenKeeper().stalls(30_000).restores(RECORD, true, { aliveAtMs: 0 }).hasUnsyncedEdits()
+    const replaced = () => overdue().epochs(6).until(35_000)
+    expect(replaced().fate).toBe('frozen')
+    expect(replaced().written({ ...REPLACED, stepDownZxid: OWN_ZXID + 1 }).fate).toBe('running')
+    expect(replaced().written({ ...UNKNOWN, stepDownZxid: 0 }).fate).toBe('killed')
+    // On a host that is cut off, no epochs arrive.
+    expect(overdue().until(33_000).fate).toBe('killed')
+  })
 
   test('a freeze that has crossed the end of the lease is undone, but not that of an earlier process', () => {
     expect(new DrivenKeeper().watchdogFreezes().times('continue')).toEqual([0])
