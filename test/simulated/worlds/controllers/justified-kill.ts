@@ -1,6 +1,7 @@
 import { HUNG_LIMIT_MS, JOURNAL_TIMEOUT_MS, LEASE_MS } from './cluster-conf.ts'
 import { isCollecting } from './jvm.ts'
 import { RISKS } from './risks.ts'
+import { hasLostCluster, REPAIRED_MS } from './watchdog.ts'
 
 /**
  * The longest time that an answer may be in transit to a controller. The checker therefore accepts
@@ -22,6 +23,8 @@ export class JustifiedKillChecker {
   #processes = new Map()
   /** For each NameNode, the last time at which it was a standby and its controller was running. */
   #readyMs = new Map()
+  /** For each NameNode, the first and the last moment of the latest cut of its host. */
+  #cuts = new Map()
   #breadcrumb = []
   #promisedEpoch = 0
   #isPaused = false
@@ -80,6 +83,7 @@ export class JustifiedKillChecker {
         if (seen.entry === this.#unacknowledged) this.#unacknowledged = undefined
         return
       case 'polled':
+        this.#noteCuts()
         return this.#noteSuccessors()
       case 'nameNodeSignalled':
         if (seen.signal === 'stop' && process.frozenMs === undefined)
@@ -127,6 +131,7 @@ export class JustifiedKillChecker {
     if (cluster.isUndisturbed)
       this.#violation(`${id} was frozen, although only a clock was stepped`)
     process.frozenMs = cluster.sim.now
+    process.cutOffMs = this.#presentCut(id)?.firstMs
     process.frozenWallMs = this.#wallTime(id)
     const couldAskMs = Math.max(
       process.steppedDownMs ?? -Infinity,
@@ -135,6 +140,20 @@ export class JustifiedKillChecker {
     )
     process.wasFrozenInDoubt =
       cluster.nameNodes.get(id).process.paused || process.frozenMs < couldAskMs + LEARN_MS
+  }
+
+  #noteCuts() {
+    const cluster = this.#cluster
+    const { now } = cluster.sim
+    for (const id of cluster.nodes) {
+      if (hasLostCluster(cluster, id, other => cluster.isCutOff(id, other)))
+        this.#cuts.set(id, { firstMs: this.#presentCut(id)?.firstMs ?? now, lastMs: now })
+    }
+  }
+
+  #presentCut(id) {
+    const cut = this.#cuts.get(id)
+    return this.#cluster.sim.now - cut?.lastMs < REPAIRED_MS ? cut : undefined
   }
 
   #noteSuccessors() {
@@ -185,15 +204,18 @@ export class JustifiedKillChecker {
     return isInDoubt && this.#cluster.excuse(RISKS.unrecordedStepDown)
   }
 
-  /** A write may have waited since the last confirmation, which was a lease time before the freeze. */
-  #hasWriteTimedOut(id, { mayBeActive, frozenMs, frozenWallMs }) {
+  /**
+   * A write may have waited since the last confirmation, which was a lease time before the freeze.
+   * If the freeze came later, as the watchdog's does, it has waited since the host was cut off.
+   */
+  #hasWriteTimedOut(id, { mayBeActive, frozenMs, frozenWallMs, cutOffMs }) {
     const { sim, sockets, controllers, options } = this.#cluster
     // A controller learns of a waiting write from the sockets, or from the NameNode's web port.
     const showsWrite =
       sockets !== undefined || (options.hasJvms && this.#unacknowledged !== undefined)
     if (!mayBeActive || !showsWrite || frozenMs === undefined) return false
     const leastMs = JOURNAL_TIMEOUT_MS - LEASE_MS
-    if (sim.now - frozenMs >= leastMs) return true
+    if (sim.now - frozenMs >= leastMs || sim.now - cutOffMs >= JOURNAL_TIMEOUT_MS) return true
     const wasRestarted = controllers.get(id).process.startedAtMs > frozenMs
     const seemsOver = this.#wallTime(id) - frozenWallMs >= leastMs
     return wasRestarted && seemsOver && this.#cluster.excuse(RISKS.earlyWriteTimeout)

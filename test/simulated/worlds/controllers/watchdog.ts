@@ -39,7 +39,7 @@ export function hasLostCluster({ nodes }, id, isLost) {
 /** The watchdog of a dead controller ends within this time after the next one has started. */
 const ENDS_MS = 1500
 /** A network that has just been repaired may still look silent for this long. */
-const REPAIRED_MS = 1000
+export const REPAIRED_MS = 1000
 
 /**
  * Checks that a watchdog only freezes, never does so on a connected host, and does not stay beside

@@ -22,6 +22,12 @@ export class Surveys {
     this.#planned.set(purpose, { wanted, dueMs: this.#context.now + afterMs })
   }
 
+  /** Starts the planned survey of that purpose now, unless it runs already. */
+  hurry(purpose: Purpose): void {
+    const plan = this.#planned.get(purpose)
+    if (plan !== undefined && plan.dueMs < Infinity) plan.dueMs = this.#context.now
+  }
+
   onSurveyed({ purpose }: Surveyed): void {
     this.#planned.delete(purpose)
   }
