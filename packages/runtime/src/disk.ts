@@ -114,6 +114,31 @@ export class DiskError extends Error {
     this.code = code
     this.path = path
   }
+
+  /** The cause, for a message that already names the file. */
+  get reason(): string {
+    return this.code
+  }
+}
+
+class FileTooLargeError extends DiskError {
+  readonly #limit: string
+
+  constructor(path: string, bytesMax: number) {
+    const limit = sizeText(bytesMax)
+    super('EFBIG', path, `${path} is larger than the limit of ${limit}`)
+    this.#limit = limit
+  }
+
+  override get reason(): string {
+    return `it is larger than the limit of ${this.#limit}`
+  }
+}
+
+/** Writes a size in the largest unit that keeps it exact. */
+function sizeText(bytes: number): string {
+  if (bytes % 1024 ** 2 === 0) return `${bytes / 1024 ** 2} MiB`
+  return bytes % 1024 === 0 ? `${bytes / 1024} KiB` : `${bytes} bytes`
 }
 
 /** Opens a file, passes it to `use`, and closes it afterwards even if `use` fails. */
@@ -137,8 +162,8 @@ export function unlessMissing(error: unknown): undefined {
 }
 
 /**
- * Reads a whole file. Returns undefined if the file does not exist. Rejects with the error code
- * `EFBIG` if the file is larger than `bytesMax`.
+ * Reads a whole file. Returns undefined if the file does not exist. A file that is larger than
+ * `bytesMax` is not opened: the error has the code `EFBIG`, and names the limit.
  */
 export async function readFile(
   disk: Disk,
@@ -147,7 +172,7 @@ export async function readFile(
 ): Promise<Uint8Array | undefined> {
   const found = await disk.stat(path)
   if (found === undefined) return undefined
-  if (found.size > bytesMax) throw new DiskError('EFBIG', path, `${path} is larger than expected`)
+  if (found.size > bytesMax) throw new FileTooLargeError(path, bytesMax)
   return withFile(disk, path, 'read', file => file.read(0, found.size))
 }
 

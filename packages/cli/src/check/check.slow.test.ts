@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readFileSync,
   rmSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -635,4 +636,23 @@ test.each([
   for (const id of hosts) edit(`${id}/hdfs-site.xml`, '</configuration>', `${added.join('')}$&`)
   const warning = { key, rule: 'health-backoff', severity: 'warning' }
   expect((await check()).findings).toMatchObject(Array(count).fill(warning))
+})
+
+test.each([
+  ['nn1/hdfs-site.xml', '8 MiB'],
+  ['zk1/zoo.cfg', '1 MiB'],
+  ['zk1/java.env', '1 MiB'],
+  ['zk1/myid', '1 KiB'],
+])('baton check refuses a %s of 10 GB, and names the limit of %s', async (name, limit) => {
+  const path = join(root, name)
+  writeFileSync(path, '')
+  truncateSync(path, 10e9)
+  const { rc, findings } = await check()
+  expect(rc).toBe(2)
+  expect(findings).toContainEqual(
+    expect.objectContaining({
+      files: expect.arrayContaining([path]),
+      why: expect.stringContaining(`is larger than the limit of ${limit}`),
+    }),
+  )
 })

@@ -154,12 +154,14 @@ async function readServers(draft: Draft, locations: readonly NamedPath[]): Promi
       const isKnown = error instanceof ConfigError || error instanceof DiskError
       if (!isKnown) throw error
       const details: ConfigError['details'] =
-        error instanceof ConfigError ? error.details : [{ text: `cannot be read: ${error.code}` }]
+        error instanceof ConfigError ? error.details : [{ text: `cannot be read: ${error.reason}` }]
+      // The file that is too large may be one beside zoo.cfg, such as java.env.
+      const file = error instanceof DiskError && error.code === 'EFBIG' ? error.path : path
       for (const { key = '', text: why } of details) {
         draft.problems.push({
           severity: 'error',
           key,
-          files: [path],
+          files: [file],
           why,
           remedy: 'correct the file',
         })
@@ -226,7 +228,7 @@ async function readMyId(
     return { id, refusals: [] }
   } catch (error) {
     // Often only the server's user may read that directory.
-    if (error instanceof DiskError) return undefined
+    if (error instanceof DiskError && error.code !== 'EFBIG') return undefined
     const common = { daemon: SERVER.name, files: [file, config.file] }
     return { id, refusals: listProblems(error).map(({ key, why }) => ({ ...common, key, why })) }
   }

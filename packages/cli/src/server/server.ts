@@ -93,7 +93,9 @@ async function runOne(
   // wait for the others.
   io.reportReady()
   if (given.untilStdinEnds) {
-    void inputEnded(io).then(() => stop({}, 'standard input ended: stopping'))
+    void inputEnded(io)
+      .then(() => 'standard input ended', messageOf)
+      .then(cause => stop({}, `${cause}: stopping`))
   }
   const { error } = await server.whenEnded()
   stopHeapWatch()
@@ -149,8 +151,6 @@ async function serveMetrics(
 
 /** Waits until standard input ends, which also happens if the parent process is killed. */
 async function inputEnded(io: CliIo): Promise<void> {
-  // Read and discard all lines of standard input. A line of more than a megabyte also ends this
-  // loop, because `readLine` treats it as the end of the input.
   while ((await io.readLine()) !== undefined);
 }
 

@@ -66,7 +66,7 @@ async function findInProvider(
         error instanceof WrongPasswordError ? `${error.message}: ${advice}` : error.message,
       )
     }
-    if (error instanceof DiskError) throw refuse(`the file cannot be read (${error.code})`)
+    if (error instanceof DiskError) throw refuse(`the file cannot be read (${error.reason})`)
     throw error
   }
 }

@@ -28,7 +28,7 @@ export async function resolveIndirection(
     content = await readFile(disk, path, INDIRECT_BYTES_MAX)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
-    throw refuse(`could not be read (${error.code})`, error.code)
+    throw refuse(`could not be read (${error.reason})`, error.code)
   }
   if (content === undefined) throw refuse('does not exist')
   try {

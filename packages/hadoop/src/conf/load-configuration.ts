@@ -346,7 +346,7 @@ function describeReadError(path: string, error: unknown): ConfigurationProblem {
       ? problemOfFile(path, why)
       : problemOfFile(path, `line ${error.line}: ${why}`, ',')
   }
-  if (error instanceof DiskError) return problemOfFile(path, `could not be read: ${error.code}`)
+  if (error instanceof DiskError) return problemOfFile(path, `could not be read: ${error.reason}`)
   throw error
 }
 

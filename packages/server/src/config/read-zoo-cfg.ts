@@ -107,7 +107,7 @@ async function readFlagFiles(
       if (text !== undefined && !isForeign) scripts.set(name, text)
     } catch (error) {
       if (!(error instanceof DiskError) || name !== DEBIAN_FILE) throw error
-      skipped.push(`${path} cannot be read (${error.code}), so any JVM flags in it do not apply`)
+      skipped.push(`${path} cannot be read (${error.reason}), so any JVM flags in it do not apply`)
     }
   }
   return { scripts, skipped }

@@ -60,8 +60,10 @@ export async function readChecks(
   const path = value.slice(1).trim()
   const options = { timeoutMs: READ_LIMIT_MS, env: FALLBACK_ENVIRONMENT, signal }
   const { exitCode, timedOut, stdout } = await exec.run(['cat', '--', path], options)
-  const isWhole = exitCode === 0 && !timedOut && stdout.length < TEXT_LENGTH_MAX
-  return isWhole ? succeed(stdout) : fail(`the file ${path} cannot be read, or is too long`)
+  if (stdout.length >= TEXT_LENGTH_MAX) {
+    return fail(`the file ${path} is too long: the limit is ${TEXT_LENGTH_MAX - 1} characters`)
+  }
+  return exitCode === 0 && !timedOut ? succeed(stdout) : fail(`the file ${path} cannot be read`)
 }
 
 /**

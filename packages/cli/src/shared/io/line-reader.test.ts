@@ -12,11 +12,9 @@ test('the line reader returns the same lines no matter how its input is split in
   expect(lines).toEqual(['eins', 'zwöi', '', 'drei', undefined, undefined])
 })
 
-test('the line reader stops reading at its length limit if the input never has a line break', async () => {
+test('the line reader refuses a line above its limit, and does not wait for the end of that line', async () => {
   async function* endless(): AsyncGenerator<string> {
     for (;;) yield 'x'.repeat(100_000)
   }
-  const read = lineReader(endless)
-  expect((await read())?.length).toBeLessThan(2_000_000)
-  expect(await read()).toBeUndefined()
+  await expect(lineReader(endless)()).rejects.toThrow('longer than the limit of 1048576 characters')
 })

@@ -1,12 +1,11 @@
-/**
- * The maximum length of an input line. If a line is longer, the reader stops and reports the end of
- * the input.
- */
+import { UnusableArgument } from '@baton/runtime/command-errors'
+
 const LINE_LENGTH_MAX = 1_048_576
 
 /**
  * Returns a function that reads one line per call, and returns undefined at the end of the stream.
- * The last line does not need a line break.
+ * The last line does not need a line break. A line above the limit is refused with
+ * `UnusableArgument`, because a part of a command must never run.
  */
 export function lineReader(
   open: () => AsyncIterable<Uint8Array | string>,
@@ -17,15 +16,19 @@ export function lineReader(
   let ended = false
   return async () => {
     chunks ??= open()[Symbol.asyncIterator]()
-    while (!ended && !text.includes('\n')) {
+    while (!ended && !text.includes('\n') && text.length <= LINE_LENGTH_MAX) {
       const { value, done } = await chunks.next()
       if (done === true) ended = true
       else text += typeof value === 'string' ? value : decoder.decode(value, { stream: true })
-      if (text.length > LINE_LENGTH_MAX) ended = true
     }
     const end = text.indexOf('\n')
     if (end < 0 && text === '') return undefined
     const line = end < 0 ? text : text.slice(0, end)
+    if (line.length > LINE_LENGTH_MAX) {
+      throw new UnusableArgument(
+        `a line of the input is longer than the limit of ${LINE_LENGTH_MAX} characters`,
+      )
+    }
     text = end < 0 ? '' : text.slice(end + 1)
     return line.endsWith('\r') ? line.slice(0, -1) : line
   }

@@ -124,7 +124,7 @@ describe('opening the epoch files', () => {
 
   test('an epoch file that is far larger than an epoch number needs is refused', async () => {
     const disk = diskWith({ acceptedEpoch: '1'.repeat(100), currentEpoch: '1' })
-    await expect(open(disk, 1)).rejects.toThrow(/larger than expected/)
+    await expect(open(disk, 1)).rejects.toThrow(/larger than the limit of \d+ /)
   })
 })
 
