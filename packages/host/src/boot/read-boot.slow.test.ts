@@ -118,6 +118,20 @@ test.each([
   expectBoot(host, { starts: 'no', why, rules: ['fails-at-boot'] }),
 )
 
+test('baton check examines a stopped unit beside a running one of its kind, unless it is disabled', async () => {
+  const second = 'baton-namenode-logs.service'
+  const host = state => ({
+    files: nameNode({
+      [`etc/systemd/system/${second}`]: unit('ExecStart=ROOT/gone/hdfs namenode'),
+    }),
+    units: { [NAME_NODE]: { MainPID: 7 }, [second]: state },
+    processes: inUnit,
+  })
+  const starts = async state => (await checkBootedHost(host(state))).boot.map(one => one.starts)
+  expect(await starts({})).toEqual(['yes', 'no'])
+  expect(await starts(DISABLED)).toEqual(['yes'])
+})
+
 test.each([
   [
     'it runs in a disabled unit',

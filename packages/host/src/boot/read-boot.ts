@@ -8,7 +8,7 @@ import { localIdentity } from '@baton/hadoop'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { hasSystemd } from '../units/systemd.ts'
 import { RECORD_DIRECTORY } from '../daemons/adoption-records.ts'
-import { unitsFor } from '../daemons/starter.ts'
+import { copiedUnitsFor, unitsFor } from '../daemons/starter.ts'
 import { findDaemons, type Daemon } from '../daemons/daemons.ts'
 import type { HostIo } from '../access/host-io.ts'
 import { CannotFollow, UnitFiles } from '../units/unit-files.ts'
@@ -73,7 +73,12 @@ async function examineKind(site: Site, kind: BootDaemon): Promise<readonly BootF
         await examineUnit(site, { kind, daemon }, await candidateOf(site, unit)),
       ]),
     )
-    return (await Promise.all(all)).flat()
+    const runningNames = inUnits.map(([, unit]) => unit)
+    const stopped = orUnknown({ daemon: kind }, async () => {
+      const { enabled } = await findUnits(site, kind, runningNames)
+      return examineStopped(site, kind, enabled)
+    })
+    return (await Promise.all([...all, stopped])).flat()
   }
   const [daemon] = running
   if (daemon?.starter.by === 'manager') throw new CannotFollow(`${daemon.starter.name} runs it`)
@@ -83,6 +88,14 @@ async function examineKind(site: Site, kind: BootDaemon): Promise<readonly BootF
       'it runs outside a unit, as after a start by hand, and no enabled unit was found for it',
     )
   }
+  return examineStopped(site, kind, units)
+}
+
+function examineStopped(
+  site: Site,
+  kind: BootDaemon,
+  units: readonly Candidate[],
+): Promise<readonly BootFacts[]> {
   return Promise.all(units.map(unit => examineUnit(site, { kind, daemon: undefined }, unit)))
 }
 
@@ -91,25 +104,39 @@ async function candidateOf({ host }: Site, name: string): Promise<Candidate> {
   return { unit, enablement: await enablementOf(host, unit) }
 }
 
+/** Finds the installed units of a kind. The `enabled` ones start at a boot, or may do so. */
+async function findUnits(
+  site: Site,
+  kind: BootDaemon,
+  except: readonly string[] = [],
+): Promise<{ readonly all: readonly Candidate[]; readonly enabled: readonly Candidate[] }> {
+  const installed = [
+    ...(await unitsFor(site.host, kind)),
+    ...(await copiedUnitsFor(site.host, kind)),
+  ]
+  // The old unit of an adopted daemon only starts the new one.
+  const own = installed.filter(
+    ({ name, program }) => program !== '/bin/true' && !except.includes(name),
+  )
+  const all = await Promise.all(own.map(({ name }) => candidateOf(site, name)))
+  const enabled = all.filter(
+    ({ enablement }, at) =>
+      enablement.is === 'started' || (enablement.is === 'unknown' && own[at]?.isEnabled),
+  )
+  return { all, enabled }
+}
+
 /** Chooses the units of a daemon that runs in none of them now. */
 async function chooseUnits(site: Site, kind: BootDaemon): Promise<readonly Candidate[]> {
   const { host } = site
-  const installed = await unitsFor(host, kind)
-  // The old unit of an adopted daemon only starts the new one.
-  const own = installed.filter(({ program }) => program !== '/bin/true')
-  const all = await Promise.all(own.map(({ name }) => candidateOf(site, name)))
-  const started = all.filter(({ enablement }) => enablement.is === 'started')
-  if (!(await host.stat(`${RECORD_DIRECTORY}/${kind}.json`))) {
-    const isEnabled = ({ unit }: Candidate) =>
-      own.some(one => one.name === unit.name && one.isEnabled)
-    return all.filter(
-      one => started.includes(one) || (one.enablement.is === 'unknown' && isEnabled(one)),
-    )
-  }
+  const { all, enabled } = await findUnits(site, kind)
+  if (!(await host.stat(`${RECORD_DIRECTORY}/${kind}.json`))) return enabled
   const recorded = (await host.read(`${RECORD_DIRECTORY}/${kind}.unit`))?.trim()
   const adopted = all.filter(({ unit }) => unit.name === (recorded ?? `baton-${kind}.service`))
-  if (adopted.length > 0) return adopted
+  const copies = enabled.filter(({ unit }) => unit.name.startsWith(`baton-${kind}-`))
+  if (adopted.length > 0) return [...new Set([...adopted, ...copies])]
   if (recorded !== undefined) return [await candidateOf(site, recorded)]
+  const started = all.filter(({ enablement }) => enablement.is === 'started')
   return started.length > 0 ? started : all
 }
 

@@ -46,6 +46,15 @@ export async function unitsFor(host: HostReader, kind: DaemonKind): Promise<read
   return [...new Map(units.filter(one => one.isLoaded).map(one => [one.name, one])).values()]
 }
 
+/** In a federation, each further nameservice has a copy of Baton's unit, such as `baton-zkfc-logs`. */
+export async function copiedUnitsFor(host: HostReader, kind: DaemonKind): Promise<readonly Unit[]> {
+  const names = (await listServices(host)).filter(
+    name => name.startsWith(`baton-${kind}-`) && !isNamedAfter(kind, name),
+  )
+  const units = await Promise.all(names.map(name => unitOf(host, name)))
+  return units.filter(one => one.isLoaded)
+}
+
 export async function maskedUnitsFor(
   host: HostReader,
   kind: DaemonKind,
