@@ -17,10 +17,9 @@ function table(settings: readonly Setting[], columns: Record<string, (one: Setti
 
 const key = (one: Setting) => `\`${one.key}\``
 const usual = (one: Setting) => (one.default ? `\`${one.default}\`` : 'unset')
-const since = (one: Setting) => one.since
 const reason = (one: Setting) => one.reason ?? ''
-const OWN = { key, unit: (one: Setting) => one.unit, default: usual, since, meaning: reason }
-const FOREIGN = { key, default: usual, since, 'in Baton': reason }
+const OWN = { key, unit: (one: Setting) => one.unit, default: usual, meaning: reason }
+const FOREIGN = { key, default: usual, 'in Baton': reason }
 
 const PARTS = {
   site: table(SITE_SETTINGS, OWN),

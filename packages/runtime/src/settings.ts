@@ -27,8 +27,6 @@ export interface Setting<T = unknown> {
   readonly default: string | undefined
   /** Describes the allowed values for the manual. */
   readonly unit: string
-  /** The first release of Baton that reads this key. */
-  readonly since: string
   /**
    * The manual's text, in Markdown. Each of Baton's own keys says what it does. A key of Hadoop or
    * ZooKeeper has a text only if Baton treats it differently.
@@ -38,7 +36,7 @@ export interface Setting<T = unknown> {
   readonly fileOnly: boolean
 }
 
-type More = Partial<Pick<Setting, 'unit' | 'since' | 'reason' | 'fileOnly'>>
+type More = Partial<Pick<Setting, 'unit' | 'reason' | 'fileOnly'>>
 
 export function row<T>(
   key: string,
@@ -58,9 +56,9 @@ export function row(
   usual?: string | number | boolean,
   more: More = {},
 ): Setting {
-  const { unit = type.unit, since = '0.1', reason, fileOnly = false } = more
+  const { unit = type.unit, reason, fileOnly = false } = more
   const text = usual === undefined ? undefined : String(usual)
-  return { key, type, default: text, unit, since, reason, fileOnly }
+  return { key, type, default: text, unit, reason, fileOnly }
 }
 
 /** Returns a key of Hadoop or ZooKeeper with the manual's note on how Baton treats it. */
@@ -73,7 +71,7 @@ export type Settings = Readonly<Record<string, Setting>>
 
 /**
  * Returns a copy of the table of settings `rows`, in which every setting also has the attributes in
- * `more`, such as `since`.
+ * `more`, such as `fileOnly`.
  */
 export function each<Rows extends Settings>(more: More, rows: Rows): Rows {
   const all = Object.entries(rows).map(([name, one]) => [name, { ...one, ...more }])

@@ -23,13 +23,11 @@ export const LOG_LEVEL = row(
 
 export const NOTIFY = row('baton.zkfc.notify', text, undefined, {
   unit: 'text',
-  since: '0.2',
   reason: 'Where notifications go: a shell command, an HTTP(S) URL, or `@FILE` that holds either',
 })
 
 export const ABANDONED_JOURNALS = row('baton.journalnode.abandoned-journals', text, undefined, {
   unit: 'text',
-  since: '0.9',
   reason:
     'The ids of journals that no NameNode uses any more, with commas. They do not keep `ok-to-stop`, `adopt` or `fence test` from stopping a JournalNode',
 })
@@ -37,12 +35,10 @@ export const ABANDONED_JOURNALS = row('baton.journalnode.abandoned-journals', te
 export const CLIENT_AGENT_KEYS = {
   agentKeytab: row('baton.client-agent.keytab.file', text, undefined, {
     unit: 'path',
-    since: '0.4',
     reason: 'With Kerberos, the keytab of `baton client-agent`',
   }),
   agentPrincipal: row('baton.client-agent.kerberos.principal', text, undefined, {
     unit: 'text',
-    since: '0.4',
     reason: 'The principal in that keytab, such as `baton/_HOST@REALM`. It needs no rights in HDFS',
   }),
 }

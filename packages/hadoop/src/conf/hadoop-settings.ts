@@ -10,10 +10,10 @@ import { CORE, HDFS } from './gen/hadoop-tables.ts'
 import { localPath } from './local-path.ts'
 import { parseDurationMs } from './value-parsers.ts'
 
-function hadoop<T>(key: string, type: ValueType<T>, since = '0.1'): Setting<T> {
+function hadoop<T>(key: string, type: ValueType<T>): Setting<T> {
   const usual = hadoopDefault(key)
   assert(usual !== undefined, `the Hadoop setting ${key} must have a default value`)
-  return row(key, type, usual, { since })
+  return row(key, type, usual)
 }
 
 /** A local file or directory, written as a path or as a `file:` URI. */
@@ -99,32 +99,32 @@ export const CONTROLLER_KEYS = {
 /** The keys that decide when a NameNode counts a DataNode as stale. */
 export const DATANODE_KEYS = {
   staleIntervalMs: noted(
-    hadoop('dfs.namenode.stale.datanode.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms'), '0.2'),
+    hadoop('dfs.namenode.stale.datanode.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms')),
     'After this time and three missed heartbeats, a DataNode no longer counts as reaching a NameNode',
   ),
-  heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds, '0.2'),
+  heartbeatIntervalMs: hadoop('dfs.heartbeat.interval', seconds),
 }
 
 export const OBSERVER_KEYS = {
-  startsAsObserver: hadoop('dfs.namenode.observer.enabled', lenientFlag, '0.10'),
+  startsAsObserver: hadoop('dfs.namenode.observer.enabled', lenientFlag),
 }
 
 /** The keys that only the reference NameNode reads. */
 export const STAND_IN_KEYS = {
-  dataNodesMin: hadoop('dfs.namenode.safemode.min.datanodes', whole(), '0.2'),
+  dataNodesMin: hadoop('dfs.namenode.safemode.min.datanodes', whole()),
   tailPeriodMs: noted(
-    hadoop('dfs.ha.tail-edits.period', seconds, '0.2'),
+    hadoop('dfs.ha.tail-edits.period', seconds),
     'If unset, `baton reference-namenode` reads new edits every 500 ms',
   ),
 }
 
 export const COMMON_KEYS = {
   checkpointPeriodMs: noted(
-    hadoop('dfs.namenode.checkpoint.period', seconds, '0.3'),
+    hadoop('dfs.namenode.checkpoint.period', seconds),
     'A checkpoint is overdue after three periods',
   ),
   isEditLogAsync: noted(
-    hadoop('dfs.namenode.edits.asynclogging', lenientFlag, '0.6'),
+    hadoop('dfs.namenode.edits.asynclogging', lenientFlag),
     'With `false`, a slow sync counts as a stall only once it occupies all handlers',
   ),
   /**
@@ -135,16 +135,16 @@ export const COMMON_KEYS = {
   isAutomatic: hadoop('dfs.ha.automatic-failover.enabled', lenientFlag),
   /** If true, each host name in a list of JournalNodes is expanded to all hosts it resolves to. */
   resolvesJournalNodes: noted(
-    hadoop('dfs.namenode.edits.qjournals.resolution-enabled', lenientFlag, '0.2'),
+    hadoop('dfs.namenode.edits.qjournals.resolution-enabled', lenientFlag),
     "A name that does not resolve at the controller's start prevents the lease until a restart. A" +
       ' JournalNode whose address has changed behind that name does not count as healthy for a roll',
   ),
   /** How often JournalNodes sync with each other. The value matters only if syncing is enabled. */
   syncIntervalMs: hadoop('dfs.journalnode.sync.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms')),
-  needsClientCertificate: hadoop('dfs.client.https.need-auth', lenientFlag, '0.2'),
+  needsClientCertificate: hadoop('dfs.client.https.need-auth', lenientFlag),
   /** If true, a client with Kerberos lets the kernel choose the source address of its connections. */
-  bindsWildcard: hadoop('ipc.client.bind.wildcard.addr', lenientFlag, '0.4'),
-  takesClearPasswords: hadoop('hadoop.security.credential.clear-text-fallback', lenientFlag, '0.2'),
+  bindsWildcard: hadoop('ipc.client.bind.wildcard.addr', lenientFlag),
+  takesClearPasswords: hadoop('hadoop.security.credential.clear-text-fallback', lenientFlag),
 }
 
 /** The type of a setting in whole seconds, of which the code receives milliseconds. */
@@ -156,32 +156,26 @@ function wholeSeconds(min: number): ValueType<number> {
 /** The keys for looking up the groups of a user. */
 export const GROUP_KEYS = {
   cacheMs: noted(
-    hadoop('hadoop.security.groups.cache.secs', wholeSeconds(1), '0.12'),
+    hadoop('hadoop.security.groups.cache.secs', wholeSeconds(1)),
     'While the user directory fails or is slow, an answer is used for ten times as long',
   ),
   negativeCacheMs: hadoop(
     'hadoop.security.groups.negative-cache.secs',
     wholeSeconds(Number.MIN_SAFE_INTEGER),
-    '0.12',
   ),
   reloadsInBackground: noted(
-    hadoop('hadoop.security.groups.cache.background.reload', lenientFlag, '0.12'),
+    hadoop('hadoop.security.groups.cache.background.reload', lenientFlag),
     'With `false`, a caller with a previous answer waits for at most 1 s',
   ),
   warnAfterMs: hadoop(
     'hadoop.security.groups.cache.warn.after.ms',
     whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, 'ms'),
-    '0.12',
   ),
   timeoutMs: noted(
-    hadoop(
-      'hadoop.security.groups.shell.command.timeout',
-      { unit: 'ms', read: parseDurationMs },
-      '0.12',
-    ),
+    hadoop('hadoop.security.groups.shell.command.timeout', { unit: 'ms', read: parseDurationMs }),
     '0: 60 s',
   ),
-  overrides: hadoop('hadoop.user.group.static.mapping.overrides', text, '0.12'),
+  overrides: hadoop('hadoop.user.group.static.mapping.overrides', text),
 }
 
 /** The keys that `haadmin` reads. As in Hadoop, its timeouts can be 0, which means no limit. */
@@ -245,15 +239,15 @@ export const JOURNALNODE_KEYS = {
   rpcBindHost: row('dfs.journalnode.rpc-bind-host', text),
   http: hadoop('dfs.journalnode.http-address', address(8480)),
   httpBindHost: row('dfs.journalnode.http-bind-host', text),
-  https: hadoop('dfs.journalnode.https-address', address(8481), '0.2'),
-  httpsBindHost: row('dfs.journalnode.https-bind-host', text, undefined, { since: '0.2' }),
+  https: hadoop('dfs.journalnode.https-address', address(8481)),
+  httpsBindHost: row('dfs.journalnode.https-bind-host', text),
   editsDirectory: noted(
     hadoop('dfs.journalnode.edits.dir', path),
     'Set it. While it is unset, the JournalNode opens an existing journal, but creates no new one',
   ),
   /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: noted(
-    hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
+    hadoop('dfs.journalnode.edits.dir.perm', permissions),
     'It applies only to new directories and, less the umask, to new files',
   ),
   /**
@@ -272,7 +266,7 @@ export const JOURNALNODE_KEYS = {
    * JournalNodes. Baton's default is true, and Java's is false (HDFS-16690).
    */
   isRestored: noted(
-    row('dfs.journalnode.enable.sync.format', lenientFlag, true, { since: '0.2' }),
+    row('dfs.journalnode.enable.sync.format', lenientFlag, true),
     "Hadoop's default is `false`. Restoring a lost disk also needs `dfs.journalnode.enable.sync`",
   ),
   /**
@@ -288,7 +282,7 @@ export const JOURNALNODE_KEYS = {
     hadoop('dfs.edit.log.transfer.bandwidthPerSec', byteRate),
     'With 0, a JournalNode copies missed edits at the full speed of the network',
   ),
-  idleTimeoutMs: hadoop('hadoop.http.idle_timeout.ms', ms(1), '0.2'),
+  idleTimeoutMs: hadoop('hadoop.http.idle_timeout.ms', ms(1)),
 }
 
 /**
@@ -322,7 +316,7 @@ const SECURITY = [
   'dfs.http.policy',
   'dfs.https.server.keystore.resource',
   'hadoop.security.authorization',
-].map(key => hadoop(key, text, '0.2'))
+].map(key => hadoop(key, text))
 
 const SECURITY_WITHOUT_DEFAULT = [
   'hadoop.security.credential.provider.path',
@@ -345,7 +339,7 @@ const SECURITY_WITHOUT_DEFAULT = [
   'ssl.server.keystore.password',
   'ssl.server.truststore.location',
   'ssl.server.truststore.password',
-].map(key => row(key, text, undefined, { since: '0.2' }))
+].map(key => row(key, text))
 
 /**
  * All keys that other modules read by their string name, such as `conf.get('hadoop.tmp.dir')`,
@@ -357,15 +351,12 @@ export const NAMED_SETTINGS: readonly Setting[] = [
   ...SECURITY,
   ...SECURITY_WITHOUT_DEFAULT,
   noted(
-    row('hadoop.security.sensitive-config-keys', text, undefined, { since: '0.2' }),
+    row('hadoop.security.sensitive-config-keys', text),
     'It names more keys that are neither shown nor passed to a fencing script',
   ),
-  noted(
-    row('hadoop.ssl.enabled.protocols', text, undefined, { since: '0.2' }),
-    "Hadoop's default, `TLSv1.2`, also allows 1.3",
-  ),
-  hadoop('hadoop.ssl.require.client.cert', text, '0.4'),
-  row('dfs.namenode.rpc-address.auxiliary-ports', text, undefined, { since: '0.4' }),
+  noted(row('hadoop.ssl.enabled.protocols', text), "Hadoop's default, `TLSv1.2`, also allows 1.3"),
+  hadoop('hadoop.ssl.require.client.cert', text),
+  row('dfs.namenode.rpc-address.auxiliary-ports', text),
 ]
 
 const GROUPS: readonly Settings[] = [

@@ -86,7 +86,7 @@ export const SERVER_KEYS = {
     },
   ),
   ...each(
-    { fileOnly: true, since: '0.2' },
+    { fileOnly: true },
     {
       /** The file with the `server.N` lines, if they are not in zoo.cfg. */
       dynamicConfigFile: row('dynamicConfigFile', text),
@@ -105,9 +105,9 @@ export const SERVER_KEYS = {
     },
   ),
   /** Whether the server creates missing data directories. */
-  dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
+  dataDirAutocreate: row('datadir.autocreate', booleanProperty, true),
   /** Whether the kernel probes idle connections of clients (SO_KEEPALIVE). */
-  clientTcpKeepAlive: row('clientTcpKeepAlive', booleanProperty, false, { since: '0.4' }),
+  clientTcpKeepAlive: row('clientTcpKeepAlive', booleanProperty, false),
   /** The limit of connections from all clients together. 0 means no limit. */
   maxCnxns: row('maxCnxns', intProperty(), 0),
   /**
@@ -139,103 +139,91 @@ export const SERVER_KEYS = {
   fsync: noted(row('forceSync', forceSync, 'yes'), '`no` is ignored: every server syncs its log'),
   extendedTypesEnabled: row('extendedTypesEnabled', booleanProperty, false),
   skipAcl: row('skipACL', yesOrNo('no'), 'no'),
-  snapshotCompression: row('snapshot.compression.method', compression, 'none', { since: '0.2' }),
+  snapshotCompression: row('snapshot.compression.method', compression, 'none'),
   trustEmptySnapshot: row('snapshot.trust.empty', booleanProperty, false),
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: noted(
-    row('digest.enabled', booleanProperty, true, { since: '0.2' }),
+    row('digest.enabled', booleanProperty, true),
     "Followers compare their tree with the leader's every minute. If it differs, they keep a copy of their files, and fetch the leader's",
   ),
-  auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
+  auditEnabled: row('audit.enable', booleanProperty, false),
   auditLogFile: row('baton.server.auditLogFile', text, '', {
     unit: 'file',
-    since: '0.2',
     reason: "The audit log, in ZooKeeper's format. Unset: the server's own log",
   }),
   /** Whether writes that exceed a hard quota are refused. */
-  enforceQuota: row('enforceQuota', booleanProperty, false, { since: '0.2' }),
+  enforceQuota: row('enforceQuota', booleanProperty, false),
   /** The credentials of the super user, as `user:base64(hash)`. */
   superDigest: row('DigestAuthenticationProvider.superDigest', text),
   fourLetterWords: row('4lw.commands.whitelist', text, 'srvr'),
-  ...each(
-    { since: '0.2' },
-    {
-      adminEnabled: row('admin.enableServer', exactFlag('false'), true),
-      adminHost: noted(
-        row('admin.serverAddress', text, '127.0.0.1'),
-        "ZooKeeper's default is every interface",
-      ),
-      adminPort: row('admin.serverPort', orDefault(intProperty(0, 65_535)), 8080),
-      /** The URL prefix of the AdminServer's commands. */
-      adminUrl: row('admin.commandURL', text, '/commands'),
-      adminIdleTimeoutMs: row('admin.idleTimeout', msProperty(), 30_000),
-      /** The interval that limits how often `snapshot` and `restore` may run. */
-      adminRateLimitMs: row('admin.rateLimiterIntervalInMS', orDefault(ms()), 300_000),
-      adminSnapshotEnabled: row('admin.snapshot.enabled', booleanProperty, true),
-      adminRestoreEnabled: row('admin.restore.enabled', booleanProperty, true),
-    },
+  adminEnabled: row('admin.enableServer', exactFlag('false'), true),
+  adminHost: noted(
+    row('admin.serverAddress', text, '127.0.0.1'),
+    "ZooKeeper's default is every interface",
   ),
+  adminPort: row('admin.serverPort', orDefault(intProperty(0, 65_535)), 8080),
+  /** The URL prefix of the AdminServer's commands. */
+  adminUrl: row('admin.commandURL', text, '/commands'),
+  adminIdleTimeoutMs: row('admin.idleTimeout', msProperty(), 30_000),
+  /** The interval that limits how often `snapshot` and `restore` may run. */
+  adminRateLimitMs: row('admin.rateLimiterIntervalInMS', orDefault(ms()), 300_000),
+  adminSnapshotEnabled: row('admin.snapshot.enabled', booleanProperty, true),
+  adminRestoreEnabled: row('admin.restore.enabled', booleanProperty, true),
   serverId: row('baton.server.serverId', whole(0, 254), 1, {
     reason: "The first byte of a single server's session ids",
   }),
 }
 
 /** The settings of the token bucket that limits the rate of new connections. */
-export const CONNECTION_THROTTLE_KEYS = each(
-  { since: '0.2' },
-  {
-    throttleTokens: row('connection_throttle_tokens', intProperty(), 0),
-    throttleFillMs: row('connection_throttle_fill_time', msProperty(1), 1),
-    throttleFillCount: row('connection_throttle_fill_count', intProperty(), 1),
-    throttleFreezeMs: row('connection_throttle_freeze_time', msProperty(-1), -1),
-    throttleDropIncrease: row('connection_throttle_drop_increase', doubleProperty(), 0.02),
-    throttleDropDecrease: row('connection_throttle_drop_decrease', doubleProperty(), 0.002),
-    throttleDecreaseRatio: row('connection_throttle_decrease_ratio', doubleProperty(), 0),
-    throttleWeighs: row('connection_throttle_weight_enabled', booleanProperty, false),
-    throttleGlobalWeight: row(
-      'connection_throttle_global_session_weight',
-      orDefault(intProperty(1)),
-      3,
-    ),
-    throttleLocalWeight: row(
-      'connection_throttle_local_session_weight',
-      orDefault(intProperty(1)),
-      1,
-    ),
-    throttleRenewWeight: row(
-      'connection_throttle_renew_session_weight',
-      orDefault(intProperty(1)),
-      2,
-    ),
-  },
-)
+export const CONNECTION_THROTTLE_KEYS = {
+  throttleTokens: row('connection_throttle_tokens', intProperty(), 0),
+  throttleFillMs: row('connection_throttle_fill_time', msProperty(1), 1),
+  throttleFillCount: row('connection_throttle_fill_count', intProperty(), 1),
+  throttleFreezeMs: row('connection_throttle_freeze_time', msProperty(-1), -1),
+  throttleDropIncrease: row('connection_throttle_drop_increase', doubleProperty(), 0.02),
+  throttleDropDecrease: row('connection_throttle_drop_decrease', doubleProperty(), 0.002),
+  throttleDecreaseRatio: row('connection_throttle_decrease_ratio', doubleProperty(), 0),
+  throttleWeighs: row('connection_throttle_weight_enabled', booleanProperty, false),
+  throttleGlobalWeight: row(
+    'connection_throttle_global_session_weight',
+    orDefault(intProperty(1)),
+    3,
+  ),
+  throttleLocalWeight: row(
+    'connection_throttle_local_session_weight',
+    orDefault(intProperty(1)),
+    1,
+  ),
+  throttleRenewWeight: row(
+    'connection_throttle_renew_session_weight',
+    orDefault(intProperty(1)),
+    2,
+  ),
+}
 
 /** The settings that limit the requests in progress. */
-export const REQUEST_THROTTLE_KEYS = each(
-  { since: '0.2' },
-  {
-    /** The limit of requests in progress. 0 means no limit. */
-    requestsMax: noted(
-      row('request_throttle_max_requests', intProperty(), 0),
-      'It limits the writes in progress, and further writes wait',
-    ),
-    /** How long a throttled request may wait. 0 means no limit. */
-    waitMsMax: noted(
-      row('throttled_op_wait_time', msProperty(), 0),
-      'After this many ms, a waiting write fails with `ThrottledOp` and is not carried out. 0: never',
-    ),
-    /**
-     * A request above this size counts toward `largeRequestMaxBytes`. If the value is below 1, no
-     * request counts.
-     */
-    largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
-    /** The limit for the total size of all large requests in progress. */
-    largeBytesMax: noted(
-      row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
-      'Further large writes wait. ZooKeeper closes their connection',
-    ),
-  },
-)
+export const REQUEST_THROTTLE_KEYS = {
+  /** The limit of requests in progress. 0 means no limit. */
+  requestsMax: noted(
+    row('request_throttle_max_requests', intProperty(), 0),
+    'It limits the writes in progress, and further writes wait',
+  ),
+  /** How long a throttled request may wait. 0 means no limit. */
+  waitMsMax: noted(
+    row('throttled_op_wait_time', msProperty(), 0),
+    'After this many ms, a waiting write fails with `ThrottledOp` and is not carried out. 0: never',
+  ),
+  /**
+   * A request above this size counts toward `largeRequestMaxBytes`. If the value is below 1, no
+   * request counts.
+   */
+  largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
+  /** The limit for the total size of all large requests in progress. */
+  largeBytesMax: noted(
+    row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
+    'Further large writes wait. ZooKeeper closes their connection',
+  ),
+}
 
 export const QUORUM_KEYS = {
   ...each(
@@ -258,11 +246,11 @@ export const QUORUM_KEYS = {
     },
   ),
   multiAddressEnabled: noted(
-    row('multiAddress.enabled', booleanProperty, false, { since: '0.2' }),
+    row('multiAddress.enabled', booleanProperty, false),
     'Servers use the first address that they reach. ZooKeeper needs 3.6 for it',
   ),
   /** Whether the kernel probes idle connections between servers (SO_KEEPALIVE). */
-  tcpKeepAlive: row('tcpKeepAlive', booleanProperty, false, { since: '0.4' }),
+  tcpKeepAlive: row('tcpKeepAlive', booleanProperty, false),
   readOnlyModeEnabled: row('readonlymode.enabled', booleanProperty, false),
   leaderServes: row('leaderServes', yesOrNo('yes'), 'yes'),
   dbAutocreate: row('db.autocreate', booleanProperty, true),
@@ -285,7 +273,6 @@ export const QUORUM_KEYS = {
     reason: 'How long a leader or follower may be silent. 0: `syncLimit` ticks',
   }),
   hostTimeoutMs: row('baton.server.hostTimeoutMs', hostTimeout, 2000, {
-    since: '0.2',
     reason:
       "How long the leader's host may be unreachable. The voters' longest value applies. 0 on" +
       ' any voter: `syncLimit` applies',
@@ -308,29 +295,24 @@ export const QUORUM_KEYS = {
 }
 
 export const AUTH_KEYS = {
+  jaasFile: row('java.security.auth.login.config', text),
+  /** The path of krb5.conf. This is Java's equivalent of the variable KRB5_CONFIG. */
+  krb5File: row('java.security.krb5.conf', text),
+  saslSection: row('sasl.serverconfig', text),
+  saslSuperPassword: row('SASLAuthenticationProvider.superPassword', text),
+  removeHostFromPrincipal: row('kerberos.removeHostFromPrincipal', exactFlag('true'), false),
+  removeRealmFromPrincipal: row('kerberos.removeRealmFromPrincipal', exactFlag('true'), false),
+  authToLocal: row('security.auth_to_local', text, 'DEFAULT'),
+  digestEnabled: row('DigestAuthenticationProvider.enabled', booleanProperty, true),
+  digestAlgorithm: row('DigestAuthenticationProvider.digestAlg', digestAlgorithm, 'SHA1'),
+  allowSaslFailedClients: row('allowSaslFailedClients', booleanProperty, false),
+  // The next two keys accept only `true` and `false`. ZooKeeper reads `yes` as false, and would
+  // silently admit clients without authentication, so Baton reports `yes` as an error.
+  requireClientSasl: row('sessionRequireClientSASLAuth', flag, false),
+  enforceAuth: row('enforce.auth.enabled', flag, false),
+  enforceAuthSchemes: row('enforce.auth.schemes', text, ''),
   ...each(
-    { since: '0.2' },
-    {
-      jaasFile: row('java.security.auth.login.config', text),
-      /** The path of krb5.conf. This is Java's equivalent of the variable KRB5_CONFIG. */
-      krb5File: row('java.security.krb5.conf', text),
-      saslSection: row('sasl.serverconfig', text),
-      saslSuperPassword: row('SASLAuthenticationProvider.superPassword', text),
-      removeHostFromPrincipal: row('kerberos.removeHostFromPrincipal', exactFlag('true'), false),
-      removeRealmFromPrincipal: row('kerberos.removeRealmFromPrincipal', exactFlag('true'), false),
-      authToLocal: row('security.auth_to_local', text, 'DEFAULT'),
-      digestEnabled: row('DigestAuthenticationProvider.enabled', booleanProperty, true),
-      digestAlgorithm: row('DigestAuthenticationProvider.digestAlg', digestAlgorithm, 'SHA1'),
-      allowSaslFailedClients: row('allowSaslFailedClients', booleanProperty, false),
-      // The next two keys accept only `true` and `false`. ZooKeeper reads `yes` as false, and would
-      // silently admit clients without authentication, so Baton reports `yes` as an error.
-      requireClientSasl: row('sessionRequireClientSASLAuth', flag, false),
-      enforceAuth: row('enforce.auth.enabled', flag, false),
-      enforceAuthSchemes: row('enforce.auth.schemes', text, ''),
-    },
-  ),
-  ...each(
-    { fileOnly: true, since: '0.2' },
+    { fileOnly: true },
     {
       quorumSasl: row('quorum.auth.enableSasl', flag, false),
       learnerRequireSasl: row('quorum.auth.learnerRequireSasl', flag, false),
@@ -348,7 +330,7 @@ export const AUTH_KEYS = {
 
 export const TLS_KEYS = {
   ...each(
-    { fileOnly: true, since: '0.2' },
+    { fileOnly: true },
     {
       secureClientPort: row('secureClientPort', whole(-1, 65_535), -1),
       secureClientHost: noted(
@@ -359,13 +341,8 @@ export const TLS_KEYS = {
       unifiesPeerPorts: row('portUnification', flag, false),
     },
   ),
-  ...each(
-    { since: '0.2' },
-    {
-      unifiesClientPort: row('client.portUnification', booleanProperty, false),
-      x509SuperUser: row('X509AuthenticationProvider.superUser', text),
-    },
-  ),
+  unifiesClientPort: row('client.portUnification', booleanProperty, false),
+  x509SuperUser: row('X509AuthenticationProvider.superUser', text),
 }
 
 export type ConnectionThrottleValues = Readonly<ValuesOf<typeof CONNECTION_THROTTLE_KEYS>>

@@ -20,39 +20,33 @@ const HUNG_LIMIT_MS = 12_000
 
 export const ZKFC_KEYS = {
   leaseMs: row('baton.zkfc.lease.ms', lease, 4000, {
-    since: '0.2',
     reason:
       'The controller freezes an active NameNode that is cut off within this time, so another' +
       ' can take over without fencing. 0: never',
   }),
   hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), HUNG_LIMIT_MS, {
-    since: '0.2',
     reason:
       'The controller kills an active NameNode that provably hangs this long. Unless this key is' +
       ' set, a suspended one gets the health timeout. 0: it kills none, and waits for a busy one as usual',
   }),
   busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000, {
-    since: '0.2',
     reason:
       'How long a silent NameNode that writes edits stays active. With 0, or a lowered health' +
       ' timeout, a busy NameNode gets only that timeout',
   }),
   handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000, {
-    since: '0.2',
     reason:
       'An active NameNode that no DataNode reaches this long hands over to a standby that' +
       ' hears them. Not in safe mode, and at most every ten minutes. 0: never. The controller notices the loss within half this time. With over 200' +
       " DataNodes, the controller uses the NameNode's own count of stale ones, which can be five minutes late",
   }),
   rollsEdits: row('baton.zkfc.roll-edits', flag, true, {
-    since: '0.3',
     reason:
       'Rolls the edit log so that a returned JournalNode counts again. Needs a healthy' +
       ' majority without it, no safe mode and no pause. Repeats wait 12 s, doubling to ten' +
       ' minutes',
   }),
   rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000, {
-    since: '0.2',
     reason:
       'How often the controller rehearses fencing, give or take a tenth. 0: only at its start and after a change',
   }),
@@ -60,7 +54,6 @@ export const ZKFC_KEYS = {
     reason: 'On SIGTERM, the NameNode stays active for a restart, or hands over to a ready standby',
   }),
   fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false, {
-    since: '0.2',
     reason: 'Fences a NameNode even if its process is gone, as Hadoop does',
   }),
   processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000, {
@@ -91,7 +84,6 @@ export const ZKFC_KEYS = {
     },
   ),
   isUnattended: row('baton.zkfc.unattended', flag, false, {
-    since: '0.2',
     reason:
       'For containers: the controller waits for the coordination service, and runs `-formatZK`' +
       ' if nobody has',
@@ -112,7 +104,6 @@ export const STATE_DIRECTORY = row('baton.zkfc.state-dir', text, undefined, {
 })
 export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
   unit: '[host:]port',
-  since: '0.2',
   reason:
     'Where the controller serves metrics and health. The default host is that of its RPC' + ' port',
 })

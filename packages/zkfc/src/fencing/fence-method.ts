@@ -13,7 +13,6 @@ import type {
 export const FENCING_METHODS_KEY = 'dfs.ha.fencing.methods'
 
 export const REHEARSALS_ENABLED = row('baton.fencing.rehearsals.enabled', flag, true, {
-  since: '0.5',
   reason: '`false` turns off all rehearsals of fencing, also those of commands like `baton status`',
 })
 

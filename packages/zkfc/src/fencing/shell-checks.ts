@@ -18,7 +18,6 @@ import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
 
 export const SHELL_CHECKS = row('baton.fencing.shell.checks', text, undefined, {
   unit: 'text',
-  since: '0.5',
   reason:
     'The harmless commands that rehearse `shell` methods. Each line is `shell(COMMAND) => CHECK`. Or `@FILE` that holds the lines',
 })

@@ -73,7 +73,6 @@ export const SSH_FENCE_KEYS = {
     reason: "Replaces ssh's own file, for an account without a home directory",
   }),
   rehearsal: row('baton.fencing.ssh.rehearsal', word('login', 'commands'), undefined, {
-    since: '0.2',
     reason: 'How far a rehearsal of `sshfence` goes. Unset: it only reads the key files',
   }),
 }
