@@ -11,17 +11,33 @@ const JAVA_HELP = { 'baton haadmin': '-help', 'baton zkcli': 'help' }
 
 /** The head of the page describes these options once for all commands. */
 const COMMON_OPTIONS =
-  /^ {2}(--json +print the result as JSON|-ns <nameserviceId> +the nameservice, if there are several)\n/gm
+  /^ {2}(--json +print the result as JSON|-ns <nameserviceId> +(the nameservice, if there are several|only this nameservice))\n/gm
 const HADOOP_GENERIC_OPTIONS = /\nGeneric options supported are:.*/s
 const PAGE_COLUMNS = 104
 
-async function printed(line) {
+/** The help of these commands summarizes their subcommands, which have sections of their own. */
+const GROUPS = ['baton fence', 'baton ensemble', 'baton txnlog', 'baton snapshot']
+
+/** Returns the first words of the help's paragraphs that the page has in another place. */
+function repeatedParagraphs({ fullName, commands }) {
+  return [
+    ...(fullName === 'baton' ? commands.map(one => one.helpGroup()) : []),
+    ...(fullName === 'baton status' ? [] : ['When to use which command:']),
+    ...(commands.some(one => one.hasOwnHelp) ? ['Commands:'] : []),
+    ...(GROUPS.includes(fullName) ? ['Examples:', 'Exit code:'] : []),
+  ]
+}
+
+async function printed(line, omitted) {
   const { stdout, stderr } = await run(line.split(' ').slice(1), {
     io: { columns: () => PAGE_COLUMNS },
   })
   expect(stderr, line).toBe('')
   return codeBlock(
     stdout
+      .split('\n\n')
+      .filter(paragraph => !omitted.some(start => paragraph.startsWith(start)))
+      .join('\n\n')
       .replace(DEPLOY_DIRECTORY, '/usr/share/doc/baton-ha/manual')
       .replace(HADOOP_GENERIC_OPTIONS, '')
       .replaceAll(COMMON_OPTIONS, '')
@@ -29,18 +45,27 @@ async function printed(line) {
   )
 }
 
-async function sectionsOf({ fullName, commands }, depth) {
+async function sectionsOf(command, depth) {
+  const { fullName, commands } = command
+  const omitted = repeatedParagraphs(command)
   const words = ['--help', JAVA_HELP[fullName]].filter(Boolean)
-  const own = await Promise.all(words.map(word => printed(`${fullName} ${word}`)))
+  const own = await Promise.all(words.map(word => printed(`${fullName} ${word}`, omitted)))
   const below = commands.filter(one => one.hasOwnHelp).map(one => sectionsOf(one, depth + 1))
   const heading = `${'#'.repeat(Math.max(depth, 2))} ${fullName}`
   return [heading, ...own, ...(await Promise.all(below)).flat()]
 }
 
+/** Returns a list with links to all commands, under the headings of `baton --help`. */
+function indexOf({ commands }) {
+  const link = one => `[${one.name()}](#baton-${one.name()})`
+  const headings = new Set(commands.map(one => one.helpGroup()))
+  const linksUnder = heading => commands.filter(one => one.helpGroup() === heading).map(link)
+  return [...headings].map(heading => `- ${heading} ${linksUnder(heading).join(', ')}`).join('\n')
+}
+
 test('deploy/manual/commands.md shows the help of every command', async () => {
   const program = await declareProgram()
-  const index = program.commands.map(one => `[${one.name()}](#baton-${one.name()})`).join(', ')
-  const commands = [index, ...(await sectionsOf(program, 1))].join('\n\n')
+  const commands = [indexOf(program), ...(await sectionsOf(program, 1))].join('\n\n')
   await expectParts('deploy/manual/commands.md', 'generated', { commands })
 })
 

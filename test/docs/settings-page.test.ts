@@ -4,15 +4,14 @@ import { HADOOP_SETTINGS } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
 import { SERVER_SETTINGS } from '@baton/server'
 import { expect, test } from 'vitest'
-import { expectParts, markdownTable } from './generated.ts'
+import { codeBlock, expectParts, markdownTable } from './generated.ts'
 
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')
 
-/** Sorts the keys by name. A key that several commands read has one row. */
-function table(settings: readonly Setting[], columns: Record<string, (one: Setting) => string>) {
+/** Sorts the keys by name. A key that several commands read appears once. */
+function sorted(settings: readonly Setting[]): Setting[] {
   const byKey = new Map(settings.map(one => [one.key, one]))
-  const sorted = [...byKey.values()].sort((a, b) => a.key.localeCompare(b.key, 'en'))
-  return markdownTable(sorted, columns)
+  return [...byKey.values()].sort((a, b) => a.key.localeCompare(b.key, 'en'))
 }
 
 const key = (one: Setting) => `\`${one.key}\``
@@ -21,14 +20,23 @@ const reason = (one: Setting) => one.reason ?? ''
 const OWN = { key, unit: (one: Setting) => one.unit, default: usual, meaning: reason }
 const FOREIGN = { key, default: usual, 'in Baton': reason }
 
+/** Shows the keys that Baton treats differently in a table, so that they stand out from the rest. */
+function foreignKeys(settings: readonly Setting[]): string {
+  const noted = sorted(settings).filter(one => one.reason)
+  const others = sorted(settings).filter(one => !one.reason)
+  const lines = others.map(one => (one.default ? `${one.key}=${one.default}` : one.key))
+  return [
+    markdownTable(noted, FOREIGN),
+    'These keys work as usual. Each is shown with its default, if it has one:',
+    codeBlock(lines.join('\n')),
+  ].join('\n\n')
+}
+
 const PARTS = {
-  site: table(SITE_SETTINGS, OWN),
-  server: table(SERVER_SETTINGS.filter(isOwn), OWN),
-  hadoop: table(HADOOP_SETTINGS, FOREIGN),
-  zookeeper: table(
-    SERVER_SETTINGS.filter(one => !isOwn(one)),
-    FOREIGN,
-  ),
+  site: markdownTable(sorted(SITE_SETTINGS), OWN),
+  server: markdownTable(sorted(SERVER_SETTINGS.filter(isOwn)), OWN),
+  hadoop: foreignKeys(HADOOP_SETTINGS),
+  zookeeper: foreignKeys(SERVER_SETTINGS.filter(one => !isOwn(one))),
 }
 
 test("each of Baton's own keys has a unit and a reason", () => {
