@@ -38,3 +38,13 @@ test.each([
 ])('%s', (_, columns, cells, lines) => {
   expect(tableLines([HEAD, ['03:00', ...cells]], { columns })).toEqual(lines)
 })
+
+test('a table lines up Chinese text, emoji and combining accents', () => {
+  const rows = ['WHO', '运维人员', 'a👍b', 'Zoe\u0308'].map(who => [who, 'x'])
+  expect(tableLines(rows)).toEqual([
+    'WHO       x',
+    '运维人员  x',
+    'a👍b      x',
+    'Zoe\u0308       x',
+  ])
+})

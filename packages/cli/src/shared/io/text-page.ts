@@ -1,6 +1,7 @@
 /** Formats text for people: wraps it to the terminal's width, and adds colours if supported. */
 import { cmd, splitAtCommands, unmarked, unquoted, visibleLine, visibleText } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
+import { stringWidth } from './string-width.cjs'
 
 export interface Page {
   /**
@@ -35,6 +36,11 @@ const COLUMNS_UNKNOWN = 80
 const COLUMNS_MIN = 20
 /** The spaces between two words, except those in `10 s` and in `[--at <time>]`. */
 const BREAK = /(?<=\S)(?<!\[-[^\]]{1,40}) +(?=\S)(?!(?<=\d )m?s\b)/g
+/**
+ * The characters that may occupy more or less than one column: all but Latin letters and Baton's
+ * own punctuation. The runs are short, because Node 20 needs quadratic time to segment a text.
+ */
+const MEASURED_RUN = /[^\0-\u02ff…‹›→]{1,200}/gu
 
 /** Returns the page width to use for the width that a terminal reports. */
 export function pageWidth(columns: number | undefined): number {
@@ -86,7 +92,9 @@ function unbreakablePieces(text: string): readonly string[] {
 
 /** Returns the number of columns that a line occupies, in which colours take no room. */
 export function shownWidth(line: string): number {
-  return shownText(line, false).length
+  const text = shownText(line, false)
+  const runs = text.match(MEASURED_RUN) ?? []
+  return runs.reduce((width, run) => width + stringWidth(run) - run.length, text.length)
 }
 
 /** Puts untrusted text on one line and escapes its control characters. */
