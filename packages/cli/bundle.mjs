@@ -31,6 +31,8 @@ const shared = {
   define: { BATON_BUILD: JSON.stringify({ version, ...findCommit() }) },
   // This package looks for its native binaries next to its own files, so it cannot be bundled.
   external: ['fs-native-extensions'],
+  // `encoding-sniffer` needs only the names of encodings, and not 400 KB of tables for decoding.
+  alias: { '@exodus/bytes/encoding.js': '@exodus/bytes/encoding-lite.js' },
   plugins: [koffi],
   loader: { '.node': 'copy' },
   legalComments: 'none',

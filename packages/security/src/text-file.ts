@@ -1,30 +1,71 @@
-const MARKS: readonly (readonly [first: number, second: number, encoding: string])[] = [
-  [0xff, 0xfe, 'utf-16le'],
-  [0xfe, 0xff, 'utf-16be'],
-]
-const NOT_UTF8 = 'the file is not valid UTF-8: save it as UTF-8'
+/** Turns the bytes of a file that people or other programs have saved into text. */
+import { isUtf8 } from 'node:buffer'
+import { getEncoding } from 'encoding-sniffer/sniffer'
 
 /**
- * Decodes a hand-edited text file, such as a password file, as UTF-8, or as UTF-16 if it has a
- * byte-order mark. Throws a `RangeError` if the bytes are invalid. Replacing invalid bytes would
- * silently change a password and cause a confusing error later.
+ * The encoding of a file that has no byte-order mark. `declared` is the one in its XML declaration,
+ * or else UTF-8. Only XML may declare one, because a log can quote a page with a `<meta>` tag.
  */
-export function textOfFile(bytes: Uint8Array): string {
-  const marked = MARKS.find(([first, second]) => bytes[0] === first && bytes[1] === second)
+export type UnmarkedEncoding = 'utf-8' | 'latin1' | 'declared'
+
+/** The bytes are invalid in the file's encoding. The caller adds the name of the file. */
+export class EncodingError extends RangeError {
+  /** The first line with invalid bytes, starting at 1, or undefined if it is not known. */
+  readonly line: number | undefined
+  constructor(encoding: string, line?: number) {
+    super(`the file is not valid ${encoding}: save it as UTF-8`)
+    this.line = line
+  }
+}
+
+export function encodingOf(bytes: Uint8Array, unmarked: UnmarkedEncoding): string {
+  const hint = unmarked === 'declared' ? { defaultEncoding: 'utf-8' } : { userEncoding: unmarked }
+  return getEncoding(bytes, hint)
+}
+
+/** Throws `EncodingError`. With `isLossy`, invalid bytes become U+FFFD instead. */
+export function decodeText(
+  bytes: Uint8Array,
+  unmarked: UnmarkedEncoding,
+  { isLossy = false } = {},
+): string {
+  const encoding = encodingOf(bytes, unmarked)
   try {
-    return plainText(new TextDecoder(marked?.[2] ?? 'utf-8', { fatal: true }).decode(bytes))
+    const decoder = new TextDecoder(encoding, { fatal: !isLossy })
+    // Without `stream`, Node 20 reads windows-1252 as ISO-8859-1, and so loses characters such as €.
+    return decoder.decode(bytes, { stream: true }) + decoder.decode()
   } catch (error) {
-    if (error instanceof TypeError) throw new RangeError(NOT_UTF8)
-    throw error
+    // Node has no decoder for a few rare encodings.
+    if (error instanceof RangeError) throw new EncodingError(encoding)
+    if (!(error instanceof TypeError) || isLossy) throw error
+    const [valid = ''] = decodeText(bytes, unmarked, { isLossy: true }).split('\ufffd', 1)
+    throw new EncodingError(encoding, valid.split('\n').length)
   }
 }
 
 /**
+ * The encoding of a properties file or a log. Java reads and writes such files in Latin-1, but most
+ * editors and locales use UTF-8.
+ */
+export function utf8OrLatin1(bytes: Uint8Array): UnmarkedEncoding {
+  return isUtf8(bytes) ? 'utf-8' : 'latin1'
+}
+
+/**
+ * Decodes a hand-edited text file, such as a password file, as UTF-8, or as UTF-16 if it has a
+ * byte-order mark. Throws `EncodingError`, because replacing invalid bytes would silently change a
+ * password and cause a confusing error later.
+ */
+export function textOfFile(bytes: Uint8Array): string {
+  return plainText(decodeText(bytes, 'utf-8'))
+}
+
+/**
  * Checks the content of a file that the caller has already decoded as UTF-8, and returns it
- * unchanged. Throws `RangeError` if the text contains NUL or the replacement character U+FFFD,
+ * unchanged. Throws `EncodingError` if the text contains NUL or the replacement character U+FFFD,
  * because that indicates that the file had another encoding.
  */
 export function plainText(text: string): string {
-  if (/[\0\ufffd]/.test(text)) throw new RangeError(NOT_UTF8)
+  if (/[\0\ufffd]/.test(text)) throw new EncodingError('UTF-8')
   return text
 }

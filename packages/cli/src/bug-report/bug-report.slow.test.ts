@@ -175,6 +175,33 @@ method 1/1 shell(/a/off.sh …): fenced`
   expect(await host.read('a.log')).toContain('shell(/a/off.sh …): fenced')
 })
 
+test('a bug report names the files that it cannot decode, and leaves them and their secrets out', async () => {
+  const secret = number => property(`a${number}.password`, `Zq0${number}x`)
+  const undecodable = {
+    'conf/core-site.xml': Buffer.from(site(property('a', 'ä'), secret(1)), 'latin1'),
+    'conf/hdfs-site.xml': Buffer.from(site(secret(2)), 'utf16le'),
+    'zk/zoo.cfg': utf16('a.password=Zq03x\nb').subarray(0, -1),
+    'logs/mixed.log': Buffer.concat([
+      utf16('a\n'),
+      Buffer.from('13:00:00 logging in with password=Zq04x\n'),
+    ]),
+  }
+  const host = openHost({ ...undecodable, 'logs/a.log': 'got Zq01x Zq02x Zq03x' })
+  const { stdout } = await host.report()
+  for (const name of Object.keys(undecodable)) {
+    expect(stdout).toContain(`Missing: ${host.at(name)}: the file is not valid UTF-`)
+  }
+  expect(await mustRun(['tar', '-tzf', host.archive])).not.toMatch(/site\.xml|zoo\.cfg|mixed/)
+  expect(await host.read('a.log')).toBe('got [removed] [removed] [removed]')
+})
+
+test('a bug report has the whole lines at the end of a large log in UTF-16', async () => {
+  const host = openHost({ 'logs/a.log': utf16('вход password=Zq01x\n'.repeat(30_000)) })
+  await host.report()
+  const lines = (await host.read('a.log')).trim().split('\n')
+  expect([...new Set(lines)]).toEqual(['[earlier lines are left out]', 'вход password=[removed]'])
+})
+
 test('a bug report has no comments, keytabs, password files, audit logs or targets of links', async () => {
   const host = openHost({
     'conf/hdfs.keytab': 'Zq01x',

@@ -17,7 +17,8 @@ import { gzipSync } from 'node:zlib'
 import { Configuration } from '@baton/hadoop'
 import { BUILD, messageOf } from '@baton/runtime'
 import { findHadoopHome } from '@baton/host/configuration/installed-configuration'
-import { Collector, decodeText, readWhole, type Part } from '@baton/host/collection/collector'
+import { wholeText } from '@baton/host/collection/collected-text'
+import { Collector, readWhole, type Part } from '@baton/host/collection/collector'
 import {
   collectConfiguration,
   readIndirectSecrets,
@@ -75,7 +76,7 @@ export async function runBugReport(invocation: Invocation<Options>): Promise<num
     name,
     value,
   }))
-  const settings = [...given, ...collector.parts.flatMap(part => part.settings)]
+  const settings = [...given, ...collector.settings]
   const conf = Configuration.fromEntries(settings.map(({ name, value }) => [name, value]))
   const indirect = await readIndirectSecrets(collector, settings, conf)
   const secrets = new Secrets([...settings, ...indirect])
@@ -116,7 +117,7 @@ function isWritable(directory: string): boolean {
 
 async function collectVersions(collector: Collector, { io }: Invocation): Promise<void> {
   const releaseFile = '/etc/os-release'
-  const system = await collector.attempt(releaseFile, () => readWhole(releaseFile).then(decodeText))
+  const system = await collector.attempt(releaseFile, () => readWhole(releaseFile).then(wholeText))
   const [, distribution = 'unknown'] = /^PRETTY_NAME="?([^"\n]*)/m.exec(system ?? '') ?? []
   collector.addText(
     { name: 'versions.txt', source: `${io.process.host}, as the user ${io.processUser}` },

@@ -227,6 +227,8 @@ describe('the encoding that a file declares', () => {
     ['ISO-8859-1', [0xe9], 'é'],
     ['iso-8859-2', [0xb3], 'ł'],
     ['UTF-8', [0xc3, 0xa9], 'é'],
+    // An earlier conversion has left a replacement character.
+    ['UTF-8', [0xef, 0xbf, 0xbd], '\ufffd'],
     // An editor converted the file to UTF-8 without updating the declaration.
     ['UTF-16', [0xc3, 0xa9], 'é'],
     // The file is saved as UTF-8, but its declaration was copied from another file.
@@ -361,8 +363,10 @@ describe('errors in the configuration', () => {
       '/c/hdfs-site.xml': strange(`<?xml version="1.0" encoding="klingon"?>${start}`),
     }
     const problems = await problemsOf({ other })
-    expect(problems[0]).toMatch(/core-site\.xml, line 2: .*not valid utf-8: save it as UTF-8/)
-    expect(problems[1]).toMatch(/hdfs-site\.xml, line 1: .*"klingon" is not supported/)
+    expect(problems[0]).toMatch(/core-site\.xml, line 2: .*not valid UTF-8: save it as UTF-8/)
+    expect(problems[1]).toMatch(
+      /hdfs-site\.xml, line 2: .*declare its encoding by the standard name/,
+    )
   })
 
   test('loading fails if the configuration directory contains no site files', async () => {

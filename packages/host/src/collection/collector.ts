@@ -1,5 +1,4 @@
 /** Reads files and runs programs for a bug report, within limits, and notes what it cannot get. */
-import { isUtf8 } from 'node:buffer'
 import { constants, open, readdir } from 'node:fs/promises'
 import { messageOf, within, type Clock } from '@baton/runtime'
 import { childDirectory } from '@baton/runtime/node'
@@ -7,6 +6,8 @@ import { hostCommand } from '@baton/runtime/node/host-root'
 import { execa, type Result } from 'execa'
 import type { HostIo } from '../access/host-io.ts'
 import type { ParsedFile } from '../secrets/file-formats.ts'
+import type { Setting } from '../secrets/secrets.ts'
+import { MARK_BYTES, tailText, wholeText } from './collected-text.ts'
 
 const TOTAL_MS_MAX = 60_000
 const PROGRAM_MS_MAX = 50_000
@@ -15,7 +16,7 @@ const OUTPUT_BYTES_MAX = 32 * PART_BYTES_MAX
 /** `journalctl` says this if no unit matches a pattern. */
 const NO_SUCH_UNIT = 'Failed to add filter for units'
 
-export interface Part extends Pick<ParsedFile, 'settings' | 'render'> {
+export interface Part extends Pick<ParsedFile, 'render'> {
   /** The wanted path in the archive. */
   readonly name: string
   /** The file or the command from which the part comes. */
@@ -29,6 +30,8 @@ export interface Missing {
 
 export class Collector {
   readonly parts: Part[] = []
+  /** The settings of all configuration files, also of those that are left out. */
+  readonly settings: Setting[] = []
   readonly missing: Missing[] = []
   readonly #env: HostIo['env']
   readonly #clock: Clock
@@ -41,7 +44,7 @@ export class Collector {
   }
 
   addText(part: Pick<Part, 'name' | 'source'>, text: string): void {
-    this.parts.push({ ...part, settings: [], render: secrets => secrets.clean(text) })
+    this.parts.push({ ...part, render: secrets => secrets.clean(text) })
   }
 
   /** Returns the result of `work`. If that fails or outlasts the deadline, `source` is missing. */
@@ -73,7 +76,7 @@ export class Collector {
         timeoutMs: PROGRAM_MS_MAX,
       })
       if (ended.code === 'ENOENT') throw new Error('the program is not installed')
-      if (ended.isMaxBuffer) throw new Error('its output is too long')
+      if (ended.isMaxBuffer) throw new Error('its output is larger than the limit of 32 MiB')
       const [output = '', errors = ''] = [ended.stdout, ended.stderr].map(bytes =>
         lastLines(Buffer.from(bytes ?? [])),
       )
@@ -134,7 +137,7 @@ export function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> {
 
 export async function readWhole(path: string): Promise<Buffer> {
   const bytes = await readEnd(path, 0)
-  if (bytes.length > PART_BYTES_MAX) throw new Error('it is larger than 1 MiB')
+  if (bytes.length > PART_BYTES_MAX) throw new Error('it is larger than the limit of 1 MiB')
   return bytes
 }
 
@@ -143,15 +146,16 @@ export async function readLog(path: string): Promise<string> {
   return lastLines(await readEnd(path, constants.O_NOFOLLOW))
 }
 
-/** Reads one byte more than the limit, so that the caller can tell that the file is longer. */
+/** Of a file above the limit, returns the first `MARK_BYTES` followed by the end. */
 async function readEnd(path: string, flags: number): Promise<Buffer> {
   // Without O_NONBLOCK, opening a named pipe would wait for a writer.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags)
   try {
     const stats = await file.stat()
     if (!stats.isFile()) throw new Error('it is not a regular file')
-    const buffer = Buffer.alloc(Math.min(stats.size, PART_BYTES_MAX + 1))
+    const buffer = Buffer.alloc(Math.min(stats.size, MARK_BYTES + PART_BYTES_MAX))
     const { bytesRead } = await file.read(buffer, 0, buffer.length, stats.size - buffer.length)
+    if (bytesRead > PART_BYTES_MAX) await file.read(buffer, 0, MARK_BYTES, 0)
     return buffer.subarray(0, bytesRead)
   } finally {
     await file.close()
@@ -159,31 +163,7 @@ async function readEnd(path: string, flags: number): Promise<Buffer> {
 }
 
 function lastLines(bytes: Buffer): string {
-  if (bytes.length <= PART_BYTES_MAX) return decodeText(bytes)
-  return `[earlier lines are left out]\n${decodeTail(bytes.subarray(-PART_BYTES_MAX))}`
-}
-
-/** Decodes the whole lines at the end of a file, because half of a secret would not be recognized. */
-export function decodeTail(bytes: Buffer): string {
-  // In UTF-16, the byte of a line feed is also a half of other characters.
-  if (detectUtf16(bytes)) return decodeText(bytes).replace(/^[^\n]*\n?/, '')
-  return decodeText(bytes.subarray(bytes.indexOf('\n') + 1 || bytes.length))
-}
-
-/** Recognizes UTF-16 by its line feeds, because the end of a file has no byte order mark. */
-function detectUtf16(bytes: Buffer): string | undefined {
-  const text = bytes.toString('latin1')
-  const at = text.search(/\n\0[ -~]\0[ -~]/)
-  const hasAsciiLine = /\n[\t -~]{8}|[\r -~]{8}\n/.test(text)
-  if (at < 0 || hasAsciiLine) return undefined
-  return at % 2 === 0 ? 'utf-16le' : 'utf-16be'
-}
-
-/** Decodes UTF-8, UTF-16 or Latin-1. Dropping zeros makes a mixture of them readable too. */
-export function decodeText(bytes: Buffer): string {
-  const marked = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
-  const utf16 = marked ?? detectUtf16(bytes)
-  const text =
-    utf16 || isUtf8(bytes) ? new TextDecoder(utf16).decode(bytes) : bytes.toString('latin1')
-  return text.replaceAll('\0', '').replace(/\r\n?/g, '\n')
+  if (bytes.length <= PART_BYTES_MAX) return wholeText(bytes)
+  const tail = tailText(bytes.subarray(0, MARK_BYTES), bytes.subarray(-PART_BYTES_MAX))
+  return `[earlier lines are left out]\n${tail}`
 }

@@ -5,6 +5,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { decodeXml, localPath, XmlError, type Configuration } from '@baton/hadoop'
+import { EncodingError } from '@baton/security'
 import type { ConfigurationPaths } from '../configuration/configuration-paths.ts'
 import {
   readEnvFile,
@@ -12,9 +13,11 @@ import {
   readSiteFile,
   readZooCfg,
   type Format,
+  type ParsedFile,
 } from '../secrets/file-formats.ts'
 import type { Setting } from '../secrets/secrets.ts'
-import { decodeText, readWhole, unlessAbsent, type Collector } from './collector.ts'
+import { lossyText, wholeText } from './collected-text.ts'
+import { readWhole, unlessAbsent, type Collector } from './collector.ts'
 
 const FILES_MAX = 64
 /** The secret keys whose value may be `@/path/file`. */
@@ -38,10 +41,12 @@ export async function collectConfiguration(
     seen.add(path)
     const file = await collector.attempt(path, async () => {
       if (seen.size > FILES_MAX) throw new Error(`there are more than ${FILES_MAX} files`)
-      return format(decode(await readWhole(path).catch(warnIfForbidden), format))
+      return parse(await readWhole(path).catch(warnIfForbidden), format)
     })
     if (file === undefined) return
-    collector.parts.push({ ...file, name: `conf/${basename(path)}`, source: path })
+    const { settings, render } = file
+    for (const setting of settings) collector.settings.push(setting)
+    if (render) collector.parts.push({ name: `conf/${basename(path)}`, source: path, render })
     if (file.problem !== undefined) collector.missing.push({ source: path, why: file.problem })
     for (const href of file.includes?.slice(0, FILES_MAX) ?? []) {
       const included = await collector.attempt(href, () => locate(href, dirname(path)))
@@ -87,7 +92,7 @@ export async function readIndirectSecrets(
       const expanded = conf.with([[name, value]]).getTrimmed(name)
       if (!expanded?.startsWith('@')) return
       const bytes = await unlessAbsent(readWhole(expanded.slice(1).trim())).catch(warnIfForbidden)
-      if (bytes !== undefined) secrets.push({ name, value: decodeText(bytes) })
+      if (bytes !== undefined) secrets.push({ name, value: lossyText(bytes) })
     })
   }
   return secrets
@@ -98,12 +103,19 @@ function warnIfForbidden(error: NodeJS.ErrnoException): never {
   throw new Error('this user may not read it, so its secrets may remain in the logs')
 }
 
-function decode(bytes: Buffer, format: Format): string {
+/** A file that cannot be decoded has no `render`. Its secrets must still be removed from the logs. */
+function parse(
+  bytes: Buffer,
+  format: Format,
+): Omit<ParsedFile, 'render'> & Partial<Pick<ParsedFile, 'render'>> {
   try {
-    return format === readSiteFile ? decodeXml(bytes) : decodeText(bytes)
+    const text = format === readSiteFile ? decodeXml(bytes) : wholeText(bytes)
+    // XML allows no NUL, so this is UTF-16 with neither a byte-order mark nor a declaration.
+    if (text.includes('\0')) throw new EncodingError('UTF-8')
+    return format(text)
   } catch (error) {
-    // `baton check` reports the wrong encoding. The secrets in the file must be found nevertheless.
-    if (error instanceof XmlError) return decodeText(bytes)
-    throw error
+    if (!(error instanceof XmlError || error instanceof EncodingError)) throw error
+    const { settings, includes = [] } = format(lossyText(bytes))
+    return { settings, includes, problem: error.message }
   }
 }

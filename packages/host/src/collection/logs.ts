@@ -51,7 +51,7 @@ export function usualLogDirectories(
   env: HostIo['env'],
   conf = '',
 ): readonly string[] {
-  const settings = collector.parts.flatMap(part => part.settings)
+  const { settings } = collector
   const valueOf = (variable: string): string | undefined =>
     settings.findLast(({ name }) => name === variable)?.value
   // Ambari writes `/var/log/hadoop/$USER`, which means the daemon's user.

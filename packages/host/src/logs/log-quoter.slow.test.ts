@@ -108,6 +108,12 @@ test.each([
     Buffer.concat([Buffer.from(line('ASCII')), Buffer.from(LEAK, 'utf16le')]),
     'with [removed] [removed] failed',
   ],
+  [
+    'UTF-8 in a log that is read as Latin-1',
+    Buffer.concat([Buffer.from(line('zurück'), 'latin1'), Buffer.from(LEAK)]),
+    'with [removed] failed',
+  ],
+  ['a log that quotes a page', line('<meta charset="shift_jis">') + LEAK, CLEANED],
 ])('the password in the file of ha.zookeeper.auth is removed from %s', async (_, log, text) => {
   const { put, quote } = install()
   const path = put('zk-auth.txt', `digest:controllers:${PASSWORD}\n`)

@@ -141,7 +141,7 @@ export class LogQuoter {
     const settings = [
       ...own.map(name => ({ name, value: conf.getRaw(name) ?? '' })),
       ...Object.entries(env).map(([name, value = '']) => ({ name, value })),
-      ...collector.parts.flatMap(part => part.settings),
+      ...collector.settings,
     ]
     const indirect = await readIndirectSecrets(collector, settings, conf)
     const secrets = new Secrets([...settings, ...indirect])

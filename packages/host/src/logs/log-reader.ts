@@ -4,7 +4,9 @@
  */
 import { join } from 'node:path'
 import { within, type Clock } from '@baton/runtime'
-import { capture, decodeTail, decodeText } from '../collection/collector.ts'
+import { EncodingError } from '@baton/security'
+import { MARK_BYTES, tailText, wholeText } from '../collection/collected-text.ts'
+import { capture } from '../collection/collector.ts'
 import type { Unread } from '@baton/diagnosis/findings'
 import type { HostIo } from '../access/host-io.ts'
 import { parseJournal, parseLogFile, type ParsedLog } from './log-entries.ts'
@@ -41,10 +43,13 @@ const LIST = `
   near=$1; while [ ! -e "$near/" ] && [ -n "$near" ]; do near=\${near%/*}; done
   [ -x "$near/" ] || exit 11; [ "$near" = "$1" ] || exit 10; [ -r "$1" ] || exit 11
   cd "$1" && printf '%s/' *.log *.log.* *.out *.out.1`
-/** Prints the time and the end of a file. A daemon could point a link at a file that is not its own. */
+/**
+ * Prints the time of a file, the place of its byte-order mark, and its end. A daemon could point a
+ * link at a file that is not its own.
+ */
 const TAIL = `
   [ ! -L "$1" ] || exit 12; [ -e "$1" ] || exit 10; [ -f "$1" ] || exit 13; [ -r "$1" ] || exit 11
-  date -r "$1" +%s && exec tail -c ${TAIL_BYTES} "$1"`
+  date -r "$1" +%s && head -c ${MARK_BYTES} "$1" && exec tail -c ${TAIL_BYTES} "$1"`
 
 export class LogReader {
   readonly #env: HostIo['env']
@@ -85,8 +90,15 @@ export class LogReader {
     if (output?.code !== 0) return toUnread(place, output)
     const start = output.bytes.indexOf('\n') + 1
     const changedMs = Number(output.bytes.toString('latin1', 0, start)) * 1_000
-    const tail = output.bytes.subarray(start)
-    const text = tail.length < TAIL_BYTES ? decodeText(tail) : decodeTail(tail)
+    const mark = output.bytes.subarray(start, start + MARK_BYTES)
+    const tail = output.bytes.subarray(start + MARK_BYTES)
+    let text: string
+    try {
+      text = tail.length < TAIL_BYTES ? wholeText(tail) : tailText(mark, tail)
+    } catch (error) {
+      if (error instanceof EncodingError) return [{ place, why: error.message }]
+      throw error
+    }
     const entries = parseLogFile(text, changedMs)
     this.#noteProgress()
     if (text === '' && tail.length >= TAIL_BYTES)

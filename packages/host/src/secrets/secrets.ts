@@ -4,6 +4,7 @@
  */
 import { unescape } from 'node:querystring'
 import { escapeXml, hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
+import { decodeText } from '@baton/security'
 import { withoutLoggedOutput } from './logged-output.ts'
 import {
   findArguments,
@@ -200,11 +201,18 @@ function spellingsOf(value: string): readonly string[] {
     escapeXml(value),
     bytes.toString('base64').replace(/=+$/, ''),
     bytes.toString('latin1'),
-    // `decodeText` leaves this of UTF-16 in a log that mixes encodings.
-    ...utf16.map(wide => wide.toString('latin1').replaceAll('\0', '')),
+    // A log that mixes encodings is read in one of them, and loses its zeros.
+    ...[bytes, ...utf16]
+      .flatMap(written => [written.toString(), readAsLatin1(written)])
+      .map(text => text.replaceAll('\0', '')),
     // Java writes this if its locale lacks a character.
     value.replace(/[^\0-\x7f]/g, '?'),
   ]
+}
+
+/** The space keeps the first bytes from counting as a byte-order mark. */
+function readAsLatin1(bytes: Buffer): string {
+  return decodeText(Buffer.concat([Buffer.from(' '), bytes]), 'latin1').slice(1)
 }
 
 function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp[] {

@@ -110,9 +110,12 @@ test('the command initial_configuration masks passwords, whatever the syntax of 
     [SUPER.replace('=', ' '), 'DigestAuthenticationProvider.superDigest ***'],
   ]
   const disk = new MemoryDisk()
-  disk.files.set('/zoo.cfg', Buffer.from(lines.map(([written]) => written).join('\n')))
-  const shown = await initialConfiguration(disk, '/zoo.cfg')
-  expect(shown.split('\n')).toEqual(lines.map(([, masked]) => masked))
+  const text = lines.map(([written]) => written).join('\n')
+  for (const bytes of [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le')]) {
+    disk.files.set('/zoo.cfg', bytes)
+    const shown = await initialConfiguration(disk, '/zoo.cfg')
+    expect(shown.split('\n')).toEqual(lines.map(([, masked]) => masked))
+  }
 })
 
 test('the JSON writer prints 64-bit numbers exactly and accepts them as map keys', () => {

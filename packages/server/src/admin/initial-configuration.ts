@@ -3,6 +3,7 @@
  * shows the whole file, but Baton masks passwords and password hashes.
  */
 import { readFile, type Disk } from '@baton/runtime'
+import { decodeText, utf8OrLatin1 } from '@baton/security'
 
 const BYTES_MAX = 1024 * 1024
 /**
@@ -13,8 +14,6 @@ const SECRET =
   /^([^=:\n]*?(?:password|passwd|secret|superDigest)[^=:\s]*[ \t]*[=: \t][ \t]*)(?:\\\r?\n|.)*/gim
 
 export async function initialConfiguration(disk: Disk, file: string): Promise<string> {
-  const bytes = await readFile(disk, file, BYTES_MAX)
-  return Buffer.from(bytes ?? [])
-    .toString()
-    .replace(SECRET, '$1***')
+  const bytes = (await readFile(disk, file, BYTES_MAX)) ?? new Uint8Array()
+  return decodeText(bytes, utf8OrLatin1(bytes), { isLossy: true }).replace(SECRET, '$1***')
 }

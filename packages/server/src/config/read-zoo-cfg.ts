@@ -10,6 +10,7 @@ import {
   type Disk,
   type Exec,
 } from '@baton/runtime'
+import { decodeText, EncodingError, utf8OrLatin1 } from '@baton/security'
 import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
 import { DEBIAN_FILE, FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
@@ -146,17 +147,10 @@ async function readServerList(
 /** Returns the text of a file, or undefined if the file does not exist. */
 async function readText(disk: Disk, path: string): Promise<string | undefined> {
   const bytes = await readFile(disk, path, FILE_BYTES_MAX)
-  return bytes && decodeText(bytes)
-}
-
-/** Decodes text by its byte order mark, or else as UTF-8. Invalid UTF-8 is read as Latin-1. */
-function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes)
-  if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes)
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-  } catch {
-    return new TextDecoder('latin1').decode(bytes)
+    return bytes && decodeText(bytes, utf8OrLatin1(bytes))
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error
+    throw new ConfigError(path, [`line ${error.line}: ${error.message}`])
   }
 }
