@@ -1,6 +1,7 @@
 /** Generates the facts of clusters in which a few things are wrong. */
 import fc from 'fast-check'
 import { NO_ANSWER, REFUSED, type NameserviceFacts } from '../src/core/status/facts.ts'
+import { completeReport } from './controller-report.ts'
 
 export const answered = value => ({ kind: 'answered', value })
 export const refused = REFUSED
@@ -16,12 +17,14 @@ export const state = (name, readyToBecomeActive = true) =>
   answered({ state: name, readyToBecomeActive })
 const LEASE = { leaseMs: 4_000, quorum: 'jn', problem: '', isFrozen: false }
 export const report = (more = {}) =>
-  answered({
-    ...{ atMs: 0, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
-    nameNode: { reported: 'standby' },
-    ...{ health: { state: 'healthy' }, role: 'standby', session: { state: 'connected' } },
-    ...more,
-  })
+  answered(
+    completeReport({
+      ...{ atMs: 0, lease: LEASE },
+      nameNode: { reported: 'standby' },
+      ...{ health: { state: 'healthy' }, role: 'standby', session: { state: 'connected' } },
+      ...more,
+    }),
+  )
 const PAUSE = { reason: 'disks', owner: 'hdfs', sinceMs: 0, untilMs: 1 }
 
 const nameNode = (id, usual) =>

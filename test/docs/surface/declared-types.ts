@@ -45,14 +45,14 @@ const RULE_SOURCES = {
   switchover: 'diagnosis/src/core/switchover/',
 }
 
-/** Lists the status rules that `baton check` shows under their own names. */
+/** Lists the status rules that `baton check` shows. */
 function listKeptInCheck() {
   const member = { address: 'host:1', mode: null, faults: ['diskFull'] }
   const status = { coordinationServers: [member], journalNodes: [member] }
   return DECLARATIONS.flatMap(({ name, check }) => {
     const finding = { severity: 'warning', subjects: [{ kind: 'journalnode', id: member.address }] }
     const shown = typeof check === 'function' ? check(finding, status) : check
-    return shown === false || shown.as ? [] : name
+    return shown === false ? [] : name
   })
 }
 

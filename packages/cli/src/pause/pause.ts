@@ -311,7 +311,7 @@ function isDenied({ answer }: Answered): boolean {
 /** Returns true if the controller is retrying a failed failover right now. */
 function isTrying(one: Answered): boolean {
   const report = reportOf(one)
-  return (report?.failure ?? null) !== null && report?.retryAtMs === null
+  return Boolean(report?.failure) && report?.retryAtMs === null
 }
 
 /** Returns true if the NameNode is healthy, has a role and is not paused, so no retry is needed. */

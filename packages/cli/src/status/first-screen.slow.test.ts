@@ -11,8 +11,9 @@ const answered = value => ({ kind: 'answered', value })
 function nameNode(number, state) {
   const report = {
     ...{ atMs: 0, pauses: [], problems: [], fencingProofs: [], retryAtMs: null, role: state },
+    ...{ actions: [], silentNameNodes: [], places: [{ namenodeId: 'nn1' }, { namenodeId: 'nn2' }] },
     ...{
-      health: { state: 'healthy' },
+      health: { state: 'healthy', leftMs: null },
       session: { state: 'connected' },
       nameNode: { reported: state },
     },

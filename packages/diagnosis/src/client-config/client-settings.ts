@@ -130,7 +130,7 @@ function addressSettings(
 /**
  * Keeps a provider that the cluster has chosen, such as the one for Observer NameNodes. The hedging
  * provider is replaced: it does not help a connected client, and repeats calls under a new call id
- * in older releases, so that the retry cache does not recognize them.
+ * in older releases of Hadoop, so that the retry cache does not recognize them.
  */
 function proxyProvider(conf: Configuration, nameservice: string, servers: Servers): ClientSetting {
   const key = suffixed('dfs.client.failover.proxy.provider', nameservice)

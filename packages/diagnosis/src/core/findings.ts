@@ -24,7 +24,7 @@ export interface Found extends Partial<Named> {
   readonly why: string
   /** The words of daemons that `why` passes on. A screen does not repeat them among the facts. */
   readonly quoted?: readonly string[]
-  /** What else is known to be wrong with the affected daemons. No rule sets this. Since 0.10. */
+  /** What else is known to be wrong with the affected daemons. No rule sets this. */
   readonly facts?: readonly AdverseFact[]
   /** What the operator should do. It must be safe in every situation that matches the rule. */
   readonly remedy: string

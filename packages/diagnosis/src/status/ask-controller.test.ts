@@ -17,11 +17,10 @@ const refused = message => ({
 })
 
 test.each([
-  ['this release', { kind: 'answered', value: { version: '0.4.0' } }, 'baton', '0.4.0'],
-  ['release 0.3', { kind: 'answered', value: {} }, 'baton', null],
+  ['Baton', { kind: 'answered', value: { version: '1.2.3' } }, 'baton', '1.2.3'],
   ['Hadoop', foreign(`${UNKNOWN}\n\tat org.apache.hadoop.ipc.Server.run`), 'java', null],
   ['Hadoop with service authorization', refused(UNKNOWN), 'java', null],
-  ['a build without the control protocol', foreign(UNKNOWN), null, null],
+  ['an unknown program', foreign(UNKNOWN), null, null],
   ['a controller that refuses the user', refused('User bob is not authorized'), null, null],
   [
     'a controller that refuses the login',

@@ -22,13 +22,12 @@ export async function askController(
 
 /** Hadoop's controller has no call and no web port that would report its version. */
 function softwareIn(reply: Reply): Software {
-  if (reply.kind === 'answered')
-    return { implementation: 'baton', version: reply.value.version ?? null }
+  if (reply.kind === 'answered') return { implementation: 'baton', version: reply.value.version }
   const isJava = reply.kind !== 'silent' && isFromJava(reply.error)
   return isJava ? { implementation: 'java', version: null } : UNKNOWN_SOFTWARE
 }
 
-/** Baton's first builds do not know the control protocol either, but only Java adds a stack trace. */
+/** Other programs may not know the control protocol either, but only Java adds a stack trace. */
 function isFromJava(error: RemoteException): boolean {
   return isUnknownProtocol(error) || error.hasHadoopStack
 }

@@ -58,7 +58,7 @@ async function read(
     Promise.all(reports.map(({ namenodeId }) => askEvents(namenodeId))),
     Promise.all(directories.map(path => readHeartbeats(disk, path))),
   ])
-  const reported = reports.map(({ nameserviceId, namenodeId, atMs, activeAtMs = null }) => {
+  const reported = reports.map(({ nameserviceId, namenodeId, atMs, activeAtMs }) => {
     return {
       nameserviceId,
       namenodeId,

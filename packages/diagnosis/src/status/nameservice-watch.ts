@@ -67,7 +67,7 @@ import { readListeners } from './local-listeners.ts'
 import { areBeyondDoubt, NamespaceReader } from './namespace-reader.ts'
 import { PartyLists } from './party-lists.ts'
 import { withPlacement } from './placement.ts'
-import { isSuperuserAt, needsObserver, RemoteStalls } from './remote-stalls.ts'
+import { isSuperuserAt, RemoteStalls } from './remote-stalls.ts'
 import { reuseInConsole } from './reused-beans.ts'
 import type { ServerSessions } from './server-sessions.ts'
 import { groupByHost } from './shared-hosts.ts'
@@ -443,8 +443,7 @@ export class NameserviceWatch {
     const report = reportOf(controller)
     const target = this.#parts.find(part => part.target.namenodeId === id)?.target
     const mayCollect = isLate(status) && controller?.answer.kind === 'answered'
-    const isNeeded =
-      (status.kind === 'answered' || mayCollect) && (!report || needsObserver(report))
+    const isNeeded = (status.kind === 'answered' || mayCollect) && !report
     if (!isNeeded || !target || this.#isClosed) {
       this.#stalls.get(id)?.close()
       this.#stalls.delete(id)
@@ -452,13 +451,8 @@ export class NameserviceWatch {
     }
     const { client: ipc, web: access } = this.#tools
     const { runtime } = this.#options
-    const mayObserve = async (): Promise<boolean> => {
-      const reply = await this.#control.getControllerStatus(target.zkfcAddress)
-      return reply.kind === 'answered' && needsObserver(reply.value)
-    }
     const options = { runtime, ipc, target, web: { access, url: target.web }, mayDump }
-    const stalls =
-      this.#stalls.get(id) ?? new RemoteStalls({ ...options, ...(report && { mayObserve }) })
+    const stalls = this.#stalls.get(id) ?? new RemoteStalls(options)
     this.#stalls.set(id, stalls)
     const hasRole = isActive(node) || (mayCollect && id === holder)
     const service = await stalls.ask(hasRole, isPatient, isSuperuserAt(node, all))

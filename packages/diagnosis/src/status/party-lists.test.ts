@@ -30,11 +30,6 @@ const knowing = (...servers) => ({ members: { servers, journalNodes: [] } })
 
 test.each([
   ["is Hadoop's", () => null, [assumed('server')]],
-  [
-    'is of an older release',
-    ip => ({ lease: { quorum: `${ip}:8485;old:8485/c` } }),
-    [assumed('server'), { part: 'journalnode', addresses: ['h2:8485', 'old:8485'] }],
-  ],
   ['names localhost', () => knowing('localhost:2181'), [{ addresses: ['h2:2181'] }]],
   ['uses another network', () => knowing('p1:2181', 'p2:2181'), [assumed('server')]],
 ])("the lists have this host's addresses if the controller %s", async (_, report, expected) => {

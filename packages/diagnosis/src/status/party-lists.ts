@@ -138,12 +138,11 @@ function journalNodesIn(uri: string): Addresses {
   }
 }
 
-/** Before 0.10, only the lease named the JournalNodes. Hadoop's controller uses none. */
+/** Hadoop's controller does not report its servers, and uses no JournalNodes. */
 function readController(node: NameNodeFacts): readonly Told[] {
   if (node.controller?.answer.kind !== 'answered') return []
-  const { members, lease } = reportOf(node.controller) ?? {}
-  const journalNodes =
-    members?.journalNodes ?? (lease ? journalNodesIn(`qjournal://${lease.quorum}`) : [])
+  const members = reportOf(node.controller)?.members
+  const journalNodes = members?.journalNodes ?? []
   const tell = (part: QuorumPart, value: Addresses | undefined): Told => {
     return { part, party: 'zkfc', node, answer: value ? { kind: 'answered', value } : NOT_REPORTED }
   }

@@ -94,13 +94,6 @@ test.each([
   ['unknown', 'the backlog is full', HIDDEN_RPC, web(1, { CallQueueLength: 1000 })],
   ['unknown', 'only the service port answers', STUCK, HIDDEN_WEB, { poll: async () => ({}) }],
   ['none', 'no port answers', STUCK, HIDDEN_WEB],
-  [
-    'none',
-    'its controller has frozen the NameNode',
-    STUCK,
-    web(1),
-    { mayObserve: async () => false },
-  ],
   ['namespaceLock', 'the queue at the lock never shrinks', rpc(1), CONSTANT_QUEUE],
   ['none', 'the queue shrinks only between the samples', rpc(1), MOVING_QUEUE],
   ['editLogSync', 'an edit stays unsynced', rpc(1), unsynced('true')],

@@ -1,7 +1,6 @@
 /** Finds stalls through a NameNode's ports, where no controller of Baton reports them. */
 import { isSuspicious, NameNodeSampler, STALL_SAMPLE_MS } from '@baton/hadoop'
 import type { ServiceReport, SamplerOptions } from '@baton/hadoop'
-import type { ControllerReport } from '@baton/zkfc'
 import { sleep, type Clock } from '@baton/runtime'
 import type { NameNodeFacts } from '../core/status/facts.ts'
 
@@ -14,14 +13,6 @@ const SILENCE_MS_MAX = 8_000
 const UNASKED_MS_MAX = 120_000
 
 /**
- * A controller of release 0.5 or earlier reports no stalls. It would take our unread call at a frozen
- * NameNode for a client's, and the work on our requests for progress of a transition.
- */
-export function needsObserver({ service, lease, transition }: ControllerReport): boolean {
-  return service === undefined && !lease?.isFrozen && !transition
-}
-
-/**
  * True if `node` takes this user for a superuser, who alone may call `monitorHealth`. That call can
  * hang with the name disk, and the answer of another NameNode counts then.
  */
@@ -29,22 +20,15 @@ export function isSuperuserAt(node: NameNodeFacts, all: readonly NameNodeFacts[]
   return node.health.kind !== 'withheld' && all.some(({ health }) => health.kind === 'answered')
 }
 
-export interface RemoteStallsOptions extends SamplerOptions {
-  /** Is asked before each sample but the first. If it says no, the sampling ends. */
-  readonly mayObserve?: () => Promise<boolean>
-}
-
 export class RemoteStalls {
   readonly #sampler: NameNodeSampler
   readonly #clock: Clock
-  readonly #mayObserve: RemoteStallsOptions['mayObserve']
   readonly #closed = new AbortController()
   #asked = { atMs: -Infinity, isActive: false, isSuperuser: false }
   #first: Promise<void> | undefined
   #settled = Promise.resolve()
 
-  constructor(options: RemoteStallsOptions) {
-    this.#mayObserve = options.mayObserve
+  constructor(options: SamplerOptions) {
     this.#sampler = new NameNodeSampler(options)
     this.#clock = options.runtime.clock
   }
@@ -66,8 +50,6 @@ export class RemoteStalls {
   }
 
   close(): void {
-    // The NameNode may be frozen by now, and an ordinary close would then stay unread.
-    if (this.#mayObserve) this.#sampler.suspend()
     this.#closed.abort()
     this.#sampler.close()
   }
@@ -88,7 +70,7 @@ export class RemoteStalls {
       isSettled ||= isOver || report.stall !== null || !isSuspicious(evidence, { nowMs, byMs })
       if (isSettled) onSettled()
       await next
-      if ((await this.#mayObserve?.()) === false || signal.aborted) break
+      if (signal.aborted) break
       next = sleep(clock, STALL_SAMPLE_MS, signal)
       const { isActive, isSuperuser } = this.#asked
       await sampler.observe({ isActive, isSuperuser, isThorough: !isSettled })

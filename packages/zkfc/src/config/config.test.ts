@@ -14,7 +14,6 @@ function read(entries: Readonly<Record<string, string>>): Promise<ZkfcConfig> {
 test('the state directory may be given as a file: URI', async () => {
   const tmp = await read({ 'hadoop.tmp.dir': 'file:/srv/tmp' })
   expect(tmp.stateDirectory).toBe('/srv/tmp/baton')
-  expect(tmp.literalStateDirectory).toBe('file:/srv/tmp/baton')
   expect((await read({ 'baton.zkfc.state-dir': 'file:///a%20b' })).stateDirectory).toBe('/a b')
   const remote = read({ 'baton.zkfc.state-dir': 'file://host/a' })
   await expect(remote).rejects.toThrow(

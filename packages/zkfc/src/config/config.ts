@@ -61,8 +61,6 @@ export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly isHungLimitSet: boolean
   readonly sharedEdits: string
   readonly stateDirectory: string
-  /** The state directory of version 0.1.0, which treated a `file:` URI as a relative path. */
-  readonly literalStateDirectory: string
   readonly administrators: string
   /** The address that serves metrics and health, or undefined if they are not served. */
   readonly httpAddress: Address | undefined
@@ -123,9 +121,6 @@ export function readZkfcSettings(
     isHungLimitSet: conf.getTrimmed(KEYS.hungLimitMs.key) !== undefined,
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
     stateDirectory: problems.read(() => readStateDirectory(conf), ''),
-    literalStateDirectory:
-      conf.getTrimmed(STATE_DIRECTORY.key) ||
-      `${conf.getTrimmed('hadoop.tmp.dir') ?? '/tmp'}/baton`,
     administrators: conf.get('dfs.cluster.administrators') ?? ' ',
     httpAddress: problems.read(() => httpAddress(conf, nameserviceId), undefined),
   }

@@ -23,7 +23,7 @@ export type ControllerAnswer<T> =
   | { readonly kind: 'answered'; readonly value: T }
   /** The controller answered with an error. */
   | { readonly kind: 'refused'; readonly why: string; readonly error: RemoteException }
-  /** The controller does not know the request. It is Hadoop's own, or an older version of Baton. */
+  /** The controller does not know the request. It is Hadoop's own. */
   | { readonly kind: 'foreign'; readonly why: string; readonly error: RemoteException }
   /** The call failed: there was no connection, no login, or no answer in time. */
   | { readonly kind: 'silent'; readonly why: string; readonly error: IpcError }
@@ -32,7 +32,7 @@ export type ControllerAnswer<T> =
  * The client for all requests to a controller. A failed request resolves with a result that
  * describes the failure, and does not reject.
  *
- * A result has the output of scripts only if the request wants it. Controllers before release 0.12
+ * A result has the output of scripts only if the request wants it. Controllers of release 0.11
  * send it in any case, so this client removes it.
  */
 export class ControlClient {
@@ -123,7 +123,7 @@ export class ControlClient {
       if (method.protocol !== CONTROL_PROTOCOL || !isUnknown) {
         return { kind: 'refused', why: error.shortMessage, error }
       }
-      const why = `the controller at ${formatAddress(address)} is Hadoop's own, or of an earlier Baton`
+      const why = `the controller at ${formatAddress(address)} is Hadoop's own`
       return { kind: 'foreign', why, error }
     }
   }

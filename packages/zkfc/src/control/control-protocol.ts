@@ -5,21 +5,21 @@ import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 
 export interface OutputRequest {
-  /** Asks for the output of scripts too, which only administrators get. Since 0.12. */
+  /** Asks for the output of scripts too, which only administrators get. */
   readonly wantsOutput?: boolean
 }
 
 export interface StatusRequest extends OutputRequest {
-  /** Asks the controller to check whether its NameNode can take over. An older one ignores this. */
+  /** Asks the controller to check whether its NameNode can take over. */
   readonly checksTakeover?: boolean
-  /** Adds `core/readiness/preconditions.ts` to that check. Only commands set this. Since 0.11. */
+  /** Adds `core/readiness/preconditions.ts` to that check. Only commands set this. */
   readonly checksPreconditions?: boolean
 }
 
 export interface StatusReply extends ControllerReport {
   readonly takeover?: TakeoverVerdict
-  /** The controller's release. Releases before 0.4 do not report it. */
-  readonly version?: string
+  /** The controller's release. */
+  readonly version: string
 }
 
 /**

@@ -11,7 +11,7 @@ import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
  * only secret is the output of a script, which `history/script-output.ts` removes.
  *
  * To add a kind, add a member to `EventDetails` and a row to `DESCRIPTIONS`. The compiler requires
- * both.
+ * both. Events are stored, so a field that is added to a kind must be optional.
  */
 
 /** Another NameNode as an event names it. `address` is host:port. */
@@ -115,7 +115,7 @@ export interface EventDetails {
   electionJoined: object
   electionLeft: { readonly needFence: boolean }
   lockAcquired: {
-    /** The session timeout that ZooKeeper has granted. Since 0.2. */
+    /** The session timeout that ZooKeeper has granted. */
     readonly sessionTimeoutMs?: number
   }
   lockLost: object
@@ -138,7 +138,6 @@ export interface EventDetails {
   gracefulFenceEnded: {
     readonly target: NodeName
     readonly ok: boolean
-    /** Since 0.11. */
     readonly unreached?: Unreached
   }
   fencingStarted: { readonly target: NodeName; readonly methodCount: number }
@@ -147,9 +146,9 @@ export interface EventDetails {
     readonly attempt: FenceAttempt
     readonly number: number
     readonly methodCount: number
-    /** With the lease, the configured methods that may have acted too. Since 0.5. */
+    /** With the lease, the configured methods that may have acted too. */
     readonly otherMethods?: readonly string[]
-    /** Those of `otherMethods` that have not reported success. Since 0.9, which omits an empty list. */
+    /** Those of `otherMethods` that have not reported success. An empty list is omitted. */
     readonly failedMethods?: readonly string[]
   }
   fencingEnded: { readonly target: NodeName; readonly ok: boolean }
@@ -161,7 +160,7 @@ export interface EventDetails {
     readonly target: NodeName
     readonly method: string
     readonly outcome: RehearsalOutcome
-    /** The cause with the last line that the check has printed. Since 0.12. */
+    /** The cause with the last line that the check has printed. */
     readonly causeWithOutput?: string | undefined
   }
   activationStarted: object
@@ -209,17 +208,17 @@ export interface EventDetails {
     readonly isAlreadyActive?: true
     /** Present if the NameNode is an observer, so that its controller stays out of the election. */
     readonly isObserver?: true
-    /** Why the NameNode could not become active, if that keeps its controller out. Since 0.7. */
+    /** Why the NameNode could not become active, if that keeps its controller out. */
     readonly refusal?: string
     /** Present if the kill that `silenceJudged` has just announced was not permitted. */
     readonly isKillRefused?: true
     /** Present if the controller has attached to the NameNode's JVM. */
     readonly isAttach?: true
-    /** Present if the NameNode steps down because its JVM stood still this long. Since 0.6. */
+    /** Present if the NameNode steps down because its JVM stood still this long. */
     readonly standstillMs?: number
-    /** Present if the message reports a stall. Earlier releases could not show a new kind. Since 0.6. */
+    /** Present if the message reports a stall. */
     readonly stall?: StallRecord
-    /** Present if the message says what fencing waits for, and for how long at most. Since 0.5. */
+    /** Present if the message says what fencing waits for, and for how long at most. */
     readonly fencingStep?: FencingStep & { readonly leftMs: number | null }
     /** Present if the message says why an activation has failed. */
     readonly failure?: FailureKind
@@ -282,7 +281,7 @@ export interface EventBase {
   /** The cause, as a phrase for the operator. */
   readonly cause?: string
   readonly durationMs?: number
-  /** Present if the event shows that this controller's NameNode does not serve. Since 0.7. */
+  /** Present if the event shows that this controller's NameNode does not serve. */
   readonly outage?: Outage
 }
 

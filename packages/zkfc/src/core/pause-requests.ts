@@ -10,10 +10,10 @@ export interface Pause {
   readonly cause?: 'safeMode'
   /**
    * Present if the paused NameNode has reported blocks from the future. Otherwise a pause with a
-   * `cause` has begun at the stop of a controller. Since 0.12.
+   * `cause` has begun at the stop of a controller.
    */
   readonly hasFutureBlocks?: true
-  /** An operator's pause of the same NameNode, which goes on when the `cause` is over. Since 0.12. */
+  /** An operator's pause of the same NameNode, which goes on when the `cause` is over. */
   readonly covered?: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'sinceMs' | 'untilMs'>
   /** The user who requested the pause. */
   readonly owner: string

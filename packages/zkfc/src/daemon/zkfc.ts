@@ -133,8 +133,7 @@ export class Zkfc {
     const config = withZooKeeperLogin(read, kerberos, runtime)
 
     const statePath = this.#statePath(config.stateDirectory)
-    const former = `${this.#statePath(config.literalStateDirectory)}.session`
-    const store = await SessionStore.open(runtime, `${statePath}.session`, former)
+    const store = await SessionStore.open(runtime, `${statePath}.session`)
     this.#store = store
     const bootId = await localProcesses.bootId()
     const key: SessionKey = {

@@ -8,7 +8,7 @@ import type { FenceRole, FenceTarget } from '../core/fencing/fence-results.ts'
  * defaults), and the target's address under a prefix that depends on its role.
  *
  * Each key appears under two names, so that scripts for any Hadoop release work. Hadoop 3.5
- * replaces both "." and "-" with "_" (HADOOP-19228), and earlier releases replace only ".".
+ * replaces both "." and "-" with "_" (HADOOP-19228), and Hadoop 3.4 replaces only ".".
  *
  * Unlike Hadoop, Baton omits the sensitive keys, because they would be readable in /proc/<pid>/environ of
  * the command and all its children. `baton.fencing.shell.pass-secrets=true` includes them.
@@ -20,8 +20,8 @@ export const FALLBACK_ENVIRONMENT: Readonly<Record<string, string>> = {
 }
 
 /**
- * Scripts written for releases up to 0.4 only test, and exit with 0, if this variable is set. So a
- * real fence must never have it, even if it is inherited. A check has it, but nothing relies on that.
+ * An operator's script may only test, and exit with 0, if this variable is set. So a real
+ * fence must never have it, even if it is inherited. A check has it, but nothing relies on that.
  */
 export const REHEARSAL_VARIABLE = 'BATON_FENCING_REHEARSAL'
 

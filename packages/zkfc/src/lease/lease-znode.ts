@@ -33,10 +33,7 @@ export interface LeaseOffer {
   readonly leaseMs: number
   /** Identifies the set of JournalNodes whose promised epochs the controller polls. */
   readonly quorum: string
-  /**
-   * True if the controller marks these polls as lease probes. The leases of older releases lack the
-   * field.
-   */
+  /** True if the controller marks these polls as lease probes. A stored lease may lack the field. */
   readonly marksProbes: boolean
 }
 

@@ -1,4 +1,4 @@
-import { chmod, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DiskError } from '@baton/runtime'
@@ -60,22 +60,6 @@ function failing(name: keyof Disk, code: string): Disk {
     },
   })
 }
-
-test('the session file of an earlier Baton version is moved to the new path, unless that version is still running', async () => {
-  const former = join(directory, 'file:', 'state', 'session.json')
-  const runtime = { disk: new NodeDisk(), logger: recordingLogger(lines) }
-  const beforeTheWayBack = await SessionStore.open(runtime, path, former)
-  await beforeTheWayBack.save({ ...STORED, sessionId: 1n })
-  await beforeTheWayBack.close()
-  const earlier = await SessionStore.open(runtime, former)
-  await earlier.save(STORED)
-  await expect(SessionStore.open(runtime, path, former)).rejects.toThrow(SecondInstanceError)
-  await earlier.close()
-  const store = await SessionStore.open(runtime, path, former)
-  stores.push(store)
-  expect(await store.load(KEY)).toEqual(STORED)
-  expect(await readdir(join(directory, 'file:', 'state'))).toEqual([])
-})
 
 test('a saved ZooKeeper session can be loaded again, both by the same controller process and after a restart', async () => {
   const store = await open()
@@ -220,14 +204,4 @@ test('a full disk causes a warning when the ZooKeeper session is saved, and leav
   const store = await open(disk)
   await store.close()
   expect(lines.at(-1)?.message).toContain('could not be released')
-})
-
-test('the state file stays if its former directory is a link to the present one', async () => {
-  const file = join(directory, 'linked.session')
-  await writeFile(file, 'stored')
-  await symlink(directory, join(directory, 'former'))
-  const runtime = { disk: new NodeDisk(), logger: recordingLogger([]) }
-  const store = await SessionStore.open(runtime, file, join(directory, 'former/linked.session'))
-  await store.close()
-  expect(await readFile(file, 'utf8')).toBe('stored')
 })

@@ -6,7 +6,6 @@ import {
   parentDirectory,
   readFile,
   removeIfThere,
-  unlessMissing,
   withFile,
   fail,
   succeed,
@@ -90,14 +89,10 @@ export class SessionStore {
     this.usable = lock !== undefined
   }
 
-  /**
-   * Creates the directory if necessary and takes the lock, or rejects with `SecondInstanceError`. A
-   * file that an earlier version left at `formerPath` is moved to `path`.
-   */
-  static async open(runtime: Io, path: string, formerPath = path): Promise<SessionStore> {
+  /** Creates the directory if necessary and takes the lock, or rejects with `SecondInstanceError`. */
+  static async open(runtime: Io, path: string): Promise<SessionStore> {
     try {
       await runtime.disk.makeDirectory(parentDirectory(path))
-      if (formerPath !== path) await moveFormer(runtime, formerPath, path)
       return new SessionStore(runtime, path, await runtime.disk.lock(`${path}.lock`))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -220,26 +215,6 @@ function parseHosts(list: string): readonly string[] {
 }
 
 const KEY_FIELDS = ['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as const
-
-/**
- * Moves the state file from the path that an earlier Baton version used. The file is copied and
- * then deleted, because the paths may be on different file systems. If a file exists at both paths,
- * the earlier version ran last, for example after a rollback. Its file is then the newer one, and
- * overwrites the other.
- */
-async function moveFormer({ disk, logger }: Io, from: string, to: string): Promise<void> {
-  const content = await readFile(disk, from, FILE_BYTES_MAX)
-  if (content === undefined) return
-  // An operator may have linked one directory to the other.
-  if ((await disk.realPath(from)) === (await disk.realPath(to).catch(unlessMissing))) return
-  // The earlier version may still be running, in which case it holds this lock.
-  const lock = await disk.lock(`${from}.lock`)
-  await replaceExclusively(disk, to, content)
-  await disk.remove(from)
-  await disk.remove(`${from}.lock`)
-  await lock.release()
-  logger.info({ from, to }, `the state file of an earlier version was moved from ${from} to ${to}`)
-}
 
 /** Replaces the file atomically and durably, through a temporary file that is always new. */
 export async function replaceExclusively(

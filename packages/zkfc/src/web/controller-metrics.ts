@@ -67,7 +67,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_other_namenode target state',
     "Whether another NameNode reports that it is active or standby. The active NameNode's controller does not ask.",
-    ({ report: { places = [], namenodeId }, otherStates }) => {
+    ({ report: { places, namenodeId }, otherStates }) => {
       if (otherStates === undefined) return []
       const others = places.map(place => place.namenodeId).filter(id => id !== namenodeId)
       return others.flatMap(id =>
@@ -124,7 +124,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_protection_off cause',
     'Whether the lease or another protection is off for this cause. baton status gives the remedy.',
-    ({ report: { lease, problemKinds = [] } }) => [
+    ({ report: { lease, problemKinds } }) => [
       ...byKind(FAULTS, kind => problemKinds.some(one => one === kind)),
       [['no_watchdog'], problemKinds.includes('noWatchdog')],
       [['cannot_freeze'], lease?.freezeProblem !== undefined],
@@ -134,7 +134,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_tickets_overdue',
     'Whether the renewal of the Kerberos tickets is overdue.',
-    ({ report: { problemKinds = [] } }) => problemKinds.includes('ticketsOverdue'),
+    ({ report: { problemKinds } }) => problemKinds.includes('ticketsOverdue'),
   ),
   row(
     'baton_zkfc_deadlock_detection_off',
@@ -149,7 +149,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_last_action_timestamp_seconds action',
     'When the controller last took that action, also before its restart. baton history gives the reason.',
-    ({ report: { actions = [] } }) =>
+    ({ report: { actions } }) =>
       byKind(ACTION_KINDS, kind => (actions.findLast(a => a.kind === kind)?.atMs ?? 0) / 1000),
   ),
   row(
@@ -196,7 +196,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_fences_total target result',
     'Attempts to fence another NameNode with the configured methods.',
-    ({ counts, report: { places = [], namenodeId } }) => {
+    ({ counts, report: { places, namenodeId } }) => {
       // Prometheus sees the first attempt as an increase only if the series began with 0.
       const others = places.map(place => place.namenodeId).filter(id => id !== namenodeId)
       return [...new Set([...others, ...counts.fences.keys()])].flatMap(target =>
@@ -233,7 +233,7 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
   row(
     'baton_zkfc_notification_lost',
     'Whether a notification was lost within 24 hours, or none can be sent.',
-    ({ report: { problemKinds = [] } }) => problemKinds.includes('notificationLost'),
+    ({ report: { problemKinds } }) => problemKinds.includes('notificationLost'),
   ),
   row(
     'baton_zkfc_events_dropped_total sink',

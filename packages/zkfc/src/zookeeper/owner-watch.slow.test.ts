@@ -46,7 +46,7 @@ async function twoClusters({ entries, isRecorded = true } = {}) {
   const first = new World({ entries })
   await first.startAll('nn1')
   await first.sim.runFor(1000)
-  // Hadoop's controllers and those of earlier releases write no record.
+  // Hadoop's controllers write no record.
   if (!isRecorded) await zkcli(first, zk => zk.setData(PARENT, new Uint8Array(0)))
   const copy = new World({ sim: first.sim, ...COPY, ...(entries && { entries }) })
   copy.startNameNode('nn1')

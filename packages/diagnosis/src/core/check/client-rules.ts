@@ -26,7 +26,7 @@ export interface ClientFacts {
 /** The shortest timeout that a client gets from Hadoop's defaults, which it does without pings. */
 const CALL_TIMEOUT_MIN_MS = 60_000
 
-/** The keys with which `baton client-config` of release 0.2 set a short timeout. */
+/** The keys with which a client's configuration may set a short timeout. */
 const SHORT_TIMEOUT_KEYS = [
   'ipc.client.ping',
   'ipc.ping.interval',

@@ -24,7 +24,6 @@ export function repeatStatus(conf: Configuration, status: NameserviceStatus): re
     return {
       ...found,
       ...repeat(finding),
-      rule: shown.as ?? finding.rule,
       severity: shown.severity === 'same' ? SAME_SEVERITY[finding.severity] : shown.severity,
       ...(key && { key, files: findFilesThatSet(conf, key) }),
       ...(shown.file && { files: [shown.file] }),

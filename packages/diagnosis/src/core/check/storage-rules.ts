@@ -11,7 +11,7 @@ import { about, isSet, nameservicesOf } from './name-nodes.ts'
 
 const TMP_DIR = 'hadoop.tmp.dir'
 
-/** `ofOldSamples` is where the sample files of releases before 0.5 have put the data. */
+/** `ofOldSamples` is where data may still be stored, because the samples before 0.5 named it. */
 const DAEMONS = {
   NameNode: { key: 'dfs.namenode.name.dir', below: 'dfs/name', ofOldSamples: 'name' },
   DataNode: { key: 'dfs.datanode.data.dir', below: 'dfs/data', ofOldSamples: 'tmp/dfs/data' },

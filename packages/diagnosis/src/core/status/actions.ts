@@ -46,7 +46,7 @@ export function findOwnAction(
   kind: 'freeze' | 'kill',
 ): { readonly when: string; readonly text: string } | undefined {
   const report = reportOf(controller)
-  const action = report?.actions?.findLast(one => one.kind === kind)
+  const action = report?.actions.findLast(one => one.kind === kind)
   if (report === undefined || action === undefined || action.restartedAtMs !== undefined) return
   const { atMs, text } = action
   return { when: `at ${timeOfDay(atMs)}, ${ageText(Math.max(0, report.atMs - atMs))} ago`, text }

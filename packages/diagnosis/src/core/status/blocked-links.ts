@@ -38,7 +38,7 @@ function respell(
   return (isParallel && list.addresses[reported.indexOf(address)]) || address
 }
 
-/** Names what a promise assumes if the standby's controller is Hadoop's, or of a release before 0.11. */
+/** Names what a promise assumes if the standby's controller is Hadoop's. */
 export function assumeLinks({ id, controller }: NameNodeFacts): readonly string[] {
   if (controller?.takeover?.unreached !== undefined) return []
   return [

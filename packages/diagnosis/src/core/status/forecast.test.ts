@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { completeReport } from '../../../test/controller-report.ts'
 import { judgeRunning } from '../check/running-rules.ts'
 import { preflight } from '../switchover/preflight.ts'
 import { REFUSED } from './facts.ts'
@@ -14,7 +15,7 @@ const WORKING = {
 
 function nameNode(at) {
   const lease = { leaseMs: 4_000, quorum: 'same', problem: at === 1 ? '' : null }
-  const report = { pauses: [], problems: [], fencingProofs: [], lease, health: {} }
+  const report = completeReport({ lease })
   const takeover = { isPossible: true, isConfirmed: true, obstacles: [], unreached: [] }
   return {
     ...{ id: `nn${at}`, address: `nn-${at}:1`, host: `nn-${at}` },

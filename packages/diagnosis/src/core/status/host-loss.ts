@@ -25,11 +25,11 @@ export interface HostLoss {
   readonly outcome: 'covered' | 'unfenced' | 'perhaps' | 'nobody'
   /** The end of the sentence "If the host of nn1 is gone, …". */
   readonly text: string
-  /** Present with `perhaps` if fencing is not among the reasons. Since 0.10. */
+  /** Present with `perhaps` if fencing is not among the reasons. */
   readonly isUnjudged?: true
-  /** The step that would let the quorums survive the loss, unless a finding has it. Since 0.10. */
+  /** The step that would let the quorums survive the loss, unless a finding has it. */
   readonly remedy?: string
-  /** What was assumed in the place of facts that the daemons do not tell. Since 0.10. */
+  /** What was assumed in the place of facts that the daemons do not tell. */
   readonly assumptions?: readonly string[]
 }
 

@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { completeReport } from '../../../test/controller-report.ts'
 import { applyRules } from '../check/findings.ts'
 import { JOURNAL_ID_RULES } from '../check/journal-id-rules.ts'
 import { repeatStatus } from '../check/status-findings.ts'
@@ -381,13 +382,16 @@ test.each([
 /** Returns a standby with Baton's controller, whose session has not changed since the time 0. */
 function withSession(n, changes) {
   const report = {
-    ...{ namenodeId: `nn${n}`, atMs: 60_000, pauses: [], problems: [], fencingProofs: [] },
+    ...{ namenodeId: `nn${n}`, atMs: 60_000 },
     ...{ role: 'standby', health: { state: 'healthy' }, nameNode: { reported: 'standby' } },
     ...{ session: { state: 'connected', id: `0xa${n}` }, sessionSinceMs: 0 },
     ...changes,
   }
   const status = tell({ state: 'standby', readyToBecomeActive: true })
-  return nameNode(n, { status, controller: { address: `h${n}:8019`, answer: tell(report) } })
+  return nameNode(n, {
+    status,
+    controller: { address: `h${n}:8019`, answer: tell(completeReport(report)) },
+  })
 }
 const WAITS = { role: 'waiting' }
 const OUT = { role: 'init', session: { state: 'none', id: null } }
@@ -398,11 +402,6 @@ test.each([
   ['its controller has long had no session', { own: OUT }, true],
   ['it has no session', { own: JUST_NOW, held: { session: '0x0' } }, true],
   ['its controller has just restarted', { own: { ...WAITS, ...JUST_NOW } }, false],
-  [
-    'its controller is of an older release',
-    { own: { ...WAITS, sessionSinceMs: undefined } },
-    false,
-  ],
   ['the ensemble has just come back', { own: OUT, other: JUST_NOW }, false],
   ['it may be newer than the report', { own: OUT, held: { sinceMs: 59_000 } }, false],
   ['its controller holds it', { held: { session: '0xa1' } }, false],

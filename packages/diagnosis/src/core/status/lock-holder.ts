@@ -29,10 +29,10 @@ export function findOutlivedLock(view: View, holder: NameNodeFacts): OutlivedLoc
   if (lock?.namenodeId !== holder.id || holder.controller?.answer.kind !== 'silent') return
   const watched = nameNodes.flatMap(witness => {
     const report = reportOf(witness.controller)
-    const silence = report?.silentNameNodes?.find(({ namenodeId }) => namenodeId === holder.id)
+    const silence = report?.silentNameNodes.find(({ namenodeId }) => namenodeId === holder.id)
     if (report === undefined || silence === undefined) return []
     if (report.session.state !== 'connected') return []
-    const sinceMs = Math.max(silence.sinceMs, report.sessionSinceMs ?? Infinity)
+    const sinceMs = Math.max(silence.sinceMs, report.sessionSinceMs)
     const forMs = Math.min(report.atMs - sinceMs, atMs - lock.sinceMs)
     return forMs > TIMEOUTS_UNTIL_EXPIRY * sessionTimeoutOf(witness, view)
       ? [{ witness, forMs }]

@@ -1,5 +1,6 @@
 import { judgeTakeover } from '@baton/zkfc'
 import { expect, test } from 'vitest'
+import { completeReport } from '../../../test/controller-report.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 import { findExitDuringScript } from '../../status/exit-during-script.ts'
 import { listCauses } from '../findings.ts'
@@ -17,7 +18,7 @@ const JOURNAL = tell({ lastTxid: 9, epoch: 2, isBehind: false })
 const REPORT = {
   ...{ namenodeId: 'nn2', atMs: NOW, role: 'standby', health: { state: 'healthy' } },
   ...{ session: { state: 'connected', id: '0x2' }, sessionSinceMs: ago(900) },
-  ...{ pauses: [], problems: [], fencingProofs: [], nameNode: { reported: 'standby' } },
+  nameNode: { reported: 'standby' },
 }
 
 /** `report` and `survey` change what the controller of nn2 reports, and what it has found. */
@@ -29,7 +30,7 @@ function screenOf({
   first = {},
   ...more
 } = {}) {
-  const controller = { ...REPORT, ...report }
+  const controller = completeReport({ ...REPORT, ...report })
   const nameNode = { id: 'nn2', status: STANDBY, safeMode: '' }
   const found = { nameNode, others: [], controller, unresolved: [] }
   const breadcrumb = { ok: true, value: ['nn1'] }
@@ -98,7 +99,7 @@ test.each([
     { report: { ...silentFor(30), sessionTimeoutMs: 40_000 } },
   ],
   ['the lock is new', { report: silentFor(30), lockedMs: ago(5) }],
-  ['the controller is too old to tell', {}],
+  ['the controller has noticed no silence', {}],
 ])('the lock can still expire if %s', (_, facts) => {
   const screen = screenOf(facts)
   expect(screen).toMatch(WAIT)
@@ -150,7 +151,7 @@ test('nobody is told to give up data while the majority waits for a snapshot', (
 
 const controllerOfFirst = more => ({
   address: 'h1:8019',
-  answer: tell({ ...REPORT, namenodeId: 'nn1', ...more }),
+  answer: tell(completeReport({ ...REPORT, namenodeId: 'nn1', ...more })),
 })
 
 test.each(['active', 'standby'])(

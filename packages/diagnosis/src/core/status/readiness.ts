@@ -72,7 +72,7 @@ export function isChangingServer(node: NameNodeFacts, facts: NameserviceFacts): 
   const takeover = takeoverBy(node, facts)
   const report = reportOf(node.controller)
   if (!takeover?.isChangingServer || !report || facts.election?.kind !== 'answered') return false
-  const { session, atMs, sessionSinceMs = atMs } = report
+  const { session, atMs, sessionSinceMs } = report
   const isOverdue = atMs - sessionSinceMs > sessionTimeoutOf(node, facts)
   if (session.state !== 'connected' && isOverdue) return false
   const obstacles = takeover.obstacles.filter(({ kind }) => kind !== 'election')

@@ -1,5 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
+import { completeReport } from '../../../test/controller-report.ts'
 import { merged } from '../check/findings.ts'
 import { joinFindings, judgeRunning } from '../check/running-rules.ts'
 import { listCauses } from '../findings.ts'
@@ -16,7 +17,9 @@ function buildStatus(facts: NameserviceFacts) {
   const nameNodes = facts.nameNodes.map(node => {
     const { controller } = node
     if (controller?.answer.kind !== 'answered' || !controller.answer.value) return node
-    const answer = tell({ ...controller.answer.value, ...MEETS, health: { state: 'healthy' } })
+    const answer = tell(
+      completeReport({ ...controller.answer.value, ...MEETS, health: { state: 'healthy' } }),
+    )
     const seen = takeoverBy({ ...node, controller: { ...controller, answer } }, facts)
     const takeover = seen && { ...seen, isConfirmed: true, unreached: [] }
     return { ...node, controller: { takeover, ...controller } }
@@ -40,12 +43,12 @@ const activatedIn = (durationMs: number) => ({
 })
 const REPORT = {
   lastFailover: activatedIn(200),
-  ...{ atMs: SINCE, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
+  ...{ atMs: SINCE, lease: LEASE },
   health: { state: 'notResponding' },
 }
 /** Builds a controller that answers with the given report. */
 function told(id: string, report: object): Pick<NameNodeFacts, 'controller'> {
-  const answer = tell({ ...REPORT, ...report } as unknown as ControllerReport)
+  const answer = tell(completeReport({ ...REPORT, ...report }) as unknown as ControllerReport)
   return { controller: { address: `${id}.example.com:8019`, answer } }
 }
 
@@ -1343,7 +1346,6 @@ test.each([
   ["all parts are Baton's", {}, '11 s'],
   ['the session is shorter than the lease', { sessionTimeoutMs: 2_000 }, '6 s'],
   ["the JournalNodes are Java's", { journalNodes }, '18 s'],
-  ['the controllers are of an earlier release', { nameNodes: [nn1, nn2] }, '18 s'],
   [
     'the host leads the ensemble',
     { coordinationServers: ledBy('nn1', {}) },
@@ -1873,7 +1875,7 @@ test.each([
   expect(hostLoss?.text).toContain('no takeover is promised: nn3')
 })
 
-const older = (...ids: string[]) => {
+const withoutVerdict = (...ids: string[]) => {
   const places = ids.map(namenodeId => ({ namenodeId }))
   return told('nn2', { ...MEETS, health: { state: 'healthy' }, places })
 }
@@ -1881,10 +1883,15 @@ const hadoops = { controller: { address: 'nn2.example.com:8019', answer: tell(nu
 const nameless = journalNode(3, { ...REFUSED, cause: 'unreachable', isUnknownHost: true })
 test.each([
   ["Hadoop's", hadoops, {}, 'nn2 can take over (unconfirmed by its controller)'],
-  ['an older Baton', older('nn1', 'nn2'), {}, 'nn2 can take over (unconfirmed by its controller)'],
   [
-    'an older Baton that was started without nn1',
-    older('nn0', 'nn2'),
+    "Baton's, and gives no verdict",
+    withoutVerdict('nn1', 'nn2'),
+    {},
+    'nn2 can take over (unconfirmed by its controller)',
+  ],
+  [
+    "Baton's, and was started without nn1",
+    withoutVerdict('nn0', 'nn2'),
     {},
     'No standby can take over: the controller of nn2 does not know nn1',
   ],
@@ -2288,7 +2295,7 @@ test.each([
   ['silent', { transition: { to: 'active' } }],
   ['silent', { health: { state: 'notResponding' } }],
 ])('a busy NameNode counts as %s if its controller reports %j', (kind, more) => {
-  const report = { ...REPORT, health: { state: 'healthy' }, ...more }
+  const report = completeReport({ ...REPORT, health: { state: 'healthy' }, ...more })
   expect(unlessStuck(busy('active').status, report, 45_000).kind).toBe(kind)
 })
 

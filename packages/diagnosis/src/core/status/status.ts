@@ -65,7 +65,7 @@ export interface NameserviceStatus {
   readonly coordinationServers: readonly CoordinationServerStatus[]
   /** The number of voters that the ensemble reports. `coordinationServers` may lack some of them. */
   readonly voterCount?: number | undefined
-  /** Present if the servers that are seen to serve are no quorum by their own rule. Since 0.10. */
+  /** Present if the servers that are seen to serve are no quorum by their own rule. */
   readonly lacksServerQuorum?: true
   readonly journalNodes: readonly JournalNodeStatus[]
   /** What the caller may not check, such as "the JournalNodes". Absent if nothing was denied. */
@@ -96,7 +96,7 @@ export interface NameNodeStatus extends Silence {
   readonly state: ServiceState | null
   /** Present if calls have to wait at its RPC port. `state` may then come from another port. */
   readonly isBusy?: true
-  /** Present if its RPC port refuses connections. Since 0.11. */
+  /** Present if its RPC port refuses connections. */
   readonly refusesConnections?: true
   /** Present if it is active, but does not serve its clients. */
   readonly stall?: Stall
@@ -121,13 +121,13 @@ export interface NameNodeStatus extends Silence {
   readonly lastTxid: number | null
   /** How many transactions this NameNode lags behind the active NameNode. */
   readonly behindTxns: number | null
-  /** How fast it loads them. Present if it lags, and a speed has been measured. Since 0.10. */
+  /** How fast it loads them. Present if it lags, and a speed has been measured. */
   readonly loadedTxnsPerSecond?: number
   /** Null if automatic failover is off, so that there is no controller. */
   readonly controller: ControllerStatus | null
   /** Whether the other controllers could fence this NameNode. Null if no rehearsal is known. */
   readonly fencing: FencingStatus | null
-  /** How each method has last ended against this NameNode in a failover. Since 0.9. */
+  /** How each method has last ended against this NameNode in a failover. */
   readonly fencingRuns?: readonly ReportedRun[]
 }
 
@@ -167,7 +167,7 @@ export interface CoordinationServerStatus extends Silence {
   readonly isDiskFull: boolean
   /** True if the server does not count for a majority, because its disk does not answer. */
   readonly isDiskHung: boolean
-  /** Present while the server receives the leader's snapshot. Since 0.11. */
+  /** Present while the server receives the leader's snapshot. */
   readonly isReceivingSnapshot?: true
   /** True if the server did not answer in time. */
   readonly isLate: boolean

@@ -169,7 +169,7 @@ function findWrongAddress({
 }: NameNodeFacts): WrongAddress | undefined {
   const report = reportOf(controller)
   if (status.kind !== 'silent' || report?.health.state !== 'healthy') return undefined
-  const rightAddress = report.places?.find(({ namenodeId }) => namenodeId === id)?.address
+  const rightAddress = report.places.find(({ namenodeId }) => namenodeId === id)?.address
   if (rightAddress === undefined || rightAddress === address) return undefined
   return { id, address, rightAddress }
 }

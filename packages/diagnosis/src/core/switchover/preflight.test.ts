@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { unmarked } from '@baton/runtime'
+import { completeReport } from '../../../test/controller-report.ts'
 import { preflight, refused, withBusyChecks } from './preflight.ts'
 import { withStepDownCheck } from './step-down.ts'
 
@@ -92,7 +93,13 @@ test.each([
     'that the controller of the target NameNode has not yet seen it healthy',
     status([
       nn1,
-      { ...nn2, controller: { isAlive: true, report: { health: { state: 'initializing' } } } },
+      {
+        ...nn2,
+        controller: {
+          isAlive: true,
+          report: completeReport({ health: { state: 'initializing' } }),
+        },
+      },
     ]),
     [],
     'controller of nn2',
@@ -223,7 +230,10 @@ test.each([
 ])(
   'the step-down check blocks a switchover only if the active NameNode is known to be busy (the NameNode %s)',
   (_, isSaving, silence, isOk) => {
-    const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
+    const active = {
+      ...nn1,
+      controller: { ...nn1.controller, report: completeReport({ silence }) },
+    }
     const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), { isSaving })
     expect(plan.checks.at(-1)).toMatchObject({ name: 'step-down of nn1', isOk })
     expect(plan.isReady).toBe(isOk !== false)
@@ -244,7 +254,7 @@ test.each([
   'beside %s controller, a stall by %s (busy: %s) lets a switchover begin: %s. With --allow-fencing, it always does',
   (kind, cause, isBusy, isReady) => {
     const stall = { cause, durationMs: 12_000, symptom: 'kept writes waiting', why: 'why' }
-    const controller = { ...nn1.controller, report: kind === "Baton's" ? {} : null }
+    const controller = { ...nn1.controller, report: kind === "Baton's" ? completeReport({}) : null }
     const findings = [{ ...error('nn1'), rule: 'namenode-stalls' }]
     const found = status([{ ...nn1, stall, isBusy, controller }, nn2], { findings })
     const check = allowsFencing =>

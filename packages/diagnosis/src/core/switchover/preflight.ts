@@ -177,7 +177,7 @@ function checkTakeover(
     .filter(({ kind }) => kind !== 'lag' && kind !== 'fencing' && !(kind === 'paused' && endsPause))
     .map(({ text }) => text)
   const unaware = nameNodes.filter(
-    ({ controller }) => controller?.report?.places?.every(one => one.namenodeId !== id) === true,
+    ({ controller }) => controller?.report?.places.every(one => one.namenodeId !== id) === true,
   )
   return [
     obstacles.length > 0

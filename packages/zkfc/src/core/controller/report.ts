@@ -27,7 +27,6 @@ import type { SilentNameNode } from '../survey/contacts.ts'
 /**
  * The status that a controller reports to `baton status`, the console and other clients. It is
  * plain JSON without secrets. All times are wall-clock times of its host, in ms since 1970.
- * Controllers of earlier releases omit the fields from `failure` to `places`, and `lease`.
  */
 export interface ControllerReport {
   readonly nameserviceId: string
@@ -39,23 +38,23 @@ export interface ControllerReport {
     readonly cause: string
     /**
      * How much longer the controller waits at most for an overdue answer, unless the NameNode writes
-     * edits. Null if no answer is overdue. Older releases lack the field.
+     * edits. Null if no answer is overdue.
      */
-    readonly leftMs?: number | null
+    readonly leftMs: number | null
   }
   /** The state that the NameNode last reported, and the state that the controller expects. */
   readonly nameNode: { readonly reported: string; readonly expected: string }
   /** The time at which the NameNode last reported active. Null if it never did. */
-  readonly activeAtMs?: number | null
+  readonly activeAtMs: number | null
   /** The role in the election. `standby` means that another controller holds the lock. */
   readonly role: string
   /** The name of the elector's current task or phase, such as `backoff`. */
   readonly task: string
   readonly session: { readonly state: string; readonly id: string | null }
-  /** `session` has not changed since this time. Since 0.9. */
-  readonly sessionSinceMs?: number
-  /** The timeout that the server has granted to the session, or 0 without one. Since 0.11. */
-  readonly sessionTimeoutMs?: number
+  /** `session` has not changed since this time. */
+  readonly sessionSinceMs: number
+  /** The timeout that the server has granted to the session, or 0 without one. */
+  readonly sessionTimeoutMs: number
   /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
   readonly lockHolder: string | null
   /** Why the NameNode is or is not active, and what the operator can do. */
@@ -76,41 +75,41 @@ export interface ControllerReport {
    */
   readonly retryAtMs: number | null
   /** Why the NameNode cannot be activated, or null if nothing has failed. */
-  readonly failure?: FailureReport | null
+  readonly failure: FailureReport | null
   /** The fencing that is running now, or null. */
-  readonly fencing?: FencingReport | null
+  readonly fencing: FencingReport | null
   /** Details about a NameNode that is not answering, or null. */
-  readonly silence?: SilenceReport | null
-  /** Whether the NameNode serves its clients. Since 0.6. */
+  readonly silence: SilenceReport | null
+  /** Whether the NameNode serves its clients. */
   readonly service?: ServiceReport | undefined
   /** Present if the NameNode is a JVM whose deadlocks cannot be proven (`NO_ATTACH_SOCKET`). */
   readonly lacksAttachSocket?: true
-  /** Present if the controller may kill its NameNode, and nothing would restart that. Since 0.7. */
+  /** Present if the controller may kill its NameNode, and nothing would restart that. */
   readonly isUnsupervised?: true
   /** The transition that the NameNode is carrying out, or null. */
-  readonly transition?: TransitionReport | null
+  readonly transition: TransitionReport | null
   /** The address of each NameNode and controller, according to this controller's configuration. */
-  readonly places?: readonly AddressReport[]
-  /** The JournalNodes and coordination servers that this controller uses. Since 0.10. */
-  readonly members?: MembersReport
-  /** The other NameNodes that do not answer this controller. Since 0.11. */
-  readonly silentNameNodes?: readonly SilentNameNode[]
+  readonly places: readonly AddressReport[]
+  /** The JournalNodes and coordination servers that this controller uses. */
+  readonly members: MembersReport
+  /** The other NameNodes that do not answer this controller. */
+  readonly silentNameNodes: readonly SilentNameNode[]
   /** Problems of the controller itself. */
   readonly problems: readonly string[]
   /** The kind of each entry of `problems`. */
-  readonly problemKinds?: readonly ControllerProblem['kind'][]
+  readonly problemKinds: readonly ControllerProblem['kind'][]
   /** The last failover that this controller carried out or attempted. */
   readonly lastFailover: LastFailover | null
-  /** Present once the NameNode has lacked or loaded many edits. Since 0.10. */
+  /** Present once the NameNode has lacked or loaded many edits. */
   readonly editLoading?: EditLoading | undefined
-  /** The newest automatic actions, also of earlier runs, the oldest first. Since 0.4. */
-  readonly actions?: readonly AutomaticAction[]
+  /** The newest automatic actions, also of earlier runs, the oldest first. */
+  readonly actions: readonly AutomaticAction[]
   /** The rehearsal result of each fencing method against each other NameNode. */
   readonly fencingProofs: readonly FencingProof[]
-  /** The last real run of each fencing method, also from before a restart. Since 0.9. */
-  readonly fencingRuns?: readonly FencingRun[]
+  /** The last real run of each fencing method, also from before a restart. */
+  readonly fencingRuns: readonly FencingRun[]
   /** The state of the lease. Null if it is disabled or the shared edits are not on JournalNodes. */
-  readonly lease?: LeaseReport | null
+  readonly lease: LeaseReport | null
 }
 
 /**
@@ -169,7 +168,7 @@ export interface LeaseReport {
   readonly quorum: string
   /**
    * True if the controller marks its lease probes, so that a successor can see how long it has been
-   * silent. Older releases lack the field.
+   * silent.
    */
   readonly marksProbes?: boolean
   /**

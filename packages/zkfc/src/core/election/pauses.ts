@@ -230,7 +230,7 @@ export class Pauses {
 }
 
 /**
- * Each NameNode has one record, which older releases rely on. So a controller's pause carries an
+ * Each NameNode has one record, which release 0.11 relies on. So a controller's pause carries an
  * operator's pause along, and neither shortens the other.
  */
 function combine(known: Pause, next: Pause): Pause {

@@ -77,7 +77,7 @@ export interface FenceAttempt {
   readonly durationMs: number
   readonly exitCode?: number
   readonly timedOut: boolean
-  /** Present if the controller ended the method early, for the reason in `cause`. Since 0.4. */
+  /** Present if the controller ended the method early, for the reason in `cause`. */
   readonly isCanceled?: true
 }
 
@@ -129,24 +129,24 @@ export interface RehearsalVerdict {
   readonly outcome: RehearsalOutcome
   /** A readable description of what was tested, or of why the method would fail. */
   readonly text: string
-  /** Like `text`, but quotes the last line of a script, and is therefore secret. Since 0.12. */
+  /** Like `text`, but quotes the last line of a script, and is therefore secret. */
   readonly textWithOutput?: string | undefined
   /**
    * The longest time that the fencing method delays a takeover by the lease. Present only for a
    * method, such as a script, that a failover always waits for.
    */
   readonly limitMs?: number
-  /** Present with the outcome `partly` if nothing was tried against the target. Since 0.5. */
+  /** Present with the outcome `partly` if nothing was tried against the target. */
   readonly isUntried?: true
-  /** Present with `isUntried` if the method has a check that must not run. Since 0.5. */
+  /** Present with `isUntried` if the method has a check that must not run. */
   readonly isCheckRefused?: true
-  /** Present with the outcome `failed` if the target's sshd has refused the login. Since 0.11. */
+  /** Present with the outcome `failed` if the target's sshd has refused the login. */
   readonly isLoginRefused?: true
-  /** A mistake in the script that need not make it fail. Since 0.9. */
+  /** A mistake in the script that need not make it fail. */
   readonly flaw?: string
   /**
    * The outcome of the check alone, if a mistake in the script has lowered `outcome`. Controllers
-   * decide by this one, so that a misread script never holds up a takeover. Since 0.9. It also
+   * decide by this one, so that a misread script never holds up a takeover. It also
    * keeps a failure that is outdated, and therefore reported as not tried.
    */
   readonly checkOutcome?: RehearsalOutcome

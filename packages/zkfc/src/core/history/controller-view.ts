@@ -55,7 +55,7 @@ export interface ControllerView {
 interface RunningFence {
   readonly namenodeId: string
   readonly sinceMs: number
-  /** What the fence waits for, and until when at most. Absent in its first second. Since 0.5. */
+  /** What the fence waits for, and until when at most. Absent in its first second. */
   readonly step?: (FencingStep & { readonly untilMs: number | null }) | undefined
 }
 

@@ -59,7 +59,7 @@ export class LockWatch {
     return at - this.#resumedAt <= AFTER_PAUSE_MS_MAX
   }
 
-  /** Returns undefined if the lock may have been free for long, or an earlier release took it. */
+  /** Returns undefined if the lock may have been free for long, or the stored event does not say. */
   before({ at, sessionTimeoutMs }: EventOf<'lockAcquired'>): BeforeLock | undefined {
     if (!sessionTimeoutMs || !this.#isWaiting || this.isJustResumed(at)) return undefined
     let beganAt = at - sessionTimeoutMs

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { alreadyActive } from '../events.ts'
-import { upgradeEvent, upgradeReport } from './older-formats.ts'
+import { upgradeEvent } from './older-formats.ts'
 
 const NO_TICKETS = 'Unable to fence ns/nn1: there are no Kerberos tickets of nn/host@R yet'
 
@@ -26,27 +25,10 @@ test.each([
   },
 )
 
-test('the message for a NameNode that is active already keeps the words that older releases know', () => {
-  const { kind, text } = alreadyActive('NameNode at nn1')
-  expect(upgradeEvent({ kind, text })).toEqual({ kind, text, isAlreadyActive: true })
-})
-
-test('an older report gets the kinds of its failure and of its problems', () => {
-  const problems = [
-    'the pauses cannot be stored',
-    'these keys have changed in the configuration, but are used only after a restart of the controller: a',
-  ]
-  expect(upgradeReport({ failure: { reason: NO_TICKETS }, problems })).toMatchObject({
-    failure: { kind: 'noTickets' },
-    problemKinds: ['other', 'needsRestart'],
-  })
-})
-
-test('only an older report gets the cause and the remedy of its lease from the text', () => {
-  const failureOf = lease => upgradeReport({ problems: [], problemKinds: [], lease }).lease?.failure
-  const problem = 'no file. Repair it. Then wait'
-  expect(failureOf({ problem })).toEqual({ cause: 'no file', remedy: 'Repair it. Then wait' })
-  const failure = { cause: 'no file. Repair it', remedy: 'Then wait' }
-  expect(failureOf({ problem, failure })).toBe(failure)
-  for (const lease of [undefined, null, { problem: '' }]) expect(failureOf(lease)).toBeUndefined()
+test('an older event about a NameNode that is active already is marked as such', () => {
+  const event = {
+    kind: 'decision',
+    text: 'NameNode at nn1 is active already: it is not told again',
+  }
+  expect(upgradeEvent(event)).toEqual({ ...event, isAlreadyActive: true })
 })

@@ -1,10 +1,7 @@
 /*
- * Adds the typed causes to events and reports of controllers that wrote only a sentence. No other
- * code draws a conclusion from the words of a controller. `sent-advice.ts` in the package `hadoop`
- * only finds the commands in them.
- *
- * In a cluster that is being upgraded, the older programs read the new events in the same way. So
- * the messages that contain these words must keep them.
+ * Reads stored events and pauses that lack today's typed fields, and the reports of release 0.11. No
+ * other code draws a conclusion from the words of a controller. `sent-advice.ts` in the package
+ * `hadoop` only finds the commands in them.
  */
 import type { ControllerEvent, FailureKind } from '../events.ts'
 import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
@@ -32,7 +29,7 @@ const QUOTED_BY_CHECK = /^.* \((the check '.*' failed: .*?)\)(; .*)?$/s
 const QUOTED_BY_SSH = / \(".*"\)(?=; |$)/s
 const PASSED_UNQUOTED = /^(?:not tried: |the check (?:'.*' )?has passed(?:; |$))/
 
-/** Before release 0.12, the only text of a rehearsal quoted the last line of the check or the login. */
+/** Up to release 0.11, the only text of a rehearsal quotes the last line of the check or the login. */
 function withoutQuote({ method, outcome, text }: MethodRehearsal): string {
   if (!isScript(method)) return outcome === 'failed' ? text.replace(QUOTED_BY_SSH, '') : text
   if (outcome === 'failed') return text.replace(QUOTED_BY_CHECK, '$1$2')
@@ -98,42 +95,17 @@ export function addOutages(events: readonly ControllerEvent[]): readonly Control
   })
 }
 
-/** An older controller drops the cause of a pause that it records, and its record may be the newest. */
+/** A stored pause may have only the words of its reason, and no `cause`. */
 export function causeOfPause({ cause, reason }: Pause): Pause['cause'] {
   const words = 'its controller was stopped, and a failover would end the protection of safe mode'
   return cause ?? (reason.startsWith(words) ? 'safeMode' : undefined)
 }
 
 interface OlderReport {
-  readonly failure?: { readonly reason: string } | null
-  readonly fencingProofs?: readonly MethodRehearsal[]
-  readonly problems: readonly string[]
-  readonly problemKinds?: readonly string[]
-  readonly lease?: { problem: string | null; failure?: object; freezeProblem?: object } | null
+  readonly fencingProofs: readonly MethodRehearsal[]
 }
 
+/** Separates the output of scripts, which release 0.11 quotes in the text of a rehearsal. */
 export function upgradeReport<Report extends OlderReport>(report: Report): Report {
-  const fencingProofs = report.fencingProofs?.map(separateQuote) ?? []
-  return addLeaseFailure(addKinds({ ...report, fencingProofs }))
-}
-
-/** Before release 0.10, a report had only one text, which ends with the sentences of the remedy. */
-function addLeaseFailure<Report extends OlderReport>(report: Report): Report {
-  const { lease } = report
-  if (!lease?.problem || lease.failure || lease.freezeProblem) return report
-  const [cause, ...advice] = lease.problem.split(/\. (?=[A-Z])/)
-  const failure = { cause, remedy: advice.join('. ') || 'correct this' }
-  return { ...report, lease: { ...lease, failure } }
-}
-
-function addKinds<Report extends OlderReport>(report: Report): Report {
-  const { failure, problems, problemKinds } = report
-  if (problemKinds !== undefined) return report
-  return {
-    ...report,
-    ...(failure && { failure: { ...failure, kind: failureIn(failure.reason) ?? 'other' } }),
-    problemKinds: problems.map(text =>
-      text.includes('used only after a restart of the controller') ? 'needsRestart' : 'other',
-    ),
-  }
+  return { ...report, fencingProofs: report.fencingProofs.map(separateQuote) }
 }

@@ -62,7 +62,7 @@ export interface WithoutActive {
   readonly precision: 'exact' | 'least' | 'most' | 'between'
   /**
    * With `least`: about how long the outage lasted if the old active NameNode's host failed. It is
-   * an estimate and not a bound. Since 0.2.
+   * an estimate and not a bound.
    */
   readonly ifHostFailed?: HostFailureEstimate
 }

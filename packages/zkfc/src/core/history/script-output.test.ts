@@ -8,8 +8,7 @@ const SCRIPT = 'shell(/opt/off)'
 const FAILED = "the check '/opt/check' failed: the command ended with exit code 1"
 const REMARK = '/opt/off has Windows line ends: convert it with dos2unix'
 
-const publish = proof =>
-  reportWithoutOutput(upgradeReport({ problems: [], fencingProofs: [proof] }))
+const publish = proof => reportWithoutOutput(upgradeReport({ fencingProofs: [proof] }))
 
 test.each([
   [SCRIPT, 'failed', `login (PLANTED) refused (${FAILED})`, FAILED],
@@ -23,7 +22,7 @@ test.each([
     const proof = { method, outcome, text: old }
     expect(JSON.stringify(publish(proof))).not.toContain('PLANTED')
     expect(publish(proof).fencingProofs[0].text).toContain(text)
-    const [upgraded] = upgradeReport({ problems: [], fencingProofs: [proof] }).fencingProofs
+    const [upgraded] = upgradeReport({ fencingProofs: [proof] }).fencingProofs
     expect(showingOutput(upgraded).text).toBe(old)
     const event = upgradeEvent({ kind: 'fencingRehearsed', method, outcome, cause: old })
     expect(eventWithoutOutput(event)).toEqual({ kind: event.kind, method, outcome, cause: text })

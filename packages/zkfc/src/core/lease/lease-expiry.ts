@@ -27,8 +27,8 @@ export const LEASE_MARGIN_MS = 1000
 export interface LeaseAges {
   readonly leaseMs: number
   /**
-   * True if the old controller marks its requests to the JournalNodes as lease probes. Older
-   * releases do not, so the JournalNodes cannot know when they last answered one.
+   * True if the old controller marks its requests to the JournalNodes as lease probes. If it
+   * does not, the JournalNodes cannot know when they last answered one.
    */
   readonly marksProbes: boolean
   /** How long the successor has seen the current version of the lease znode. */

@@ -14,9 +14,9 @@ import type { LeaseProblem } from '../lease-faults.ts'
 export interface LeaseRecord {
   readonly identity: ProcessIdentity
   readonly epochs: Epochs
-  /** The shortest lease time that the znode may name. Earlier releases did not store it. */
+  /** The shortest lease time that the znode may name. A stored record may lack it. */
   readonly leaseMs?: number | undefined
-  /** The `mzxid` of this controller's last write of the breadcrumb. New in release 0.4. */
+  /** The `mzxid` of this controller's last write of the breadcrumb. A stored record may lack it. */
   readonly breadcrumbZxid?: number | undefined
   /** The wall-clock time of the freeze. Present while the NameNode is frozen with unsynced edits. */
   readonly frozenInWriteAt?: number | undefined

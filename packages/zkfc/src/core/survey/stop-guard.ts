@@ -17,7 +17,6 @@ import type { Facts } from './facts.ts'
 import { SAFE_MODE_PAUSE_MS } from './safe-mode-pause.ts'
 import type { Surveys } from './surveys.ts'
 
-/** Older releases recognize the pause by these words. */
 const REASON = 'its controller was stopped, and a failover would end the protection of safe mode'
 
 interface Parts {

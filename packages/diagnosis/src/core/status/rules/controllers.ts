@@ -190,7 +190,7 @@ function adviseOnChangedKeys(
   controller: NameNodeFacts['controller'],
 ): string {
   const restart = commandToRestart(view, 'zkfc', host)
-  const knownCount = reportOf(controller)?.places?.length ?? view.nameNodes.length
+  const knownCount = reportOf(controller)?.places.length ?? view.nameNodes.length
   return knownCount === view.nameNodes.length
     ? `undo the change in the configuration of ${host}. If it is intended: ${restartThere(view, 'zkfc', [host])}`
     : `the list of NameNodes has changed. On ${host}: ${restart}`

@@ -20,8 +20,8 @@ import type { View } from '../view.ts'
 import { defineRules, type Found } from './rule.ts'
 
 const key = 'dfs.ha.fencing.methods'
-const FENCING_FAILS = { severity: 'error', as: 'fencing-fails', key } as const
-const METHOD_FAILS = { severity: 'warning', as: 'fencing-method-fails', key } as const
+const FENCING_FAILS = { severity: 'error', key } as const
+const METHOD_FAILS = { severity: 'warning', key } as const
 
 /** A controller does not notice a repair, nor the return of a host after a few seconds. */
 const IF_OUTDATED =

@@ -35,7 +35,7 @@ export function withoutForeignIds(facts: NameserviceFacts): NameserviceFacts {
   if (election?.kind !== 'answered' || election.value.foreign === undefined) return facts
   const { foreign, ...state } = election.value
   const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
-  const places = reports.flatMap(({ places = [] }) => places)
+  const places = reports.flatMap(({ places }) => places)
   const isActive = nameNodes.some(
     ({ id, status }) => id === foreign.id && valueOf(status)?.state === 'active',
   )

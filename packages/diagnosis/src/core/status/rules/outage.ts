@@ -404,7 +404,7 @@ function hangs(view: View, node: NameNodeFacts): Found {
   const seen = reportOf(node.controller)?.silence?.text ?? (isKnown ? whyNot(node.status) : outside)
   // Without the kill, a NameNode that answers its health checks is never replaced.
   const report = reportOf(node.controller)
-  const staysForGood = report?.silence?.isKillOff && (report.health.leftMs ?? null) === null
+  const staysForGood = report?.silence?.isKillOff && report.health.leftMs === null
   const isHostLost = node.controller?.answer.kind === 'silent'
   const afterFence = candidate && isHostLost ? adviseOnHadoopFence(view, candidate) : undefined
   const isWitnessed = isRejecting || report !== undefined
@@ -453,7 +453,7 @@ function describeEndOfWait(view: View, node: NameNodeFacts): string {
   if (heldLeftMs !== undefined && !report.silence?.isKillOff) {
     return `${id} has hung for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: ${cmd`baton pause --reason dump`}`
   }
-  const leftMs = report.health.leftMs ?? null
+  const { leftMs } = report.health
   if (leftMs === null) return `the controller of ${id} has given it up`
   const orHangs = report.silence?.isKillOff ? '' : 'is proven to hang, or '
   return `${id} ${orHangs}has neither answered nor written an edit for another ${ageText(leftMs)}`

@@ -37,8 +37,6 @@ type SeverityInCheck = 'error' | 'warning' | 'notice' | 'same'
 
 export interface ShownInCheck {
   readonly severity: SeverityInCheck
-  /** The finding's name in `baton check`, if earlier releases have given it another one there. */
-  readonly as?: string
   /** The key or the file to correct. */
   readonly key?: string
   readonly file?: string
@@ -71,9 +69,7 @@ export const showUnlessSilent: ChooseInCheck = (
 
 /** Shows a JournalNode or a coordination server that answers, but does not count for a majority. */
 export function showAsUnusable({ severity }: { readonly severity: shared.Severity }): ShownInCheck {
-  return severity === 'warning'
-    ? { severity, as: 'unusable-member' }
-    : { severity: 'error', as: 'no-usable-majority' }
+  return { severity: severity === 'warning' ? severity : 'error' }
 }
 
 /**

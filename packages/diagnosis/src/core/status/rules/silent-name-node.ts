@@ -18,7 +18,7 @@ import type { View } from '../view.ts'
 export function answersItsController({ status, controller }: NameNodeFacts): boolean {
   const report = reportOf(controller)
   if (status.kind !== 'silent' || report === undefined || report.silence) return false
-  const { state, leftMs = null } = report.health
+  const { state, leftMs } = report.health
   return (
     (state === 'healthy' || state === 'unhealthy') && leftMs === null && !report.lease?.isFrozen
   )
