@@ -34,8 +34,9 @@ if (canBuild()) {
   await import('./bundle.mjs')
   // Only the packed package needs type declarations, and the compiler would slow down installs.
   if (isPacking) await import('./bundle/types.mjs')
-  // npm packs files only from where they lie. `postpack.mjs` removes these copies.
-  if (isPacking) addCopies(root)
+  // npm packs files only from where they lie. `postpack.mjs` removes these copies. If npm
+  // only links to the checkout, the variable is "null", and nothing would remove them.
+  if (isPacking && env.npm_package_resolved !== 'null') addCopies(root)
 } else {
   process.stderr.write('Baton was not built: that takes the development dependencies\n')
   // An install with --omit=dev may succeed. Packing must fail, or it would ship a stale build.
