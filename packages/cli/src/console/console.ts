@@ -13,7 +13,7 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { callerLogin } from '../shared/cluster/command-login.ts'
 import { loadConfiguration } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
-import { identifyNameservices, requireNameNodes, routersAmong } from '../shared/cluster/routers.ts'
+import { identifyNameservices, requireNameNodes } from '../shared/cluster/routers.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { PAGE_DIRECTORY } from '../shared/about.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -129,9 +129,9 @@ async function openCluster(
   const runtime = await io.runtime()
   const login = await callerLogin(io, site)
   const identify = () => identifyNameservices(io, site, { ns: nameservice, login })
-  const found = routersAmong(await identify())
+  const found = await identify()
   const conf = requireNameNodes(site, found, nameservice)
-  const routers = new RouterWatch(runtime.clock, found, identify)
+  const routers = new RouterWatch(runtime.clock, site, found, identify)
   const options = { reusesBeans: true, isForOthers: true, login, command: 'console' }
   return new Promise((resolve, reject) => {
     const keepOpen = async (watches: readonly NameserviceWatch[]): Promise<void> => {
@@ -145,6 +145,9 @@ async function openCluster(
           },
           get warnings() {
             return routers.warnings
+          },
+          get isOutdated() {
+            return routers.hasFoundMore
           },
           history: () => history.read(),
           close: () => {

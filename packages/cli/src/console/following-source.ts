@@ -10,6 +10,8 @@ const UNUSABLE = `the site files cannot be read or used any more, so the console
 
 /** The cluster that one version of the site files describes. */
 export interface OpenCluster extends ConsoleSource {
+  /** True if the cluster must be opened again, although the files have not changed. */
+  readonly isOutdated?: boolean
   close(): Promise<void>
 }
 
@@ -74,7 +76,7 @@ export class FollowingSource implements OpenCluster {
     try {
       const conf = await load()
       const content = contentOf(conf)
-      if (content !== this.#content) this.#cluster = await open(conf)
+      if (content !== this.#content || old.isOutdated) this.#cluster = await open(conf)
       this.#content = content
       this.#error = undefined
     } catch (error) {

@@ -84,11 +84,23 @@ test("the Routers' clients get a remedy of their own, which also holds on a Rout
   expect(text).not.toContain('does not help on this host')
 })
 
-test('status warns if no Router answers, or names the key if the files do not show Routers', async () => {
+test('status warns if none of the Routers that the files configure answers', async () => {
   router.kill()
   const { stdout } = await baton('-D dfs.federation.router.rpc-address=0.0.0.0:8888 status')
   expect(stdout).toContain('WARNING no Router of fed answers')
-  const unproven = await baton('status')
-  expect(unproven.stdout).not.toContain('Routers of fed:')
-  expect(unproven.stdout).toContain('dfs.internal.nameservices')
 })
+
+test("silent servers are not called Routers because of the Routers' default port", async () => {
+  const { rc, stdout } = await baton(`-D dfs.internal.nameservices=${OWN} status`)
+  expect(stdout).toMatch(/Servers of fed:[^]*WARNING no server of fed answers/)
+  expect(rc).toBe(0)
+})
+
+test.each(['status', 'explain --why-not'])(
+  '%s advises nothing for NameNodes if silent servers may be Routers',
+  async line => {
+    const { stdout } = await baton(line)
+    expect(stdout).toMatch(/fed: NO server answers[^]*dfs\.internal\.nameservices/)
+    expect(stdout).not.toMatch(/format|start namenode|start zkfc|stop that controller/)
+  },
+)

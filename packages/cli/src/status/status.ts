@@ -8,7 +8,7 @@ import { LogQuoter } from '@baton/host/logs/log-quoter'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { identifyNameservices, requireNameNodes, routersAmong } from '../shared/cluster/routers.ts'
-import { isSilent, type Identified } from '../shared/cluster/routers.ts'
+import { isSilent, listShown, updated, type Identified } from '../shared/cluster/routers.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
@@ -16,7 +16,7 @@ import { detectPage } from '../shared/io/text-page.ts'
 import { render } from '../shared/reports/render-status.ts'
 import { LiveScreen } from './live-screen.ts'
 import { renderBrief } from './render-brief.ts'
-import { listDoubtful, renderDoubtful, renderRouters } from './render-routers.ts'
+import { renderRouters } from './render-routers.ts'
 
 const CANNOT_TELL = EXIT_CODES.cannotTell
 /**
@@ -36,8 +36,8 @@ interface Options {
 
 interface Report {
   readonly nameservices: readonly NameserviceStatus[]
+  /** Includes the silent nameservices that only may be Routers. */
   readonly routers: readonly Identified[]
-  readonly doubtful: readonly string[]
 }
 
 type Query = (stalls: StallQuery) => Promise<Report>
@@ -52,17 +52,15 @@ export async function runStatus({ io, options, ...generic }: Invocation<Options>
   const identify = () => identifyNameservices(loginIo, site, options)
   try {
     const identified = await identify()
-    const routers = routersAmong(identified)
-    // Under --watch, the note would outlive the silence.
-    const doubtful = options.watch ? [] : listDoubtful(site, identified)
-    const conf = requireNameNodes(site, routers, options.ns)
+    // A nameservice that -ns names has a status of its own.
+    const routers = options.ns === undefined ? listShown(site, identified) : []
+    const conf = requireNameNodes(site, identified, options.ns)
     const quoter = new LogQuoter(io, conf)
     const latest = options.watch ? refreshing(routers, identify) : () => routers
     return await withWatches(loginIo, conf, options.ns, watches => {
       const query: Query = async stalls => ({
         nameservices: await quoter.quoteAll(watches, await queryStatuses(watches, stalls)),
         routers: latest(),
-        doubtful,
       })
       return show(io, query, options)
     })
@@ -79,11 +77,10 @@ function refreshing(
   let latest = first
   let isAsking = false
   return () => {
-    if (first.length === 0 || isAsking) return latest
+    if (latest.length === 0 || isAsking) return latest
     isAsking = true
     void ask().then(all => {
-      // Routers that have fallen silent are still Routers.
-      latest = all.filter(one => first.some(({ nameservice }) => nameservice === one.nameservice))
+      latest = updated(latest, all)
       isAsking = false
     })
     return latest
@@ -91,7 +88,7 @@ function refreshing(
 }
 
 function toJson({ nameservices, routers }: Report): object {
-  const described = routers.map(one => ({
+  const described = routersAmong(routers).map(one => ({
     nameservice: one.nameservice,
     isSilent: isSilent(one),
     members: one.members.map(({ id, address, isRouter = false, why = null }) => ({
@@ -101,7 +98,7 @@ function toJson({ nameservices, routers }: Report): object {
       why,
     })),
   }))
-  return { nameservices, ...(routers.length > 0 && { routers: described }) }
+  return { nameservices, ...(described.length > 0 && { routers: described }) }
 }
 
 function exitCodeOf({ nameservices: statuses }: Report): number {
@@ -123,16 +120,12 @@ async function once(
 /** Only a terminal gets the short form, because scripts read the output of a pipe. */
 function formatStatuses(
   io: CliIo,
-  { nameservices, routers, doubtful }: Report,
+  { nameservices, routers }: Report,
   isVerbose = false,
 ): readonly string[] {
   const page = detectPage(io)
   const renderStatuses = isVerbose || page.columns === undefined ? render : renderBrief
-  return [
-    ...renderStatuses(nameservices, page),
-    ...renderRouters(routers, page),
-    ...renderDoubtful(doubtful, page),
-  ]
+  return [...renderStatuses(nameservices, page), ...renderRouters(routers, page)]
 }
 
 /**

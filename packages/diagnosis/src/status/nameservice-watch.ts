@@ -11,6 +11,7 @@ import {
   IpcClient,
   isAutomaticFailoverEnabled,
   misspeltNameService,
+  mayBeRouters,
   openWebClientTls,
   QJOURNAL_KEYS,
   QJournalProtocol,
@@ -334,6 +335,7 @@ export class NameserviceWatch {
       sharedHosts: listOtherNameNodeHosts(conf, nameservice).filter(host =>
         nameNodes.some(one => one.host === host),
       ),
+      mayBeRouters: mayBeRouters(conf, nameservice),
       ownId: readOwnId(conf, nameservice),
       listeners: await readListeners(runtime.disk),
       slowLookups: runtime.network

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Configuration } from './configuration.ts'
-import { consistsOfRouters, hasNameNodeKeys } from './nameservice-kinds.ts'
+import { consistsOfRouters, hasNameNodeKeys, mayBeRouters } from './nameservice-kinds.ts'
 
 function site(more = {}, port = 8888) {
   const keys = { 'dfs.nameservices': 'c,fed' }
@@ -30,7 +30,7 @@ test.each([
     'all are silent on the default port, and not internal',
     site({ 'dfs.internal.nameservices': 'c' }),
     SILENT,
-    true,
+    false,
   ],
   ["the Routers have the NameNodes' usual port", site(onPort(8020), 8020), SILENT, false],
   ['another nameservice has that port too', site(onPort(9000), 9000), SILENT, false],
@@ -49,6 +49,16 @@ test.each([
   ],
 ])('servers count as Routers only with evidence: %s', (_, conf, answers, expected) => {
   expect(consistsOfRouters(conf, 'fed', answers)).toBe(expected)
+})
+
+test.each([
+  ['the files of a client give no hint', site({}, 8020), false],
+  ["it has the Routers' default port", site(), true],
+  ['only the other nameservice has NameNodes', site({ 'dfs.nameservice.id': 'c' }, 8020), true],
+  ['it has NameNodes', site({ 'dfs.nameservice.id': 'fed' }), false],
+  ['it is internal', site({ 'dfs.internal.nameservices': 'fed' }), false],
+])('only a hint makes a nameservice doubtful: %s', (_, conf, expected) => {
+  expect(mayBeRouters(conf, 'fed')).toBe(expected)
 })
 
 test.each([

@@ -40,8 +40,6 @@ export function hasRouterKeys(conf: Configuration): boolean {
 
 /** True if the nameservice alone has the Routers' port, and that port tells Routers from NameNodes. */
 export function hasRoutersPort(conf: Configuration, nameservice: string): boolean {
-  // Without any key of Routers, the default port counts only for a nameservice that is not judged anyway.
-  if (!hasRouterKeys(conf) && ownNameServiceIds(conf).includes(nameservice)) return false
   const { port = ROUTER_PORT_DEFAULT } =
     addressOf(conf, `${ROUTER_KEYS}rpc-address`, ROUTER_PORT_DEFAULT) ?? {}
   const matches = (nameserviceId: string): readonly boolean[] =>
@@ -57,7 +55,7 @@ export function hasRoutersPort(conf: Configuration, nameservice: string): boolea
  * Decides whether a nameservice without `hasNameNodeKeys` consists of Routers. `answers` has the result
  * of `askIsRouter` for each member, or undefined if it is silent or refuses. What answers decides. A
  * member without an answer counts as a Router only if no key treats the nameservice as one of NameNodes,
- * and if another member or the port speaks for Routers.
+ * and if another member is a Router or the files configure Routers with its port.
  */
 export function consistsOfRouters(
   conf: Configuration,
@@ -66,13 +64,29 @@ export function consistsOfRouters(
 ): boolean {
   if (answers.length === 0 || answers.includes(false)) return false
   if (!answers.includes(undefined)) return true
+  const hasSign =
+    answers.includes(true) || (hasRouterKeys(conf) && hasRoutersPort(conf, nameservice))
+  return hasSign && !isClaimed(conf, nameservice)
+}
+
+/** True if the files give a reason to doubt that the nameservice has NameNodes, and none to believe it. */
+export function mayBeRouters(conf: Configuration, nameservice: string): boolean {
+  if (hasNameNodeKeys(conf, nameservice) || isClaimed(conf, nameservice)) return false
+  return (
+    getNameServiceIds(conf).some(id => hasNameNodeKeys(conf, id)) ||
+    hasRoutersPort(conf, nameservice)
+  )
+}
+
+/** True if a key treats the nameservice as one of NameNodes. */
+function isClaimed(conf: Configuration, nameservice: string): boolean {
   const named = [
     INTERNAL_NAMESERVICES,
     `${ROUTER_KEYS}monitor.namenode`,
     `${ROUTER_KEYS}default.nameserviceId`,
   ].flatMap(key => conf.getTrimmedStrings(key))
-  const isClaimed =
+  return (
     named.some(name => name === nameservice || name.startsWith(`${nameservice}.`)) ||
     conf.getBoolean(suffixed('dfs.ha.automatic-failover.enabled', nameservice), false)
-  return !isClaimed && (answers.includes(true) || hasRoutersPort(conf, nameservice))
+  )
 }

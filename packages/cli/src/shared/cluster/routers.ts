@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { askIsRouter, clientRpcAddress, Configuration, ConfigurationError } from '@baton/hadoop'
 import { consistsOfRouters, getNameNodeIds, getNameServiceIds, GssError } from '@baton/hadoop'
 import { hasNameNodeKeys, hasRouterKeys, hasRoutersPort } from '@baton/hadoop'
+import { mayBeRouters } from '@baton/hadoop'
 import { INTERNAL_NAMESERVICES, IpcError, ownNameServiceIds, ProtocolError } from '@baton/hadoop'
 import { RemoteException, requireOffered, type IpcClient } from '@baton/hadoop'
 import { cmd, DiskError, formatAddress, type Address } from '@baton/runtime'
@@ -56,7 +57,7 @@ export async function identifyNameservices(
     const conf = await withRouterKeys(io, site)
     const asked = doubtful.filter(id => id === ns || isWorthAsking(conf, id))
     if (!isOffline && asked.length > 0) client = await openClient(io, site, login)
-    return await Promise.all(asked.map(id => identify(conf, id, client, id === ns)))
+    return await Promise.all(asked.map(id => identify(conf, id, client)))
   } catch (error) {
     // All nameservices then count as those of NameNodes, and the command reports the faulty key.
     if (error instanceof ConfigurationError) return []
@@ -75,11 +76,46 @@ export function isSilent({ members }: Pick<Identified, 'members'>): boolean {
   return members.every(({ isRouter, isRefusing }) => !isRouter && !isRefusing)
 }
 
-/** Returns the warning about a nameservice whose Routers are all silent. */
-export function describeSilence(nameservice: string): Record<'why' | 'remedy', string> {
+/**
+ * Returns the Routers, and the silent nameservices that may be Routers and that no status covers,
+ * because `dfs.internal.nameservices` leaves them out.
+ */
+export function listShown(conf: Configuration, all: readonly Identified[]): readonly Identified[] {
+  const isInDoubt = (id: string): boolean =>
+    !ownNameServiceIds(conf).includes(id) &&
+    mayBeRouters(conf, id) &&
+    (hasRoutersPort(conf, id) || isDefault(conf, id))
+  return all.filter(
+    one =>
+      one.kind === 'routers' ||
+      (one.kind === 'unknown' && isSilent(one) && isInDoubt(one.nameservice)),
+  )
+}
+
+/** Gives the nameservices of `earlier` their `later` answers. Routers that fall silent stay Routers. */
+export function updated(
+  earlier: readonly Identified[],
+  later: readonly Identified[],
+): readonly Identified[] {
+  return earlier.flatMap(old => {
+    const now = later.find(({ nameservice }) => nameservice === old.nameservice)
+    if (now === undefined || now.kind === 'nameNodes') return []
+    return [old.kind === 'routers' ? { ...now, kind: old.kind } : now]
+  })
+}
+
+/** Returns the warning about a nameservice whose servers are all silent. */
+export function describeSilence({
+  nameservice,
+  kind,
+}: Identified): Record<'why' | 'remedy', string> {
+  const effect = `of ${nameservice} answers this host, so clients of hdfs://${nameservice} may not reach HDFS`
+  const look = `whether they run: ${cmd`hdfs --daemon status dfsrouter`}`
+  if (kind === 'routers')
+    return { why: `no Router ${effect}`, remedy: `see on the Routers' hosts ${look}` }
   return {
-    why: `no Router of ${nameservice} answers this host, so clients of hdfs://${nameservice} may not reach HDFS`,
-    remedy: `see on the Routers' hosts whether they run: ${cmd`hdfs --daemon status dfsrouter`}`,
+    why: `no server ${effect}. The files do not show whether they are Routers, or the NameNodes of another cluster`,
+    remedy: `if they are Routers, see on their hosts ${look}`,
   }
 }
 
@@ -144,9 +180,17 @@ async function withRouterKeys(io: CliIo, conf: Configuration): Promise<Configura
 
 /** Without a sign of Routers, a nameservice outside this cluster is another cluster, and is left alone. */
 function isWorthAsking(conf: Configuration, nameservice: string): boolean {
-  const isDefault = conf.getTrimmed('fs.defaultFS')?.split('/')[2] === nameservice
   const isOwn = ownNameServiceIds(conf).includes(nameservice)
-  return isOwn || isDefault || hasRouterKeys(conf) || hasRoutersPort(conf, nameservice)
+  return (
+    isOwn ||
+    isDefault(conf, nameservice) ||
+    hasRouterKeys(conf) ||
+    hasRoutersPort(conf, nameservice)
+  )
+}
+
+function isDefault(conf: Configuration, nameservice: string): boolean {
+  return conf.getTrimmed('fs.defaultFS')?.split('/')[2] === nameservice
 }
 
 async function openClient(
@@ -168,7 +212,6 @@ async function identify(
   conf: Configuration,
   nameservice: string,
   client: IpcClient | undefined,
-  isNamed: boolean,
 ): Promise<Identified> {
   const ids = getNameNodeIds(conf, nameservice)
   const listed = (ids.length > 0 ? ids : ['']).flatMap(id => {
@@ -185,9 +228,7 @@ async function identify(
   const members = await Promise.race([all, ...early])
   if (members === undefined) return { nameservice, kind: 'nameNodes', members: [] }
   const answers = members.map(({ isRouter }) => isRouter)
-  // A command refuses Routers that -ns names. The default port alone is too weak a sign for that.
-  const hasEvidence = !isNamed || answers.includes(true) || hasRouterKeys(conf)
-  const isOfRouters = hasEvidence && consistsOfRouters(conf, nameservice, answers)
+  const isOfRouters = consistsOfRouters(conf, nameservice, answers)
   return { nameservice, kind: isOfRouters ? 'routers' : 'unknown', members }
 }
 

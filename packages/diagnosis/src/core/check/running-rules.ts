@@ -355,6 +355,8 @@ function findSilentDaemons(
   const { findings } = status
   // During a conversion, the daemons must start in the order that this finding gives.
   if (findings.some(({ rule }) => rule === 'without-ha')) return []
+  // Routers have no controllers, and this finding names the silent servers.
+  if (findings.some(({ rule }) => rule === 'unidentified-servers')) return []
   const cause = findings.find(({ rule }) => rule === 'not-let-in')
   const blame = cause && { causedBy: toCause(cause) }
   return listDaemons(conf, status).flatMap(daemon => {

@@ -166,6 +166,8 @@ export interface NameserviceFacts {
   readonly lastActive?: LastActive | undefined
   /** The hosts of NameNodes that also have a NameNode of another nameservice, by the site files. */
   readonly sharedHosts?: readonly string[]
+  /** True if the site files leave open whether the servers are NameNodes or Routers. */
+  readonly mayBeRouters?: boolean
   /** How this host runs the daemons. It is looked up only if there is advice to give. */
   readonly setup?: HostSetup | undefined
   /** The processes that listen at the ports of this host's silent daemons, by the daemon's address. */

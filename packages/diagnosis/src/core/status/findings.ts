@@ -12,9 +12,12 @@ import { ruleOf, RULES, type RuleName, type Finding } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
 import type { Found } from './rules/rule.ts'
 import { explainUnresolved } from './silent-daemons.ts'
+import { findUnidentified } from './unidentified-servers.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
+  const unidentified = findUnidentified(view)
+  if (unidentified !== undefined) return [unidentified]
   // If all components are down, report that as one problem, and not once for each component.
   if (isEverythingDown(view)) {
     return judge(view).filter(({ rule }) => rule === 'everything-down' || rule === 'slow-lookups')

@@ -75,6 +75,9 @@ export function decideVerdict(
   if (worst?.rule === 'nothing-answers' || worst?.rule === 'not-let-in') {
     return judged('cannotTell', ['it is unknown whether HDFS is available', worst.gist])
   }
+  if (worst?.rule === 'unidentified-servers') {
+    return judged('noneActive', ['NO server answers', worst.gist])
+  }
   if (worst?.rule === 'without-ha') {
     return judged('notReady', [`${worst.about} runs without HA`], { text: 'It has no standby' })
   }

@@ -58,6 +58,7 @@ const SUMMARIES = [
   { name: 'host-stopped', check: 'warning', stopsSwitchover: 'ifError' },
   { name: 'not-let-in', check: 'warning', stopsSwitchover: true },
   { name: 'nothing-answers', check: false, stopsSwitchover: true },
+  { name: 'unidentified-servers', check: 'warning', stopsSwitchover: true },
   { name: 'without-ha', check: 'warning', stopsSwitchover: true },
 ] as const
 

@@ -1,0 +1,37 @@
+import { cmd } from '@baton/runtime'
+import { about } from '../subjects.ts'
+import { reportOf } from './answers.ts'
+import { locate } from './daemons.ts'
+import type { FindingOf } from './rules/rule.ts'
+import type { View } from './view.ts'
+
+/**
+ * Returns the only finding about a nameservice whose servers are all silent, and may be Routers. The
+ * other rules would advise formatting its znode, or starting NameNodes on the Routers' hosts.
+ */
+export function findUnidentified(view: View): FindingOf<'unidentified-servers'> | undefined {
+  const { nameservice, nameNodes, mayBeRouters } = view
+  const areSilent = nameNodes.every(({ status }) => status.kind === 'silent')
+  if (!mayBeRouters || !areSilent || hasHadControllers(view)) return undefined
+  const addresses = nameNodes.map(({ address }) => address).join(', ')
+  return {
+    rule: 'unidentified-servers',
+    severity: 'critical',
+    ...locate(view, about('nameservice', nameservice)),
+    why: `none of its servers answers this host (${addresses}), so its clients may not reach HDFS. The files give it no journal, so these may be Routers, or belong to another cluster`,
+    remedy:
+      `if they are Routers, run ${cmd`hdfs --daemon status dfsrouter`} on their hosts.` +
+      ` If they are NameNodes, run ${cmd`baton status`} on one of their hosts.` +
+      " To settle the question, list only the nameservices of this cluster's NameNodes in dfs.internal.nameservices",
+    gist: 'it is unknown whether they are NameNodes or Routers',
+  }
+}
+
+/** Only NameNodes have controllers. A controller on a Router's host belongs to another nameservice. */
+function hasHadControllers({ nameservice, nameNodes, electionState, lastActive }: View): boolean {
+  return (
+    electionState?.isFormatted === true ||
+    lastActive !== undefined ||
+    nameNodes.some(({ controller }) => reportOf(controller)?.nameserviceId === nameservice)
+  )
+}
