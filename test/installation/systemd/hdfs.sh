@@ -14,6 +14,7 @@ case $1 in
   datanode) class=hdfs.server.datanode.DataNode level=INFO ;;
   journalnode) class=hdfs.qjournal.server.JournalNode level=INFO ;;
   zkfc) class=hdfs.tools.DFSZKFailoverController level=INFO ;;
+  dfsrouter) class=hdfs.server.federation.router.DFSRouter level=INFO ;;
   dfs) class=fs.FsShell ;;
   dfsadmin) class=hdfs.tools.DFSAdmin ;;
   haadmin) class=hdfs.tools.DFSHAAdmin ;;
@@ -27,4 +28,5 @@ own_flags=HDFS_${1^^}_OPTS
 exec java "-Dproc_$1" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
   -Djava.net.preferIPv4Stack=true "-Dlevel=${level:-ERROR}" $HADOOP_OPTS ${!own_flags} \
   -XX:SharedArchiveFile=/opt/hadoop/classes.jsa \
-  -cp "/opt/hadoop/lib/*:$HADOOP_CONF_DIR:/opt/hadoop/conf" "org.apache.hadoop.$class" "${@:2}"
+  -cp "/opt/hadoop/lib/*:$HADOOP_CONF_DIR:/opt/hadoop/conf${HADOOP_CLASSPATH:+:$HADOOP_CLASSPATH}" \
+  "org.apache.hadoop.$class" "${@:2}"

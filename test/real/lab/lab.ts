@@ -2,6 +2,7 @@ import { expect } from 'vitest'
 import { until } from '../../support/child.ts'
 import type { Child, Ended, Teardown } from '../../support/child.ts'
 import { eventsIn } from '../../support/controller-events.ts'
+import type { ControllerKind } from '../../support/hadoop-cluster.ts'
 import { BATON } from '../../support/paths.ts'
 import { cause, otherThan } from './actions.ts'
 import { Clients } from './clients.ts'
@@ -15,7 +16,7 @@ import type { Special } from './site-files.ts'
 import { VARIANTS } from './variants.ts'
 
 /**
- * A cluster with Baton's controllers, for a test that asserts more than a schedule can say. The test
+ * A cluster for a test that asserts more than a schedule can say. The test
  * causes failures in the words of `schedule.ts`. Unlike in a schedule, no daemon restarts by itself.
  */
 export class Lab {
@@ -27,7 +28,12 @@ export class Lab {
   }
 
   /** `choices` are those of a setup line. Afterwards nn1 is active, and zk3 is the leader. */
-  static async start(teardown: Teardown, choices: string, specialOf?: (hosts: Hosts) => Special) {
+  static async start(
+    teardown: Teardown,
+    choices: string,
+    specialOf?: (hosts: Hosts) => Special,
+    controllers: ControllerKind = 'baton',
+  ) {
     const { setup } = parseSchedule(`setup ${choices}`)
     const cluster = await Cluster.start(
       teardown,
@@ -38,7 +44,7 @@ export class Lab {
     const lab = new Lab(cluster)
     teardown.add(() => lab.undo())
     await lab.step('elect zk3')
-    await cluster.reset(setup, 'baton')
+    await cluster.reset(setup, controllers)
     return lab
   }
 

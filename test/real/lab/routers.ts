@@ -1,10 +1,12 @@
 /* Real HDFS Routers in front of a laboratory's cluster. They keep their state in its coordination service. */
+import { randomUUID } from 'node:crypto'
 import { chmodSync, copyFileSync, existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Application } from '../../support/application.ts'
-import { mustRun, until, untilListens } from '../../support/child.ts'
-import type { Child, Teardown } from '../../support/child.ts'
-import { jarsOf, javaCommand, QUICK_JAVA } from '../../support/java.ts'
+import type { ApplicationOptions } from '../../support/application.ts'
+import { mustRun, run, until, untilListens } from '../../support/child.ts'
+import type { Child, Ended, Teardown } from '../../support/child.ts'
+import { jarsOf, javaCommand, MAIN, QUICK_JAVA } from '../../support/java.ts'
 import { BATON } from '../../support/paths.ts'
 import { NAMESERVICE, siteXml } from '../../support/site.ts'
 import { unitEnvironment } from '../../support/systemd-unit.ts'
@@ -17,6 +19,8 @@ import { configuration, serverAddresses } from './site-files.ts'
 const PORT = 8888
 const ROUTER = 'org.apache.hadoop.hdfs.server.federation.router.DFSRouter'
 const ADMIN = 'org.apache.hadoop.hdfs.tools.federation.RouterAdmin'
+const FETCHER = 'org.apache.hadoop.hdfs.tools.DelegationTokenFetcher'
+const WORKS = { directories: 500, renames: 1000, deletes: 1000 }
 const CGROUPS = existsSync('/sys/fs/cgroup/unified') ? '/sys/fs/cgroup/unified' : '/sys/fs/cgroup'
 
 /** The keys that the NameNodes need before they start. A Router calls in the name of its clients. */
@@ -84,7 +88,7 @@ export class Routers {
     const name = `router${host}`
     const router = this.#teardown.start({
       name,
-      command: hasUnit ? [...this.#enterNewGroup(host), ...command] : command,
+      command: hasUnit ? [...this.#enterNewGroup(), ...command] : command,
       logFile: join(logs, `${name}.log`),
     })
     await untilListens(router, PORT, hosts.address(host))
@@ -120,18 +124,22 @@ export class Routers {
 
   /** Waits until a Router has learned which NameNode is active. */
   async untilServes(host: number): Promise<void> {
-    const args = ['-mkdir', '-p', `hdfs://${this.#cluster.hosts.name(host)}:${PORT}/served`]
+    const args = ['-mkdir', '-p', `${this.#uri(host)}/served`]
     const serves = async () => (await this.#cluster.hadoop(CLIENT_HOST, 'dfs', args)).exitCode === 0
     await until('the Router serves', serves, { everyMs: 1000 })
   }
 
   /** Starts an unchanged application on a host without an agent. It calls only the Router of `host`. */
-  startApplication(name: string, host: number): Promise<Application> {
+  startApplication(
+    name: string,
+    host: number,
+    works: ApplicationOptions['works'] = WORKS,
+  ): Promise<Application> {
     return Application.start(this.#cluster, {
       name,
       host: CLIENT_HOST,
-      settings: { 'fs.defaultFS': `hdfs://${this.#cluster.hosts.name(host)}:${PORT}` },
-      works: { directories: 500, renames: 1000, deletes: 1000 },
+      settings: { 'fs.defaultFS': 'hdfs://fed', 'dfs.ha.namenodes.fed': `r${host}` },
+      works,
     })
   }
 
@@ -141,13 +149,30 @@ export class Routers {
     return mustRun(this.#cluster.hosts.asUser(host, command))
   }
 
+  /** Fetches a delegation token from the Router of `host` into a file. */
+  async fetchToken(host: number, file: string): Promise<void> {
+    const command = [...this.#java(CLIENT_HOST, FETCHER), '-fs', this.#uri(host), file]
+    await mustRun(this.#cluster.hosts.asUser(CLIENT_HOST, command))
+  }
+
+  /** Lists the root directory at the Router of `host`, with a token and without a Kerberos ticket. */
+  listWithToken(host: number, file: string): Promise<Ended> {
+    const login = ['env', `KRB5CCNAME=${file}.no-ticket`, `HADOOP_TOKEN_FILE_LOCATION=${file}`]
+    const list = [...this.#java(CLIENT_HOST, MAIN.dfs), '-ls', `${this.#uri(host)}/`]
+    return run(this.#cluster.hosts.asUser(CLIENT_HOST, [...login, ...list]))
+  }
+
+  #uri(host: number): string {
+    return `hdfs://${this.#cluster.hosts.name(host)}:${PORT}`
+  }
+
   #java(host: number, main: string): string[] {
     const classPath = [configuration(this.#cluster.hosts, host), `${jarsOf('hadoop-routers')}/*`]
     return javaCommand('hadoop', main, { flags: [...QUICK_JAVA, '-Xmx256m'], classPath })
   }
 
-  #enterNewGroup(host: number): string[] {
-    const group = join(CGROUPS, `baton-router-${process.pid}-${host}`)
+  #enterNewGroup(): string[] {
+    const group = join(CGROUPS, `baton-router-${randomUUID()}`)
     mkdirSync(group)
     this.#teardown.add(() => rmdirSync(group))
     return ['sh', '-ec', 'echo 0 >"$0/cgroup.procs"; exec "$@"', group]
@@ -156,7 +181,7 @@ export class Routers {
 
 /**
  * Causes `fail` between two steps of the applications, and returns when each of them works again, in
- * milliseconds after the failure. A call in flight at that moment could run twice, as it can with Hadoop.
+ * milliseconds after the failure. No call is in flight at that moment, unless `fail` begins one.
  */
 export async function measureWaits(
   applications: readonly Application[],
@@ -167,6 +192,10 @@ export async function measureWaits(
   await fail()
   for (const one of applications) one.work()
   const haveWorked = () => applications.every(one => one.hasWorkedSince(failedAt))
-  await until('the applications work again', haveWorked, { withinMs: 1_200_000, everyMs: 250 })
-  return applications.map(one => one.longestStep(failedAt).endedAt - failedAt)
+  await until('the applications work again', haveWorked, { withinMs: 300_000, everyMs: 250 })
+  return applications.map(one => {
+    const steps = one.steps('done').filter(({ startedAt }) => startedAt >= failedAt)
+    const firsts = steps.filter(step => step === steps.find(({ work }) => work === step.work))
+    return Math.max(...firsts.map(({ endedAt }) => endedAt)) - failedAt
+  })
 }
