@@ -35,6 +35,8 @@ export interface Srvr {
   readonly isBlank: boolean
   /** True if the server receives the leader's snapshot. Only Baton's server reports this. */
   readonly isReceivingSnapshot: boolean
+  /** True if the server has found that its tree is not the leader's. Only Baton's server reports this. */
+  readonly hasOtherTree: boolean
   /** Unknown while the server is not serving, because it then reports no version. */
   readonly software: Software
 }
@@ -49,6 +51,7 @@ export function readSrvr(text: string): Srvr {
     isDiskHung: /^Disk: hung$/m.test(text),
     isBlank: /^Data: none$/m.test(text),
     isReceivingSnapshot: /^Snapshot: receiving$/m.test(text),
+    hasOtherTree: /^Tree: differs$/m.test(text),
     software: readSoftware(text),
   }
 }

@@ -145,6 +145,7 @@ export class EnsembleMember {
       quorum: () => this.#quorum,
       areTicketsOverdue: () => parts.quorumAuth?.tickets?.whyOverdue() !== undefined,
       isReceivingSnapshot: () => this.#peer.role?.isReceivingSnapshot === true,
+      hasOtherTree: () => this.#peer.role?.hasOtherTree === true,
       hostTimeoutMs: () => this.#peer.role?.hostTimeoutMs ?? 0,
       learners: () => {
         const { role } = this.#peer

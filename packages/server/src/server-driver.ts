@@ -27,6 +27,7 @@ interface ServerKind extends Pick<
   | 'quorum'
   | 'areTicketsOverdue'
   | 'isReceivingSnapshot'
+  | 'hasOtherTree'
   | 'hostTimeoutMs'
   | 'learners'
   | 'onTurnEnd'
@@ -66,6 +67,7 @@ export class ServerDriver implements RunningServer {
       quorum: kind.quorum,
       areTicketsOverdue: kind.areTicketsOverdue,
       isReceivingSnapshot: kind.isReceivingSnapshot,
+      hasOtherTree: kind.hasOtherTree,
       hostTimeoutMs: kind.hostTimeoutMs,
       learners: kind.learners,
       onTurnEnd: kind.onTurnEnd,

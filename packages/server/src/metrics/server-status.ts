@@ -28,6 +28,8 @@ interface ServerFigures {
   readonly isBlank: boolean
   /** True while the server receives the leader's snapshot. */
   readonly isReceivingSnapshot: boolean
+  /** True if the server has found that its tree is not the leader's. */
+  readonly hasOtherTree: boolean
   /** True if the disk of `dataDir` or of `dataLogDir` is full. */
   readonly isDiskFull: boolean
   /** True if one of these disks does not answer. */

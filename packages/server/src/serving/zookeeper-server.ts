@@ -111,6 +111,7 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   /** Returns true while the server has no data. Only a member of an ensemble can be blank. */
   readonly isBlank?: () => boolean
   readonly isReceivingSnapshot?: (() => boolean) | undefined
+  readonly hasOtherTree?: (() => boolean) | undefined
   /** Returns the host timeout that is in force, or 0 for none. */
   readonly hostTimeoutMs?: (() => number) | undefined
   readonly areTicketsOverdue?: (() => boolean) | undefined
@@ -400,6 +401,7 @@ export class ZooKeeperServer implements Deliveries {
       isServing: this.#takesClients,
       isBlank: this.#options.isBlank?.() ?? false,
       isReceivingSnapshot: this.#options.isReceivingSnapshot?.() ?? false,
+      hasOtherTree: this.#options.hasOtherTree?.() ?? false,
       areTicketsOverdue: this.#options.areTicketsOverdue?.() ?? false,
       isDiskHung: this.#options.diskWatch.isHung,
       diskWaitMs: this.#options.diskWatch.slowWaitMs,

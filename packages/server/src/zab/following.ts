@@ -198,6 +198,10 @@ export class Following implements PeerRole {
     return this.#watch.timeoutMs
   }
 
+  get hasOtherTree(): boolean {
+    return this.#hasFoundDifference && this.#context.comparison.differs
+  }
+
   get isReceivingSnapshot(): boolean {
     return this.#receiver !== undefined
   }

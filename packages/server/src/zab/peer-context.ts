@@ -99,6 +99,8 @@ export interface PeerRole {
   readonly isServing: boolean
   /** True while a follower or an observer receives the leader's snapshot. */
   readonly isReceivingSnapshot?: boolean
+  /** True if a follower or an observer has found that its tree is not this leader's. */
+  readonly hasOtherTree?: boolean
   /** The host timeout that the leader has chosen, or 0 if only `syncLimit` applies. */
   readonly hostTimeoutMs: number
   onLogSynced(zxid: number): void

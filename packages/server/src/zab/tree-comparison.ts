@@ -61,6 +61,11 @@ export class TreeComparison {
     this.#options = options
   }
 
+  /** True if the trees differed at the last comparison. */
+  get differs(): boolean {
+    return this.#differs
+  }
+
   /** Makes the leader's next PINGs carry its digest. */
   beginPeriod(): void {
     this.#beganMs = this.#options.clock.now()

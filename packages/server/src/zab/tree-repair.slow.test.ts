@@ -89,6 +89,7 @@ test.each([
     await restartOdd(world, odd)
     await world.sleep(3_000)
     expect([await world.mode(odd), await read(world, odd)]).toEqual([role, ''])
+    expect(await world.word(odd, 'srvr')).not.toContain('Tree: differs')
     await world.sleep(65_000)
     expect(await epochOf(world)).toBe(epoch)
     expect(world.sids.flatMap(sid => keptOf(world, sid))).toHaveLength(1)
@@ -157,4 +158,5 @@ test('a server that cannot copy its files keeps them, and keeps following', () =
     await restartOdd(world, odd)
     await world.sleep(65_000)
     expect([await world.mode(odd), await read(world, odd)]).toEqual(['follower', 'odd'])
+    expect(await world.word(odd, 'srvr')).toContain('Tree: differs\n')
   }))

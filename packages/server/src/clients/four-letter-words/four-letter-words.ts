@@ -106,14 +106,16 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
 }
 
 /**
- * The answer to `srvr`. Baton adds a line for a full, hung or slow disk, for overdue Kerberos tickets, and
- * if a server that does not serve has no data, or receives the leader's snapshot. `baton status`
- * reads them here, because `srvr` is the only word that is allowed by default.
+ * The answer to `srvr`. Baton adds a line for a full, hung or slow disk, for a tree that is not the
+ * leader's, for overdue Kerberos tickets, and if a server that does not serve has no data, or receives
+ * the leader's snapshot. Baton's commands read them here, because `srvr` is the only word that is
+ * allowed by default.
  */
 function srvr(status: ServerStatus): string {
   const disk = (status.isDiskFull ? 'Disk: full\n' : '') + (status.isDiskHung ? 'Disk: hung\n' : '')
   const wait = status.diskWaitMs === undefined ? '' : `Disk wait: ${status.diskWaitMs} ms\n`
-  const faults = disk + wait + (status.areTicketsOverdue ? 'Tickets: overdue\n' : '')
+  const tree = status.hasOtherTree ? 'Tree: differs\n' : ''
+  const faults = disk + wait + tree + (status.areTicketsOverdue ? 'Tickets: overdue\n' : '')
   if (status.isServing) return head(status) + summary(status) + hostTimeout(status) + faults
   const snapshot = status.isReceivingSnapshot ? 'Snapshot: receiving\n' : ''
   return NOT_SERVING + (status.isBlank ? 'Data: none\n' : '') + snapshot + faults
