@@ -44,7 +44,8 @@ function showCommand(): BatonCommand {
     )
     .exitCodes(`
 0 the ensemble would survive one more failure, or is a healthy single server; 1 otherwise, or if
-no server answers; 2 for wrong arguments. A server whose disk hangs or is full counts as failed.`)
+no server answers; 2 for wrong arguments. A server whose disk hangs or is full counts as failed.
+A server with other data than the leader's also gives 1.`)
     .runsLazily(async () => (await import('./ensemble.ts')).runShow)
 }
 

@@ -18,13 +18,14 @@ afterEach(() => void vi.restoreAllMocks())
  * the real server's zxid, and its sessions need a login that the command lacks.
  */
 async function startMember(kind: string, at: number): Promise<string> {
-  const mode = kind.includes('foreign') ? 'follower' : kind
+  const mode = /foreign|differing/.test(kind) ? 'follower' : kind
+  const tree = kind === 'differing' ? 'Tree: differs\n' : ''
   const lines = kind.includes('locked')
     ? ['enforce.auth.enabled=true', 'enforce.auth.schemes=digest']
     : []
   const behind = /foreign|locked/.test(kind) ? await startServer(undefined, lines) : server
   if (behind !== server) onTestFinished(() => behind.stop())
-  const text = mode === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${mode}\n`
+  const text = mode === 'out' ? 'not currently serving' : `Zxid: 0x1\nMode: ${mode}\n${tree}`
   const member = createServer(socket =>
     socket.once('data', first => {
       const isSrvr = String(first).startsWith('srvr')
@@ -45,6 +46,7 @@ test.each([
   ['remove 2', 'foreign', 'out', 1],
   ['show', 'foreign', 'out', 1],
   ['show', 'follower', 'out', 0],
+  ['show', 'differing', 'out', 1],
   ['show', 'locked', 'out', 0],
   ['show', 'locked and foreign', 'out', 1],
   ['add NEW', 'follower', 'follower', 0],
@@ -56,7 +58,10 @@ test.each([
   async (line, third, fourth, code) => {
     const lines = await Promise.all(['follower', 'follower', third, fourth].map(startMember))
     const data = Buffer.from(lines.slice(0, 3).join('\n'))
-    vi.spyOn(ZooKeeper.prototype, 'getConfig').mockResolvedValue({ data })
+    vi.spyOn(ZooKeeper.prototype, 'getConfig').mockImplementation(async function (options) {
+      await this.exists('/', options)
+      return { data }
+    })
     vi.spyOn(ZooKeeper.prototype, 'session', 'get').mockImplementation(function () {
       return { id: BigInt(lines.findIndex(one => one.endsWith(`;${this.server}`)) + 1) << 56n }
     })

@@ -8,7 +8,7 @@ import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import {
   askEnsemble,
   askMember,
-  checkIdentity,
+  askJoiningServer,
   askStandalone,
   behindBy,
   assessQuorum,
@@ -40,11 +40,12 @@ const POLL_INTERVAL_MS = 1000
 /** `baton ensemble show`. */
 export async function runShow(run: Invocation<Options>): Promise<number> {
   return withClient(run, async (zk, reach) => {
-    const { data } = await zk.getConfig()
-    if (readQuorumRule(String(data ?? '')) === undefined) return showStandalone(run, reach)
-    const ensemble = await askEnsemble(reach, zk)
+    const config = await readConfig(zk)
+    if (readQuorumRule(config) === undefined) return showStandalone(run, reach)
+    const ensemble = await askEnsemble(reach, zk, config)
     printEnsemble(run, ensemble)
-    const { list } = ensemble
+    const { list, members } = ensemble
+    if (members.some(({ hasOtherTree }) => hasOtherTree)) return EXIT.problem
     const { hasQuorum, toleratesAnother } = judgeEnsemble(ensemble)
     // A single voter can survive no failure, so it is as healthy as it can be while it works.
     return toleratesAnother || (hasQuorum && list.voters.size === 1) ? EXIT.ok : EXIT.problem
@@ -105,7 +106,7 @@ function printMembers(
         votes: member.votes,
         mode: member.mode ?? null,
         writesBehind: behindBy(member, members) ?? null,
-        problem: member.problem ?? null,
+        problem: problemOf(member) ?? null,
         software: member.software,
       })),
     })
@@ -115,12 +116,16 @@ function printMembers(
     clientAddressText(member),
     member.votes ? 'votes' : 'observes',
     member.mode ?? (member.isUnknown ? 'unknown' : 'down'),
-    member.problem ?? behindText(behindBy(member, members)),
+    problemOf(member) ?? behindText(behindBy(member, members)),
     softwareText(member.software),
   ])
   const head = ['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE']
   io.stdout(table([head, ...rows], detectPage(io)))
   io.stdout(`\n${summary}\n`)
+}
+
+function problemOf({ problem, hasOtherTree }: Member): string | undefined {
+  return problem ?? (hasOtherTree && "its data differs from the leader's: see its log")
 }
 
 function behindText(count: number | undefined): string {
@@ -138,7 +143,7 @@ interface Asked {
 async function change(run: Invocation<Options>, { joining, leaving }: Asked): Promise<number> {
   const { io, options } = run
   return withClient(run, async (zk, reach) => {
-    const before = await askEnsemble(reach, zk)
+    const before = await askEnsemble(reach, zk, await readConfig(zk))
     if (leaving !== undefined && !before.list.servers.has(Number(leaving))) {
       throw new UnusableArgument(
         `server ${leaving} is not a member; the members are ${formatIds(before.list)}`,
@@ -157,13 +162,11 @@ async function change(run: Invocation<Options>, { joining, leaving }: Asked): Pr
     if (newOne) await untilInSync(run, newOne, { ...before, reach })
     const members = [
       ...before.members,
-      ...(newOne
-        ? [await checkIdentity(reach, zk, await askMember(reach, newOne, undefined))]
-        : []),
+      ...(newOne ? [await askJoiningServer(reach, zk, newOne)] : []),
     ]
     checkQuorumAfterChange(run, before.list, after, members)
     await reconfigure(zk, before.list, { joining, leaving })
-    const now = await askEnsemble(reach, zk)
+    const now = await askEnsemble(reach, zk, await readConfig(zk))
     if (options.json !== true) {
       io.stdout(`The members are now ${formatIds(now.list)}.\n`)
       if (leaving !== undefined) io.stdout(`Server ${leaving} is no longer a member: stop it.\n`)
@@ -219,8 +222,7 @@ async function reconfigure(
     })
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
-    const { data } = await zk.getConfig()
-    const list = readQuorumText(String(data ?? ''))
+    const list = readQuorumText(await readConfig(zk))
     const holds = list === undefined ? '' : ` The members are still ${formatIds(list)}.`
     throw new CommandFailure(`${REFUSALS[error.codeName] ?? errorText(error)}.${holds}`)
   }
@@ -270,6 +272,10 @@ function formatIds({ servers }: QuorumVerifier): string {
 }
 
 // Connecting to the ensemble
+
+async function readConfig(zk: ZooKeeper): Promise<string> {
+  return String((await zk.getConfig()).data ?? '')
+}
 
 async function withClient(
   given: Invocation<Options>,

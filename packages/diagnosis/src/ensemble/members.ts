@@ -1,13 +1,16 @@
 /** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
-import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
-import type { BeginSaslLogin } from '@baton/client'
+import { askWord, DEFAULT_PORT, readSrvr, ZooKeeperError } from '@baton/client'
+import type { ZooKeeper } from '@baton/client'
 import { formatAddress, maxOf, UNKNOWN_SOFTWARE } from '@baton/runtime'
 import type { Address, Runtime, Software } from '@baton/runtime'
 import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { askRunningList } from '../status/ask-coordination-server.ts'
-import { ANSWER_MS_MAX, followsSameLeader, reportsOurZxid } from './same-leader.ts'
+import { MemberSessions, type OwnAnswer, type ServerAccess } from './member-sessions.ts'
+import { followSameLeader, orError, readZxidAfterSync, type ReadZxid } from './same-leader.ts'
+
+export type { ServerAccess }
 
 export interface Member {
   readonly sid: number
@@ -26,6 +29,8 @@ export interface Member {
   readonly isSilent?: true
   /** Present if the server cannot be asked, so that it may well be working. */
   readonly isUnknown?: true
+  /** Present if its tree is not the leader's. It still votes, but its clients read other data. */
+  readonly hasOtherTree?: true
   readonly software: Software
 }
 
@@ -34,72 +39,122 @@ export interface Ensemble {
   readonly members: readonly Member[]
 }
 
-/**
- * Describes how to connect to the ensemble's servers. `runtime` provides the network, with TLS if
- * that is configured. `named` holds the server addresses that the user gave.
- */
-export interface ServerAccess {
-  readonly runtime: Runtime
-  readonly sasl?: BeginSaslLogin | undefined
-  readonly named: readonly Address[]
+/** `config` is the data of `/zookeeper/config` in the session `zk`. */
+export function askEnsemble(
+  access: ServerAccess,
+  zk: ZooKeeper,
+  config: string,
+): Promise<Ensemble> {
+  return withSessions(access, async sessions => {
+    const found = await queryMembers(access, sessions, config)
+    // The sessions begin together, so that the ensemble can commit them with one write to its disks.
+    const [leaders] = await Promise.all([
+      readLeadersList(access, sessions, found, zk.server),
+      askInSessions(sessions, found.members),
+    ])
+    const { list, members } =
+      leaders === undefined || leaders === found.list.text
+        ? found
+        : await queryMembers(access, sessions, leaders)
+    return { list, members: await checkIdentities(access, sessions, zk, members) }
+  })
 }
 
-export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<Ensemble> {
-  const { data } = await zk.getConfig()
-  const found = await queryMembers(access, String(data ?? ''))
-  const config = await readLeadersList(access, found, zk.server)
-  const { list, members } =
-    config === undefined || config === found.list.text ? found : await queryMembers(access, config)
-  // The servers are checked in turn, because the sessions of one check would blur another.
-  const checked: Member[] = []
-  for (const member of members) checked.push(await checkIdentity(access, zk, member))
-  return { list, members: checked }
+/** Queries a server that is about to join the ensemble of the session `zk`. */
+export async function askJoiningServer(
+  access: ServerAccess,
+  zk: ZooKeeper,
+  server: QuorumServer,
+): Promise<Member> {
+  const member = await askMember(access, server, undefined)
+  const [checked = member] = await withSessions(access, sessions =>
+    checkIdentities(access, sessions, zk, [member]),
+  )
+  return checked
+}
+
+async function withSessions<T>(
+  access: ServerAccess,
+  task: (sessions: MemberSessions) => Promise<T>,
+): Promise<T> {
+  const sessions = new MemberSessions(access)
+  try {
+    return await task(sessions)
+  } finally {
+    await sessions.close()
+  }
+}
+
+interface Visit {
+  readonly member: Member
+  readonly own: OwnAnswer | ZooKeeperError
+}
+
+/** Opens a session at each member that seems to work. */
+function askInSessions(
+  sessions: MemberSessions,
+  members: readonly Member[],
+): Promise<readonly Visit[]> {
+  return Promise.all(
+    members.flatMap(member =>
+      member.clients === undefined || member.problem !== undefined
+        ? []
+        : [orError(sessions.ask(member.clients)).then(own => ({ member, own }))],
+    ),
+  )
 }
 
 /** Withdraws the answer at a member's address if another server has given it. */
-export async function checkIdentity(
-  access: ServerAccess,
+async function checkIdentities(
+  { runtime, named }: ServerAccess,
+  sessions: MemberSessions,
   zk: ZooKeeper,
-  member: Member,
-): Promise<Member> {
-  const { clients, sid } = member
-  if (clients === undefined || member.problem !== undefined) return member
-  const absent = (problem: string): Member => {
-    return { ...member, mode: undefined, zxid: undefined, software: UNKNOWN_SOFTWARE, problem }
-  }
-  const unknown = (why: string): Member => {
-    return { ...member, problem: `it is unknown which leader it follows (${why})`, isUnknown: true }
-  }
-  const { runtime } = access
-  let answering = sid % SIDS_IN_SESSIONS
-  const isOurs = await orError(
-    followsSameLeader(runtime.clock, zk, task =>
-      withSessionAt(access, clients, async theirs => {
-        const result = await task(theirs)
-        answering = sidOf(theirs)
-        return result
-      }),
-    ),
+  members: readonly Member[],
+): Promise<readonly Member[]> {
+  const visits = await askInSessions(sessions, members)
+  // A login may work only under the name in `--server`, or only with `--auth-file`.
+  const readers = visits.map(({ member, own }): ReadZxid =>
+    own instanceof ZooKeeperError
+      ? async () => (await askAt(runtime, member)).zxid ?? -1
+      : () => readZxidAfterSync(own.session),
   )
-  if (isOurs instanceof ZooKeeperError) {
-    // A login may work only under the name in `--server`, or only with `--auth-file`.
-    const askZxid = async (): Promise<number> => (await askAt(runtime, member)).zxid ?? -1
-    const isInStep = await orError(reportsOurZxid(runtime.clock, zk, askZxid))
-    return isInStep === true ? member : unknown(isOurs.message)
-  }
-  if (!isOurs) return absent('a server of another ensemble answers at its address')
-  return answering === sid % SIDS_IN_SESSIONS
-    ? member
-    : absent(`server ${answering} answers at its address`)
+  const found = await followSameLeader(
+    runtime.clock,
+    () => readZxidAfterSync(zk),
+    readers,
+    () => sessions.open(zk.server ?? named.map(formatAddress).join()),
+  )
+  const checked = new Map(visits.map((one, at) => [one.member, identify(one, found[at] ?? false)]))
+  return members.map(member => checked.get(member) ?? member)
 }
 
-async function orError<T>(request: Promise<T>): Promise<T | ZooKeeperError> {
-  try {
-    return await request
-  } catch (error) {
-    if (error instanceof ZooKeeperError) return error
-    throw error
+function identify({ member, own }: Visit, isOurs: boolean | ZooKeeperError): Member {
+  const { sid, votes, clients } = member
+  const absent = (problem: string): Member => {
+    return {
+      sid,
+      votes,
+      clients,
+      mode: undefined,
+      zxid: undefined,
+      software: UNKNOWN_SOFTWARE,
+      problem,
+    }
   }
+  const unknown = ({ message }: ZooKeeperError): Member => {
+    return {
+      ...member,
+      problem: `it is unknown which leader it follows (${message})`,
+      isUnknown: true,
+    }
+  }
+  // Without a `sync`, a server may lag, so another zxid does not prove another leader.
+  if (own instanceof ZooKeeperError) return isOurs === true ? member : unknown(own)
+  if (isOurs instanceof ZooKeeperError) return unknown(isOurs)
+  if (!isOurs) return absent('a server of another ensemble answers at its address')
+  return own.sid === sid % SIDS_IN_SESSIONS
+    ? member
+    : absent(`server ${own.sid} answers at its address`)
 }
 
 /**
@@ -109,6 +164,7 @@ async function orError<T>(request: Promise<T>): Promise<T | ZooKeeperError> {
  */
 async function readLeadersList(
   access: ServerAccess,
+  sessions: MemberSessions,
   { list, members }: Ensemble,
   asked: string | undefined,
 ): Promise<string | undefined> {
@@ -120,17 +176,21 @@ async function readLeadersList(
   const follower = mayBeOld ? members.find(({ mode }) => mode === 'follower') : undefined
   const source = follower?.clients ?? leader.clients
   if (formatAddress(source) === asked) return undefined
-  return (await readConfigFrom(access, source))?.config
+  return (await readConfigFrom(sessions, source))?.config
 }
 
-async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
+async function queryMembers(
+  access: ServerAccess,
+  sessions: MemberSessions,
+  config: string,
+): Promise<Ensemble> {
   const list = readQuorumRule(config)
   if (list === undefined) {
     throw new CommandFailure('the server is standalone, so it has no membership to change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
   const addresses = await findClientAddresses(servers, access.named, address =>
-    readConfigFrom(access, address),
+    readConfigFrom(sessions, address),
   )
   // If the user has named all servers, one that was not found at any of those addresses is down.
   const areAllNamed = access.named.length >= servers.length
@@ -202,41 +262,12 @@ export async function findClientAddresses(
  */
 const SIDS_IN_SESSIONS = 256
 
-function sidOf(zk: ZooKeeper): number {
-  return Number(BigInt.asUintN(64, zk.session?.id ?? 0n) >> 56n)
-}
-
 async function readConfigFrom(
-  access: ServerAccess,
+  sessions: MemberSessions,
   address: Address,
-): Promise<{ readonly sid: number; readonly config: string } | undefined> {
-  try {
-    return await withSessionAt(access, address, async zk => {
-      const { data } = await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
-      return { sid: sidOf(zk), config: String(data ?? '') }
-    })
-  } catch (error) {
-    if (error instanceof ZooKeeperError) return undefined
-    throw error
-  }
-}
-
-async function withSessionAt<T>(
-  { runtime, sasl }: ServerAccess,
-  address: Address,
-  task: (zk: ZooKeeper) => Promise<T>,
-): Promise<T> {
-  const zk = new ZooKeeper({
-    runtime,
-    connectString: formatAddress(address),
-    closeTimeoutMs: ANSWER_MS_MAX,
-    ...(sasl && { sasl }),
-  })
-  try {
-    return await task(zk)
-  } finally {
-    await zk.close()
-  }
+): Promise<Pick<OwnAnswer, 'sid' | 'config'> | undefined> {
+  const own = await orError(sessions.ask(address))
+  return own instanceof ZooKeeperError ? undefined : own
 }
 
 /**
@@ -280,6 +311,7 @@ async function askAt(
     zxid: mode === undefined ? undefined : Number(zxid),
     problem,
     software,
+    ...(srvr.hasOtherTree && { hasOtherTree: true }),
     ...(srvr.isForbidden && { isUnknown: true }),
   }
 }
@@ -309,12 +341,12 @@ const COUNTER_RANGE = 2 ** 32
 
 /**
  * Returns by how many transactions the server lags behind the most advanced server. Returns
- * undefined if its zxid is unknown or is from another epoch, because the lag cannot be computed
- * then.
+ * undefined if its zxid is unknown or is from another epoch, or if its tree differs, because the lag
+ * cannot be computed then.
  */
 export function behindBy(member: Member, members: readonly Member[]): number | undefined {
   const newest = maxOf(members.map(({ zxid }) => zxid ?? 0))
-  if (member.zxid === undefined) return undefined
+  if (member.zxid === undefined || member.hasOtherTree) return undefined
   const isOfOneLeader =
     Math.floor(newest / COUNTER_RANGE) === Math.floor(member.zxid / COUNTER_RANGE)
   return isOfOneLeader ? newest - member.zxid : undefined

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { followsSameLeader } from './same-leader.ts'
+import { followSameLeader } from './same-leader.ts'
 
 const clock = {
   after: (_, run) => {
@@ -8,24 +8,30 @@ const clock = {
   },
 }
 
-const sessionAt = ensemble => ({
-  lastZxidSeen: 0,
-  async sync() {},
-  async getConfig() {
-    this.lastZxidSeen = ensemble.zxid
-  },
+test('a server of another ensemble is recognized, even if it happens to have the same zxid', async () => {
+  for (let foreign = 5; foreign < 15; foreign++) {
+    let zxid = 10
+    const ours = async () => zxid
+    const found = await followSameLeader(
+      clock,
+      ours,
+      [ours, async () => foreign],
+      async () => zxid++,
+    )
+    expect(found).toEqual([true, false])
+  }
 })
 
-function compare(ours, theirs) {
-  return followsSameLeader(clock, sessionAt(ours), async task => {
-    // The beginning and the end of a session are writes.
-    theirs.zxid++
-    return task(sessionAt(theirs)).finally(() => theirs.zxid++)
-  })
-}
-
-test('a server of another ensemble is recognized, even if it happens to have the same zxid', async () => {
-  const ours = { zxid: 10 }
-  for (let zxid = 5; zxid < 15; zxid++) expect(await compare(ours, { zxid })).toBe(false)
-  expect(await compare(ours, ours)).toBe(true)
+test('a server that applies each write a moment late follows the same leader', async () => {
+  const late = [9, 9, 10, 10, 11]
+  let zxid = 10
+  const theirs = [async () => late.shift()]
+  expect(
+    await followSameLeader(
+      clock,
+      async () => zxid,
+      theirs,
+      async () => zxid++,
+    ),
+  ).toEqual([true])
 })

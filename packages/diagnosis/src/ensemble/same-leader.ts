@@ -5,53 +5,68 @@
  * After a `sync`, a server has every zxid that its ensemble had before. So each of the two servers
  * must reach the zxid of the other.
  */
-import type { ZooKeeper } from '@baton/client'
+import { ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { sleep, type Clock } from '@baton/runtime'
+import { ANSWER_MS_MAX } from './member-sessions.ts'
+
+/** Reads the zxid of one server. Rejects with `ZooKeeperError` if the server does not answer. */
+export type ReadZxid = () => Promise<number>
 
 /** A leader answers `sync` at once, and may apply a txn a moment after its followers. */
-const APPLY_MS = 200
-export const ANSWER_MS_MAX = 3000
+const PAUSES_MS = [2, 8, 40, 150]
 
 /**
- * Compares the server of the session `ours` with the server at which `visit` opens and closes a
- * session. Rejects with `ZooKeeperError` if one of them does not answer.
+ * Says for each of `theirs` whether it follows the same leader as `ours`. `write` must add a txn to
+ * our ensemble only. The result is an error for a server that could not be compared.
  */
-export async function followsSameLeader(
+export async function followSameLeader(
   clock: Clock,
-  ours: ZooKeeper,
-  visit: (task: (theirs: ZooKeeper) => Promise<boolean>) => Promise<boolean>,
-): Promise<boolean> {
-  const compare = async (theirs: ZooKeeper): Promise<boolean> =>
-    (await reaches(clock, () => readZxid(theirs), await readZxid(ours))) &&
-    reaches(clock, () => readZxid(ours), theirs.lastZxidSeen)
-  // Two ensembles may happen to have the same zxid. A second session is a write to only one of them.
-  return (await visit(compare)) && visit(compare)
-}
-
-/**
- * Compares the server of the session `ours` with one that gives this caller no session. `askZxid`
- * reads its zxid with `srvr`. Without a `sync` it may lag, so false does not prove another leader.
- */
-export async function reportsOurZxid(
-  clock: Clock,
-  ours: ZooKeeper,
-  askZxid: () => Promise<number>,
-): Promise<boolean> {
-  return (
-    (await reaches(clock, askZxid, await readZxid(ours))) &&
-    reaches(clock, () => readZxid(ours), await askZxid())
+  ours: ReadZxid,
+  theirs: readonly ReadZxid[],
+  write: () => Promise<unknown>,
+): Promise<readonly (boolean | ZooKeeperError)[]> {
+  const compare = async (read: ReadZxid): Promise<boolean> => {
+    const reached = await awaitZxid(clock, read, await ours())
+    return reached !== undefined && (await awaitZxid(clock, ours, reached)) !== undefined
+  }
+  const first = await Promise.all(theirs.map(read => orError(compare(read))))
+  if (!first.includes(true)) return first
+  // Two ensembles may happen to have the same zxid, but not both before and after a write to one.
+  const written = await orError(write())
+  // A server may limit the connections of this host. The first comparison must do then.
+  if (written instanceof ZooKeeperError) return first
+  return Promise.all(
+    theirs.map(async (read, at) =>
+      first[at] === true ? orError(compare(read)) : (first[at] ?? false),
+    ),
   )
 }
 
-async function reaches(clock: Clock, read: () => Promise<number>, zxid: number): Promise<boolean> {
+/** Returns the server's zxid once it is at least `zxid`, or undefined if it stays lower. */
+async function awaitZxid(clock: Clock, read: ReadZxid, zxid: number): Promise<number | undefined> {
   // A new leader reports the first zxid of its epoch, which is no write.
-  if ((await read()) >= zxid || zxid % 2 ** 32 === 0) return true
-  await sleep(clock, APPLY_MS)
-  return (await read()) >= zxid
+  const least = zxid % 2 ** 32 === 0 ? 0 : zxid
+  let found = await read()
+  for (const pauseMs of PAUSES_MS) {
+    if (found >= least) break
+    await sleep(clock, pauseMs)
+    found = await read()
+  }
+  return found >= least ? found : undefined
 }
 
-async function readZxid(zk: ZooKeeper): Promise<number> {
-  await zk.sync('/', { timeoutMs: ANSWER_MS_MAX })
-  await zk.getConfig({ timeoutMs: ANSWER_MS_MAX })
+export async function readZxidAfterSync(zk: ZooKeeper): Promise<number> {
+  // A server answers the requests of a session in their order.
+  const limit = { timeoutMs: ANSWER_MS_MAX }
+  await Promise.all([zk.sync('/', limit), zk.getConfig(limit)])
   return zk.lastZxidSeen
+}
+
+export async function orError<T>(request: Promise<T>): Promise<T | ZooKeeperError> {
+  try {
+    return await request
+  } catch (error) {
+    if (error instanceof ZooKeeperError) return error
+    throw error
+  }
 }

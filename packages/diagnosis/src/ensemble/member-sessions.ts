@@ -1,0 +1,61 @@
+import { ZooKeeper, type BeginSaslLogin } from '@baton/client'
+import { formatAddress, type Address, type Runtime } from '@baton/runtime'
+
+export const ANSWER_MS_MAX = 3000
+
+/**
+ * Describes how to connect to the ensemble's servers. `runtime` provides the network, with TLS if
+ * that is configured. `named` holds the server addresses that the user gave.
+ */
+export interface ServerAccess {
+  readonly runtime: Runtime
+  readonly sasl?: BeginSaslLogin | undefined
+  readonly named: readonly Address[]
+}
+
+/** What a server tells in a session. */
+export interface OwnAnswer {
+  readonly session: ZooKeeper
+  /** The lowest byte of the server's id, with which each of its session ids begins. */
+  readonly sid: number
+  readonly config: string
+}
+
+/** Keeps one session at each address, because the beginning and the end of a session are writes. */
+export class MemberSessions {
+  readonly #access: ServerAccess
+  readonly #answers = new Map<string, Promise<OwnAnswer>>()
+  readonly #opened: ZooKeeper[] = []
+
+  constructor(access: ServerAccess) {
+    this.#access = access
+  }
+
+  /** Rejects with `ZooKeeperError` if the server gives this caller no session. */
+  ask(address: Address): Promise<OwnAnswer> {
+    const text = formatAddress(address)
+    const answer = this.#answers.get(text) ?? this.open(text)
+    this.#answers.set(text, answer)
+    return answer
+  }
+
+  /** Like `ask`, but always opens a new session. */
+  async open(connectString: string): Promise<OwnAnswer> {
+    const { runtime, sasl } = this.#access
+    const options = { runtime, connectString, closeTimeoutMs: ANSWER_MS_MAX }
+    const session = new ZooKeeper({ ...options, ...(sasl && { sasl }) })
+    this.#opened.push(session)
+    try {
+      const { data } = await session.getConfig({ timeoutMs: ANSWER_MS_MAX })
+      const sid = Number(BigInt.asUintN(64, session.session?.id ?? 0n) >> 56n)
+      return { session, sid, config: String(data ?? '') }
+    } catch (error) {
+      await session.close()
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#opened.map(session => session.close()))
+  }
+}
