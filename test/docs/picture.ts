@@ -21,6 +21,18 @@ const QUALITY_PERCENT = 70
 const SIZE = { width: 1_280, height: 2_000 }
 /** The README's first screen has room only for the verdict, the parts and the last failover. */
 const EXCERPT_STYLE = '.verdict .host, .actions, .lanes { display: none }'
+/** Shows the demo's fencing script without its temporary directory, also after an update of the page. */
+const WITHOUT_DIRECTORIES = String.raw`{
+  const directory = /[^\s(]*${DIRECTORY_PREFIX}[^\s)]*\//g
+  const shorten = () => {
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    for (let text; (text = texts.nextNode()); )
+      if (text.data.match(directory)) text.data = text.data.replaceAll(directory, '')
+  }
+  shorten()
+  const changes = { subtree: true, childList: true, characterData: true }
+  new MutationObserver(shorten).observe(document.body, changes)
+}`
 
 const { kill, isolate } = DEMO_DRILLS
 
@@ -38,6 +50,7 @@ async function afterPicture(
     const page = await openPage(teardown)
     await page.locator('.verdict.calm').waitFor()
     await page.addStyleTag({ content: EXCERPT_STYLE })
+    await page.evaluate(WITHOUT_DIRECTORIES)
     const lastFailover = page.locator('.failovers [id^=at-]').first()
     const { y = 0, height = 0 } = (await lastFailover.boundingBox()) ?? {}
     const session = await page.context().newCDPSession(page)
@@ -46,6 +59,8 @@ async function afterPicture(
       clip: { x: 0, y: 0, width: SIZE.width, height: y + height, scale: 1 },
     })
     const picture = Buffer.from(data, 'base64')
+    if ((await page.locator('body').innerText()).includes(DIRECTORY_PREFIX))
+      throw new Error("it shows the demo's temporary directory")
     if (picture.length > BYTES_MAX) throw new Error(`it has ${picture.length} bytes: too many`)
     writeFileSync(join(ROOT, FILE), picture)
     await kill.fault(...cluster)
