@@ -89,6 +89,8 @@ export interface ConnectOptions extends SocketOptions {
    * It is not used for a peer that has only addresses of the other IP version.
    */
   readonly localAddress?: string | undefined
+  /** The name for which the server's TLS certificate must be valid. The default is the address's host. */
+  readonly serverName?: string | undefined
   /** Is called when the peer's kernel has taken the connection. A TLS handshake may still follow. */
   readonly onReached?: (() => void) | undefined
   readonly signal?: AbortSignal

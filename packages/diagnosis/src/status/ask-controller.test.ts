@@ -32,3 +32,10 @@ test.each([
   const { software } = await askController({ getControllerStatus: async () => reply }, {})
   expect(software).toEqual({ implementation, version })
 })
+
+test("the report of another nameservice's controller does not count", async () => {
+  const reply = { kind: 'answered', value: { nameserviceId: 'b' } }
+  const control = { getControllerStatus: async () => reply }
+  const { answer } = await askController(control, {}, { otherNameservices: ['b'] })
+  expect(answer).toMatchObject({ kind: 'silent', why: expect.stringContaining('nameservice b') })
+})

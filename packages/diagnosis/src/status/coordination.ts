@@ -5,9 +5,10 @@ import type { Configuration, InitiatorCredential, LogIn } from '@baton/hadoop'
 import { cmd, formatAddress, type Address, type Runtime, type TlsSource } from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
 import { chooseConfig } from '../core/status/leader-list.ts'
-import { valueOf } from '../core/status/answers.ts'
+import { isServing, valueOf } from '../core/status/answers.ts'
 import type { Answer, CoordinationServerFacts, ElectionFacts } from '../core/status/facts.ts'
-import type { EnsembleMembers, NameserviceFacts } from '../core/status/facts.ts'
+import type { EnsembleFacts, EnsembleMembers, NameserviceFacts } from '../core/status/facts.ts'
+import { silent } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { readElectionConfig } from './election-config.ts'
@@ -20,7 +21,7 @@ import {
   mayHaveList,
   type ServerSessions,
 } from './server-sessions.ts'
-import { areSeparateServers, listSharedAddresses } from './shared-names.ts'
+import { SharedNames } from './shared-names.ts'
 
 interface CoordinationOptions {
   readonly runtime: Runtime
@@ -33,8 +34,16 @@ interface CoordinationOptions {
 
 type CoordinationFacts = Pick<
   NameserviceFacts,
-  'election' | 'coordinationServers' | 'staleQuorum' | 'ensemble' | 'lists' | 'furtherServers'
+  | 'election'
+  | 'coordinationServers'
+  | 'staleQuorum'
+  | 'ensemble'
+  | 'lists'
+  | 'furtherServers'
+  | 'sharedNames'
 >
+
+const FOREIGN = silent('a server of another ensemble answers at its address')
 
 /** Access to the coordination service that the controllers use. */
 export interface Coordination {
@@ -46,6 +55,7 @@ export interface Coordination {
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
   readonly ensemble?: EnsembleComparison
+  readonly names: SharedNames
   readonly sessions?: Pick<ServerSessions, 'ask' | 'forget'>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
   readonly askMembers?: () => Promise<Answer<EnsembleMembers>>
@@ -73,18 +83,21 @@ export async function openCoordination(
     }
     // `zkcli` does not take its credentials from the site files, but `-formatZK` does.
     const isSecured = Boolean(config.tls ?? config.sasl ?? own.getTrimmed('ha.zookeeper.auth'))
+    const quorum = parseConnectString(config.quorum)
+    const names = new SharedNames(runtime, quorum.servers)
     return {
-      ...parseConnectString(config.quorum),
+      ...quorum,
+      names,
       deleteBreadcrumbCommand: isSecured
         ? cmd`baton zkfc -formatZK -force`
         : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,
-      ensemble: new EnsembleComparison(runtime, withLogin),
+      ensemble: new EnsembleComparison(names.runtime, withLogin),
       askElection: () => election.ask(),
       askMembers: () => election.askMembers(),
       sessions: {
-        ask: address => sessions.ask(address, withLogin),
+        ask: address => sessions.ask(address, withLogin, names.runtime),
         forget: address => sessions.forget(address),
       },
       close: () => election.close(),
@@ -95,6 +108,7 @@ export async function openCoordination(
     return {
       servers: [],
       chroot: '',
+      names: new SharedNames(runtime, []),
       misconfigured: error.message,
       askElection: async () => notAsked,
       close: async () => {},
@@ -108,35 +122,31 @@ export async function askCoordination(
   lastAnswers: LastAnswers,
 ): Promise<CoordinationFacts> {
   if (coordination === undefined) return { election: undefined, coordinationServers: [] }
-  const { servers, chroot, tls, askElection, askMembers, sessions } = coordination
-  const askState = async (server: Address): Promise<CoordinationServerFacts> => {
-    const asked = askCoordinationServer(withTls(runtime, tls), server)
-    return lastAnswers.orLast(
-      formatAddress(server),
-      asked,
-      ({ answer }) => answer.kind !== 'answered',
-    )
+  const { servers, chroot, tls, askElection, askMembers, sessions, names } = coordination
+  const secured = withTls(names.runtime, tls)
+  const askAgain = (server: Address) => askCoordinationServer(secured, server)
+  const states = new Map<string, Promise<CoordinationServerFacts>>()
+  const askState = (server: Address): Promise<CoordinationServerFacts> => {
+    const address = formatAddress(server)
+    const state =
+      states.get(address) ??
+      lastAnswers.orLast(address, askAgain(server), ({ answer }) => answer.kind !== 'answered')
+    states.set(address, state)
+    return state
   }
-  // In a list of names, several addresses of one name are usually the networks of one host. With
-  // TLS, a server's certificate is not valid for its bare address.
-  const [only] = servers.length === 1 && tls === undefined ? servers : []
-  const [first, listed, behindName] = await Promise.all([
+  const [first, entries] = await Promise.all([
     lastAnswers.orLastSilence('election', askElection()),
     Promise.all(servers.map(askState)),
-    only ? listSharedAddresses(runtime, only).then(all => Promise.all(all.map(askState))) : [],
+    // A single name probably stands for all servers, and a lost one must not delay the status twice.
+    servers.length === 1 &&
+      names.resolve().then(shared => Promise.all([...shared.values()].flat().map(askState))),
   ])
   // Opening a session takes longer than `srvr`, so on a busy host only the session may be late.
-  const isServed = listed.every(({ answer }) => (valueOf(answer) ?? null) !== null)
+  const isServed = entries.every(({ answer }) => (valueOf(answer) ?? null) !== null)
   const election =
     first.kind === 'silent' && isServed
       ? await lastAnswers.orLastSilence('election again', askElection())
       : first
-  // Without a session for the election, further sessions would fail too. The comparison comes
-  // first, because each new session changes the zxids.
-  const ensemble =
-    coordination.ensemble && election.kind === 'answered'
-      ? await lastAnswers.orLast('ensemble', coordination.ensemble.compare(listed), () => true)
-      : { listed }
   // A caller can read the members even if the election is hidden.
   const seen =
     election.kind === 'withheld' ? await askMembers?.().then(valueOf) : valueOf(election)?.members
@@ -147,20 +157,33 @@ export async function askCoordination(
       return server
     }
     if (seen === undefined && election.kind !== 'answered') return { ...server, own: election }
-    const asked = sessions.ask(address).then(own => confirmList(withTls(runtime, tls), server, own))
+    const asked = sessions.ask(address).then(own => confirmList(secured, server, own))
     return { ...server, own: await lastAnswers.orLast(`list of ${address}`, asked, () => true) }
   }
-  const ask = (server: Address) => askState(server).then(addList)
-  const separate = await Promise.all(behindName.map(addList))
-  const configured = (await areSeparateServers(runtime, separate))
-    ? separate
-    : await Promise.all(listed.map(addList))
+  const split = await names.split(seen?.config ?? '', { askState, askAgain, addList })
+  const serversOf = (entry: CoordinationServerFacts) => split.get(entry.address) ?? [entry]
+  const listed = [...new Map(entries.flatMap(serversOf).map(one => [one.address, one])).values()]
+  // Without a session for the election, further sessions would fail too. The comparison comes
+  // first, because each new session changes the zxids.
+  const comparison = election.kind === 'answered' ? coordination.ensemble : undefined
+  const ensemble: EnsembleFacts = comparison
+    ? await lastAnswers.orLast('ensemble', comparison.compare(listed), () => true)
+    : { listed }
+  const configured = await Promise.all(listed.map(async one => (one.own ? one : addList(one))))
+  const member = ensemble.gap === undefined ? listed.find(isServing) : undefined
+  // Another ensemble's server may have got an address that only the server lines name.
+  const ask = async (address: Address): Promise<CoordinationServerFacts> => {
+    const server = await askState(address)
+    const isForeign = member && (await comparison?.isForeign(server, member))
+    return addList(isForeign ? { address: server.address, answer: FOREIGN } : server)
+  }
   // The session of the election reaches any server, but the report must not alternate between lists.
   const config = chooseConfig(configured) || (seen?.config ?? '')
   const members = membersIn(election.kind === 'answered' ? config : '', tls !== undefined)
   const changed = await changedEnsemble(runtime.network, servers, members)
   const removed = changed.removed.map(formatAddress)
-  const kept = configured.filter(({ address }) => !removed.includes(address))
+  const remaining = entries.filter(({ address }) => !removed.includes(address)).flatMap(serversOf)
+  const kept = configured.filter(({ address }) => remaining.some(one => one.address === address))
   const coordinationServers = [...kept, ...(await Promise.all(changed.added.map(ask)))]
   const { lists, further } = await collectServerLists(runtime, coordinationServers, config, ask)
   const added = changed.added.map(formatAddress)
@@ -171,6 +194,9 @@ export async function askCoordination(
         : election,
     coordinationServers,
     furtherServers: further,
+    sharedNames: Object.fromEntries(
+      [...split].map(([name, behind]) => [name, behind.map(({ address }) => address)]),
+    ),
     lists,
     ensemble,
     staleQuorum: { removed, added, chroot, isFollowed: members.isReconfigured },

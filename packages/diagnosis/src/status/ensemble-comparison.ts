@@ -6,8 +6,8 @@
  * The proof is that after a `sync`, a server has every zxid that its ensemble had before. That needs
  * a session at each server, so it is tried only if the answers to `srvr` raise a doubt.
  */
-import { parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
-import { formatAddress, sleep, type Address, type Runtime } from '@baton/runtime'
+import { withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { formatAddress, parseAddress, sleep, type Address, type Runtime } from '@baton/runtime'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
 import { isServing, valueOf } from '../core/status/answers.ts'
 import { findGap, hasRivalModes } from '../core/status/ensemble.ts'
@@ -35,37 +35,47 @@ interface Session {
 export class EnsembleComparison {
   readonly #runtime: Runtime
   readonly #access: ZooKeeperAccess
-  readonly #servers: readonly Address[]
-  #last: { modes: string; untilMs: number; proof: Promise<Proof> } | undefined
+  /** The recent proofs, by the addresses and modes of the compared servers. */
+  readonly #proofs = new Map<string, { untilMs: number; proof: Promise<Proof> }>()
 
   constructor(runtime: Runtime, access: ZooKeeperAccess) {
     this.#runtime = runtime
     this.#access = access
-    this.#servers = parseConnectString(access.quorum).servers
   }
 
   /** `listed` has the answers that the servers have just given. */
   async compare(listed: readonly CoordinationServerFacts[]): Promise<EnsembleFacts> {
     const serving = listed.filter(isServing)
-    const modes = serving.map(({ address, answer }) => address + valueOf(answer)?.mode).join()
-    const now = this.#runtime.clock.now()
-    if (this.#last?.modes !== modes || now > this.#last.untilMs) {
-      const servers = this.#servers.filter(one =>
-        serving.some(({ address }) => address === formatAddress(one)),
-      )
-      if (!(await this.#isInDoubt(servers, serving))) return { listed }
-      this.#last = { modes, untilMs: now + REUSE_MS, proof: this.#prove(servers) }
-    }
-    return { listed, ...(await this.#last.proof) }
+    return { listed, ...(await this.#proveIfInDoubt(serving, hasRivalModes(serving))) }
   }
 
-  async #isInDoubt(
-    servers: readonly Address[],
-    answers: readonly CoordinationServerFacts[],
+  /** True if `server` is proven to follow another leader than `member`. */
+  async isForeign(
+    server: CoordinationServerFacts,
+    member: CoordinationServerFacts,
   ): Promise<boolean> {
-    if (hasRivalModes(answers)) return true
-    if (findGap(answers, answers) === undefined) return false
-    return findGap(answers, await this.#ask(servers)) !== undefined
+    const { gap } = await this.#proveIfInDoubt([member, server].filter(isServing), false)
+    return gap !== undefined
+  }
+
+  async #proveIfInDoubt(
+    serving: readonly CoordinationServerFacts[],
+    areRivals: boolean,
+  ): Promise<Proof> {
+    const modes = serving.map(({ address, answer }) => address + valueOf(answer)?.mode).join()
+    const now = this.#runtime.clock.now()
+    for (const [key, { untilMs }] of this.#proofs) if (now > untilMs) this.#proofs.delete(key)
+    const known = this.#proofs.get(modes)
+    if (known !== undefined) return known.proof
+    const servers = serving.map(({ address }) => parseAddress(address))
+    const isInDoubt =
+      areRivals ||
+      (findGap(serving, serving) !== undefined &&
+        findGap(serving, await this.#ask(servers)) !== undefined)
+    if (!isInDoubt) return {}
+    const proof = this.#prove(servers)
+    this.#proofs.set(modes, { untilMs: now + REUSE_MS, proof })
+    return proof
   }
 
   async #prove(servers: readonly Address[]): Promise<Proof> {

@@ -6,6 +6,7 @@ import {
   CONTROLLER_KEYS,
   fetchUserTickets,
   getNameNodeIds,
+  getNameServiceIds,
   HAServiceProtocol,
   httpPolicy,
   IpcClient,
@@ -474,6 +475,7 @@ export class NameserviceWatch {
     const told = await this.#lists.read(nameNodes, {
       configured: { journalnode, server: configured },
       asked: { journalnode, server },
+      sharedNames: facts.sharedNames ?? {},
       voters: facts.lists?.[0]?.addresses ?? [],
       observers: coordinationServers
         .filter(({ answer }) => valueOf(answer)?.mode === 'observer')
@@ -564,6 +566,8 @@ export class NameserviceWatch {
 
   async #askNameNode({ target }: Part, at: number): Promise<Omit<Asked, 'dataNodes'>> {
     const { lastAnswers } = this.#tools
+    const { conf, nameservice, wantsOutput } = this.#options
+    const otherNameservices = getNameServiceIds(conf).filter(one => one !== nameservice)
     const id = target.ref.namenodeId
     const [own, isManual, controller] = await Promise.all([
       askNameNode(this.#pollTools, target),
@@ -571,22 +575,27 @@ export class NameserviceWatch {
       this.#coordination &&
         lastAnswers.orLast(
           `controller of ${id}`,
-          askController(this.#control, target.zkfcAddress, this.#options.wantsOutput),
+          askController(this.#control, target.zkfcAddress, { wantsOutput, otherNameservices }),
           ({ answer }) => answer.kind !== 'answered',
         ),
     ])
     const address = formatAddress(target.zkfcAddress)
     const report = controller && valueOf(controller.answer)
-    const status = unlessStuck(own.status, report, this.#healthTimeoutMs)
+    const status = unlessStuck(
+      own.status,
+      report?.namenodeId === id ? report : undefined,
+      this.#healthTimeoutMs,
+    )
     const mayTakeOver = !isLate(status) && valueOf(status)?.state !== 'active'
     const takeover =
       mayTakeOver && report
         ? await lastAnswers.orLast(`takeover by ${id}`, this.#askTakeover(target), () => true)
         : undefined
-    const mayHaveFenced = isRefused(status) && Boolean(report?.lastFailover ?? report?.fencing)
+    // The exit calls the failover off, so the report shows neither fencing nor a last failover.
+    const hasExited = isRefused(status) && report?.namenodeId === id
     return {
       id,
-      exitDuringScript: mayHaveFenced ? await this.#askExit[at]?.() : undefined,
+      exitDuringScript: hasExited ? await this.#askExit[at]?.() : undefined,
       address: formatAddress(target.address),
       host: target.address.host,
       webUrl: target.web,

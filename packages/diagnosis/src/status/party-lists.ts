@@ -18,6 +18,8 @@ export interface KnownMembers {
   readonly asked: Readonly<Record<QuorumPart, Addresses>>
   /** The only configured coordination server, if further ones were found. It may stand for all. */
   readonly onlyServer: string | undefined
+  /** The asked addresses of each configured name that stands for several servers. */
+  readonly sharedNames?: Readonly<Record<string, Addresses>>
   /** The asked servers that vote, and those that run as observers. */
   readonly voters: Addresses
   readonly observers: Addresses
@@ -49,7 +51,7 @@ export class PartyLists {
   /** Returns the lists, in which every asked member has the address under which it was asked. */
   async read(
     nodes: readonly NameNodeFacts[],
-    { configured, asked, onlyServer, voters, observers }: KnownMembers,
+    { configured, asked, onlyServer, sharedNames = {}, voters, observers }: KnownMembers,
   ): Promise<readonly MemberList[]> {
     const running = nodes.filter(
       ({ status }) => status.kind !== 'silent' && asked.journalnode.length > 0,
@@ -76,10 +78,12 @@ export class PartyLists {
     return all.map(told => {
       const { part, party, node } = told
       const list = { part, party, name: node.id }
-      const expand = (one: Told): Addresses =>
-        [...(valueOf(one.answer) ?? []), ...spell(one)].some(standsForAll)
-          ? asked.server
-          : spell(one)
+      const expand = (one: Told): Addresses => {
+        const named = valueOf(one.answer) ?? []
+        if ([...named, ...spell(one)].some(standsForAll)) return asked.server
+        const value = named.flatMap(address => sharedNames[address] ?? address)
+        return spell({ ...one, answer: { kind: 'answered', value } })
+      }
       const addresses = expand(told)
       // Names of another network say nothing about the servers that this host sees.
       const isForeign = part === 'server' && !addresses.some(one => asked.server.includes(one))

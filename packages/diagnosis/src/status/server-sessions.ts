@@ -42,10 +42,14 @@ export class ServerSessions {
     this.#runtime = runtime
   }
 
-  /** `access` is used only if the server has no session yet. */
-  async ask(address: string, access?: ZooKeeperAccess): Promise<Answer<OwnConfig>> {
+  /** `access` and `runtime` are used only if the server has no session yet. */
+  async ask(
+    address: string,
+    access?: ZooKeeperAccess,
+    runtime: Runtime = this.#runtime,
+  ): Promise<Answer<OwnConfig>> {
     if (this.#isClosed) return NO_SESSION
-    const zookeeper = this.#sessions.get(address) ?? this.#open(address, access)
+    const zookeeper = this.#sessions.get(address) ?? this.#open(address, access, runtime)
     this.#sessions.set(address, zookeeper)
     const answer = await toAnswer(readConfig(zookeeper))
     if (answer.kind !== 'answered' && this.#sessions.get(address) === zookeeper)
@@ -53,9 +57,9 @@ export class ServerSessions {
     return answer.kind === 'silent' ? NO_SESSION : answer
   }
 
-  #open(address: string, access: ZooKeeperAccess | undefined): ZooKeeper {
+  #open(address: string, access: ZooKeeperAccess | undefined, runtime: Runtime): ZooKeeper {
     return new ZooKeeper({
-      runtime: this.#runtime,
+      runtime,
       ...(access && zooKeeperAccess(access)),
       connectString: address,
       renewSession: true,

@@ -175,7 +175,7 @@ export class NodeNetwork implements Network {
         socket.off('error', onError)
         socket.on('error', () => {}) // The TLS socket reports the errors from now on.
         try {
-          socket = connectSecurely(socket, address.host, this.#tls.tls())
+          socket = connectSecurely(socket, options.serverName ?? address.host, this.#tls.tls())
         } catch (error) {
           return settle(tlsError(error, address))
         }

@@ -6,7 +6,7 @@ import { isWebRefusal } from '@baton/hadoop'
 import { timeOfDay, WITHHELD_OUTPUT } from '@baton/zkfc'
 import type { AdverseFact } from '../findings.ts'
 import { about, includesDaemon, isAbout, named } from '../subjects.ts'
-import { hostOf, isUnresolved, listProblems, portOf, reportOf } from './answers.ts'
+import { hostOf, isUnresolved, listProblems, portOf, ownReportOf } from './answers.ts'
 import { listDaemons, locate, type AskedDaemon } from './daemons.ts'
 import { findHost } from './evidence.ts'
 import { findLocalUnit } from './local-causes.ts'
@@ -116,7 +116,7 @@ function readUnit({ daemon, address, answer }: AskedDaemon, view: View): readonl
 /** A pause and a lag have findings of their own, and the holder of the lock need not wait for it. */
 function readObstacles({ daemon, node, answer }: AskedDaemon): readonly string[] {
   if (daemon !== 'namenode' || node === undefined || answer.kind !== 'answered') return []
-  const { lockHolder, failure, nameNode } = reportOf(node.controller) ?? {}
+  const { lockHolder, failure, nameNode } = ownReportOf(node) ?? {}
   if (nameNode?.reported === 'active' || nameNode?.reported === 'observer') return []
   const hasWon = lockHolder === node.id || Boolean(failure)
   return (node.controller?.takeover?.obstacles ?? [])
@@ -126,7 +126,7 @@ function readObstacles({ daemon, node, answer }: AskedDaemon): readonly string[]
 
 /** The controller's error adds nothing if the NameNode does not answer this host either. */
 function readHealth({ daemon, node, answer }: AskedDaemon): readonly string[] {
-  const health = reportOf(node?.controller)?.health
+  const health = node && ownReportOf(node)?.health
   if (daemon !== 'namenode' || answer.kind === 'silent' || !health?.cause) return []
   if (health.state === 'unhealthy') return [health.cause]
   const hasFailed = health.state === 'notResponding' || health.state === 'monitorFailed'

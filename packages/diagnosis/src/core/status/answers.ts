@@ -8,6 +8,16 @@ export function reportOf(controller: NameNodeFacts['controller']): ControllerRep
   return (controller && valueOf(controller.answer)) ?? undefined
 }
 
+/** Returns the controller's report, unless that controller watches another NameNode than this one. */
+export function ownReportOf({
+  id,
+  controller,
+}: Pick<NameNodeFacts, 'id' | 'controller'>): ControllerReport | undefined {
+  const report = reportOf(controller)
+  const { namenodeId = id } = report ?? {}
+  return namenodeId === id ? report : undefined
+}
+
 export function listProblems(
   controller: NameNodeFacts['controller'],
 ): readonly ControllerProblem[] {

@@ -3,7 +3,7 @@
  * that listens at another address, and a firewall that rejects all look the same. A conclusion needs
  * a second witness: this host's table of sockets, the NameNode's own controller, or another port.
  */
-import { causeOf, hostOf, isRefused, portOf, reportOf, valueOf } from './answers.ts'
+import { causeOf, hostOf, isRefused, ownReportOf, portOf, valueOf } from './answers.ts'
 import type { Answer, Evidence, HostFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 
 export interface Member {
@@ -49,10 +49,11 @@ export function withEvidence(facts: NameserviceFacts): NameserviceFacts {
 }
 
 /** A NameNode reports its software at its web port. */
-function askWitnesses({ status, software, controller }: NameNodeFacts): Evidence['conclusion'] {
+function askWitnesses(node: NameNodeFacts): Evidence['conclusion'] {
+  const { status, software } = node
   if (!isRefused(status)) return undefined
   if (software?.implementation) return 'runs'
-  return reportOf(controller)?.health.state === 'notResponding' ? 'down' : undefined
+  return ownReportOf(node)?.health.state === 'notResponding' ? 'down' : undefined
 }
 
 function collectEvidence(

@@ -130,6 +130,8 @@ export interface NameserviceFacts {
   readonly misconfigured: string
   /** The current members of the ensemble, even if this host's configuration lists others. */
   readonly coordinationServers: readonly CoordinationServerFacts[]
+  /** The addresses that stand in that list for each name of several servers. */
+  readonly sharedNames?: Readonly<Record<string, readonly string[]>>
   /** How `ha.zookeeper.quorum` differs from the current members of the ensemble. */
   readonly staleQuorum?: {
     readonly removed: readonly string[]

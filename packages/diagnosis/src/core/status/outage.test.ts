@@ -2,6 +2,7 @@ import { judgeTakeover } from '@baton/zkfc'
 import { expect, test } from 'vitest'
 import { completeReport } from '../../../test/controller-report.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
+import { withEvidence } from './evidence.ts'
 import { findExitDuringScript } from '../../status/exit-during-script.ts'
 import { listCauses } from '../findings.ts'
 import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
@@ -178,6 +179,28 @@ test('the exit of a NameNode is shown with the fencing script that its own contr
   }
   expect(screenAfter(9_000)).toContain('its own controller ran shell(fence.sh) against nn2')
   expect(screenAfter(7_000) + screenAfter(60_000)).not.toContain('fence.sh')
+})
+
+test('a controller that watches another NameNode is no witness for this one', () => {
+  const conclude = namenodeId => {
+    const controller = controllerOfFirst({ namenodeId, health: { state: 'notResponding' } })
+    const node = { id: 'nn1', address: 'h1:8020', status: REFUSED, controller }
+    const [{ status }] = withEvidence({ nameNodes: [node], coordinationServers: [] }).nameNodes
+    return status.evidence.conclusion
+  }
+  expect([conclude('nn1'), conclude('nn2')]).toEqual(['down', undefined])
+})
+
+test('the exit of a NameNode is connected with a fencing script that still runs', () => {
+  const started = { kind: 'fencingStarted', at: 8_000, target: { namenodeId: 'nn2' } }
+  const step = { kind: 'decision', at: 9_000, fencingStep: { waitsFor: 'shell(fence.sh)' } }
+  const lostAt = at => ({ kind: 'healthChanged', at, from: 'healthy', to: 'notResponding' })
+  const found = { method: 'shell(fence.sh)', target: 'nn2' }
+  expect(findExitDuringScript([started, lostAt(8_200), step])).toMatchObject(found)
+  expect(findExitDuringScript([started, step, lostAt(60_000)])).toMatchObject(found)
+  const restart = { kind: 'healthChanged', at: 20_000, from: 'initializing', to: 'healthy' }
+  expect(findExitDuringScript([started, step, restart, lostAt(60_000)])).toBeUndefined()
+  expect(findExitDuringScript([lostAt(7_000), started, step])).toBeUndefined()
 })
 
 test.each([

@@ -2,7 +2,7 @@
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import type { Severity } from '../findings.ts'
-import { isBusy, isDown, joinIds, reportOf, valueOf } from './answers.ts'
+import { isBusy, isDown, joinIds, ownReportOf, valueOf } from './answers.ts'
 import { isDenied } from './denials.ts'
 import { preventsFailover } from './findings.ts'
 import { describeLostDataNodes, findOverdue, takeoverBy } from './readiness.ts'
@@ -169,7 +169,7 @@ function lastActiveText({ lastActive, atMs }: View): string {
 function describeWriteProblem(view: View): string {
   const { active, isJournalLost } = view
   if (isJournalLost) return ', but cannot write'
-  const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
+  const isStuck = active.some(one => ownReportOf(one)?.silence?.isProven === true)
   if (isStuck) return ', but hangs'
   const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
   if (isReadOnly) return ' and in safe mode, so clients cannot write'

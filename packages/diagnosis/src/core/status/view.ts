@@ -1,6 +1,6 @@
 import { canTakeHandover } from '@baton/zkfc'
 import type { Pause, AddressReport } from '@baton/zkfc'
-import { causeOf, isLate, mayServeOthers, reportOf, valueOf } from './answers.ts'
+import { causeOf, isLate, mayServeOthers, ownReportOf, reportOf, valueOf } from './answers.ts'
 import { listMembers, withEvidence } from './evidence.ts'
 import type { Answer, ElectionFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
@@ -175,7 +175,7 @@ function findWrongAddress({
 }
 
 function withStateFromController(node: NameNodeFacts): NameNodeFacts {
-  const state = reportOf(node.controller)?.nameNode.reported
+  const state = ownReportOf(node)?.nameNode.reported
   if (state !== 'active' && state !== 'standby' && state !== 'observer') return node
   const value = { state, readyToBecomeActive: state === 'standby' }
   return { ...node, status: { kind: 'answered', value }, health: { kind: 'answered', value: '' } }
@@ -184,7 +184,7 @@ function withStateFromController(node: NameNodeFacts): NameNodeFacts {
 /** A NameNode that stalls is known to run, even if no port answers in time. A proven hang is no stall. */
 function withStateOfStall(node: NameNodeFacts, { nameNodes }: NameserviceFacts): NameNodeFacts {
   if (!node.service?.stall) return node
-  const { silence, health } = reportOf(node.controller) ?? {}
+  const { silence, health } = ownReportOf(node) ?? {}
   if (silence?.isProven === true || silence?.heldLeftMs !== undefined)
     return { ...node, service: { ...node.service, stall: null } }
   const isAnyActive = nameNodes.some(({ status }) => valueOf(status)?.state === 'active')

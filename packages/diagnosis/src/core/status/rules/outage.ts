@@ -10,6 +10,7 @@ import {
   hostOf,
   joinIds,
   mayServeOthers,
+  ownReportOf,
   reportOf,
   valueOf,
   whyNot,
@@ -318,7 +319,7 @@ interface Transition {
 function transitionsIn({ active, nameNodes }: View): readonly Transition[] {
   if (active.length > 0) return []
   return nameNodes.flatMap(node => {
-    const transition = reportOf(node.controller)?.transition
+    const transition = ownReportOf(node)?.transition
     return transition ? [{ node, transition }] : []
   })
 }
@@ -365,12 +366,12 @@ function progressText(
 function unreachable({ active, nameNodes }: View): readonly NameNodeFacts[] {
   if (active.length > 0) return []
   return nameNodes.filter(
-    node => answersItsController(node) && reportOf(node.controller)?.nameNode.reported === 'active',
+    node => answersItsController(node) && ownReportOf(node)?.nameNode.reported === 'active',
   )
 }
 
 function frozen({ nameNodes }: View): readonly NameNodeFacts[] {
-  return nameNodes.filter(({ controller }) => reportOf(controller)?.lease?.isFrozen === true)
+  return nameNodes.filter(node => ownReportOf(node)?.lease?.isFrozen === true)
 }
 
 /**
@@ -379,16 +380,12 @@ function frozen({ nameNodes }: View): readonly NameNodeFacts[] {
  */
 function hanging(view: View): readonly NameNodeFacts[] {
   const { active, electionState, nameNodes, pauses } = view
-  const stuck = active.filter(({ controller }) => reportOf(controller)?.silence?.isProven === true)
+  const stuck = active.filter(node => ownReportOf(node)?.silence?.isProven === true)
   if (active.length > 0 || pauses.length > 0) return stuck
   return nameNodes.filter(node => {
     const isSilent =
       isLate(node.status) && !frozen(view).includes(node) && !answersItsController(node)
-    return (
-      node.id === electionState?.lock?.namenodeId &&
-      isSilent &&
-      !reportOf(node.controller)?.transition
-    )
+    return node.id === electionState?.lock?.namenodeId && isSilent && !ownReportOf(node)?.transition
   })
 }
 
@@ -401,7 +398,7 @@ function hangs(view: View, node: NameNodeFacts): Found {
     ? TOO_BUSY.why
     : 'the cause is unknown, because a long garbage collection, a hang, a lost host and a firewall look the same from here'
   const isKnown = findProcess(view, node.status)?.fault !== undefined
-  const seen = reportOf(node.controller)?.silence?.text ?? (isKnown ? whyNot(node.status) : outside)
+  const seen = ownReportOf(node)?.silence?.text ?? (isKnown ? whyNot(node.status) : outside)
   // Without the kill, a NameNode that answers its health checks is never replaced.
   const report = reportOf(node.controller)
   const staysForGood = report?.silence?.isKillOff && report.health.leftMs === null

@@ -4,7 +4,15 @@
  * that it hangs.
  */
 import { ageText, cmd } from '@baton/runtime'
-import { causeOf, evidenceOf, isLate, isRefused, portOf, reportOf } from '../answers.ts'
+import {
+  causeOf,
+  evidenceOf,
+  isLate,
+  isRefused,
+  portOf,
+  ownReportOf,
+  reportOf,
+} from '../answers.ts'
 import { adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
 import { firewallOf, startCommandFor } from '../commands.ts'
 import { adviseBootstrap } from '../conversion.ts'
@@ -15,9 +23,9 @@ import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
 import type { View } from '../view.ts'
 
 /** True if the NameNode does not answer this host, although it answers its own controller. */
-export function answersItsController({ status, controller }: NameNodeFacts): boolean {
-  const report = reportOf(controller)
-  if (status.kind !== 'silent' || report === undefined || report.silence) return false
+export function answersItsController(node: NameNodeFacts): boolean {
+  const report = ownReportOf(node)
+  if (node.status.kind !== 'silent' || report === undefined || report.silence) return false
   const { state, leftMs } = report.health
   return (
     (state === 'healthy' || state === 'unhealthy') && leftMs === null && !report.lease?.isFrozen
@@ -112,7 +120,7 @@ function adviseOnStandstill(view: View, node: NameNodeFacts): string | undefined
   const process = findProcess(view, node.status)
   const resume = process && adviseResume(process)
   if (process === undefined || resume === undefined) return undefined
-  const { activeAtMs, nameNode, lease } = reportOf(node.controller) ?? {}
+  const { activeAtMs, nameNode, lease } = ownReportOf(node) ?? {}
   const wasStandby =
     activeAtMs === null || ['standby', 'observer'].includes(nameNode?.reported ?? '')
   const where = `unless a dump or a snapshot is running, on ${node.host}:`
