@@ -6,14 +6,12 @@ import { ErrorCode } from '@baton/jute'
 import { orAbsent } from './expected-errors.ts'
 import { isCode, ZooKeeperError } from './core/zookeeper-error.ts'
 import type { Clock } from '@baton/runtime'
+import type { Budget } from './budget.ts'
 import type { CallOptions } from './core/operation.ts'
 import { CALL_OPTIONS, optionsProblem } from './core/options.ts'
 import { sharedDeadline } from './shared-deadline.ts'
 
-/**
- * The options of `deleteRecursive`. `batchMax` limits the number of concurrent requests, and its
- * default is 1000.
- */
+/** The options of `deleteRecursive`. `batchMax` limits the number of concurrent requests. */
 export interface DeleteRecursiveOptions extends CallOptions {
   readonly batchMax?: number
 }
@@ -21,18 +19,18 @@ export interface DeleteRecursiveOptions extends CallOptions {
 /** The client methods that `deleteRecursive` uses. */
 interface Znodes {
   readonly runtime: { readonly clock: Clock }
+  readonly budget: Budget
   getChildren(path: string, options: CallOptions): ReturnType<Tree['getChildren']>
   delete(path: string, options: CallOptions): Promise<void>
 }
 
 interface Tree {
-  readonly batchMax: number
+  /** Calls `send` for each path, within the client's budget. */
+  each(paths: readonly string[], send: (path: string) => Promise<unknown>): Promise<void>
   getChildren(path: string): Promise<{ readonly children: readonly string[] }>
   delete(path: string): Promise<void>
 }
 
-/** Limits concurrent requests, so that a large tree cannot fill the client's queue. */
-const BATCH_MAX = 1000
 const PASS_MAX = 10
 
 /**
@@ -48,11 +46,11 @@ export async function deleteRecursive(
   if (detail !== undefined) {
     throw new ZooKeeperError(ErrorCode.badArguments, { operation: 'deleteRecursive', path, detail })
   }
-  const { batchMax = BATCH_MAX } = options
+  const bulk = { operation: 'deleteRecursive', path, runningMax: options.batchMax }
   const call = sharedDeadline(zk.runtime.clock, options)
   let hasBegun = false
   const tree: Tree = {
-    batchMax,
+    each: (paths, send) => zk.budget.each(paths, send, { ...bulk, ...call() }),
     getChildren: at => zk.getChildren(at, call()),
     delete(at) {
       hasBegun = true
@@ -73,7 +71,8 @@ async function deleteTree(tree: Tree, path: string): Promise<void> {
   for (let pass = 1; ; pass++) {
     const found = await listSubtree(tree, path)
     try {
-      for (const level of found.reverse()) await deleteAll(tree, level)
+      // Another client may have deleted a znode already.
+      for (const level of found.reverse()) await tree.each(level, at => orAbsent(tree.delete(at)))
       return
     } catch (error) {
       if (!isCode(error, 'notEmpty') || pass === PASS_MAX) throw error
@@ -87,11 +86,9 @@ async function listSubtree(tree: Tree, root: string): Promise<string[][]> {
   for (let level = [root]; level.length > 0;) {
     levels.push(level)
     const next: string[] = []
-    for (const batch of batches(level, tree.batchMax)) {
-      for (const children of await Promise.all(batch.map(path => listChildren(tree, path)))) {
-        for (const child of children) next.push(child)
-      }
-    }
+    await tree.each(level, async path => {
+      for (const child of await listChildren(tree, path)) next.push(child)
+    })
     level = next
   }
   return levels
@@ -101,15 +98,4 @@ async function listChildren(tree: Tree, path: string): Promise<readonly string[]
   const found = await orAbsent(tree.getChildren(path))
   const prefix = path === '/' ? '/' : `${path}/`
   return (found?.children ?? []).map(name => prefix + name)
-}
-
-/** Deletes the paths, ignoring those that another client has already deleted. */
-async function deleteAll(tree: Tree, paths: readonly string[]): Promise<void> {
-  for (const batch of batches(paths, tree.batchMax)) {
-    await Promise.all(batch.map(path => orAbsent(tree.delete(path))))
-  }
-}
-
-function* batches<T>(items: readonly T[], most: number): Generator<readonly T[]> {
-  for (let at = 0; at < items.length; at += most) yield items.slice(at, at + most)
 }

@@ -1,6 +1,7 @@
 import { ErrorCode, FRAME_BYTES_MAX } from '@baton/jute'
 import type { ACL, ClientInfo, Stat } from '@baton/jute'
 import { lookUpAhead } from '@baton/runtime'
+import { Budget } from './budget.ts'
 import { ClientCnxn } from './core/client-cnxn.ts'
 import { PING_MS_MAX } from './core/liveness.ts'
 import { parseConnectString } from './connect-string.ts'
@@ -187,6 +188,8 @@ export class ZooKeeper {
    * The client's clock, source of random numbers and logger. Recipes such as locks use them too.
    */
   readonly runtime: ClientRuntime
+  /** @internal Paces every operation that sends one request for each of many znodes. */
+  readonly budget: Budget
   readonly #core: ClientCnxn
   readonly #driver: SessionDriver
   readonly #chroot: string
@@ -207,6 +210,10 @@ export class ZooKeeper {
     this.#chroot = chroot
     this.#defaultAcl = checkDefaultAcl(options.defaultAcl)
     this.#tracesCallers = options.tracesCallers ?? false
+    const limit = {
+      count: options.outstandingMax ?? OUTSTANDING_MAX,
+      bytes: options.outstandingBytesMax ?? OUTSTANDING_BYTES_MAX,
+    }
     this.#core = new ClientCnxn({
       servers,
       sessionTimeoutMs,
@@ -221,10 +228,17 @@ export class ZooKeeper {
       connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs ?? share),
       pingIntervalMs: positive('pingIntervalMs', options.pingIntervalMs ?? PING_MS_MAX),
       closeTimeoutMs: options.closeTimeoutMs ?? Math.min(5_000, sessionTimeoutMs / 3),
-      outstandingMax: options.outstandingMax ?? OUTSTANDING_MAX,
-      outstandingBytesMax: options.outstandingBytesMax ?? OUTSTANDING_BYTES_MAX,
+      outstandingMax: limit.count,
+      outstandingBytesMax: limit.bytes,
       requestBytesMax: options.requestBytesMax ?? FRAME_BYTES_MAX,
       responseBytesMax: options.responseBytesMax ?? RESPONSE_BYTES_MAX,
+    })
+    const { conversation } = this.#core
+    this.budget = new Budget({
+      limit,
+      load: () => ({ count: conversation.outstandingCount, bytes: conversation.outstandingBytes }),
+      replyBytes: () => conversation.replyBytes,
+      onGiveUp: ({ signal, timeoutMs }, give) => this.#onGiveUp(signal, timeoutMs, give),
     })
     if (options.onState !== undefined) this.#listeners.add(options.onState)
     this.#driver = new SessionDriver({

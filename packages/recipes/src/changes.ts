@@ -47,7 +47,7 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
   }
 }
 
-/** Limits concurrent requests, so that closing a large cache cannot fill the client's queue. */
+/** The client compares each such request with all unanswered ones, so fewer at a time cost less. */
 const PRUNES_MAX = 64
 
 /** Removes a watch from the client at once, and then from the server. Never rejects. */
@@ -57,9 +57,7 @@ export async function stopWatching(
   watch: Watch,
 ): Promise<void> {
   for (const path of paths) zk.unwatch(path, watch)
-  for (let at = 0; at < paths.length; at += PRUNES_MAX) {
-    await Promise.all(paths.slice(at, at + PRUNES_MAX).map(path => zk.pruneWatches(path)))
-  }
+  await zk.budget.each(paths, path => zk.pruneWatches(path), { runningMax: PRUNES_MAX })
 }
 
 /**

@@ -138,7 +138,8 @@ export class DistributedDoubleBarrier {
     const openedZxid = this.#openedZxid
     if (openedZxid === undefined || ready?.czxid === openedZxid)
       return { names, isOpen: ready !== undefined }
-    const stats = await Promise.all(names.map(name => statOf(zk, join(path, name), signal)))
+    const read = (name: string) => statOf(zk, join(path, name), signal)
+    const stats = await zk.budget.map(names, read, { signal, isUrgent: true })
     const isOlder = (_: string, at: number): boolean => (stats[at]?.czxid ?? Infinity) < openedZxid
     return { names: names.filter(isOlder), isOpen: false }
   }

@@ -126,10 +126,9 @@ export function fetchParticipants(
   const subject = { operation: 'participants', path: queue.directory }
   return withCallOptions(zk, subject, options, async signal => {
     const names = await listInOrder(zk, queue, { signal })
-    const asked = names.map(name =>
-      ifThere(zk, () => zk.getData(join(queue.directory, name), { signal })),
-    )
-    const there = (await Promise.all(asked)).filter(one => one !== undefined)
+    const read = (name: string) =>
+      ifThere(zk, () => zk.getData(join(queue.directory, name), { signal }))
+    const there = (await zk.budget.map(names, read, { signal })).filter(one => one !== undefined)
     return there.map(({ data }, at) => ({ id: String(data ?? ''), isLeader: at === 0 }))
   })
 }

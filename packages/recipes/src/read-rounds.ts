@@ -3,9 +3,7 @@
  * and those that it discovers. Znodes that become stale meanwhile belong to the next round. So a
  * change is visible after two rounds at most, however often other changes arrive.
  */
-
-/** Limits concurrent reads, so that a large tree cannot fill the client's request queue. */
-export const READS_MAX = 256
+import type { ZooKeeper } from '@baton/client'
 
 interface Reader {
   /** Reads a znode, and returns the further znodes that this round must read. Never rejects. */
@@ -14,11 +12,13 @@ interface Reader {
 }
 
 export class ReadRounds {
+  readonly #zk: ZooKeeper
   readonly #reader: Reader
   #stale = new Set<string>()
   #newest = Promise.resolve()
 
-  constructor(reader: Reader) {
+  constructor(zk: ZooKeeper, reader: Reader) {
+    this.#zk = zk
     this.#reader = reader
   }
 
@@ -41,14 +41,9 @@ export class ReadRounds {
 
   async #readAll(paths: ReadonlySet<string>, wereStale: boolean): Promise<Set<string>> {
     const further = new Set<string>()
-    // All workers take their paths from this one iterator.
-    const left = paths.values()
-    const work = async (): Promise<void> => {
-      for (const path of left) {
-        for (const found of await this.#reader.read(path, wereStale)) further.add(found)
-      }
-    }
-    await Promise.all(Array.from({ length: Math.min(paths.size, READS_MAX) }, work))
+    await this.#zk.budget.each([...paths], async path => {
+      for (const found of await this.#reader.read(path, wereStale)) further.add(found)
+    })
     return further
   }
 }

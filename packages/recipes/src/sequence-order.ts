@@ -35,13 +35,13 @@ export async function listInOrder(
       .filter(name => name !== PIN)
       .map(name => ({ name, key: numberIn(name, markers) }))
     const numbered = all.filter(({ key }) => !EXHAUSTED.test(key))
-    const late = await Promise.all(
-      all
-        .filter(({ key }) => EXHAUSTED.test(key))
-        .map(async ({ name, key }) => ({
-          name,
-          key: await findZxid(zk, join(directory, name), key, options),
-        })),
+    const late = await zk.budget.map(
+      all.filter(({ key }) => EXHAUSTED.test(key)),
+      async ({ name, key }) => ({
+        name,
+        key: await findZxid(zk, join(directory, name), key, options),
+      }),
+      { ...options, isUrgent: true },
     )
     // A znode that has gone may have left its place to one that is not in this list yet.
     if (late.some(({ key }) => key < 0n)) continue

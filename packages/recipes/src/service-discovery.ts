@@ -19,6 +19,12 @@ import type { FoundInstance, ServiceInstance } from './service-instance.ts'
 import { TreeCache } from './tree-cache.ts'
 import type { ChildData } from './tree-cache.ts'
 
+/**
+ * `close` removes this many instances at a time. It cannot wait for the client's budget, because
+ * caches may hold that for a whole outage.
+ */
+const REMOVALS_MAX = 1_000
+
 export class ServiceDiscovery<T = unknown> {
   readonly #zk: ZooKeeper
   readonly #path: string
@@ -142,8 +148,19 @@ export class ServiceDiscovery<T = unknown> {
    */
   async close(): Promise<void> {
     const views = [...this.#views.values()]
+    const left = [...this.#own.values()]
+    const batches: Promise<unknown>[] = []
     try {
-      await Promise.all([...this.#own.values()].map(({ node }) => this.#remove(node)))
+      while (left.length > 0) {
+        const batch = Promise.all(
+          left.splice(0, REMOVALS_MAX).map(({ node }) => this.#remove(node)),
+        )
+        batches.push(batch)
+        const ended = Promise.allSettled([batch])
+        // In an outage, each batch would take a whole session timeout.
+        if (this.#zk.state === 'connected') await ended
+      }
+      await Promise.all(batches)
     } finally {
       for (const { cache } of views) cache.closeWithDiscovery()
     }

@@ -16,7 +16,7 @@ import { stopWatching } from './changes.ts'
 import { ifThere, keepTrying, mayPass, RETRY_MS } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
 import { pause } from './pause.ts'
-import { ReadRounds, READS_MAX } from './read-rounds.ts'
+import { ReadRounds } from './read-rounds.ts'
 import { checkRecipe, Errors, reportNotStarted, wasClosed } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 
@@ -49,6 +49,8 @@ interface Entry {
 const PAUSES_PER_ACL_CHECK = 5
 /** Descendants may be forbidden on purpose and for good, so one retry reads only this many. */
 const LEFT_OUT_READS_MAX = 8
+/** One retry reads at most this many znodes that could not be read before. */
+const RETRIED_READS_MAX = 256
 
 export class TreeCache {
   readonly #zk: ZooKeeper
@@ -60,14 +62,7 @@ export class TreeCache {
   /** True if a change was reported since the `onSettled` listeners were last called. */
   #hasChanges = false
   readonly #entries = new Map<string, Entry>()
-  readonly #rounds = new ReadRounds({
-    read: (path, wasStale) =>
-      this.#read(path, wasStale).catch(error => this.#onFailure(path, error)),
-    onRoundEnd: () => {
-      if (this.#hasRecovered) this.#retryUnread()
-      this.#tellSettled()
-    },
-  })
+  readonly #rounds: ReadRounds
   /** The paths on which this cache may have a watch. */
   readonly #watched = new Set<string>()
   readonly #ends = new AbortController()
@@ -87,6 +82,13 @@ export class TreeCache {
     this.#errors = new Errors(zk, this.#name)
     this.#listeners = this.#errors.listeners(onChange)
     this.#settledListeners = this.#errors.listeners()
+    this.#rounds = new ReadRounds(zk, {
+      read: (at, wasStale) => this.#read(at, wasStale).catch(error => this.#onFailure(at, error)),
+      onRoundEnd: () => {
+        if (this.#hasRecovered) this.#retryUnread()
+        this.#tellSettled()
+      },
+    })
   }
 
   get #name(): string {
@@ -194,12 +196,12 @@ export class TreeCache {
   }
 
   #retryUnread(): void {
-    let leftOutCount = this.#hasRecovered ? READS_MAX : LEFT_OUT_READS_MAX
+    let leftOutCount = this.#hasRecovered ? RETRIED_READS_MAX : LEFT_OUT_READS_MAX
     this.#hasRecovered = false
     const due = [...this.#unread].filter(([path, error]) =>
       this.#isLeftOut(path, error) ? leftOutCount-- > 0 : mayPass(this.#zk, error),
     )
-    for (const [path] of due.slice(0, READS_MAX)) this.#rounds.markStale(path)
+    for (const [path] of due.slice(0, RETRIED_READS_MAX)) this.#rounds.markStale(path)
   }
 
   /**
@@ -209,7 +211,9 @@ export class TreeCache {
   async #hasNewAcl(): Promise<boolean> {
     if (this.#unread.has(this.#root)) return false
     try {
-      const stat = await this.#zk.exists(this.#root, { signal: this.#ends.signal })
+      // A program may have thousands of caches, which all check at the same time.
+      const [zk, options] = [this.#zk, { signal: this.#ends.signal }]
+      const [stat] = await zk.budget.map([this.#root], path => zk.exists(path, options), options)
       const known = this.get(this.#root)?.stat
       return stat?.aversion !== known?.aversion || stat?.czxid !== known?.czxid
     } catch (error) {
@@ -246,7 +250,7 @@ export class TreeCache {
     const { signal } = this.#ends
     if (signal.aborted) return []
     const options = { watch: this.#watch, signal }
-    const hasChildren = this.#depthOf(path) < this.#depthMax
+    const hasChildren = this.#depthMax === Infinity || this.#depthOf(path) < this.#depthMax
     this.#watched.add(path)
     const found = await ifThere(zk, () =>
       Promise.all([
@@ -322,17 +326,36 @@ export class TreeCache {
 
   /** Forgets a znode and its descendants. */
   #drop(path: string): void {
-    this.#unread.delete(path)
-    this.#entries.get(parentOf(path))?.children.delete(nameOf(path))
-    if (this.#watched.delete(path)) this.#zk.unwatch(path, this.#watch)
+    this.#forget(path)
     this.#evict(path)
   }
 
+  #forget(path: string): void {
+    this.#unread.delete(path)
+    this.#entries.get(parentOf(path))?.children.delete(nameOf(path))
+    if (this.#watched.delete(path)) this.#zk.unwatch(path, this.#watch)
+  }
+
   /** Removes a znode and its descendants, children first. Its parent still knows its name. */
-  #evict(path: string): void {
+  #evict(top: string): void {
+    // A recursion would overflow the stack, because the server accepts trees of any depth.
+    const ancestors = [{ path: top, names: this.#entries.get(top)?.children.values() }]
+    for (let last = ancestors.at(-1); last !== undefined; last = ancestors.at(-1)) {
+      const name = last.names?.next().value
+      if (name === undefined) {
+        ancestors.pop()
+        this.#remove(last.path)
+      } else {
+        const path = join(last.path, name)
+        this.#forget(path)
+        ancestors.push({ path, names: this.#entries.get(path)?.children.values() })
+      }
+    }
+  }
+
+  #remove(path: string): void {
     const entry = this.#entries.get(path)
     if (entry === undefined) return
-    for (const name of [...entry.children]) this.#drop(join(path, name))
     this.#entries.delete(path)
     this.#tell({ type: 'deleted', node: entry.node })
   }

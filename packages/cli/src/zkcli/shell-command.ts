@@ -8,7 +8,10 @@ export interface CommandRow {
   readonly options?: OptionTable
   /** The positional arguments. For example, `path [data]` accepts one or two. */
   readonly usage?: string
-  run(context: CommandContext, parsed: ParsedCommand): Promise<Answer | void> | Answer | void
+  run(
+    context: CommandContext,
+    parsed: ParsedCommand,
+  ): Promise<Answer | LongList | void> | Answer | void
 }
 
 export type CommandTable = Readonly<Record<string, CommandRow>>
@@ -22,6 +25,11 @@ export interface Answer {
    * reads the output and needs the exact data.
    */
   readonly isRaw?: boolean
+}
+
+/** A result that may be too long for one string. With `--json`, it is an array of the lines. */
+export interface LongList {
+  readonly lines: readonly string[]
 }
 
 /** The services that the shell provides to a command. */

@@ -16,6 +16,7 @@ import { LOCAL_COMMANDS, readCommand } from './commands/index.ts'
 import { errorText } from '../shared/zookeeper/error-text.ts'
 import { NoServerError, ZkSession, type SessionOptions } from '../shared/zookeeper/session.ts'
 import { splitLine } from './arguments.ts'
+import { printLongList } from './print-long-list.ts'
 
 export const ZKCLI_EXIT = { ok: 0, failed: 1, usage: 2, noServer: 3, interrupted: 130 } as const
 
@@ -159,7 +160,9 @@ export class ZkShell implements CommandContext {
     if (!isLocal) await this.session.reach(signal)
     const answer = await row.run(this, parsed)
     if (answer === undefined || signal.aborted) return
-    if (parsed.flags.has('json')) this.#io.stdout(`${JSON.stringify(answer.data)}\n`)
+    const isJson = parsed.flags.has('json')
+    if ('lines' in answer) await printLongList(this.#io, answer, isJson, signal)
+    else if (isJson) this.#io.stdout(`${JSON.stringify(answer.data)}\n`)
     else this.#io.stdout(answer.text, answer.isRaw === true ? 'raw' : undefined)
     // Wait until the output has been read. Continue even if the program that reads it has exited,
     // because the remaining commands of a script may change znodes and must still run.

@@ -68,6 +68,7 @@ interface AuthEntry {
 }
 
 const AUTH_MAX = 64
+const AVERAGED_REPLIES = 8
 
 export class Conversation {
   readonly watches = new WatchManager()
@@ -84,6 +85,8 @@ export class Conversation {
    * timeout.
    */
   lastAcknowledgedSendMs = Number.NEGATIVE_INFINITY
+  /** A moving average of the size of the latest replies. */
+  replyBytes = 0
   readonly #options: ConversationOptions
   readonly #queue: RequestQueue
   readonly #pings = new Fifo<Ping>()
@@ -106,6 +109,10 @@ export class Conversation {
 
   get outstandingCount(): number {
     return this.#queue.count
+  }
+
+  get outstandingBytes(): number {
+    return this.#queue.bytes
   }
 
   /** The send time of the oldest unanswered request or ping, or undefined if there is none. */
@@ -354,6 +361,7 @@ export class Conversation {
       case Xid.auth:
         return this.#onAuth(header, link)
       default:
+        this.replyBytes += (payload.length - this.replyBytes) / AVERAGED_REPLIES
         return this.#onReply(header, reader, link)
     }
   }
@@ -572,7 +580,7 @@ function blameChroot(operation: Operation, chroot: Chroot): string | undefined {
   return needsOnlyRoot && chroot.prefix !== '' ? describeMissingChroot(chroot.prefix) : undefined
 }
 
-function givenUp(why: GiveUp, context: ErrorContext): ZooKeeperError {
+export function givenUp(why: GiveUp, context: ErrorContext): ZooKeeperError {
   const code = ErrorCode.requestTimeout
   if (why.kind === 'timeout') {
     const detail = `there was no answer within ${why.timeoutMs} ms`

@@ -38,6 +38,10 @@ export class RequestQueue {
     return this.#waiting.length + this.#sent.length
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Returns the next xid. It wraps around to 1, because negative xids have special meanings. */
   nextXid(): number {
     this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1
@@ -59,13 +63,13 @@ export class RequestQueue {
   }
 
   wait(packet: Packet): void {
-    this.#bytes += packet.bytes.length
+    this.#bytes += sizeOf(packet)
     this.#waiting.push(packet)
   }
 
   sent(packet: Packet, now: number): void {
     packet.sentAt = now
-    this.#bytes += packet.bytes.length
+    this.#bytes += sizeOf(packet)
     this.#sent.push(packet)
   }
 
@@ -83,7 +87,7 @@ export class RequestQueue {
   answered(): void {
     const packet = this.#sent.shift()
     assert(packet !== undefined, 'a reply must belong to a packet that was sent')
-    this.#bytes -= packet.bytes.length
+    this.#bytes -= sizeOf(packet)
   }
 
   /** Removes an unsent request from the queue. */
@@ -91,7 +95,7 @@ export class RequestQueue {
     const packet = this.#waiting.find(each => each.reply === reply)
     if (packet === undefined) return undefined
     this.#waiting.remove(packet)
-    this.#bytes -= packet.bytes.length
+    this.#bytes -= sizeOf(packet)
     return packet
   }
 
@@ -108,9 +112,14 @@ export class RequestQueue {
   }
 
   #release(packets: readonly Packet[]): readonly Packet[] {
-    for (const packet of packets) this.#bytes -= packet.bytes.length
+    for (const packet of packets) this.#bytes -= sizeOf(packet)
     return packets
   }
+}
+
+/** Setting many watches again after a reconnect must not make the client refuse calls. */
+function sizeOf({ operation, bytes }: Packet): number {
+  return operation === 'setWatches' ? 0 : bytes.length
 }
 
 /** Encodes a request frame: length, request header and body. */

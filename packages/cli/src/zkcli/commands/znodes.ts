@@ -27,10 +27,7 @@ export const ZNODE_COMMANDS: CommandTable = {
       const { zk } = context
       const path = pathArgument(parsed)
       const options = readOptions(context, parsed)
-      if (parsed.flags.has('R')) {
-        const paths = await pathsBelow(zk, path, options)
-        return { text: paths.map(found => `${found}\n`).join(''), data: paths }
-      }
+      if (parsed.flags.has('R')) return { lines: await pathsBelow(zk, path, options) }
       const found = await zk.getChildren(path, options)
       const children = [...found.children].sort()
       const stat = parsed.flags.has('s') ? formatStat(found.stat) : ''
@@ -157,10 +154,7 @@ function readOptions({ watch, signal }: CommandContext, { flags }: ParsedCommand
   return { signal, watch: flags.has('w') ? watch : undefined }
 }
 
-/**
- * The maximum number of requests that are sent at once when a command works on a whole subtree.
- * Sending them together avoids waiting for one round trip per znode.
- */
+/** The most deletes that `deleteall` sends at once. */
 const BATCH_MAX = 1000
 
 /** Lists a subtree in the order of zkCli.sh: all children of a znode, then each child's subtree. */
@@ -171,20 +165,12 @@ export async function pathsBelow(
 ): Promise<readonly string[]> {
   if (options.watch !== undefined) await zk.getData(root, options)
   const below = new Map<string, readonly string[]>()
-  const unasked = [root]
-  while (unasked.length > 0) {
-    const asked = unasked.splice(-BATCH_MAX)
-    const found = await Promise.all(
-      asked.map(path => listChildPaths(zk, path, path === root, options)),
-    )
-    for (const [at, path] of asked.entries()) {
-      const children = found[at]
-      if (children === undefined) continue
-      below.set(path, children)
-      // Push the children one by one. With several hundred thousand children, `push(...children)`
-      // would exceed the limit on the number of arguments.
-      for (const child of children) unasked.push(child)
+  for (let level = [root]; level.length > 0;) {
+    const list = async (path: string): Promise<void> => {
+      below.set(path, (await listChildPaths(zk, path, path === root, options)) ?? [])
     }
+    await zk.budget.each(level, list)
+    level = level.flatMap(path => below.get(path) ?? [])
   }
   const paths = [root]
   const open = [root]
