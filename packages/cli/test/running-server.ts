@@ -18,10 +18,11 @@ export interface RunningServer {
 export async function startServer(
   sasl?: ServerConfig['auth']['sasl'],
   more: readonly string[] = [],
+  jvmFlags: readonly (readonly [string, string])[] = [],
 ): Promise<RunningServer> {
   const directory = await mkdtemp(join(tmpdir(), 'baton-cli-server-'))
   const lines = [`dataDir=${directory}`, 'clientPort=0', 'clientPortAddress=127.0.0.1', ...more]
-  const parsed = parseZooCfg(`tickTime=2000\n${lines.join('\n')}\n`, 'zoo.cfg')
+  const parsed = parseZooCfg(`tickTime=2000\n${lines.join('\n')}\n`, 'zoo.cfg', { jvmFlags })
   const config = { ...parsed, auth: { ...parsed.auth, sasl } }
   const server = await start({ runtime: createNodeRuntime(), config })
   return {

@@ -7,13 +7,14 @@
  * ones. The only way for a client to advance the counter is to create and delete children. That
  * work grows with the counter and not with the backup, so the caller decides whether to do it.
  */
-import { orAbsent } from '@baton/client'
+import { isCode, orAbsent } from '@baton/client'
 import type { MultiOp, ZooKeeper } from '@baton/client'
-import { CreateMode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
+import { CreateMode, FRAME_BYTES_MAX, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { DataTree } from '@baton/server'
 import { walkSubtree, isSystemPath, type Znode } from '@baton/server/inspection/znodes'
 
-export interface RestoreCounts {
+/** What a restore has done so far. It counts only the writes that the servers have confirmed. */
+export interface RestoreProgress {
   created: number
   changed: number
   /**
@@ -21,6 +22,17 @@ export interface RestoreCounts {
    * backup.
    */
   left: number
+  /** The number of existing znodes that needed no write. */
+  unchanged: number
+  /** The existing znodes whose ACL does not let this session compare them with the backup. */
+  readonly unreadable: string[]
+}
+
+export interface RestoreRequest {
+  /** The root of the restored subtree. */
+  readonly path: string
+  readonly replaces: boolean
+  readonly signal: AbortSignal
 }
 
 /** A parent of sequential znodes whose sequence counter is lower than in the backup. */
@@ -37,7 +49,20 @@ export interface CounterGap {
 
 type Entry = readonly [path: string, node: Znode]
 
-const BATCH_COUNT = 200
+/** What a znode needs: a write, or only to be counted. */
+type Need = 'create' | 'fill' | 'change' | 'unchanged' | 'left' | 'unreadable'
+
+/** This many znodes are compared and then written, so that no comparison gets old. */
+const BATCH_COUNT = 1_000
+/** One multi advances a counter by at most this many steps, and has at most this many bytes. */
+const STEPS_MAX = 200
+const STEPS_BYTES_MAX = 512 * 1024
+/** The size of the two operations of a step, without their paths. */
+const STEP_BYTES = 80
+/** The multis are heavy, and other clients of the service wait behind them. */
+const COUNTERS_AT_ONCE = 4
+/** The data of a znode between its creation and the write of a value that did not fit into that. */
+const UNFINISHED = Buffer.from('baton server restore has not written this value yet')
 const SEQUENTIAL = /\d{10}$/
 const PLACEHOLDER = 'baton-restore'
 const TTL_BITS = 40
@@ -49,33 +74,99 @@ export function selectZnodes(tree: DataTree, top: string): readonly Entry[] {
   )
 }
 
+/**
+ * Writes the znodes, and keeps `progress` up to date. Each decision follows from the data in the
+ * service, so a second call completes one that has failed.
+ */
 export async function restoreZnodes(
   zk: ZooKeeper,
   nodes: readonly Entry[],
-  { path: top, replaces }: { readonly path: string; readonly replaces: boolean },
-): Promise<RestoreCounts> {
-  const counts: RestoreCounts = { created: 0, changed: 0, left: 0 }
+  request: RestoreRequest,
+  progress: RestoreProgress,
+): Promise<void> {
+  const { signal } = request
   for (let at = 0; at < nodes.length; at += BATCH_COUNT) {
     const batch = nodes.slice(at, at + BATCH_COUNT)
-    const found = await Promise.all(batch.map(([path]) => orAbsent(zk.getData(path))))
-    // These writes can be sent without waiting for each other. The server applies a session's
-    // writes in order, so each parent is created before its children.
-    const writes = batch.map(([path, node], index) => {
-      const there = found[index]
-      if (there === undefined) {
-        counts.created++
-        return zk.create(path, node.data, { acl: node.acl.list, ...toCreateOptions(node) })
-      }
-      const isSame = Buffer.compare(there.data ?? Buffer.of(), node.data ?? Buffer.of()) === 0
-      // Skip a znode whose data already matches the backup. Also skip the ancestors of `top`, the
-      // root of the restored subtree: they are created if missing, but their data is never changed.
-      if (isSame || path.length < top.length) return undefined
-      counts[replaces ? 'changed' : 'left']++
-      return replaces ? zk.setData(path, node.data) : undefined
+    const needs = await zk.budget.map(batch, entry => findNeed(zk, entry, request), { signal })
+    const unfilled: Entry[] = []
+    // The budget sends the writes in order, and the server applies them in order. So each parent
+    // is created before its children.
+    await writeAll(zk, batch, signal, async (entry, index) => {
+      const [path, node] = entry
+      const need = needs[index] as Need
+      if (need === 'create') {
+        const isSplit = fitsOnlyIntoSetData(entry)
+        const options = { acl: node.acl.list, ...toCreateOptions(node), signal }
+        await zk.create(path, isSplit ? UNFINISHED : node.data, options)
+        if (isSplit) unfilled.push(entry)
+        else progress.created++
+      } else if (need === 'change') {
+        await zk.setData(path, node.data, { signal })
+        progress.changed++
+      } else if (need === 'fill') unfilled.push(entry)
+      else if (need === 'unreadable') progress.unreadable.push(path)
+      else progress[need]++
     })
-    await Promise.all(writes)
+    await writeAll(zk, unfilled, signal, async ([path, node]) => {
+      await zk.setData(path, node.data, { version: 0, signal })
+      progress.created++
+    })
   }
-  return counts
+}
+
+async function findNeed(
+  zk: ZooKeeper,
+  [path, node]: Entry,
+  { path: top, replaces, signal }: RestoreRequest,
+): Promise<Need> {
+  // The ancestors of the restored subtree are created if missing, but their data is never changed.
+  const isAncestor = path.length < top.length
+  try {
+    const there = await orAbsent(zk.getData(path, { signal }))
+    if (there === undefined) return 'create'
+    const data = there.data ?? Buffer.of()
+    if (Buffer.compare(data, node.data ?? Buffer.of()) === 0) return 'unchanged'
+    if (there.stat.version === 0 && UNFINISHED.equals(data)) return 'fill'
+    if (isAncestor) return 'unchanged'
+    return replaces ? 'change' : 'left'
+  } catch (error) {
+    // An earlier run may have created this znode, with an ACL that excludes this session.
+    if (!isCode(error, 'noAuth')) throw error
+    return isAncestor ? 'unchanged' : 'unreadable'
+  }
+}
+
+async function writeAll(
+  zk: ZooKeeper,
+  entries: readonly Entry[],
+  signal: AbortSignal,
+  write: (entry: Entry, index: number) => Promise<void>,
+): Promise<void> {
+  // A server closes the connection after a request that is too large. The other writes then fail
+  // first, with errors that do not name this cause.
+  let tooLarge: unknown
+  const send = (entry: Entry, index: number): Promise<void> =>
+    write(entry, index).catch((error: unknown) => {
+      if (isCode(error, 'marshallingError')) tooLarge = error
+      throw error
+    })
+  await zk.budget.each(entries, send, { signal }).catch((error: unknown) => {
+    throw tooLarge ?? error
+  })
+}
+
+/**
+ * True if a server with the default `jute.maxbuffer` accepts the value in a `setData`, but not in a
+ * `create`, which also contains the ACL.
+ */
+function fitsOnlyIntoSetData([path, node]: Entry): boolean {
+  // The numbers are the sizes of the header, the lengths and the other fixed fields.
+  const setBytes = 20 + Buffer.byteLength(path) + node.dataLength
+  const moreBytes = node.acl.list.reduce(
+    (sum, { id }) => sum + 12 + Buffer.byteLength(id.scheme + id.id),
+    node.kind === 'ttl' ? 12 : 4,
+  )
+  return setBytes <= FRAME_BYTES_MAX && setBytes + moreBytes > FRAME_BYTES_MAX
 }
 
 /** Returns the ancestors of `top`, from the root down. */
@@ -102,11 +193,13 @@ function toCreateOptions({ kind, ephemeralOwner }: Znode) {
 export async function findCounterGaps(
   zk: ZooKeeper,
   nodes: readonly Entry[],
+  signal?: AbortSignal,
 ): Promise<readonly CounterGap[]> {
+  const parents = nodes.filter(([, node]) => node.childNames().some(name => SEQUENTIAL.test(name)))
+  const stats = await zk.budget.map(parents, ([path]) => zk.exists(path, { signal }), { signal })
   const gaps: CounterGap[] = []
-  for (const [path, node] of nodes) {
-    if (![...node.childNames()].some(name => SEQUENTIAL.test(name))) continue
-    const stat = await zk.exists(path)
+  for (const [at, [path, node]] of parents.entries()) {
+    const stat = stats[at]
     // Compute the parent's sequence counter, which is the number of children that were ever
     // created. `cversion` in a Stat is creates plus deletes, and `numChildren` is creates minus
     // deletes. Their sum is therefore twice the number of creates. The sum wraps at 32 bits.
@@ -118,17 +211,32 @@ export async function findCounterGaps(
 }
 
 /**
- * Raises the counter from which a parent znode numbers its sequential children. A client cannot set
- * that counter, so this repeatedly creates and deletes a placeholder child.
+ * Raises the counters from which parent znodes number their sequential children. A client cannot
+ * set such a counter, so this repeatedly creates and deletes a placeholder child.
  */
-export async function advanceCounter(zk: ZooKeeper, { path, missing }: CounterGap): Promise<void> {
+export function advanceCounters(
+  zk: ZooKeeper,
+  gaps: readonly CounterGap[],
+  signal: AbortSignal,
+): Promise<void> {
+  const options = { signal, runningMax: COUNTERS_AT_ONCE }
+  return zk.budget.each(gaps, gap => advanceCounter(zk, gap, signal), options)
+}
+
+async function advanceCounter(
+  zk: ZooKeeper,
+  { path, missing }: CounterGap,
+  signal: AbortSignal,
+): Promise<void> {
   const child = `${path}/${PLACEHOLDER}`
   const body = { path: child, data: null, acl: OPEN_ACL_UNSAFE, flags: 0 }
   const pair: readonly MultiOp[] = [
     { type: OpCode.create, body },
     { type: OpCode.delete, body: { path: child, version: -1 } },
   ]
-  for (let left = missing; left > 0; left -= BATCH_COUNT) {
-    await zk.multi(Array.from({ length: Math.min(left, BATCH_COUNT) }, () => pair).flat())
+  const fitting = Math.floor(STEPS_BYTES_MAX / (STEP_BYTES + 2 * Buffer.byteLength(child)))
+  const steps = Math.max(1, Math.min(fitting, STEPS_MAX))
+  for (let left = missing; left > 0; left -= steps) {
+    await zk.multi(Array.from({ length: Math.min(left, steps) }, () => pair).flat(), { signal })
   }
 }

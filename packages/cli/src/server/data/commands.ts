@@ -77,13 +77,15 @@ A stopped server: run the command as the user of the server. Existing data is re
 For an ensemble, follow "Restore a backup" in deploy/backup.md.
 
 A running service: missing znodes are created, except for ephemeral ones, and nothing is deleted. With
---replace, existing znodes get the data of the backup, too.
+--replace, existing znodes get the data of the backup, too. If the restore is interrupted, repeat it.
 
 A parent of sequential znodes gets its sequence counter back, which takes two writes for every child
 that it ever had. If that is far more work than the backup itself, the command asks first.
 --counters advance does the work without asking. --counters skip restores only the znodes, so new
 sequential znodes may sort before the restored ones, or collide with them.`)
-    .exitCodes('0; 1 if nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.')
+    .exitCodes(
+      '0; 1 if the restore is refused or incomplete; 2 for wrong arguments or a wrong zoo.cfg.',
+    )
     .runsLazily(async () => (await import('./server-data.ts')).runRestore)
 }
 

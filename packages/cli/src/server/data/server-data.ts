@@ -1,42 +1,24 @@
 /** `baton server backup`, `baton server restore`, `baton server check`. */
 import { stat } from 'node:fs/promises'
-import { confirm } from '@baton/hadoop'
 import { DataThereError, formatZxid, listDataFiles, PersistenceError } from '@baton/server'
 import { restore, writeBackup } from '@baton/server'
 import type { HistoryPoint, SnapshotCompression } from '@baton/server'
 import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
-import {
-  advanceCounter,
-  findCounterGaps,
-  restoreZnodes,
-  selectZnodes,
-} from '@baton/setup/restore/restore-running'
-import type { CounterGap } from '@baton/setup/restore/restore-running'
 import { cmd } from '@baton/runtime'
 import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
-import { printWarnings, type CliIo } from '../../shared/io/cli-io.ts'
+import { printWarnings } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../../shared/command-line/invocation.ts'
 import { printJson } from '../../shared/io/print.ts'
 import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
-import { withSession } from '../../shared/zookeeper/client-session.ts'
-import { counted, stateFacts, stateText } from '../../shared/stored-state/output.ts'
+import { stateFacts, stateText } from '../../shared/stored-state/output.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
 import { readState, identifySource } from '../../shared/stored-state/source.ts'
+import { restoreIntoRunning, type RestoreOptions } from './restore-into-running.ts'
 
 interface BackupOptions {
   readonly at?: HistoryPoint
   readonly compression?: SnapshotCompression
-  readonly json?: true
-}
-
-interface RestoreOptions {
-  readonly at?: HistoryPoint
-  readonly replace?: true
-  readonly path?: string
-  readonly clientConfiguration?: string
-  readonly auth?: string
-  readonly counters?: 'advance' | 'skip'
   readonly json?: true
 }
 
@@ -109,81 +91,6 @@ export async function runRestore(run: Invocation<RestoreOptions>): Promise<numbe
 }
 
 const CONNECT_STRING = /^[^/]+:\d+(\/.*)?$/
-
-async function restoreIntoRunning(run: Invocation<RestoreOptions>): Promise<number> {
-  const { io, overrides, args, options } = run
-  const [server = '', from = ''] = args
-  const { path = '/', replace: replaces = false, auth, clientConfiguration, at } = options
-  const state = await withProgress(run, () => readState(run, from, at))
-  printWarnings(io, state.problems)
-  if (state.tree.get(path) === undefined) throw new UnusableArgument(`${from} has no ${path}`)
-  const request = { io, overrides, server, authFile: auth, clientConfiguration }
-  const nodes = selectZnodes(state.tree, path)
-  const counts = await withSession(request, async zk => {
-    if (options.counters === undefined) {
-      await confirmCounterWork(io, await findCounterGaps(zk, nodes), nodes.length)
-    }
-    const restored = await restoreZnodes(zk, nodes, { path, replaces })
-    // Read the parents' sequence counters again, because creating the restored children has
-    // advanced them.
-    for (const gap of await findCounterGaps(zk, nodes)) {
-      if (options.counters === 'skip') printWarnings(io, [skippedCounterText(gap)])
-      else await advanceCounter(zk, gap)
-    }
-    return restored
-  })
-  const { created, changed, left } = counts
-  if (options.json) printJson(io, { from: stateFacts(state), path, ...counts })
-  else {
-    io.stdout(`${path}: ${counted(created, 'znode')} created, ${changed} changed\n`)
-    if (left > 0)
-      io.stdout(`${left} left with different data than in the backup; --replace overwrites them\n`)
-  }
-  return EXIT.ok
-}
-
-/**
- * A restore raises the counter from which a parent znode numbers its sequential children by
- * repeatedly creating and deleting a child. This is the number of such steps that are always done
- * without asking. One more step is allowed for each restored znode. Beyond that, the user must
- * confirm.
- */
-const COUNTER_STEPS_UNASKED = 4_000
-const GAPS_SHOWN_MAX = 5
-
-/**
- * A restore raises the sequence counters of parent znodes by creating and deleting children. If
- * that needs far more writes than restoring the znodes, this asks the user to confirm. Throws
- * `CommandFailure` if the user declines.
- */
-async function confirmCounterWork(
-  io: CliIo,
-  gaps: readonly CounterGap[],
-  znodeCount: number,
-): Promise<void> {
-  const steps = gaps.reduce((sum, { missing }) => sum + missing, 0)
-  if (steps <= znodeCount + COUNTER_STEPS_UNASKED) return
-  const largest = gaps.toSorted((a, b) => b.missing - a.missing).slice(0, GAPS_SHOWN_MAX)
-  for (const { path, wanted, missing } of largest) {
-    io.stderr(`${path}: the sequence counter is ${wanted - missing}; the backup has ${wanted}\n`)
-  }
-  io.stderr(
-    `The restore covers ${counted(znodeCount, 'znode')}, but advancing the sequence counters takes ` +
-      `up to ${2 * steps} writes, which trigger the watches on these znodes.\n`,
-  )
-  if (await confirm(io, 'Restore the znodes and advance the counters?')) return
-  throw new CommandFailure(
-    'nothing was restored.',
-    'Add --counters advance to accept these writes, or --counters skip to restore only the znodes',
-  )
-}
-
-function skippedCounterText({ path, wanted, missing }: CounterGap): string {
-  return (
-    `${path}: the sequence counter is ${wanted - missing}, but the backup has ${wanted}. New ` +
-    'sequential znodes may sort before the restored ones, and their names may collide'
-  )
-}
 
 /**
  * Throws if root runs the command on a data directory that another user owns. The new files would

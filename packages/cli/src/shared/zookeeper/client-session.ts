@@ -6,7 +6,7 @@ import type { CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { openClientTls, readClientProperties } from './client-properties.ts'
 import { readSaslLogin } from './sasl-login.ts'
-import { ZkSession } from './session.ts'
+import { ZkSession, type SessionOptions } from './session.ts'
 
 const SESSION_TIMEOUT_MS = 30_000
 const AUTH_BYTES_MAX = 64 * 1024
@@ -25,7 +25,7 @@ export async function clientSetup(
   return { runtime, sasl: await readSaslLogin(properties, plain.disk) }
 }
 
-interface SessionRequest extends Pick<GenericOptions, 'overrides'> {
+interface SessionRequest extends Pick<GenericOptions, 'overrides'>, Pick<SessionOptions, 'limits'> {
   readonly io: CliIo
   readonly server: string
   readonly authFile: string | undefined
@@ -35,11 +35,11 @@ interface SessionRequest extends Pick<GenericOptions, 'overrides'> {
 
 /** Opens a session, runs `task`, and closes the session. */
 export async function withSession<T>(
-  { io, server, authFile, clientConfiguration, ...generic }: SessionRequest,
+  { io, server, authFile, clientConfiguration, limits, ...generic }: SessionRequest,
   task: (zk: ZooKeeper, runtime: Runtime, sasl: BeginSaslLogin | undefined) => Promise<T>,
 ): Promise<T> {
   const { runtime, sasl } = await clientSetup(io, generic, clientConfiguration)
-  const options = { server, sessionTimeoutMs: SESSION_TIMEOUT_MS, readOnly: false, sasl }
+  const options = { server, sessionTimeoutMs: SESSION_TIMEOUT_MS, readOnly: false, sasl, limits }
   const session = new ZkSession(runtime, options, text => io.stderr(`${text}\n`))
   try {
     await session.open()

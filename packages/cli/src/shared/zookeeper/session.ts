@@ -1,6 +1,6 @@
 /** Manages the shell's session: opens it, reports lost connections, and replaces it. */
 import { parseConnectString, ZooKeeper } from '@baton/client'
-import type { BeginSaslLogin, SessionState } from '@baton/client'
+import type { BeginSaslLogin, SessionState, ZooKeeperOptions } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
 import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { explainServers } from './explain-servers.ts'
@@ -36,6 +36,7 @@ export interface SessionOptions {
    */
   readonly readOnly: boolean
   readonly sasl?: BeginSaslLogin | undefined
+  readonly limits?: Pick<ZooKeeperOptions, 'requestBytesMax' | 'outstandingBytesMax'> | undefined
 }
 
 /**
@@ -110,13 +111,14 @@ export class ZkSession {
     }
     await this.close()
     this.#connectString = connectString
-    const { sessionTimeoutMs, readOnly, sasl } = this.#options
+    const { sessionTimeoutMs, readOnly, sasl, limits } = this.#options
     const zk = new ZooKeeper({
       runtime: this.#runtime,
       connectString,
       sessionTimeoutMs,
       readOnly,
       ...(sasl === undefined ? {} : { sasl }),
+      ...limits,
       responseBytesMax: RESPONSE_BYTES_MAX,
       closeTimeoutMs: CLOSE_TIMEOUT_MS,
       renewSession: true,
