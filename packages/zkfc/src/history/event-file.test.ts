@@ -1,6 +1,7 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { EventFile, readEventFiles } from './event-file.ts'
+import { EventFile } from './event-file.ts'
+import { readEventFiles } from './read-event-files.ts'
 
 const FILE = '/state/zkfc-ns-nn1.events'
 const decision = (number, text = `decision ${number}`) => ({

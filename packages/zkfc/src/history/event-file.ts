@@ -1,5 +1,5 @@
-import { markQuoted, messageOf, unlessMissing, withFile } from '@baton/runtime'
-import type { Disk, DiskFile, Runtime } from '@baton/runtime'
+import { markQuoted, messageOf, withFile } from '@baton/runtime'
+import type { DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'
 import { upgradeEvent } from '../core/history/older-formats.ts'
@@ -19,7 +19,7 @@ export const NEWLINE = 10
 
 /** The suffix of the rotated file. */
 export const OLDER = '.old'
-const ENDING = '.events'
+export const ENDING = '.events'
 
 export class EventFile {
   /** Register this listener with the controller. It queues each event to be written to the file. */
@@ -125,27 +125,6 @@ async function endLastLine(file: DiskFile): Promise<void> {
   if (size === 0) return
   const [last] = await file.read(size - 1, 1)
   if (last !== NEWLINE) await file.append(Uint8Array.of(NEWLINE))
-}
-
-/**
- * Reads the events of all controllers that keep their state in `directory`, the oldest first. A
- * missing directory has no events. Torn and duplicate lines are skipped.
- */
-export async function readEventFiles(
-  disk: Pick<Disk, 'list' | 'open'>,
-  directory: string,
-): Promise<readonly ControllerEvent[]> {
-  const names = (await disk.list(directory).catch(unlessMissing)) ?? []
-  const found = names.filter(name => name.endsWith(ENDING) || name.endsWith(ENDING + OLDER))
-  const texts = await Promise.all(found.map(name => readText(disk, `${directory}/${name}`)))
-  const lines = new Set(texts.flatMap(text => text.split('\n')))
-  const events = [...lines].flatMap(line => parseEventLine(line) ?? [])
-  return events.sort((a, b) => a.at - b.at)
-}
-
-async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string> {
-  const bytes = await withFile(disk, path, 'read', async file => file.read(0, await file.size()))
-  return new TextDecoder().decode(bytes)
 }
 
 /** Parses one line. Returns undefined if it is torn or is not an event. */

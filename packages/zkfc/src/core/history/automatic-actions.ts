@@ -64,3 +64,17 @@ export function updateActions(actions: AutomaticAction[], event: ControllerEvent
   if (isRefused) actions.splice(at, 1)
   else actions[at] = { ...kill, restartedAtMs: event.at }
 }
+
+/** Lists the actions in the events of one nameservice, the oldest first. */
+export function listActions(events: readonly ControllerEvent[]): readonly AutomaticAction[] {
+  const others: AutomaticAction[] = []
+  // `updateActions` searches its list for a NameNode's last kill, so the kills are kept apart.
+  const kills = new Map<string, AutomaticAction[]>()
+  for (const event of events) {
+    const action = actionIn(event)
+    if (action?.kind === 'kill' && !kills.has(event.namenodeId)) kills.set(event.namenodeId, [])
+    if (action !== undefined && action.kind !== 'kill') others.push(action)
+    else updateActions(kills.get(event.namenodeId) ?? [], event)
+  }
+  return [...others, ...[...kills.values()].flat()].sort((a, b) => a.atMs - b.atMs)
+}

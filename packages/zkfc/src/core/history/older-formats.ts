@@ -3,7 +3,7 @@
  * other code draws a conclusion from the words of a controller. `sent-advice.ts` in the package
  * `hadoop` only finds the commands in them.
  */
-import type { ControllerEvent, FailureKind } from '../events.ts'
+import type { ControllerEvent, EventOf, FailureKind } from '../events.ts'
 import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
 import type { MethodRehearsal } from '../fencing/fence-results.ts'
 import { isScript, LEASE_METHOD } from '../fencing/method-names.ts'
@@ -68,13 +68,10 @@ export function upgradeEvent(event: ControllerEvent): ControllerEvent {
  * not record the lease if a later script succeeded. After any other cancellation, no attempt follows.
  */
 export function creditLease(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
+  if (!events.some(isCalledOff)) return events
   return events.flatMap((event, at): readonly ControllerEvent[] => {
-    if (event.kind !== 'fencingAttempt' || event.attempt.cause !== CALLED_OFF) return [event]
-    const later = events.slice(at + 1).filter(one => one.namenodeId === event.namenodeId)
-    const end = later.findIndex(({ kind }) => kind === 'fencingEnded' || kind === 'fencingStarted')
-    const rest = (end < 0 ? later : later.slice(0, end)).filter(
-      one => one.kind === 'fencingAttempt',
-    )
+    if (event.kind !== 'fencingAttempt' || !isCalledOff(event)) return [event]
+    const rest = listLaterAttempts(events, at)
     if (rest.length === 0) return [event]
     const canceled = { ...event.attempt, cause: LEASE_WAS_FIRST, isCanceled: true } as const
     const cause = 'its lease has expired, so it is frozen or down'
@@ -82,6 +79,25 @@ export function creditLease(events: readonly ControllerEvent[]): readonly Contro
     const isRecorded = rest.some(one => one.attempt.method === LEASE_METHOD)
     return (isRecorded ? [canceled] : [lease, canceled]).map(attempt => ({ ...event, attempt }))
   })
+}
+
+function isCalledOff(event: ControllerEvent): boolean {
+  return event.kind === 'fencingAttempt' && event.attempt.cause === CALLED_OFF
+}
+
+/** Lists the attempts that follow the one at `index` in the same controller's run of the methods. */
+function listLaterAttempts(
+  events: readonly ControllerEvent[],
+  index: number,
+): readonly EventOf<'fencingAttempt'>[] {
+  const attempts: EventOf<'fencingAttempt'>[] = []
+  for (let at = index + 1; at < events.length; at += 1) {
+    const event = events[at]
+    if (event === undefined || event.namenodeId !== events[index]?.namenodeId) continue
+    if (event.kind === 'fencingEnded' || event.kind === 'fencingStarted') break
+    if (event.kind === 'fencingAttempt') attempts.push(event)
+  }
+  return attempts
 }
 
 /** Controllers before release 0.7 recorded no outages, so this replays their events. */

@@ -1,11 +1,13 @@
 import { firstIndex } from '@baton/runtime'
 import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
 import { LEASE_METHOD } from '../fencing/method-names.ts'
-import { updateActions, type AutomaticAction } from './automatic-actions.ts'
+import { listActions, type AutomaticAction } from './automatic-actions.ts'
 import { describeCause, find, findOutageStart, isFailedTry } from './change-cause.ts'
+import { ChangeSigns } from './change-signs.ts'
 import { addOutages, creditLease } from './older-formats.ts'
 import { isLeaving, showsWasActive } from './outage-recorder.ts'
-import { listStalls, stallIn, withStall } from './stalls.ts'
+import { listStalls, stallIn, withStalls } from './stalls.ts'
+import { Timeline } from './timeline.ts'
 import { LockWatch } from './lock-watch.ts'
 import type { BeforeLock } from './lock-watch.ts'
 
@@ -121,19 +123,57 @@ export function roleChanges(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds = {},
 ): readonly RoleChange[] {
-  const finders = new Map<string, ChangeFinder>()
-  const starts = events.filter(event => event.kind === 'controllerStarted')
-  const staleLocks = staleLocksIn(events, nodes)
-  for (const event of addOutages(creditLease(events))) {
-    if (staleLocks.has(event) || stallIn(event) !== undefined) continue
-    const { nameserviceId } = event
-    const finder = finders.get(nameserviceId) ?? new ChangeFinder(nodes, starts)
-    finders.set(nameserviceId, finder)
-    finder.take(event)
+  const byNameservice = new Map<string, ControllerEvent[]>()
+  for (const event of events) {
+    const own = byNameservice.get(event.nameserviceId)
+    if (own === undefined) byNameservice.set(event.nameserviceId, [event])
+    else own.push(event)
   }
-  const changes = [...finders.values()].flatMap(finder => finder.end())
-  const stalls = listStalls(events)
-  return changes.map(change => withStall(change, stalls)).sort((a, b) => a.at - b.at)
+  return [...byNameservice.values()]
+    .flatMap(own => findChanges(own, nodes))
+    .sort((a, b) => a.at - b.at)
+}
+
+/** Finds the changes in the events of one nameservice. */
+function findChanges(
+  events: readonly ControllerEvent[],
+  nodes: NameNodeIds,
+): readonly RoleChange[] {
+  const staleLocks = staleLocksIn(events, nodes)
+  const relevant = addOutages(creditLease(events)).filter(
+    event => !staleLocks.has(event) && stallIn(event) === undefined,
+  )
+  const finder = new ChangeFinder(nodes, events)
+  for (const event of relevant) finder.take(event)
+  const changes = finder.end()
+  assignActions(changes, listActions(relevant))
+  return withStalls(changes, listStalls(events))
+}
+
+type OpenToActions = RoleChange & { readonly actions: AutomaticAction[] }
+
+/**
+ * Adds each action to the last change before it in which its NameNode lost the role or tried to get
+ * it. A takeover by the lease, or an action without such a change, goes to the last change of all.
+ */
+function assignActions(
+  changes: readonly OpenToActions[],
+  actions: readonly AutomaticAction[],
+): void {
+  const involved = new Timeline<OpenToActions>()
+  for (const change of changes) {
+    const { at, from, events } = change
+    if (from !== undefined) involved.add(from, at, change)
+    for (const { kind, namenodeId } of events) {
+      if (kind === 'lockAcquired') involved.add(namenodeId, at, change)
+    }
+  }
+  for (const action of actions) {
+    const { kind, namenodeId, atMs } = action
+    const own = kind === 'leaseTakeover' ? undefined : involved.findLast(namenodeId, atMs)
+    const owner = own ?? changes[firstIndex(changes, ({ at }) => at > atMs) - 1]
+    owner?.actions.push(action)
+  }
 }
 
 /**
@@ -177,10 +217,10 @@ function staleLocksIn(
 /** Finds the changes of the active NameNode in the events of one nameservice. */
 class ChangeFinder {
   readonly #nodes: NameNodeIds
-  readonly #changes: (RoleChange & { actions: AutomaticAction[] })[] = []
-  readonly #actions: AutomaticAction[] = []
+  readonly #changes: OpenToActions[] = []
   #active: string | undefined
   #draft: Draft | undefined
+  #signs = new ChangeSigns(undefined)
   #forerunners: ControllerEvent[] = []
   /** The events with which the controller of the active NameNode won the lock again. */
   #wonAnew: ControllerEvent[] = []
@@ -190,7 +230,7 @@ class ChangeFinder {
    * All `controllerStarted` events, including those after the event being processed. Each says when
    * the controller's NameNode was last active.
    */
-  readonly #starts: readonly Started[]
+  readonly #starts = new Timeline<Started>()
   /** The first restart of the active NameNode's controller since that NameNode was seen active. */
   #unseen: Started | undefined
   /**
@@ -201,9 +241,11 @@ class ChangeFinder {
   #reattached: Started | undefined
   readonly #watches = new Map<string, LockWatch>()
 
-  constructor(nodes: NameNodeIds, starts: readonly Started[]) {
+  constructor(nodes: NameNodeIds, events: readonly ControllerEvent[]) {
     this.#nodes = nodes
-    this.#starts = starts
+    for (const event of events) {
+      if (event.kind === 'controllerStarted') this.#starts.add(event.namenodeId, event.at, event)
+    }
   }
 
   take(event: ControllerEvent): void {
@@ -211,7 +253,6 @@ class ChangeFinder {
     this.#watches.set(event.namenodeId, watch)
     this.#assign(event, watch)
     watch.take(event)
-    updateActions(this.#actions, event)
   }
 
   #assign(event: ControllerEvent, watch: LockWatch): void {
@@ -223,20 +264,13 @@ class ChangeFinder {
       this.#open(event, watch)
     }
     this.#draft?.events.push(event)
+    this.#signs.take(event)
     this.#follow(event)
   }
 
   /** Returns all changes, including an unfinished one. */
-  end(): readonly RoleChange[] {
+  end(): readonly OpenToActions[] {
     this.#close(undefined, undefined)
-    for (const action of this.#actions) {
-      const begun = this.#changes.filter(({ at }) => at <= action.atMs)
-      const isOf = ({ from, events }: RoleChange): boolean =>
-        from === action.namenodeId || find(events, 'lockAcquired', action.namenodeId) !== undefined
-      const change = action.kind === 'leaseTakeover' ? undefined : begun.findLast(isOf)
-      const owner = change ?? begun.at(-1)
-      owner?.actions.push(action)
-    }
     return this.#changes
   }
 
@@ -262,6 +296,8 @@ class ChangeFinder {
     const beforeLock = event.kind === 'lockAcquired' ? watch.before(event) : undefined
     const isAfterPause = (kind === 'lockAcquired' || isConfirmation) && watch.isJustResumed(at)
     this.#draft = { from: this.#active, unseen, events, beforeLock, isAfterPause }
+    this.#signs = new ChangeSigns(this.#active)
+    for (const earlier of events) this.#signs.take(earlier)
     this.#reattached = undefined
     this.#forerunners = []
     this.#wonAnew = []
@@ -307,7 +343,7 @@ class ChangeFinder {
         if (event.isAlreadyActive === true) this.#close(namenodeId, at)
         return
       case 'gracefulFailoverEnded':
-        if (!this.#hasMoved()) this.#close(this.#active, at)
+        if (!this.#signs.hasMoved) this.#close(this.#active, at)
         return
       case 'leaseChanged':
         // The frozen NameNode was resumed (SIGCONT). If nobody is taking over, it stays the active
@@ -315,50 +351,21 @@ class ChangeFinder {
         if (event.what === 'thawed' && this.#contender === undefined) this.#close(namenodeId, at)
         return
       case 'healthChanged':
-        if (event.to === 'healthy' && this.#wasOnlySilent(namenodeId)) this.#close(namenodeId, at)
+        if (event.to === 'healthy' && this.#signs.wasOnlySilent(namenodeId))
+          this.#close(namenodeId, at)
         return
       case 'lockHeldByOther':
         // The time of the takeover is unknown, because this controller was out of the election.
         if (this.#contender === undefined || this.#contender === namenodeId) {
           const holder = holderOf(event, this.#nodes)
           // After a failed try, an unknown holder may be another controller that fails in turn.
-          const mayFailInTurn =
-            holder === undefined && this.#draft?.events.some(isFailedTry) === true
-          if (!mayFailInTurn && !this.#isSilent(holder)) this.#close(holder, undefined)
+          const mayFailInTurn = holder === undefined && this.#signs.hasFailedTry
+          if (!mayFailInTurn && !this.#signs.isSilent(holder)) this.#close(holder, undefined)
         }
         return
       default:
         return
     }
-  }
-
-  /**
-   * True if the NameNode `id` was last reported as not responding. It may still be named in the
-   * election lock, because its controller cannot release the lock while ZooKeeper is down.
-   */
-  #isSilent(id: string | undefined): boolean {
-    const last = this.#draft?.events.findLast(
-      event => event.kind === 'healthChanged' && event.namenodeId === id,
-    )
-    return last?.kind === 'healthChanged' && last.to === 'notResponding'
-  }
-
-  /** True if the active NameNode was silent, but kept its process and its lock, as in a pause. */
-  #wasOnlySilent(id: string): boolean {
-    const events = this.#draft?.events ?? []
-    const isSilence = (event: ControllerEvent): boolean =>
-      event.kind === 'healthChanged' && event.namenodeId === id && event.silentMs !== undefined
-    const isWorse = (event: ControllerEvent): boolean =>
-      event.kind === 'lockAcquired' ||
-      (event.kind === 'healthConnectionEnded' && event.how === 'refused') ||
-      (isLeaving(event) && !isSilence(event))
-    return id === this.#active && events.some(isSilence) && !events.some(isWorse)
-  }
-
-  /** True if any controller has released or taken the lock since the change began. */
-  #hasMoved(): boolean {
-    const events = this.#draft?.events ?? []
-    return events.some(event => event.kind === 'lockAcquired' || isLeaving(event))
   }
 
   #close(to: string | undefined, endedAt: number | undefined): void {
@@ -379,7 +386,8 @@ class ChangeFinder {
       to === draft.from && last?.kind === 'decision' && last.isAlreadyActive === true
     const from = hasStayed ? to : (named ?? draft.from)
     const fencedBy = findFencingMethod(events, from)
-    const start = draft.unseen ?? this.#nextStart(first, from)
+    // The next start of a controller says when its NameNode was last active.
+    const start = draft.unseen ?? this.#starts.findFirst(from, at => at >= first.at)
     const seenAt = start?.earlier?.activeAtMs
     const isUnseen = draft.unseen !== undefined || this.#wasUnwatched(seenAt, first.at, to)
     const measured = measureOutage(events, { from, to, seenAt, isUnseen })
@@ -409,23 +417,8 @@ class ChangeFinder {
    */
   #wasUnwatched(seenAt: number | undefined, at: number, by: string | undefined): boolean {
     if (seenAt === undefined) return false
-    const start = this.#firstStart(seenAt, one => one.namenodeId === by && one.at > seenAt)
+    const start = this.#starts.findFirst(by, startAt => startAt > seenAt)
     return start !== undefined && start.at <= at
-  }
-
-  /** The next start of a controller says when its NameNode was last active. */
-  #nextStart({ at, nameserviceId }: ControllerEvent, id: string | undefined): Started | undefined {
-    return this.#firstStart(at, one => one.namenodeId === id && one.nameserviceId === nameserviceId)
-  }
-
-  /** Finds a start at or after `fromAt`. A controller that keeps crashing leaves thousands. */
-  #firstStart(fromAt: number, isIt: (start: Started) => boolean): Started | undefined {
-    const starts = this.#starts
-    for (let at = firstIndex(starts, start => start.at >= fromAt); at < starts.length; at += 1) {
-      const start = starts[at]
-      if (start !== undefined && isIt(start)) return start
-    }
-    return undefined
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listStalls, withStall } from './stalls.ts'
+import { listStalls, withStalls } from './stalls.ts'
 
 const OWN = { nameserviceId: 'ns', namenodeId: 'nn1' }
 const event = (phase, durationMs, why) => ({
@@ -17,7 +17,7 @@ test.each([
   (_, more, length, times) => {
     const stalls = listStalls([...BEGUN, ...more])
     expect(stalls).toMatchObject([{ atMs: 1000, text: `nn1 waited for ${length}: LDAP` }])
-    const isExplained = at => withStall({ ...OWN, from: 'nn1', at, why: '' }, stalls).why !== ''
+    const isExplained = at => withStalls([{ from: 'nn1', at, why: '' }], stalls)[0].why !== ''
     expect([0, 30_000, 90_000].filter(isExplained)).toEqual(times)
   },
 )

@@ -1,5 +1,6 @@
 import { ageText } from '@baton/runtime'
 import { timeOfDay, type ControllerEvent, type StallRecord } from '../events.ts'
+import { Timeline } from './timeline.ts'
 
 /** One stall in the history. */
 export interface PastStall extends Pick<StallRecord, 'cause' | 'why' | 'advice' | 'durationMs'> {
@@ -44,14 +45,27 @@ export function listStalls(events: readonly ControllerEvent[]): readonly PastSta
   return stalls
 }
 
-/** Adds to the reason for a change of roles why the old active NameNode stalled, if it did. */
-export function withStall<
-  T extends { nameserviceId: string; at: number; from?: string; why: string },
->(change: T, stalls: readonly PastStall[]): T {
-  const { nameserviceId, from, at } = change
-  const stall = stalls.findLast(
-    one => one.nameserviceId === nameserviceId && one.namenodeId === from && one.atMs <= at,
-  )
+interface Explained {
+  readonly at: number
+  readonly from?: string
+  readonly why: string
+}
+
+/**
+ * Adds to the reason for each change of roles why the old active NameNode stalled, if it did. The
+ * changes and the stalls are those of one nameservice.
+ */
+export function withStalls<T extends Explained>(
+  changes: readonly T[],
+  stalls: readonly PastStall[],
+): readonly T[] {
+  const timeline = new Timeline<PastStall>()
+  for (const stall of stalls) timeline.add(stall.namenodeId, stall.atMs, stall)
+  return changes.map(change => withStall(change, timeline.findLast(change.from, change.at)))
+}
+
+function withStall<T extends Explained>(change: T, stall: PastStall | undefined): T {
+  const { from, at } = change
   if (stall === undefined) return change
   const isOver = stall.end !== 'open' && at > stall.atMs + stall.durationMs + END_MS_MAX
   const stalled = `${from} had stalled since ${timeOfDay(stall.atMs)}: ${stall.why}`
