@@ -7,11 +7,17 @@ import {
   findOutageStart,
   holderOf,
   mergeEvents,
-  readEventFiles,
+  readRoleEvents,
   readHeartbeats,
   roleChanges,
 } from '@baton/zkfc'
-import type { ControllerEvent, ControllerReport, HeartbeatRecord, NameNodeIds } from '@baton/zkfc'
+import type {
+  ControllerEvent,
+  ControllerReport,
+  EventFileEnd,
+  HeartbeatRecord,
+  NameNodeIds,
+} from '@baton/zkfc'
 import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
@@ -20,6 +26,11 @@ import type { LastActive } from '../core/status/facts.ts'
  * an outage.
  */
 const ASKED_EVERY_MS = 5_000
+
+/** How much of the end of each event file is read, before all of it is. */
+const END_BYTES = [128 * 1024, 512 * 1024, 2048 * 1024]
+/** A standby that has found the lock taken this often in a row is not in the midst of a failover. */
+const QUIET_JOINS_MIN = 10
 
 export interface LastActiveOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk'>
@@ -52,8 +63,7 @@ async function read(
 ): Promise<LastActive | undefined> {
   const { runtime, nameservice, nodes, directories, sessionTimeoutMs, askEvents } = options
   const { disk } = runtime
-  const [kept, fetched, stored] = await Promise.all([
-    Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
+  const [fetched, stored] = await Promise.all([
     // A controller without a report has no events to give, and a silent one would delay the status.
     Promise.all(reports.map(({ namenodeId }) => askEvents(namenodeId))),
     Promise.all(directories.map(path => readHeartbeats(disk, path))),
@@ -66,11 +76,60 @@ async function read(
       ...(activeAtMs !== null && { activeAtMs }),
     }
   })
-  const isOurs = (one: { readonly nameserviceId: string }): boolean =>
-    one.nameserviceId === nameservice
-  const events = [...kept.flat(), ...fetched.flat()].filter(isOurs)
-  const heartbeats = [...reported, ...stored.flat()].filter(isOurs)
+  const heartbeats = [...reported, ...stored.flat()].filter(
+    ({ nameserviceId }) => nameserviceId === nameservice,
+  )
+  const events = await readNewestEvents(options, fetched.flat())
   return findLastActive(events, heartbeats, { [nameservice]: nodes }, sessionTimeoutMs)
+}
+
+/** Adds to `fetched` as many of this host's stored events as the last change of roles depends on. */
+async function readNewestEvents(
+  { runtime: { disk }, nameservice, nodes, directories }: LastActiveOptions,
+  fetched: readonly ControllerEvent[],
+): Promise<readonly ControllerEvent[]> {
+  const isOurs = ({ nameserviceId }: ControllerEvent): boolean => nameserviceId === nameservice
+  const readEnds = async (bytesMax: number) => {
+    const found = await Promise.all(
+      directories.map(path => readRoleEvents(disk, path, bytesMax).catch(notReadable)),
+    )
+    const files = found.flat().filter(({ events }) => events.length === 0 || events.some(isOurs))
+    const all = mergeEvents([...files.map(({ events }) => events), fetched])
+    return { events: all.filter(isOurs), unreadUntil: findUnreadUntil(files) }
+  }
+  for (const bytesMax of END_BYTES) {
+    const { events, unreadUntil } = await readEnds(bytesMax)
+    if (isEnough(events, unreadUntil, { [nameservice]: nodes })) return events
+  }
+  return (await readEnds(Infinity)).events
+}
+
+/**
+ * True if the events that may be missing until the time `unreadUntil` cannot affect the last change
+ * of roles, because later events show which NameNode was active before that change.
+ */
+function isEnough(
+  events: readonly ControllerEvent[],
+  unreadUntil: number,
+  nodes: NameNodeIds,
+): boolean {
+  if (unreadUntil === -Infinity) return true
+  const locks = events.filter(({ at, kind }) => at > unreadUntil && LOCK_EVENTS.has(kind))
+  if (locks.length === 0) return false
+  const changes = roleChanges(events, nodes).filter(({ at }) => at > unreadUntil)
+  if (changes.slice(0, -1).some(({ to }) => to !== undefined)) return true
+  const quiet = locks.filter(({ at }) => at < (changes[0]?.at ?? Infinity))
+  return (
+    quiet.length >= QUIET_JOINS_MIN &&
+    quiet.every(event => event.kind === 'lockHeldByOther' && holderOf(event, nodes) !== undefined)
+  )
+}
+
+/** Returns the time after which no event of the files is missing. */
+function findUnreadUntil(files: readonly EventFileEnd[]): number {
+  return files
+    .filter(({ isWhole }) => !isWhole)
+    .reduce((until, { events }) => Math.max(until, events[0]?.at ?? Infinity), -Infinity)
 }
 
 /**
@@ -179,7 +238,7 @@ function findEndOfWatch(
   return lastMs - sinceMs > outlivesMs ? lastMs : untilMs
 }
 
-function notReadable(error: unknown): readonly ControllerEvent[] {
+function notReadable(error: unknown): readonly EventFileEnd[] {
   if (error instanceof DiskError) return []
   throw error
 }
