@@ -29,11 +29,15 @@ export interface Asked {
   readonly gap?: { readonly isHadoops: boolean; readonly why: string; readonly remedy?: string }
 }
 
-/** Fetches the stored events of every failover controller over RPC. */
+/**
+ * Fetches the stored events of every failover controller over RPC. Most of the events in `own`,
+ * which were read from this host's files, are not fetched again.
+ */
 export async function askControllers(
   io: CliIo,
   conf: Configuration,
   nameservice: string | undefined,
+  own: readonly ControllerEvent[],
 ): Promise<readonly Asked[]> {
   const nameservices = nameservice === undefined ? ownNameServiceIds(conf) : [nameservice]
   try {
@@ -57,7 +61,7 @@ export async function askControllers(
       )(adviceOnRights(conf, login.caller, 'history'))
       const asked = controllers.map(async ({ address, ...ids }) => ({
         ...ids,
-        ...(await fetchEvents(control, address, remedy, wantsScriptOutput(io))),
+        ...(await fetchEvents(control, address, remedy, wantsScriptOutput(io), own)),
       }))
       return Promise.all(asked).finally(() => client.close())
     }
@@ -91,6 +95,7 @@ async function fetchEvents(
   address: Address,
   remedy: string,
   wantsOutput: boolean,
+  own: readonly ControllerEvent[],
 ): Promise<Pick<Asked, 'events' | 'gap'>> {
   const pages: (readonly ControllerEvent[])[] = []
   let answer = await control.getEvents(address, { sinceMs: 0, wantsOutput })
@@ -98,8 +103,24 @@ async function fetchEvents(
     const { events, next, hasMore } = answer.value
     pages.push(events)
     if (!hasMore) return { events: pages.flat() }
-    answer = await control.getEvents(address, { after: next, wantsOutput })
+    const sinceMs = pages.length === 1 ? findKnownUntil(events, own) : undefined
+    const position = sinceMs === undefined ? { after: next } : { sinceMs }
+    answer = await control.getEvents(address, { ...position, wantsOutput })
   }
   const gap = { isHadoops: answer.kind === 'foreign', why: answer.why }
   return { events: pages.flat(), gap: isDenial(answer.error) ? { ...gap, remedy } : gap }
+}
+
+/**
+ * If `own` has the oldest event of a controller, it was read from that controller's files. This
+ * function then returns the time of the controller's last event in `own`.
+ */
+function findKnownUntil(
+  [oldest]: readonly ControllerEvent[],
+  own: readonly ControllerEvent[],
+): number | undefined {
+  const isSameController = ({ nameserviceId, namenodeId }: ControllerEvent): boolean =>
+    nameserviceId === oldest?.nameserviceId && namenodeId === oldest.namenodeId
+  const hasOldest = own.some(event => event.at === oldest?.at && isSameController(event))
+  return hasOldest ? own.findLast(isSameController)?.at : undefined
 }

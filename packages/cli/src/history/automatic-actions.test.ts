@@ -190,3 +190,30 @@ test('the steps of explain do not repeat the proof of a hang, which its summary 
   expect(stdout).toContain('It hangs, and is killed\n')
   expect(stdout.split(proof)).toHaveLength(2)
 })
+
+test.each([
+  [
+    'fetches only the newer events of a controller whose files are here',
+    3_500,
+    { sinceMs: T0 + 90_000 },
+  ],
+  [
+    'fetches all events of a controller that has older ones than this host',
+    1_000,
+    { after: 'page 2' },
+  ],
+])('history %s', async (_, oldestMs, expected) => {
+  const event = ([ms, namenodeId, kind, more]) => {
+    return { at: T0 + ms, nameserviceId: 'ns', namenodeId, kind, ...more }
+  }
+  const first = { events: [event(FROZEN.with(0, oldestMs))], next: 'page 2', hasMore: true }
+  const pages = [first, { events: [event(BACK)], hasMore: false }]
+  const answers = {
+    get nn1() {
+      return { kind: 'answered', value: pages.shift() }
+    },
+  }
+  const { stdout } = await baton('history', [FROZEN, KILLED], answers)
+  expect(stdout).toContain('nn1 ran again at 2026-12-21 03:02:00')
+  expect(ControlClient.prototype.getEvents.mock.lastCall[1]).toMatchObject(expected)
+})

@@ -69,9 +69,13 @@ async function runWithEvents(
   const conf = await skipRouters(io, await loadNearest(io, generic), { ns: given.ns })
   const unknown = problemOfNameservice(conf, given.ns)
   if (unknown !== undefined) throw unknown
-  const asked = await askControllers(io, conf, given.ns)
+  await io.saveMemory('command')
+  let asked: readonly Asked[] = []
   const collected = await collectEvents(conf, runtime, given.ns, {
-    asked: asked.map(({ events }) => events),
+    ask: async own => {
+      asked = await askControllers(io, conf, given.ns, own)
+      return asked.map(({ events }) => events)
+    },
     wantsOutput: wantsScriptOutput(io),
   })
   const question = { ...given, hasSeveral: hasSeveralNameservices(conf, collected) }
@@ -104,7 +108,8 @@ function numbered({ events, nodes }: Collected): readonly Numbered[] {
 function hasSeveralNameservices(conf: Configuration, { events }: Collected): boolean {
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const configured = own.length > 0 ? own : getNameServiceIds(conf)
-  return new Set([...configured, ...events.map(({ nameserviceId }) => nameserviceId)]).size > 1
+  const first = configured[0] ?? events[0]?.nameserviceId
+  return configured.some(id => id !== first) || events.some(one => one.nameserviceId !== first)
 }
 
 /** Returns the attaches from before the first known change, under which they would be listed. */

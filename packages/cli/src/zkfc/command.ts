@@ -26,7 +26,7 @@ restarts the controller, except after 3, 4 and 5, which need a correction. While
 frozen, 1 replaces these three codes, so that the unit never gives up.`)
     .runsWithJavaSyntax(
       async () => async (io, generic) => {
-        await io.saveMemory()
+        await io.saveMemory('daemon')
         const { runZkfcCommand } = await import('./zkfc.ts')
         return runZkfcCommand(io, withLogLevelKey(generic))
       },

@@ -19,21 +19,23 @@ export interface Collected {
 }
 
 interface CollectOptions {
-  /** The events that controllers have returned over RPC. */
-  readonly asked?: readonly (readonly ControllerEvent[])[]
+  /** Fetches events from the controllers over RPC. It may leave out `own`, the events of this host. */
+  readonly ask?: (
+    own: readonly ControllerEvent[],
+  ) => Promise<readonly (readonly ControllerEvent[])[]>
   /** Keeps the output of scripts in the events of this host, whose files only its owner can read. */
   readonly wantsOutput?: boolean
 }
 
 /**
  * Merges the events that are stored on this host, the events in Redis if that is configured, and
- * the events in `asked`.
+ * the events that `ask` returns.
  */
 export async function collectEvents(
   conf: Configuration,
   runtime: Pick<Runtime, 'disk' | 'network' | 'logger'>,
   nameservice: string | undefined,
-  { asked = [], wantsOutput = false }: CollectOptions = {},
+  { ask, wantsOutput = false }: CollectOptions = {},
 ): Promise<Collected> {
   const problems: string[] = []
   const kept: (readonly ControllerEvent[])[] = []
@@ -52,11 +54,13 @@ export async function collectEvents(
       )
     }
   }
-  const own = wantsOutput ? kept.flat() : kept.flat().map(eventWithoutOutput)
+  const stored = kept.reduce((all, events) => all.concat(events), [])
+  const own = wantsOutput ? stored : stored.map(eventWithoutOutput)
   const known = getNameServiceIds(conf)
   const wanted = nameservice === undefined ? known : [nameservice]
   const isWanted = (event: ControllerEvent): boolean =>
     nameservice === undefined || event.nameserviceId === nameservice
+  const asked = (await ask?.(own)) ?? []
   const shared = await readShared({ conf, runtime }, wanted, problems)
   return {
     events: mergeEvents([own, shared, ...asked]).filter(isWanted),

@@ -70,8 +70,11 @@ export interface CliIo extends HostIo {
   readonly onQuit: (report: (processSummary: string) => void) => void
   /** Tells the service manager, if there is one, that the daemon has finished its start. */
   readonly reportReady: () => void
-  /** Gives up speed for memory. A daemon with little work calls this before it loads its code. */
-  readonly saveMemory: () => Promise<void>
+  /**
+   * Gives up speed for memory. A daemon with little work calls this before it loads its code, and a
+   * command before it reads a great many small objects.
+   */
+  readonly saveMemory: (kind: 'daemon' | 'command') => Promise<void>
 }
 
 /** What `--json` reports beside a message, if the command then fails without a result. */

@@ -104,7 +104,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       }
     },
     onQuit: report => void (reportState = report),
-    saveMemory: async () => (await import('./save-memory.ts')).saveMemory(),
+    saveMemory: async kind => (await import('./save-memory.ts')).saveMemory(kind),
     reportReady: () => {
       try {
         writeReadyFile()

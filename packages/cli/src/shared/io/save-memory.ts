@@ -4,11 +4,19 @@ import { setFlagsFromString } from 'node:v8'
  * The flags are set here and not in a systemd unit, so that they hold however the process is started,
  * and so that no fencing script inherits them. V8 reads each of them anew whenever it needs it.
  */
-const V8_FLAGS = [
+const SMALL_YOUNG_GENERATION = [
   // The young generation keeps its size. `--max-semi-space-size` would have no effect after the start.
   '--semi-space-growth-factor=1',
   // It is then so small that waking other threads costs more than collecting it.
   '--no-parallel-scavenge',
+]
+const FOR_COMMANDS = [
+  ...SMALL_YOUNG_GENERATION,
+  // The old generation would grow to four times its live objects before it is collected.
+  '--heap-growing-percent=30',
+]
+const FOR_DAEMONS = [
+  ...SMALL_YOUNG_GENERATION,
   '--no-concurrent-array-buffer-sweeping',
   // The optimizing compilers take 14 MB on Node 24, and a process that mostly waits gains little.
   '--no-turbofan',
@@ -16,6 +24,6 @@ const V8_FLAGS = [
 ]
 
 /** Implements `CliIo.saveMemory`. */
-export function saveMemory(): void {
-  setFlagsFromString(V8_FLAGS.join(' '))
+export function saveMemory(kind: 'daemon' | 'command'): void {
+  setFlagsFromString((kind === 'daemon' ? FOR_DAEMONS : FOR_COMMANDS).join(' '))
 }

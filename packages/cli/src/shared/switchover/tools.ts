@@ -91,9 +91,9 @@ export async function fetchAllEvents({
   nameservice,
   watch,
 }: Tools): Promise<readonly ControllerEvent[]> {
-  const pages = await Promise.all(watch.nameNodeIds.map(id => watch.askEvents(id, {})))
-  const asked = pages.map(page => page?.events ?? [])
-  return (await collectEvents(conf, runtime, nameservice, { asked })).events
+  const ask = () =>
+    Promise.all(watch.nameNodeIds.map(async id => (await watch.askEvents(id, {}))?.events ?? []))
+  return (await collectEvents(conf, runtime, nameservice, { ask })).events
 }
 
 const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
