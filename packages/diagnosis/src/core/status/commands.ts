@@ -5,7 +5,8 @@
 import { cmd, shellWord } from '@baton/runtime'
 import { hostOf } from './answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from './facts.ts'
-import { describePod, killInPod, logOfPod, podOf, restartPod, runInPod } from './pods.ts'
+import { podOf } from './pod-names.ts'
+import { describePod, killInPod, logOfPod, restartPod, runInPod } from './pods.ts'
 
 export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &
   Partial<

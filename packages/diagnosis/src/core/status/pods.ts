@@ -7,13 +7,8 @@
  */
 import { cmd } from '@baton/runtime'
 import { isRefused } from './answers.ts'
-import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
-
-export interface Pod {
-  readonly name: string
-  /** Undefined if it is unknown. kubectl then uses the operator's current namespace. */
-  readonly namespace: string | undefined
-}
+import type { Answer, Daemon } from './facts.ts'
+import type { Pod } from './pod-names.ts'
 
 /** The names of the containers in the manifests of `deploy/container`. */
 const CONTAINERS: Readonly<Record<Daemon, string>> = {
@@ -21,32 +16,6 @@ const CONTAINERS: Readonly<Record<Daemon, string>> = {
   journalnode: 'journalnode',
   zkfc: 'controller',
   namenode: 'namenode',
-}
-
-/**
- * The names that a pod of a StatefulSet has in the DNS, directly or through a Service of its own.
- * A command in a pod may also ask daemons on ordinary hosts, such as `nn-1.example.com`.
- */
-const POD_NAMES: readonly RegExp[] = [
-  /^(?<name>[^.]+-\d+)(?:\.[^.]+)?\.(?<namespace>[^.]+)\.svc(?:\.|$)/,
-  /^(?<name>(?<set>[^.]+)-\d+)\.\k<set>\.(?<namespace>[^.]+)$/,
-  /^(?<name>[^.]+-\d+)(?:\.[^.]+)?$/,
-]
-
-/** Returns the pod with the host name `host`, or undefined for an ordinary host. */
-export function podOf(
-  { kubernetes }: Pick<NameserviceFacts, 'kubernetes'>,
-  host: string,
-): Pod | undefined {
-  if (kubernetes === undefined) return undefined
-  const found = POD_NAMES.map(pattern => pattern.exec(host)?.groups).find(Boolean)
-  const { name, namespace = kubernetes.namespace } = found ?? {}
-  return name === undefined ? undefined : { name, namespace }
-}
-
-/** True if the NameNodes run in pods. */
-export function runsInPods(view: Pick<NameserviceFacts, 'kubernetes' | 'nameNodes'>): boolean {
-  return view.nameNodes.some(({ host }) => podOf(view, host) !== undefined)
 }
 
 export const ADVICE_ON_SILENT_PODS =

@@ -6,7 +6,8 @@ import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
 import type { Member } from './evidence.ts'
 import type { Answer, Daemon, NameserviceFacts } from './facts.ts'
 import { adviseOnProcess } from './local-causes.ts'
-import { adviseOnSilentPod, podOf } from './pods.ts'
+import { podOf } from './pod-names.ts'
+import { adviseOnSilentPod } from './pods.ts'
 
 /** A daemon that hangs needs `restart`, because `start` does nothing while its process exists. */
 export function verbFor(answer: Answer<unknown>): 'start' | 'restart' {

@@ -4,7 +4,7 @@ import { cmd } from '@baton/runtime'
 import { valueOf } from './answers.ts'
 import { startCommandFor } from './commands.ts'
 import type { NameNodeFacts } from './facts.ts'
-import { runsInPods } from './pods.ts'
+import { runsInPods } from './pod-names.ts'
 import type { View } from './view.ts'
 
 const RESTART_JOURNAL_NODES = `restart the JournalNodes one at a time. After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down`

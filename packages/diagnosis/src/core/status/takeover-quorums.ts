@@ -9,7 +9,7 @@ import { holds, tally } from '../spare/tally.ts'
 import { isServing, valueOf } from './answers.ts'
 import type { CoordinationServerFacts, NameNodeFacts, NameserviceFacts } from './facts.ts'
 import { refusesNewWriter } from './journal-faults.ts'
-import { podOf } from './pods.ts'
+import { podOf } from './pod-names.ts'
 
 type IsHere = (daemon: Pick<NameNodeFacts, 'sharesHostWith'>) => boolean
 

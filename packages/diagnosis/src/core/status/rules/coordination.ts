@@ -15,7 +15,7 @@ import {
 } from '../answers.ts'
 import { commandForLog, firewallOf, restartThere, runsJava } from '../commands.ts'
 import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pods.ts'
+import { runsInPods } from '../pod-names.ts'
 import { adviseOnClosingServers } from '../silent-daemons.ts'
 import { lacksServerQuorum } from '../takeover-quorums.ts'
 import type { View } from '../view.ts'

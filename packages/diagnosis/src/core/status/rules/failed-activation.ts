@@ -5,7 +5,7 @@ import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../answers.ts'
 import { adviseStatusOn, commandForLog, commandOn, firewallOf, runsJava } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pods.ts'
+import { runsInPods } from '../pod-names.ts'
 import type { View } from '../view.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 

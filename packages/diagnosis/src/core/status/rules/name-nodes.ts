@@ -15,7 +15,7 @@ import {
 import { startCommandFor } from '../commands.ts'
 import { isDenied } from '../denials.ts'
 import type { NameNodeFacts } from '../facts.ts'
-import { podOf } from '../pods.ts'
+import { podOf } from '../pod-names.ts'
 import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'

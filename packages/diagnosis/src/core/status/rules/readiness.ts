@@ -8,7 +8,7 @@ import { isBusy, reportOf, valueOf } from '../answers.ts'
 import { firewallOf, commandToBootstrap, commandToRestart } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import { findLeaseFault } from '../lease-faults.ts'
-import { podOf } from '../pods.ts'
+import { podOf } from '../pod-names.ts'
 import {
   describeLostDataNodes,
   findOverdue,

@@ -7,7 +7,7 @@ import { cmd } from '@baton/runtime'
 import { hostOf, valueOf } from '../answers.ts'
 import { dfsadminOn, firewallOf } from '../commands.ts'
 import type { NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pods.ts'
+import { runsInPods } from '../pod-names.ts'
 import type { View } from '../view.ts'
 import type { Found } from './rule.ts'
 
