@@ -63,7 +63,7 @@ export const AREA_TESTS: Readonly<Record<string, readonly string[]>> = {
     'setup/src/adopt/quorum.test.ts',
     'diagnosis/src/core/spare/majority.test.ts',
     'diagnosis/src/core/spare-text/verdicts.test.ts',
-    'diagnosis/src/core/status/server-lists.test.ts',
+    'diagnosis/src/core/status/evidence/server-lists.test.ts',
     'diagnosis/src/core/status/forecast.test.ts',
     'setup/src/adopt/site-services.test.ts',
     'setup/src/adopt/carry-out.slow.test.ts',

@@ -160,7 +160,7 @@ function identify({ member, own }: Visit, isOurs: boolean | ZooKeeperError): Mem
 /**
  * During a rolling restart the servers may report different memberships, so the leader's is
  * preferred. Returns undefined if the server `asked` is the best source. Apache's leader may show an
- * old membership in its znode: see `core/status/leader-list.ts`.
+ * old membership in its znode: see `core/status/evidence/leader-list.ts`.
  */
 async function readLeadersList(
   access: ServerAccess,

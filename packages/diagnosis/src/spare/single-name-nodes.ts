@@ -2,7 +2,7 @@
 import { clientRpcAddress, getNameNodeIds, getNameServiceIds } from '@baton/hadoop'
 import { formatAddress, NetworkError, type Address } from '@baton/runtime'
 import type { SingleNameNode } from '../core/spare/cluster.ts'
-import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import { locate } from '../status/shared-hosts.ts'
 import type { Survey } from './survey.ts'
 

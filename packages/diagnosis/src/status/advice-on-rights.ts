@@ -1,6 +1,6 @@
 import { isKerberosOn, type Configuration } from '@baton/hadoop'
 import { cmd, shellWord } from '@baton/runtime'
-import type { Caller } from '../core/status/facts.ts'
+import type { Caller } from '../core/status/facts/facts.ts'
 
 /**
  * Returns the remedy for a caller who lacks a right. `command` is what follows `baton`. With

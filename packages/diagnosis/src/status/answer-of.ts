@@ -17,7 +17,7 @@ import {
   TOO_BUSY,
   type Answer,
   type Silent,
-} from '../core/status/facts.ts'
+} from '../core/status/facts/facts.ts'
 
 /** The timeouts of each RPC. */
 export const CALL_LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }

@@ -1,6 +1,6 @@
 import { readBean } from '@baton/hadoop'
 import type { Bean, BeanQuery, JmxFailure, WebEndpoint } from '@baton/hadoop'
-import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import { NotInAnswer } from './answer-of.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { isDenial, isUnknownProtocol, type RemoteException } from '@baton/hadoop'
 import { UNKNOWN_SOFTWARE, type Address, type Software } from '@baton/runtime'
 import type { ControlClient } from '@baton/zkfc'
-import type { ControllerFacts } from '../core/status/facts.ts'
+import type { ControllerFacts } from '../core/status/facts/facts.ts'
 import { silent, toControllerAnswer } from './answer-of.ts'
 
 type Reply = Awaited<ReturnType<ControlClient['getControllerStatus']>>

@@ -1,6 +1,11 @@
 import { askWord, readSrvr } from '@baton/client'
 import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
-import { CLOSED, REFUSED, type CoordinationServerFacts, type Silent } from '../core/status/facts.ts'
+import {
+  CLOSED,
+  REFUSED,
+  type CoordinationServerFacts,
+  type Silent,
+} from '../core/status/facts/facts.ts'
 import { silent } from './answer-of.ts'
 
 type ServerAnswer = CoordinationServerFacts['answer']

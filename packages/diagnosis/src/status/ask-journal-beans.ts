@@ -1,8 +1,8 @@
 /** Reads the values of a journal that only the JournalNode's `/jmx` has. */
 import { journalNodeBean, journalNodeSoftware } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
-import type { Namespace } from '../core/status/facts.ts'
-import type { JournalBeans } from '../core/status/journal-faults.ts'
+import type { Namespace } from '../core/status/facts/facts.ts'
+import type { JournalBeans } from '../core/status/evidence/journal-faults.ts'
 import { NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 

@@ -16,16 +16,16 @@ import {
 } from '@baton/runtime'
 import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import { askJournalBeans } from './ask-journal-beans.ts'
-import type { JournalNodeFacts, Namespace } from '../core/status/facts.ts'
-import { valueOf } from '../core/status/answers.ts'
+import type { JournalNodeFacts, Namespace } from '../core/status/facts/facts.ts'
+import { valueOf } from '../core/status/facts/answers.ts'
 import {
   agreeOnNamespaces,
   chooseNamespace,
   faultsOf,
   JOURNAL_FAULTS,
   judgeJournalNodes,
-} from '../core/status/journal-faults.ts'
-import type { JournalSample, SampledJournalNode } from '../core/status/journal-faults.ts'
+} from '../core/status/evidence/journal-faults.ts'
+import type { JournalSample, SampledJournalNode } from '../core/status/evidence/journal-faults.ts'
 
 export interface JournalTools {
   readonly client: IpcClient

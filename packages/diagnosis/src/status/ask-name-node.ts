@@ -25,8 +25,12 @@ import type { HaServiceTarget } from '@baton/zkfc'
 import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import { atMostEvery } from './at-most-every.ts'
-import { isBusy, isLate } from '../core/status/answers.ts'
-import { ANSWER_WITHIN_MS, type DataNodeFacts, type NameNodeFacts } from '../core/status/facts.ts'
+import { isBusy, isLate } from '../core/status/facts/answers.ts'
+import {
+  ANSWER_WITHIN_MS,
+  type DataNodeFacts,
+  type NameNodeFacts,
+} from '../core/status/facts/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
 
 export interface NameNodeTools {

@@ -1,6 +1,6 @@
 /** Compares `ha.zookeeper.quorum` with the ensemble's members. */
 import { formatAddress, NetworkError, type Address, type Network } from '@baton/runtime'
-import type { EnsembleMembers } from '../core/status/facts.ts'
+import type { EnsembleMembers } from '../core/status/facts/facts.ts'
 
 /**
  * A placeholder that matches any port. It is used as the client port of an ensemble member whose

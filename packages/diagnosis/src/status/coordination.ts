@@ -4,10 +4,14 @@ import { ConfigurationError } from '@baton/hadoop'
 import type { Configuration, InitiatorCredential, LogIn } from '@baton/hadoop'
 import { cmd, formatAddress, type Address, type Runtime, type TlsSource } from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
-import { chooseConfig } from '../core/status/leader-list.ts'
-import { isServing, valueOf } from '../core/status/answers.ts'
-import type { Answer, CoordinationServerFacts, ElectionFacts } from '../core/status/facts.ts'
-import type { EnsembleFacts, EnsembleMembers, NameserviceFacts } from '../core/status/facts.ts'
+import { chooseConfig } from '../core/status/evidence/leader-list.ts'
+import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import type { Answer, CoordinationServerFacts, ElectionFacts } from '../core/status/facts/facts.ts'
+import type {
+  EnsembleFacts,
+  EnsembleMembers,
+  NameserviceFacts,
+} from '../core/status/facts/facts.ts'
 import { silent } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { changedEnsemble } from './changed-ensemble.ts'

@@ -3,14 +3,14 @@ import { decodeActiveNodeInfo, ProtocolError } from '@baton/hadoop'
 import { formatAddress, type Runtime } from '@baton/runtime'
 import { findOwner, LOCK_NAME, PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
 import type { HaServiceTarget, ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
-import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
 import type {
   Answer,
   ElectionFacts,
   EnsembleMembers,
   LockFacts,
   NamedNode,
-} from '../core/status/facts.ts'
+} from '../core/status/facts/facts.ts'
 import { toAnswer } from './answer-of.ts'
 import { ANY_PORT } from './changed-ensemble.ts'
 

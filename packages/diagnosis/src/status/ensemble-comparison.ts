@@ -9,14 +9,14 @@
 import { withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { formatAddress, parseAddress, sleep, type Address, type Runtime } from '@baton/runtime'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
-import { isServing, valueOf } from '../core/status/answers.ts'
-import { findGap, hasRivalModes } from '../core/status/ensemble.ts'
+import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import { findGap, hasRivalModes } from '../core/status/evidence/ensemble.ts'
 import {
   ANSWER_WITHIN_MS,
   type CoordinationServerFacts,
   type EnsembleFacts,
   type Gap,
-} from '../core/status/facts.ts'
+} from '../core/status/facts/facts.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 
 /** A leader answers `sync` at once, and may apply a txn a moment after its followers. */

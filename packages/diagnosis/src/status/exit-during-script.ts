@@ -1,5 +1,5 @@
 import type { ControllerEvent } from '@baton/zkfc'
-import type { ExitDuringScript } from '../core/status/facts.ts'
+import type { ExitDuringScript } from '../core/status/facts/facts.ts'
 
 /** A controller notices the end of its NameNode at its next health check, and an exit takes a moment. */
 const NOTICED_WITHIN_MS = 3_000

@@ -2,7 +2,7 @@
 import { SSH_KEYS, type Configuration } from '@baton/hadoop'
 import { DiskError, readFile, type Runtime } from '@baton/runtime'
 import { needsHost, type MethodRehearsal } from '@baton/zkfc'
-import { findHadoopKeyFault, type HadoopKeyFault } from '../core/status/hadoop-ssh-keys.ts'
+import { findHadoopKeyFault, type HadoopKeyFault } from '../core/status/facts/hadoop-ssh-keys.ts'
 
 const KEY_BYTES_MAX = 65_536
 /** RHEL 9 has OpenSSH 8.7, and is the first system that refuses SHA-1. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { commandTo } from '../core/status/commands.ts'
-import { adviseInsteadOfStart } from '../core/status/silent-daemons.ts'
-import { REFUSED } from '../core/status/facts.ts'
+import { commandTo } from '../core/status/advice/commands.ts'
+import { adviseInsteadOfStart } from '../core/status/advice/silent-daemons.ts'
+import { REFUSED } from '../core/status/facts/facts.ts'
 import { readHostSetup } from './host-setup.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
 

@@ -2,9 +2,9 @@
 import { hasLocalAddress, type Configuration } from '@baton/hadoop'
 import { type Exec, type Runtime } from '@baton/runtime'
 import { parseUnits, showCommand, type UnitProperties } from '@baton/runtime/unit-properties'
-import { hostOf } from '../core/status/answers.ts'
-import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
-import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts.ts'
+import { hostOf } from '../core/status/facts/answers.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
+import type { HostSetup, NameserviceFacts, Unit } from '../core/status/facts/facts.ts'
 import { atMostEvery } from './at-most-every.ts'
 import {
   directoryOfUnit,

@@ -19,7 +19,7 @@ import type {
   NameNodeIds,
 } from '@baton/zkfc'
 import { atMostEvery } from './at-most-every.ts'
-import type { LastActive } from '../core/status/facts.ts'
+import type { LastActive } from '../core/status/facts/facts.ts'
 
 /**
  * How long the last active NameNode is cached. The event files are large, and change little during

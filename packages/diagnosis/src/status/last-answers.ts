@@ -1,5 +1,5 @@
 import type { Clock } from '@baton/runtime'
-import type { Answer } from '../core/status/facts.ts'
+import type { Answer } from '../core/status/facts/facts.ts'
 
 /** How long a poll waits for a new answer before it uses the previous one. */
 const SHORT_MS = 300

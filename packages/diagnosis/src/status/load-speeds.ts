@@ -1,7 +1,7 @@
 import { fetchLoadSpeed, NOTABLE_LOAD_TXNS } from '@baton/hadoop'
-import { isBusy, reportOf, valueOf } from '../core/status/answers.ts'
-import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts.ts'
-import { countMissingEdits } from '../core/status/readiness.ts'
+import { isBusy, reportOf, valueOf } from '../core/status/facts/answers.ts'
+import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts/facts.ts'
+import { countMissingEdits } from '../core/status/evidence/readiness.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { atMostEvery } from './at-most-every.ts'
 

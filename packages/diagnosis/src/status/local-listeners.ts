@@ -1,7 +1,7 @@
 /** Reads the listening TCP sockets of this host from the kernel's tables. */
 import { DiskError, withFile, type Disk } from '@baton/runtime'
-import { ANY_IP } from '../core/status/evidence.ts'
-import type { Listener } from '../core/status/facts.ts'
+import { ANY_IP } from '../core/status/evidence/evidence.ts'
+import type { Listener } from '../core/status/facts/facts.ts'
 
 /** The kernel lists the listeners first, so the many connections of a NameNode need not be read. */
 const TABLE_BYTES_MAX = 256 * 1024

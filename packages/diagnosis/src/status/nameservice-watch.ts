@@ -55,10 +55,10 @@ import {
 } from './ask-name-node.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { askCoordination, openCoordination, type Coordination } from './coordination.ts'
-import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts.ts'
+import type { Caller, NameNodeFacts, NameserviceFacts } from '../core/status/facts/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
-import { findLogSubjects, type LogSubject } from '../core/status/log-subjects.ts'
-import { listSilentPorts, type LocalPort } from '../core/status/daemons.ts'
+import { findLogSubjects, type LogSubject } from '../core/status/findings/log-subjects.ts'
+import { listSilentPorts, type LocalPort } from '../core/status/evidence/daemons.ts'
 import type { Finding } from '../core/status/rules/index.ts'
 import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
 import { listOtherNameNodeHosts } from './other-nameservices.ts'
@@ -76,11 +76,11 @@ import { groupByHost } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
-import { runsJava } from '../core/status/commands.ts'
-import { isSuperuser } from '../core/status/denials.ts'
-import { listClaimants } from '../core/status/identity.ts'
-import { ADVICE_WITHOUT_HA } from '../core/status/conversion.ts'
-import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
+import { runsJava } from '../core/status/advice/commands.ts'
+import { isSuperuser } from '../core/status/evidence/denials.ts'
+import { listClaimants } from '../core/status/evidence/identity.ts'
+import { ADVICE_WITHOUT_HA } from '../core/status/rules/conversion.ts'
+import { buildStatus, type NameserviceStatus } from '../core/status/verdict/status.ts'
 import {
   causeOf,
   collectProofs,
@@ -91,7 +91,7 @@ import {
   reportOf,
   unlessStuck,
   valueOf,
-} from '../core/status/answers.ts'
+} from '../core/status/facts/answers.ts'
 
 export interface NameserviceWatchOptions {
   readonly runtime: Runtime

@@ -1,7 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
-import { commandForLog, commandTo } from '../core/status/commands.ts'
+import { commandForLog, commandTo } from '../core/status/advice/commands.ts'
 import { hostSetupReader } from './host-setup.ts'
 import { nameserviceOfUnit } from './other-nameservices.ts'
 

@@ -1,6 +1,6 @@
 /** Finds out which daemons share a host with a NameNode. */
-import { peerAddressOf } from '../core/status/server-lists.ts'
-import type { NameserviceFacts } from '../core/status/facts.ts'
+import { peerAddressOf } from '../core/status/evidence/server-lists.ts'
+import type { NameserviceFacts } from '../core/status/facts/facts.ts'
 import { locate, type Viewpoint } from './shared-hosts.ts'
 
 export async function withPlacement(

@@ -2,7 +2,7 @@
 import { isSuspicious, NameNodeSampler, STALL_SAMPLE_MS } from '@baton/hadoop'
 import type { ServiceReport, SamplerOptions } from '@baton/hadoop'
 import { sleep, type Clock } from '@baton/runtime'
-import type { NameNodeFacts } from '../core/status/facts.ts'
+import type { NameNodeFacts } from '../core/status/facts/facts.ts'
 
 /** The second sample comes early, because under load the first one nearly always finds a wait. */
 const SECOND_SAMPLE_MS = 300

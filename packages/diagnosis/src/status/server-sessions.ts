@@ -7,7 +7,7 @@ import { formatAddress, parseAddress, type Address, type Runtime } from '@baton/
 import { isWildcard } from '@baton/server/membership'
 import { zooKeeperAccess, type ZooKeeperAccess } from '@baton/zkfc'
 import type { MemberList } from '../core/spare/cluster.ts'
-import { isApacheLeader } from '../core/status/leader-list.ts'
+import { isApacheLeader } from '../core/status/evidence/leader-list.ts'
 import {
   configOf,
   findVoter,
@@ -15,11 +15,11 @@ import {
   isSameServer,
   listServerLists,
   votersIn,
-} from '../core/status/server-lists.ts'
-import { isServing, portOf } from '../core/status/answers.ts'
-import { isStandalone } from '../core/status/ensemble.ts'
-import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
-import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts.ts'
+} from '../core/status/evidence/server-lists.ts'
+import { isServing, portOf } from '../core/status/facts/answers.ts'
+import { isStandalone } from '../core/status/evidence/ensemble.ts'
+import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
+import type { Answer, CoordinationServerFacts, OwnConfig } from '../core/status/facts/facts.ts'
 import { silent, toAnswer } from './answer-of.ts'
 import { askRunningList } from './ask-coordination-server.ts'
 import { locate } from './shared-hosts.ts'

@@ -1,8 +1,8 @@
 import { hasLocalAddress } from '@baton/hadoop'
 import { findAddresses, type Runtime } from '@baton/runtime'
 import type { Places } from '../core/spare/cluster.ts'
-import { hostOf, portOf } from '../core/status/answers.ts'
-import type { HostFacts } from '../core/status/facts.ts'
+import { hostOf, portOf } from '../core/status/facts/answers.ts'
+import type { HostFacts } from '../core/status/facts/facts.ts'
 
 /**
  * Groups host names by host. It compares IP addresses, because the configuration often has several

@@ -1,6 +1,6 @@
 import { formatAddress, parseAddress } from '@baton/runtime'
 import { expect, test } from 'vitest'
-import { REFUSED } from '../core/status/facts.ts'
+import { REFUSED } from '../core/status/facts/facts.ts'
 import { SharedNames, withoutSharedNames } from './shared-names.ts'
 
 const [A, B, C] = ['10.0.0.1', '10.0.0.2', '10.0.0.3']

@@ -2,10 +2,10 @@
 import { findAddresses, formatAddress, isLoopback, parseAddress, wrapNetwork } from '@baton/runtime'
 import type { Address, Network, Runtime } from '@baton/runtime'
 import { isWildcard, readQuorumRule, type QuorumServer } from '@baton/server/membership'
-import { isServing, valueOf } from '../core/status/answers.ts'
-import { isStandalone } from '../core/status/ensemble.ts'
-import type { CoordinationServerFacts } from '../core/status/facts.ts'
-import { isSameServer } from '../core/status/server-lists.ts'
+import { isServing, valueOf } from '../core/status/facts/answers.ts'
+import { isStandalone } from '../core/status/evidence/ensemble.ts'
+import type { CoordinationServerFacts } from '../core/status/facts/facts.ts'
+import { isSameServer } from '../core/status/evidence/server-lists.ts'
 
 type Resolver = Pick<Runtime, 'clock' | 'network'>
 type Servers = readonly CoordinationServerFacts[]

@@ -24,8 +24,8 @@ import {
   type Pair,
 } from '../core/comparison/differences.ts'
 import { findOverdueEdits } from '../core/comparison/tailing.ts'
-import { isBusy, reportOf, valueOf, whyNot } from '../core/status/answers.ts'
-import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts.ts'
+import { isBusy, reportOf, valueOf, whyNot } from '../core/status/facts/answers.ts'
+import { ANSWER_WITHIN_MS, type NameNodeFacts } from '../core/status/facts/facts.ts'
 import type { NameNodeTools } from './ask-name-node.ts'
 import { atMostEvery } from './at-most-every.ts'
 

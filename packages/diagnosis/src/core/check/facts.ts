@@ -2,7 +2,7 @@
  * The inputs of `baton check`: the configuration files of several hosts, and the answers of the
  * running daemons.
  */
-import type { NameserviceStatus } from '../status/status.ts'
+import type { NameserviceStatus } from '../status/verdict/status.ts'
 import type { Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
 import type { Found } from './findings.ts'

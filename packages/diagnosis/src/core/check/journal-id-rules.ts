@@ -2,7 +2,7 @@
 import { effectiveKey } from '@baton/hadoop'
 import { majorityOf } from '@baton/journal'
 import { cmd } from '@baton/runtime'
-import type { NameserviceStatus } from '../status/status.ts'
+import type { NameserviceStatus } from '../status/verdict/status.ts'
 import { named } from '../subjects.ts'
 import type { Running } from './facts.ts'
 import type { Found, Rule } from './findings.ts'

@@ -36,7 +36,7 @@ import type { Setting } from '@baton/runtime/settings'
 import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { listNameservices, named } from '../subjects.ts'
 import { SITE_SETTINGS } from '../known-keys.ts'
-import { ADVICE_WITHOUT_HA } from '../status/conversion.ts'
+import { ADVICE_WITHOUT_HA } from '../status/rules/conversion.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import {

@@ -3,7 +3,7 @@ import { effectiveKey, type Configuration } from '@baton/hadoop'
 import type { Found as SharedFound, Named } from '../findings.ts'
 import { ruleOf, type Finding as StatusFinding } from '../status/rules/index.ts'
 import type { ShownInCheck } from '../status/rules/rule.ts'
-import type { NameserviceStatus } from '../status/status.ts'
+import type { NameserviceStatus } from '../status/verdict/status.ts'
 import type { Finding, Found, Severity } from './findings.ts'
 import { findFilesThatSet } from './name-nodes.ts'
 

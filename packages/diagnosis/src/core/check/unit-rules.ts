@@ -4,7 +4,7 @@
  * cluster has a standby again.
  */
 import { cmd, restartsAfterFailure } from '@baton/runtime'
-import { MOVE_ONE_OF_SEVERAL } from '../status/commands.ts'
+import { MOVE_ONE_OF_SEVERAL } from '../status/advice/commands.ts'
 import type { Rule } from './findings.ts'
 
 export interface Unit {

@@ -1,12 +1,12 @@
 /** The cases of `baton adopt` are in `setup/src/adopt/quorum.test.ts`. */
 import { expect, test } from 'vitest'
-import { hostOf } from '../status/answers.ts'
-import { REFUSED } from '../status/facts.ts'
+import { hostOf } from '../status/facts/answers.ts'
+import { REFUSED } from '../status/facts/facts.ts'
 import { judgeTestFence } from './fence-text.ts'
 import { viewJournalNodes } from '../spare-view/journal-members.ts'
 import { pairWithChannels } from '../spare-view/journal-seats.ts'
 import { viewNameNode } from '../spare-view/name-node-view.ts'
-import { viewServers } from '../status/server-members.ts'
+import { viewServers } from '../status/evidence/server-members.ts'
 import { findObstacles, judgeStop } from './verdicts.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 

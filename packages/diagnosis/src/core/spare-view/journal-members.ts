@@ -6,9 +6,9 @@
  */
 import type { ReportedChannel } from '@baton/hadoop'
 import { maxOf, type Software } from '@baton/runtime'
-import { valueOf, whyNot } from '../status/answers.ts'
-import type { Answer, JournalNodeFacts } from '../status/facts.ts'
-import { JOURNAL_FAULTS } from '../status/journal-faults.ts'
+import { valueOf, whyNot } from '../status/facts/answers.ts'
+import type { Answer, JournalNodeFacts } from '../status/facts/facts.ts'
+import { JOURNAL_FAULTS } from '../status/evidence/journal-faults.ts'
 import type { Member } from '../spare/cluster.ts'
 
 /** Hadoop's JournalNode caches these values for up to ten seconds. */

@@ -1,6 +1,6 @@
 /** Matches the JournalNodes of the site files with those to which the active NameNode writes. */
 import type { ReportedChannel } from '@baton/hadoop'
-import type { JournalNodeFacts } from '../status/facts.ts'
+import type { JournalNodeFacts } from '../status/facts/facts.ts'
 
 export interface NamedJournalNode {
   readonly address: string

@@ -1,8 +1,8 @@
 /** Reduces the status of a NameNode to what the loss of a host depends on. */
 import { describeStall } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
-import type { NameNodeFacts } from '../status/facts.ts'
-import type { ControllerStatus, NameNodeStatus } from '../status/status.ts'
+import type { NameNodeFacts } from '../status/facts/facts.ts'
+import type { ControllerStatus, NameNodeStatus } from '../status/verdict/status.ts'
 import type { NameNodeView } from '../spare/cluster.ts'
 import { viewObserver, type ObserverSite } from './observer-view.ts'
 

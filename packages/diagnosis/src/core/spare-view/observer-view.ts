@@ -2,7 +2,7 @@
 import type { CompleteCommands } from '@baton/hadoop'
 import type { Software } from '@baton/runtime'
 import type { ObserverView } from '../spare/cluster.ts'
-import { transitionCommand } from '../status/observer-commands.ts'
+import { transitionCommand } from '../status/advice/observer-commands.ts'
 
 /** What the caller's site files say. */
 export interface ObserverSite {

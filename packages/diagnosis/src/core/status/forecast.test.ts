@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { completeReport } from '../../../test/controller-report.ts'
 import { judgeRunning } from '../check/running-rules.ts'
 import { preflight } from '../switchover/preflight.ts'
-import { REFUSED } from './facts.ts'
-import { buildStatus } from './status.ts'
+import { REFUSED } from './facts/facts.ts'
+import { buildStatus } from './verdict/status.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const DENIED = { kind: 'withheld', cause: 'denied', why: 'access denied' }

@@ -5,9 +5,9 @@ import { applyRules } from '../check/findings.ts'
 import { JOURNAL_ID_RULES } from '../check/journal-id-rules.ts'
 import { repeatStatus } from '../check/status-findings.ts'
 import { listCauses } from '../findings.ts'
-import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
+import { CLOSED, NO_ANSWER, REFUSED } from './facts/facts.ts'
 import { JOURNAL_NODE_RULES } from './rules/journal-nodes.ts'
-import { buildStatus } from './status.ts'
+import { buildStatus } from './verdict/status.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
 
 /* A cluster with Hadoop's own daemons on the hosts h1 to h3, as seen from h2. */

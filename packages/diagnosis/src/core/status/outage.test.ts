@@ -2,11 +2,11 @@ import { judgeTakeover } from '@baton/zkfc'
 import { expect, test } from 'vitest'
 import { completeReport } from '../../../test/controller-report.ts'
 import { asPiped } from '../../../../runtime/test/as-piped.ts'
-import { withEvidence } from './evidence.ts'
+import { withEvidence } from './evidence/evidence.ts'
 import { findExitDuringScript } from '../../status/exit-during-script.ts'
 import { listCauses } from '../findings.ts'
-import { CLOSED, NO_ANSWER, REFUSED } from './facts.ts'
-import { buildStatus } from './status.ts'
+import { CLOSED, NO_ANSWER, REFUSED } from './facts/facts.ts'
+import { buildStatus } from './verdict/status.ts'
 
 /* The hosts h1 to h3 as seen from h2. nn1 has the lock, and nothing answers on its host. */
 

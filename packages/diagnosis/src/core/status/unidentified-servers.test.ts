@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { REFUSED } from './facts.ts'
-import { buildStatus } from './status.ts'
+import { REFUSED } from './facts/facts.ts'
+import { buildStatus } from './verdict/status.ts'
 
 const tell = value => ({ kind: 'answered', value })
 const electionOf = isFormatted => tell({ isFormatted, pauses: [] })

@@ -8,9 +8,9 @@
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import { isAbout } from '../subjects.ts'
 import type { TailingPeriods } from '../comparison/tailing.ts'
-import { estimateLoadMs } from '../status/edit-loading.ts'
+import { estimateLoadMs } from '../status/view/edit-loading.ts'
 import { ruleOf } from '../status/rules/index.ts'
-import type { NameNodeStatus, NameserviceStatus } from '../status/status.ts'
+import type { NameNodeStatus, NameserviceStatus } from '../status/verdict/status.ts'
 
 const SAVING_MS_MIN = 2_000
 /** A host that stalls for a shorter time is not taken to be gone. */

@@ -6,8 +6,8 @@ import {
   ASSUMED_TXNS_PER_SECOND,
   bareActivationMs,
   estimateLoadMs,
-} from '../status/edit-loading.ts'
-import type { NameNodeStatus } from '../status/status.ts'
+} from '../status/view/edit-loading.ts'
+import type { NameNodeStatus } from '../status/verdict/status.ts'
 
 const LAST_MAX = 10
 /** Activations of the same namespace differ by up to this time. */

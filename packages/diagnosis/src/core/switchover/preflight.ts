@@ -4,8 +4,8 @@ import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/in
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
-import { locate } from '../status/daemons.ts'
-import { transitionCommand } from '../status/observer-commands.ts'
+import { locate } from '../status/evidence/daemons.ts'
+import { transitionCommand } from '../status/advice/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
 import { about, isAbout } from '../subjects.ts'
 

@@ -2,7 +2,7 @@
 import { describeStall, type StallCause } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import { about } from '../subjects.ts'
-import { locate } from '../status/daemons.ts'
+import { locate } from '../status/evidence/daemons.ts'
 import type { Finding, NameNodeStatus } from '../../status/index.ts'
 import type { Check, Preflight } from './preflight.ts'
 

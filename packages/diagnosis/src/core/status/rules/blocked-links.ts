@@ -2,9 +2,9 @@
 import { cmd } from '@baton/runtime'
 import { NOUNS } from '../../spare-text/words.ts'
 import { about } from '../../subjects.ts'
-import { findBlockedLinks } from '../blocked-links.ts'
-import { firewallOf } from '../commands.ts'
-import { takeoverBy } from '../readiness.ts'
+import { findBlockedLinks } from '../evidence/blocked-links.ts'
+import { firewallOf } from '../advice/commands.ts'
+import { takeoverBy } from '../evidence/readiness.ts'
 import { defineRules } from './rule.ts'
 
 export const BLOCKED_LINK_RULES = defineRules([

@@ -13,7 +13,7 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../answers.ts'
+} from '../facts/answers.ts'
 import {
   assumesBatonUnit,
   commandToRestart,
@@ -21,17 +21,17 @@ import {
   MOVE_ONE_OF_SEVERAL,
   restartThere,
   scriptTo,
-} from '../commands.ts'
-import type { Answer, NameNodeFacts } from '../facts.ts'
-import { findLeaseFault, isLeaseFault } from '../lease-faults.ts'
-import { quoteProblem } from '../reasons.ts'
+} from '../advice/commands.ts'
+import type { Answer, NameNodeFacts } from '../facts/facts.ts'
+import { findLeaseFault, isLeaseFault } from '../evidence/lease-faults.ts'
+import { quoteProblem } from '../evidence/reasons.ts'
 import {
   adviseInsteadOfStart,
   adviseOnClosingServers,
   adviseStart,
   verbFor,
-} from '../silent-daemons.ts'
-import { findAddresses, type View } from '../view.ts'
+} from '../advice/silent-daemons.ts'
+import { findAddresses, type View } from '../view/view.ts'
 import { failuresIn, listUnknownTo } from './failed-activation.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 

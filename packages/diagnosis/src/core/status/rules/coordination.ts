@@ -12,13 +12,13 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../answers.ts'
-import { commandForLog, firewallOf, restartThere, runsJava } from '../commands.ts'
-import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pod-names.ts'
-import { adviseOnClosingServers } from '../silent-daemons.ts'
-import { lacksServerQuorum } from '../takeover-quorums.ts'
-import type { View } from '../view.ts'
+} from '../facts/answers.ts'
+import { commandForLog, firewallOf, restartThere, runsJava } from '../advice/commands.ts'
+import { NO_ANSWER, type CoordinationServerFacts, type NameNodeFacts } from '../facts/facts.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import { adviseOnClosingServers } from '../advice/silent-daemons.ts'
+import { lacksServerQuorum } from '../view/takeover-quorums.ts'
+import type { View } from '../view/view.ts'
 import { adviseRecovery, adviseStarts } from './members.ts'
 import { defineRules, showAsUnusable, showUnlessSilent, type Found } from './rule.ts'
 

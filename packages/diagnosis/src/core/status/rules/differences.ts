@@ -1,6 +1,6 @@
 import { isSerious } from '../../comparison/differences.ts'
 import { explainDifference } from '../../comparison/findings.ts'
-import { dfsadminOn } from '../commands.ts'
+import { dfsadminOn } from '../advice/commands.ts'
 import { defineRule } from './rule.ts'
 
 /** This is only a warning, because an automatic failover to such a standby still takes place. */

@@ -2,11 +2,17 @@
 import { cmd, durationText, markQuoted } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
-import { joinIds, reportOf, valueOf } from '../answers.ts'
-import { adviseStatusOn, commandForLog, commandOn, firewallOf, runsJava } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pod-names.ts'
-import type { View } from '../view.ts'
+import { joinIds, reportOf, valueOf } from '../facts/answers.ts'
+import {
+  adviseStatusOn,
+  commandForLog,
+  commandOn,
+  firewallOf,
+  runsJava,
+} from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import type { View } from '../view/view.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'
 
 export interface Failing {

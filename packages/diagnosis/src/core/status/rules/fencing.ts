@@ -9,14 +9,14 @@ import {
   describeSpareMethod,
   valueOf,
   type ReportedProof,
-} from '../answers.ts'
-import { commandToRestart, runsJava } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { CREATE_KEY_FOR_HADOOP } from '../hadoop-ssh-keys.ts'
-import { findLeaseFault } from '../lease-faults.ts'
-import { FENCES_NOTHING } from '../fencing-words.ts'
-import { haveSameReason, type Reasoned } from '../reasons.ts'
-import type { View } from '../view.ts'
+} from '../facts/answers.ts'
+import { commandToRestart, runsJava } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { CREATE_KEY_FOR_HADOOP } from '../facts/hadoop-ssh-keys.ts'
+import { findLeaseFault } from '../evidence/lease-faults.ts'
+import { FENCES_NOTHING } from '../advice/fencing-words.ts'
+import { haveSameReason, type Reasoned } from '../evidence/reasons.ts'
+import type { View } from '../view/view.ts'
 import { defineRules, type Found } from './rule.ts'
 
 const key = 'dfs.ha.fencing.methods'

@@ -1,18 +1,18 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
 import { cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
-import { hostOf, reportOf, valueOf } from '../answers.ts'
-import { adviseStatusOn } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { describeNamespace, findCopiedId, findForeignNameNodes } from '../identity.ts'
+import { hostOf, reportOf, valueOf } from '../facts/answers.ts'
+import { adviseStatusOn } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { describeNamespace, findCopiedId, findForeignNameNodes } from '../evidence/identity.ts'
 import {
   findLoopbackNames,
   listHiddenDaemons,
   NAME_NODE_ID_KEY,
   type ForeignNameNode,
-} from '../identity.ts'
-import { faultsOf, lacksMajority } from '../journal-faults.ts'
-import type { View } from '../view.ts'
+} from '../evidence/identity.ts'
+import { faultsOf, lacksMajority } from '../evidence/journal-faults.ts'
+import type { View } from '../view/view.ts'
 import { defineRules, type Found } from './rule.ts'
 
 const LOST_JOURNALS = '"Lost journals" in deploy/runbook.md'

@@ -1,10 +1,10 @@
 /** Advice for a controller that runs, but does not make its standby active, or would not. */
 import { ageText } from '@baton/runtime'
-import { hasDiskFault, listProblems, reportOf } from '../answers.ts'
-import { commandForLog, commandOn } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { isChangingServer } from '../readiness.ts'
-import type { View } from '../view.ts'
+import { hasDiskFault, listProblems, reportOf } from '../facts/answers.ts'
+import { commandForLog, commandOn } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { isChangingServer } from '../evidence/readiness.ts'
+import type { View } from '../view/view.ts'
 
 export function adviseOnElection(view: View, node: NameNodeFacts): string {
   const { id, host, controller } = node

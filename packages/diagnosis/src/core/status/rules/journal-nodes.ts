@@ -9,13 +9,13 @@ import {
   mayServeOthers,
   valueOf,
   whyNot,
-} from '../answers.ts'
-import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../commands.ts'
-import { adviseOnBlankJournal } from '../conversion.ts'
-import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts.ts'
-import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../journal-faults.ts'
-import { refusesEdits, refusesNewWriter } from '../journal-faults.ts'
-import { isJournalUnsure, type View } from '../view.ts'
+} from '../facts/answers.ts'
+import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../advice/commands.ts'
+import { adviseOnBlankJournal } from './conversion.ts'
+import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts/facts.ts'
+import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../evidence/journal-faults.ts'
+import { refusesEdits, refusesNewWriter } from '../evidence/journal-faults.ts'
+import { isJournalUnsure, type View } from '../view/view.ts'
 import { adviseNewJournal, adviseRecovery, adviseStarts, COPY_JOURNAL } from './members.ts'
 import {
   defineRules,

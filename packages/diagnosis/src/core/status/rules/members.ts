@@ -1,12 +1,12 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
 import { cmd } from '@baton/runtime'
-import { causeOf, hostOf, whyNot } from '../answers.ts'
-import { commandOn, commandTo, commandToRestart, runsJava } from '../commands.ts'
-import type { Member } from '../evidence.ts'
-import type { Daemon } from '../facts.ts'
-import { lacksMajority, refusesNewWriter } from '../journal-faults.ts'
-import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../silent-daemons.ts'
-import type { View } from '../view.ts'
+import { causeOf, hostOf, whyNot } from '../facts/answers.ts'
+import { commandOn, commandTo, commandToRestart, runsJava } from '../advice/commands.ts'
+import type { Member } from '../evidence/evidence.ts'
+import type { Daemon } from '../facts/facts.ts'
+import { lacksMajority, refusesNewWriter } from '../evidence/journal-faults.ts'
+import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../advice/silent-daemons.ts'
+import type { View } from '../view/view.ts'
 
 /** Hadoop's JournalNode cannot fill an empty journal. A copy that lags could outvote an acknowledged edit. */
 export const COPY_JOURNAL = `run ${cmd`hdfs dfsadmin -rollEdits`}, and copy the directory of the journal, with its owner, from a JournalNode that ${cmd`baton status`} shows with the newest txid`

@@ -1,6 +1,6 @@
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { findOwnAction } from '../actions.ts'
+import { findOwnAction } from '../evidence/actions.ts'
 import {
   causeOf,
   describeAbsence,
@@ -11,12 +11,12 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../answers.ts'
-import { startCommandFor } from '../commands.ts'
-import { isDenied } from '../denials.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { podOf } from '../pod-names.ts'
-import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
+} from '../facts/answers.ts'
+import { startCommandFor } from '../advice/commands.ts'
+import { isDenied } from '../evidence/denials.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { podOf } from '../evidence/pod-names.ts'
+import { findAddresses, adviseOnRefusal, type View } from '../view/view.ts'
 import { isExplained } from './outage.ts'
 import { defineRules, errorIfNoCandidate, type Found } from './rule.ts'
 import { adviseOnSilence, answersItsController } from './silent-name-node.ts'

@@ -2,7 +2,7 @@
 import { ageText, cmd, maxOf } from '@baton/runtime'
 import { describeStep, isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
 import { about, isAbout, aboutFencing } from '../../subjects.ts'
-import { findOwnAction } from '../actions.ts'
+import { findOwnAction } from '../evidence/actions.ts'
 import {
   isDown,
   isRefused,
@@ -14,17 +14,21 @@ import {
   reportOf,
   valueOf,
   whyNot,
-} from '../answers.ts'
-import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../commands.ts'
-import { adviseFirstStart } from '../conversion.ts'
-import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts.ts'
-import { findProcess } from '../local-causes.ts'
-import { adviseOnOutlivedLock, describeOutlivedLock, findOutlivedLock } from '../lock-holder.ts'
-import type { OutlivedLock } from '../lock-holder.ts'
-import { runsInPods } from '../pod-names.ts'
-import { isChangingServer, takeoverBy } from '../readiness.ts'
-import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
-import { listAnswers, type View } from '../view.ts'
+} from '../facts/answers.ts'
+import { adviseStatusOn, commandForLog, commandOn, commandTo } from '../advice/commands.ts'
+import { adviseFirstStart } from './conversion.ts'
+import { REFUSED, TOO_BUSY, type NameNodeFacts } from '../facts/facts.ts'
+import { findProcess } from '../advice/local-causes.ts'
+import {
+  adviseOnOutlivedLock,
+  describeOutlivedLock,
+  findOutlivedLock,
+} from '../advice/lock-holder.ts'
+import type { OutlivedLock } from '../advice/lock-holder.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import { isChangingServer, takeoverBy } from '../evidence/readiness.ts'
+import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
+import { listAnswers, type View } from '../view/view.ts'
 import {
   adviseOnFailure,
   adviseOnHadoopFence,

@@ -4,21 +4,21 @@ import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { isBusy, reportOf, valueOf } from '../answers.ts'
-import { firewallOf, commandToBootstrap, commandToRestart } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { findLeaseFault } from '../lease-faults.ts'
-import { podOf } from '../pod-names.ts'
+import { isBusy, reportOf, valueOf } from '../facts/answers.ts'
+import { firewallOf, commandToBootstrap, commandToRestart } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { findLeaseFault } from '../evidence/lease-faults.ts'
+import { podOf } from '../evidence/pod-names.ts'
 import {
   describeLostDataNodes,
   findOverdue,
   findRiskOfTakeover,
   takeoverBy,
   type DueHandover,
-} from '../readiness.ts'
-import { adviseTailing } from '../tailing-advice.ts'
-import { estimateCatchUp, secondsText, type CatchUp } from '../takeover-time.ts'
-import type { View } from '../view.ts'
+} from '../evidence/readiness.ts'
+import { adviseTailing } from '../advice/tailing-advice.ts'
+import { estimateCatchUp, secondsText, type CatchUp } from '../view/takeover-time.ts'
+import type { View } from '../view/view.ts'
 import { usesOtherEnsemble } from './coordination.ts'
 import {
   adviseConnection,

@@ -1,7 +1,7 @@
 import { cmd } from '@baton/runtime'
 import { causeOfPause, type Pause } from '@baton/zkfc'
-import { adviseStart } from '../silent-daemons.ts'
-import type { View } from '../view.ts'
+import { adviseStart } from '../advice/silent-daemons.ts'
+import type { View } from '../view/view.ts'
 import type { Found } from './rule.ts'
 
 /** Returns how to end the pause that keeps the protection of safe mode, if `pauses` has one. */

@@ -4,11 +4,11 @@
  */
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
-import { hostOf, valueOf } from '../answers.ts'
-import { dfsadminOn, firewallOf } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { runsInPods } from '../pod-names.ts'
-import type { View } from '../view.ts'
+import { hostOf, valueOf } from '../facts/answers.ts'
+import { dfsadminOn, firewallOf } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import type { View } from '../view/view.ts'
 import type { Found } from './rule.ts'
 
 export type Advice = Pick<Found, 'remedy' | 'never' | 'reason'>

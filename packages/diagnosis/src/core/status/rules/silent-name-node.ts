@@ -12,16 +12,16 @@ import {
   portOf,
   ownReportOf,
   reportOf,
-} from '../answers.ts'
-import { adviseKill, adviseStatusOn, commandForLog } from '../commands.ts'
-import { firewallOf, startCommandFor } from '../commands.ts'
-import { adviseBootstrap } from '../conversion.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { adviseOnProcess, adviseResume, findProcess } from '../local-causes.ts'
-import { podOf } from '../pod-names.ts'
-import { describePod } from '../pods.ts'
-import { adviseBeforeStart, adviseInsteadOfStart } from '../silent-daemons.ts'
-import type { View } from '../view.ts'
+} from '../facts/answers.ts'
+import { adviseKill, adviseStatusOn, commandForLog } from '../advice/commands.ts'
+import { firewallOf, startCommandFor } from '../advice/commands.ts'
+import { adviseBootstrap } from './conversion.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { adviseOnProcess, adviseResume, findProcess } from '../advice/local-causes.ts'
+import { podOf } from '../evidence/pod-names.ts'
+import { describePod } from '../advice/pods.ts'
+import { adviseBeforeStart, adviseInsteadOfStart } from '../advice/silent-daemons.ts'
+import type { View } from '../view/view.ts'
 
 /** True if the NameNode does not answer this host, although it answers its own controller. */
 export function answersItsController(node: NameNodeFacts): boolean {

@@ -1,9 +1,9 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { reportOf } from '../answers.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import type { View } from '../view.ts'
+import { reportOf } from '../facts/answers.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import type { View } from '../view/view.ts'
 import { defineRules } from './rule.ts'
 
 export const ADVICE_TO_DUMP = `run ${cmd`baton status --thread-dump`}, which names the place where the calls wait, and halts the NameNode for a moment`

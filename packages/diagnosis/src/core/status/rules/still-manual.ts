@@ -5,11 +5,11 @@
  */
 import { cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../answers.ts'
-import { commandOn } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
-import { takeoverBy } from '../readiness.ts'
-import type { View } from '../view.ts'
+import { valueOf } from '../facts/answers.ts'
+import { commandOn } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { takeoverBy } from '../evidence/readiness.ts'
+import type { View } from '../view/view.ts'
 import { defineRule, delayMove, type Found } from './rule.ts'
 
 const IS_OFF = 'automatic failover is on in the files of this host, but off in the running NameNode'

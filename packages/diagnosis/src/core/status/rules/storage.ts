@@ -2,9 +2,9 @@
 import { cmd, durationText } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
-import { valueOf } from '../answers.ts'
-import { dfsadminOn } from '../commands.ts'
-import type { NameNodeFacts } from '../facts.ts'
+import { valueOf } from '../facts/answers.ts'
+import { dfsadminOn } from '../advice/commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
 import { defineRules } from './rule.ts'
 
 /**

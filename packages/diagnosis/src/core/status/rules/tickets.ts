@@ -1,6 +1,6 @@
 import { about } from '../../subjects.ts'
-import { hostOf, listProblems, valueOf } from '../answers.ts'
-import { quoteProblem } from '../reasons.ts'
+import { hostOf, listProblems, valueOf } from '../facts/answers.ts'
+import { quoteProblem } from '../evidence/reasons.ts'
 import { defineRule, type Found } from './rule.ts'
 
 export const TICKET_RULE = defineRule({

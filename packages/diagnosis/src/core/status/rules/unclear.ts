@@ -3,14 +3,20 @@ import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { needsHost } from '@baton/zkfc'
 import { cmd } from '@baton/runtime'
 import { aboutFencing, about } from '../../subjects.ts'
-import { listDaemons } from '../daemons.ts'
-import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../answers.ts'
-import { adviseStatusOn, firewallOf } from '../commands.ts'
-import { describeDenials, isDenied, isSuperuser, isVerdictDenied, listDenials } from '../denials.ts'
-import { findBlockedUploader } from '../evidence.ts'
-import type { Answer, NameNodeFacts } from '../facts.ts'
-import type { Reasoned } from '../reasons.ts'
-import type { View } from '../view.ts'
+import { listDaemons } from '../evidence/daemons.ts'
+import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../facts/answers.ts'
+import { adviseStatusOn, firewallOf } from '../advice/commands.ts'
+import {
+  describeDenials,
+  isDenied,
+  isSuperuser,
+  isVerdictDenied,
+  listDenials,
+} from '../evidence/denials.ts'
+import { findBlockedUploader } from '../evidence/evidence.ts'
+import type { Answer, NameNodeFacts } from '../facts/facts.ts'
+import type { Reasoned } from '../evidence/reasons.ts'
+import type { View } from '../view/view.ts'
 import { defineRules } from './rule.ts'
 
 export const UNCLEAR_RULES = defineRules([

@@ -1,0 +1,231 @@
+/**
+ * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
+ * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
+ */
+import { cmd, shellWord } from '@baton/runtime'
+import { hostOf } from '../facts/answers.ts'
+import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../facts/facts.ts'
+import { podOf } from '../evidence/pod-names.ts'
+import { describePod, killInPod, logOfPod, restartPod, runInPod } from './pods.ts'
+
+export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &
+  Partial<
+    Pick<NameserviceFacts, 'nameservice' | 'sharedHosts' | 'journalNodes' | 'coordinationServers'>
+  > & {
+    /** True if earlier advice has the reader check that the daemons are down. */
+    readonly isHostChecked?: boolean
+    readonly nameNodes?: readonly Pick<NameNodeFacts, 'address' | 'software' | 'controller'>[]
+  }
+type NameNode = Pick<NameNodeFacts, 'host' | 'startCommand'>
+type Verb = 'start' | 'restart'
+
+const BATON_UNITS: Readonly<Record<Daemon, string | undefined>> = {
+  server: 'baton-server',
+  journalnode: 'baton-journalnode',
+  zkfc: 'baton-zkfc',
+  namenode: undefined,
+}
+
+/** Lists the daemons of one kind that have said which software they are. */
+function listIdentified(view: Setup, daemon: Daemon) {
+  const { nameNodes = [], journalNodes = [], coordinationServers = [] } = view
+  return {
+    namenode: nameNodes,
+    zkfc: nameNodes.flatMap(({ controller }) => controller ?? []),
+    journalnode: journalNodes,
+    server: coordinationServers,
+  }[daemon].filter(({ software }) => software?.implementation)
+}
+
+/**
+ * True if the daemon on `host` is Hadoop's or ZooKeeper's own. A silent daemon does not say so. It
+ * is then taken for the same software as its peers, unless this host runs it from Baton's unit.
+ */
+export function runsJava(view: Setup, daemon: Daemon, host?: string): boolean {
+  const known = listIdentified(view, daemon)
+  const own = known.filter(({ address }) => hostOf(address) === host)
+  const unit = view.setup?.units[daemon]
+  const isBatonUnit = unit !== undefined && unit.name === BATON_UNITS[daemon] && !unit.isUnused
+  if (own.length === 0 && isBatonUnit && unit.host === host) return false
+  const witnesses = own.length > 0 ? own : known
+  return witnesses.length > 0 && witnesses.every(one => one.software?.implementation === 'java')
+}
+
+/** True if `host` also has such a daemon of another nameservice. Without a host, any may have one. */
+export function hasRival(view: Setup, daemon: Daemon, host: string | undefined): boolean {
+  if (daemon !== 'namenode' && daemon !== 'zkfc') return false
+  const { setup, hosts = [], sharedHosts = [] } = view
+  const isHere = (name: string) => hosts.some(one => one.isLocal && one.names.includes(name))
+  if (setup?.hasSeveralNameNodes && (host === undefined || isHere(host))) return true
+  return host === undefined ? sharedHosts.length > 0 : sharedHosts.includes(host)
+}
+
+/** `baton adopt` refuses such a host, and a unit may belong to the other NameNode. */
+export const MOVE_ONE_OF_SEVERAL =
+  'while it is a standby, restart it in a unit of its own. See "Several NameNodes on one host" in deploy/federation.md'
+
+/** On a host with several NameNodes, `hdfs namenode` fails or takes another one unless it is told. */
+export function commandToBootstrap(view: Setup, host: string, options = ''): string {
+  const selection = hasRival(view, 'namenode', host)
+    ? ` -D dfs.nameservice.id=${shellWord(view.nameservice ?? 'NAMESERVICE')}`
+    : ''
+  return cmd`hdfs namenode${selection} -bootstrapStandby${options}`
+}
+
+/**
+ * The other hosts of the cluster are assumed to run a daemon in the same way as this host. That does
+ * not hold if either host has several NameNodes, where the same name may be another daemon's.
+ */
+function findUnit(view: Setup, daemon: Daemon, host: string | undefined): Unit | undefined {
+  const unit = view.setup?.units[daemon]
+  if (host !== undefined && unit?.host === host) return unit
+  const isSpecial = view.setup?.hasSeveralNameNodes && hasRival(view, daemon, undefined)
+  return isSpecial || hasRival(view, daemon, host) ? undefined : unit
+}
+
+/** Names a daemon that no known command tells from that of another nameservice. */
+function nameAmongRivals(
+  view: Setup,
+  daemon: Daemon,
+  host: string | undefined,
+): string | undefined {
+  if (!hasRival(view, daemon, host) || findUnit(view, daemon, host)) return undefined
+  return `the ${daemon === 'zkfc' ? 'controller' : 'NameNode'} of ${view.nameservice}`
+}
+
+function unitOf(view: Setup, daemon: Daemon, host: string | undefined): string | undefined {
+  if (view.setup?.isWithoutSystemd === true) return undefined
+  const name = findUnit(view, daemon, host)?.name ?? BATON_UNITS[daemon]
+  return name === BATON_UNITS[daemon] && runsJava(view, daemon, host) ? undefined : name
+}
+
+function isSoftwareUnknown(view: Setup, daemon: Daemon): boolean {
+  return view.setup !== undefined && listIdentified(view, daemon).length === 0
+}
+
+/** True if `commandTo` names Baton's unit, and no alternative to it. */
+export function assumesBatonUnit(view: Setup, daemon: Daemon, host: string): boolean {
+  if (nameAmongRivals(view, daemon, host)) return false
+  const unit = findUnit(view, daemon, host)
+  const isInDoubt = unit === undefined ? isSoftwareUnknown(view, daemon) : unit.isUnused
+  return !isInDoubt && unitOf(view, daemon, host) === BATON_UNITS[daemon]
+}
+
+/** Returns the command of Hadoop's or ZooKeeper's own script. Hadoop 2 has no `hdfs --daemon`. */
+export function scriptTo(view: Setup, verb: Verb | 'stop', daemon: Daemon): string {
+  if (daemon === 'server') return cmd`zkServer.sh ${verb}`
+  if (verb === 'restart')
+    return `${scriptTo(view, 'stop', daemon)}, then ${scriptTo(view, 'start', daemon)}`
+  const isHadoop2 = view.nameNodes?.some(
+    ({ software }) => software?.implementation === 'java' && software.version?.startsWith('2.'),
+  )
+  return cmd`${isHadoop2 ? 'hadoop-daemon.sh' : 'hdfs --daemon'} ${verb} ${daemon}`
+}
+
+/** Returns the command for an ordinary host. For a pod, `adviseInsteadOfStart` comes first. */
+export function commandTo(view: Setup, verb: Verb, daemon: Daemon, host?: string): string {
+  const words = nameAmongRivals(view, daemon, host)
+  if (words !== undefined) return `${verb} ${words}, and not that of another nameservice`
+  const name = unitOf(view, daemon, host)
+  const script = scriptTo(view, verb, daemon)
+  const isUnknown = isSoftwareUnknown(view, daemon)
+  const either = (ofBaton: string): string => `${script} (or for Baton's daemon: ${ofBaton})`
+  if (name === undefined) {
+    if (daemon === 'namenode' || runsJava(view, daemon, host)) return script
+    if (daemon !== 'server' && !isUnknown)
+      return `${script} (without Baton's shell profile: ${cmd`baton ${daemon}`})`
+    const byHand = `${verb === 'start' ? '' : 'stop its process, then '}${cmd`baton ${daemon}${daemon === 'server' ? ' ZOO_CFG' : ''}`}`
+    return isUnknown ? either(byHand) : byHand
+  }
+  const unit = findUnit(view, daemon, host)
+  // `systemctl start` does nothing for a unit that stays active after its process has exited.
+  const command = cmd`systemctl ${unit?.staysActive ? 'restart' : verb} ${name}`
+  if (unit === undefined && isUnknown) return either(command)
+  if (!unit?.isUnused) return command
+  // An unused unit suggests the Java daemon only on a host that should run this daemon.
+  return unit.host === undefined
+    ? `${command} (or for the Java daemon: ${script})`
+    : either(command)
+}
+
+/** Returns the command that starts or restarts a daemon, and says where to run it. */
+export function commandOn(view: Setup, verb: Verb, daemon: Daemon, host: string): string {
+  const pod = podOf(view, host)
+  if (pod === undefined) return `on ${host}: ${commandTo(view, verb, daemon, host)}`
+  return verb === 'restart' ? restartPod(pod, daemon) : describePod(pod)
+}
+
+/** Returns the command that restarts a daemon, for advice that has already named `host`. */
+export function commandToRestart(view: Setup, daemon: Daemon, host: string): string {
+  const pod = podOf(view, host)
+  return pod === undefined ? commandTo(view, 'restart', daemon, host) : restartPod(pod, daemon)
+}
+
+/** Like `commandToRestart`, for several hosts. The result can end a sentence. */
+export function restartThere(view: Setup, daemon: Daemon, hosts: readonly string[]): string {
+  const restart = (host: string): string =>
+    `${commandToRestart(view, daemon, host)}${podOf(view, host) ? '' : ' there'}`
+  return [...new Set(hosts.map(restart))].join('; ')
+}
+
+export function startCommandFor(view: Setup, { startCommand, host }: NameNode): string {
+  return startCommand ?? commandTo(view, 'start', 'namenode', host)
+}
+
+/** Says how to kill a NameNode and get it back, for advice that has already named its host. */
+export function adviseKill(view: Setup, node: NameNode, pid?: number): string {
+  const pod = podOf(view, node.host)
+  if (pod !== undefined) return `kill it with ${killInPod(pod, pid)}, and Kubernetes restarts it`
+  const kill = pid === undefined ? `kill its process (${cmd`kill -9`})` : cmd`kill -9 ${pid}`
+  return `${kill}, then ${startCommandFor(view, node)}`
+}
+
+/** Returns the commands that end NameNodes in pods, in parentheses. A host needs no command. */
+export function stopCommands(view: Setup, nodes: readonly NameNode[]): string {
+  const commands = nodes.flatMap(({ host }) => podOf(view, host) ?? []).map(pod => killInPod(pod))
+  return commands.length === 0 ? '' : ` (${commands.join('; ')})`
+}
+
+/** Says how to see the cluster from the place of a NameNode. Undefined if that is this host. */
+export function adviseStatusOn(view: Setup, host: string): string | undefined {
+  if (view.hosts?.some(({ names, isLocal }) => isLocal && names.includes(host))) return undefined
+  const pod = podOf(view, host)
+  return `run ${pod === undefined ? `${cmd`baton status`} on ${host}` : runInPod(pod, 'baton status')}`
+}
+
+/** Without `-fs`, such a command goes to all NameNodes in turn, and stops at the first that is down. */
+export function dfsadminOn({ address }: Pick<NameNodeFacts, 'address'>, options: string): string {
+  return cmd`hdfs dfsadmin -fs hdfs://${address} ${options}`
+}
+
+/** Names what may block a connection to `host`. */
+export function firewallOf(view: Setup, host: string): string {
+  return podOf(view, host) === undefined ? 'the firewall' : 'the NetworkPolicies'
+}
+
+/** Returns the commands that show the logs of a daemon on `hosts`, and says where to run them. */
+export function commandForLog(view: Setup, daemon: Daemon, hosts: readonly string[]): string {
+  const plain = [...new Set(hosts)].filter(host => podOf(view, host) === undefined)
+  const read = (host: string): string => {
+    const words = nameAmongRivals(view, daemon, host)
+    if (words !== undefined) return `read the end of the log of ${words}`
+    const unit = unitOf(view, daemon, host)
+    // The Java daemons write to files of their own, also when they run in a unit.
+    if (runsJava(view, daemon, host)) return `read the end of ${nameJavaLog(daemon)}`
+    return unit === undefined ? 'read the end of the log' : logCommand(unit)
+  }
+  return [
+    ...[...new Set(plain.map(read))].map(
+      text => `${text} on ${plain.filter(host => read(host) === text).join(', ')}`,
+    ),
+    ...hosts.flatMap(host => podOf(view, host) ?? []).map(pod => logOfPod(pod, daemon)),
+  ].join('; ')
+}
+
+function nameJavaLog(daemon: Daemon): string {
+  return daemon === 'server' ? "ZooKeeper's log" : `hadoop-*-${daemon}-*.log in Hadoop's log folder`
+}
+
+export function logCommand(unit: string): string {
+  return cmd`journalctl -u ${unit} -n 50`
+}

@@ -1,0 +1,31 @@
+/** The advice for a standby that lags, which depends on the NameNodes' release of Hadoop. */
+import { FREQUENT_ROLLS, IN_PROGRESS_TAILING, isInProgressTailingSafe } from '@baton/hadoop'
+import { cmd } from '@baton/runtime'
+import { valueOf } from '../facts/answers.ts'
+import { startCommandFor } from './commands.ts'
+import type { NameNodeFacts } from '../facts/facts.ts'
+import { runsInPods } from '../evidence/pod-names.ts'
+import type { View } from '../view/view.ts'
+
+const RESTART_JOURNAL_NODES = `restart the JournalNodes one at a time. After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down`
+
+export function adviseTailing(view: View, node: NameNodeFacts): string {
+  const versions = view.nameNodes.flatMap(({ software }) => software?.version ?? [])
+  // An Observer needs in-progress tailing. It may be down now, so the site's choice counts too.
+  const isChosen =
+    view.tailsInProgress || view.nameNodes.some(node => valueOf(node.status)?.state === 'observer')
+  const isInProgress = isChosen || (versions.length > 0 && versions.every(isInProgressTailingSafe))
+  const keys = isInProgress
+    ? `set ${keysText(IN_PROGRESS_TAILING)} for the NameNodes and JournalNodes`
+    : `if this cluster writes all the time, set ${keysText(FREQUENT_ROLLS)} for the NameNodes`
+  const change = `read the risks under "A busy cluster" in deploy/operation.md, and ${keys}`
+  if (runsInPods(view))
+    return `${change}, and run ${cmd`kubectl apply -k`}, which restarts the pods`
+  const first = isInProgress ? `${change}, and ${RESTART_JOURNAL_NODES}` : change
+  return `${first}. Then on ${node.host}: stop the NameNode process of ${node.id}, and run ${startCommandFor(view, node)}`
+}
+
+function keysText(keys: ReadonlyMap<string, string>): string {
+  const changes = [...keys].map(([key, value]) => `${key} to ${value}`)
+  return new Intl.ListFormat('en-GB').format(changes)
+}

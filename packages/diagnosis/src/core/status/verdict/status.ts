@@ -1,0 +1,363 @@
+/** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
+import type { ServiceState, Stall } from '@baton/hadoop'
+import { durationText, maxOf, UNKNOWN_SOFTWARE, type Software } from '@baton/runtime'
+import { fencesNothing } from '@baton/zkfc'
+import type {
+  AutomaticAction,
+  ControllerReport,
+  FencingProof,
+  Obstacle,
+  SafeModeRisk,
+  TakeoverVerdict,
+} from '@baton/zkfc'
+import type { Difference } from '../../comparison/differences.ts'
+import { listFencingRuns, listRecentActions, type ReportedRun } from '../evidence/actions.ts'
+import type {
+  Answer,
+  JournalFault,
+  LastActive,
+  NamedNode,
+  NameNodeFacts,
+  NameserviceFacts,
+} from '../facts/facts.ts'
+import {
+  causeOf,
+  pickBestProof,
+  collectProofs,
+  isBusy,
+  isLate,
+  isRefused,
+  isServing,
+  valueOf,
+  whyNot,
+} from '../facts/answers.ts'
+import { withAdverseFacts } from '../findings/adverse-facts.ts'
+import { markConsequences } from '../findings/consequences.ts'
+import { isDenied, listDenials } from '../evidence/denials.ts'
+import { collectFindings } from '../findings/findings.ts'
+import { predictHostLoss, predictWithQuorums, type HostLoss } from '../view/host-loss.ts'
+import { explainHosts } from '../findings/hosts.ts'
+import {
+  countMissingEdits,
+  findRiskOfTakeover,
+  takeoverBy,
+  whyNotReady,
+} from '../evidence/readiness.ts'
+import { withoutForeignIds } from '../rules/foreign-election.ts'
+import type { Finding } from '../rules/index.ts'
+import { putFaultsFirst } from '../findings/standing-advice.ts'
+import { describeStrayLock } from '../rules/one-election.ts'
+import { lacksServerQuorum } from '../view/takeover-quorums.ts'
+import { decideVerdict, type Verdict } from './verdict.ts'
+import { buildView, type View } from '../view/view.ts'
+
+export interface NameserviceStatus {
+  readonly nameservice: string
+  /** The time at which the components were queried, in ms since 1970. */
+  readonly atMs: number
+  readonly verdict: Verdict
+  /** Sorted by severity, the most severe first. A screen shows only `listCauses` of them. */
+  readonly findings: readonly Finding[]
+  /** What happens if the active NameNode's host is lost. Null if no failover is possible now. */
+  readonly hostLoss: HostLoss | null
+  /** The last active NameNode during an outage. Null if there is no outage, or it is unknown. */
+  readonly lastActive: LastActiveStatus | null
+  /** The freezes, kills and takeovers by the lease in the last 24 hours, the oldest first. */
+  readonly actions: readonly AutomaticAction[]
+  /** The NameNodes that the lock and the breadcrumb name. */
+  readonly namedNodes: readonly NamedNode[]
+  readonly nameNodes: readonly NameNodeStatus[]
+  readonly coordinationServers: readonly CoordinationServerStatus[]
+  /** The number of voters that the ensemble reports. `coordinationServers` may lack some of them. */
+  readonly voterCount?: number | undefined
+  /** Present if the servers that are seen to serve are no quorum by their own rule. */
+  readonly lacksServerQuorum?: true
+  readonly journalNodes: readonly JournalNodeStatus[]
+  /** What the caller may not check, such as "the JournalNodes". Absent if nothing was denied. */
+  readonly denied?: readonly string[]
+}
+
+export interface LastActiveStatus extends LastActive {
+  /** The length of the outage as a text, such as `at most 4.2 s so far`. */
+  readonly outage: string
+}
+
+/** The status of one NameNode. Null in a field means unknown. `silence` says why a query failed. */
+interface Silence {
+  /** Why the daemon has not reported its state. */
+  readonly silence?: string
+  /** Set if the daemon runs, but refuses the query. */
+  readonly isRefusing?: true
+  /** Set if the caller's rights are the only reason for that. */
+  readonly isDenied?: true
+}
+
+export interface NameNodeStatus extends Silence {
+  readonly id: string
+  readonly address: string
+  /** The NameNode's web page, as `scheme://host:port`. */
+  readonly webUrl: string | null
+  readonly software: Software
+  readonly state: ServiceState | null
+  /** Present if calls have to wait at its RPC port. `state` may then come from another port. */
+  readonly isBusy?: true
+  /** Present if its RPC port refuses connections. */
+  readonly refusesConnections?: true
+  /** Present if it is active, but does not serve its clients. */
+  readonly stall?: Stall
+  /** Present if it runs as a single NameNode, and therefore has no `state`. */
+  readonly isWithoutHa?: true
+  /** False if the NameNode refuses to become active, or is a standby with an `obstacle`. */
+  readonly isReady: boolean | null
+  /** Why the NameNode cannot serve clients at once. Null if no reason is known. */
+  readonly obstacle: Obstacle | null
+  /** Whether this standby can take over. Null if the NameNode is not a standby. */
+  readonly takeover: TakeoverVerdict | null
+  /** The protection of safe mode that would end if this standby took over. Null if none would. */
+  readonly safeModeRisk: SafeModeRisk | null
+  /** How this standby differs from the active NameNode. Absent if they were not compared. */
+  readonly differences?: readonly Difference[]
+  /** The number of DataNodes that have sent this NameNode a heartbeat recently. */
+  readonly dataNodeCount: number | null
+  /** The number of DataNodes that have fallen silent, but that the NameNode has not declared dead. */
+  readonly staleDataNodeCount: number | null
+  readonly isHealthy: boolean | null
+  readonly isInSafeMode: boolean | null
+  readonly lastTxid: number | null
+  /** How many transactions this NameNode lags behind the active NameNode. */
+  readonly behindTxns: number | null
+  /** How fast it loads them. Present if it lags, and a speed has been measured. */
+  readonly loadedTxnsPerSecond?: number
+  /** Null if automatic failover is off, so that there is no controller. */
+  readonly controller: ControllerStatus | null
+  /** Whether the other controllers could fence this NameNode. Null if no rehearsal is known. */
+  readonly fencing: FencingStatus | null
+  /** How each method has last ended against this NameNode in a failover. */
+  readonly fencingRuns?: readonly ReportedRun[]
+}
+
+/**
+ * Says whether a NameNode could be fenced, according to the controllers' dry runs, or else that of
+ * this command. First the best result among each controller's fencing methods is taken. `outcome` is the worst of these results,
+ * and `ageMs` is the age of the oldest.
+ */
+export interface FencingStatus {
+  /** `nothing` means that the best method succeeds without fencing, like `shell(/bin/true)`. */
+  readonly outcome: FencingProof['outcome'] | 'nothing'
+  readonly ageMs: number
+  /** Present with `partly` if a controller has tried no method against this NameNode. */
+  readonly isUntried?: true
+  /** Present with `isUntried` if a controller refuses to run the check of a method. */
+  readonly isCheckRefused?: true
+}
+
+export interface ControllerStatus {
+  readonly address: string
+  readonly software: Software
+  readonly isAlive: boolean
+  /** Set if the caller may not have its report. */
+  readonly isDenied?: true
+  /** The election lock, if this controller holds it. */
+  readonly lock: { readonly session: string; readonly sinceMs: number } | null
+  /** The controller's own report. Null for Hadoop's controller, which has none. */
+  readonly report: ControllerReport | null
+}
+
+export interface CoordinationServerStatus extends Silence {
+  readonly address: string
+  readonly software: Software
+  readonly mode: string | null
+  readonly zxid: string | null
+  /** True if the server does not count for a majority, because its disk is full. */
+  readonly isDiskFull: boolean
+  /** True if the server does not count for a majority, because its disk does not answer. */
+  readonly isDiskHung: boolean
+  /** Present while the server receives the leader's snapshot. */
+  readonly isReceivingSnapshot?: true
+  /** True if the server did not answer in time. */
+  readonly isLate: boolean
+}
+
+export interface JournalNodeStatus extends Silence {
+  readonly address: string
+  readonly software: Software
+  readonly lastTxid: number | null
+  /** The JournalNode's `lastPromisedEpoch`. */
+  readonly epoch: number | null
+  readonly isBehind: boolean | null
+  /** Why the JournalNode does not count for a majority, although it answers. */
+  readonly faults: readonly JournalFault[]
+  /** Present if its metrics show that it has taken edits since its start. */
+  readonly hasWritten?: true
+}
+
+export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
+  const view = buildView(withoutForeignIds(facts))
+  const findings = collectFindings(view)
+  const { verdict, allowsTakeover } = decideVerdict(view, findings)
+  const denied = listDenials(view).map(({ subject }) => subject)
+  return {
+    nameservice: facts.nameservice,
+    atMs: facts.atMs,
+    verdict,
+    findings: putFaultsFirst(markConsequences(view, explainHosts(view, findings))).map(one =>
+      withAdverseFacts(view, one),
+    ),
+    hostLoss:
+      allowsTakeover && !findings.some(({ rule }) => rule === 'not-one-ensemble')
+        ? hostLossStatus(view)
+        : null,
+    lastActive:
+      view.active.length > 0 || verdict.outcome === 'notReady' ? null : lastActiveStatus(view),
+    actions: listRecentActions(view.nameNodes),
+    namedNodes: view.electionState?.namedNodes ?? [],
+    nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
+    coordinationServers: facts.coordinationServers.map(
+      ({
+        address,
+        answer,
+        software = UNKNOWN_SOFTWARE,
+        isDiskFull = false,
+        isDiskHung = false,
+        isReceivingSnapshot,
+      }) => {
+        const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
+        return {
+          address,
+          software,
+          mode,
+          zxid,
+          isDiskFull,
+          isDiskHung,
+          ...(isReceivingSnapshot && { isReceivingSnapshot }),
+          isLate: isLate(answer),
+          ...silenceField(view, answer),
+        }
+      },
+    ),
+    ...(denied.length > 0 && { denied }),
+    voterCount: view.electionState?.members?.voterCount,
+    ...(lacksServerQuorum(view, server => !isServing(server)) && { lacksServerQuorum: true }),
+    journalNodes: (facts.journalNodes ?? []).map(
+      ({ address, answer, software = UNKNOWN_SOFTWARE }) => {
+        const { lastTxid, epoch, isBehind, faults = [] } = valueOf(answer) ?? NO_JOURNAL
+        const written = valueOf(answer)?.hasWritten === true && { hasWritten: true as const }
+        return {
+          address,
+          software,
+          lastTxid,
+          epoch,
+          isBehind,
+          faults,
+          ...written,
+          ...silenceField(view, answer),
+        }
+      },
+    ),
+  }
+}
+
+function hostLossStatus(view: View): HostLoss | null {
+  if (view.hostLoss === undefined) return null
+  return predictHostLoss(view, view.active, view.candidates, predictWithQuorums) ?? null
+}
+
+const BOUNDS = { exact: '', least: 'at least ', most: 'at most ' } as const
+
+function lastActiveStatus({ lastActive, atMs }: View): LastActiveStatus | null {
+  if (lastActive === undefined) return null
+  const duration = durationText(Math.max(0, atMs - lastActive.untilMs))
+  return { ...lastActive, outage: `${BOUNDS[lastActive.precision]}${duration} so far` }
+}
+
+const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null, faults: [] }
+
+function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
+  const { id, address, status, health, safeMode, lastTxid, controller, dataNodes } = node
+  const [active, second] = view.active
+  const takeover = takeoverBy(node, view) ?? null
+  const { isCertain, text = '' } = view.hindered.get(id) ?? {}
+  const ofList = isCertain ? ({ kind: 'journalNodes', text } as const) : null
+  const obstacle = whyNotReady(node, view) ?? ofList
+  const isUnfit = valueOf(status)?.state === 'standby' && obstacle !== null
+  const lock = view.electionState?.lock
+  const isOwner = lock?.namenodeId === id && describeStrayLock(view) === undefined
+  return {
+    id,
+    address,
+    webUrl: node.webUrl ?? null,
+    software: node.software ?? UNKNOWN_SOFTWARE,
+    state: valueOf(status)?.state ?? null,
+    ...(isBusy(node) && { isBusy: true }),
+    ...(isRefused(status) && { refusesConnections: true }),
+    ...(node.service?.stall && { stall: node.service.stall }),
+    ...(causeOf(status) === 'withoutHa' && { isWithoutHa: true }),
+    isReady: isUnfit ? false : (valueOf(status)?.readyToBecomeActive ?? null),
+    obstacle,
+    takeover:
+      takeover && ofList
+        ? { ...takeover, isPossible: false, obstacles: [...takeover.obstacles, ofList] }
+        : takeover,
+    safeModeRisk: findRiskOfTakeover(node, view.nameNodes) ?? null,
+    ...(node.differences && { differences: node.differences }),
+    dataNodeCount: dataNodes?.heardCount ?? null,
+    staleDataNodeCount: dataNodes ? dataNodes.liveCount - dataNodes.heardCount : null,
+    isHealthy: isNone(health),
+    isInSafeMode: not(isNone(safeMode)),
+    lastTxid: valueOf(lastTxid) ?? null,
+    behindTxns: active && !second ? (countMissingEdits(node, active) ?? null) : null,
+    ...(node.loadedTxnsPerSecond && { loadedTxnsPerSecond: node.loadedTxnsPerSecond }),
+    controller:
+      controller === undefined
+        ? null
+        : {
+            address: controller.address,
+            software: controller.software ?? UNKNOWN_SOFTWARE,
+            isAlive: controller.answer.kind === 'answered',
+            ...(isDenied(view, controller.denial) && { isDenied: true }),
+            report: valueOf(controller.answer) ?? null,
+            lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
+          },
+    fencing: fencingStatus(view, id),
+    fencingRuns: listFencingRuns(view.nameNodes, id),
+    ...silenceField(view, status),
+  }
+}
+
+function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
+  const reported = collectProofs(nameNodes, id)
+  const { tried = [] } = nameNodes.find(node => node.id === id)?.fencing ?? {}
+  const proofs = reported.length > 0 ? reported : tried.map(one => ({ ...one, by: '' }))
+  const controllers = [...new Set(proofs.map(({ by }) => by))]
+  const best = controllers.flatMap(
+    by => pickBestProof(proofs.filter(proof => proof.by === by)) ?? [],
+  )
+  const outcome = best.some(({ method }) => fencesNothing(method))
+    ? 'nothing'
+    : (['failed', 'partly', 'proven'] as const).find(one =>
+        best.some(proof => proof.outcome === one),
+      )
+  if (outcome === undefined) return null
+  const isUntried = outcome === 'partly' && best.some(proof => proof.isUntried)
+  const isCheckRefused = isUntried && proofs.some(proof => proof.isCheckRefused)
+  return {
+    outcome,
+    ageMs: maxOf(best.map(({ ageMs }) => ageMs)),
+    ...(isUntried && { isUntried }),
+    ...(isCheckRefused && { isCheckRefused }),
+  }
+}
+
+function isNone(problem: Answer<string>): boolean | null {
+  return problem.kind === 'answered' ? problem.value === '' : null
+}
+
+function not(value: boolean | null): boolean | null {
+  return value === null ? null : !value
+}
+
+function silenceField(view: View, answer: Answer<unknown>): Silence {
+  if (answer.kind === 'answered') return {}
+  if (isDenied(view, answer)) return { silence: answer.why, isRefusing: true, isDenied: true }
+  return { silence: whyNot(answer), ...(answer.kind === 'withheld' && { isRefusing: true }) }
+}
