@@ -13,7 +13,7 @@ import { ruleOf, RULES, type RuleName, type Finding } from '../rules/index.ts'
 import { isEverythingDown } from '../rules/outage.ts'
 import type { Found } from '../rules/rule.ts'
 import { explainUnresolved } from '../advice/silent-daemons.ts'
-import { findUnidentified } from '../unidentified-servers.ts'
+import { findUnidentified } from './unidentified-servers.ts'
 import { listAnswers, adviseOnRefusal, type View } from '../view/view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
