@@ -19,12 +19,16 @@ function findProblem({ from, to, order, isTypeOnly }) {
   return `${from}/ must not import from ${to}/. See FOLDERS in .oxlint.config.mjs.`
 }
 
-/** Orders the lowest folders inside `core/`. `from` and `to` are the paths of files below it. */
-function findCoreProblem({ from, to, order = [] }) {
-  const [own, other] = [from, to].map(path => /^([^/]+)\//.exec(path)?.[1])
+/**
+ * Orders the lowest folders inside `parent`, such as `core` or `core/status`. `from` and `to` are the
+ * paths of files below `src`.
+ */
+function findInnerProblem({ from, to, parent, order }) {
+  const folderIn = new RegExp(`^${parent}/([^/]+)/`)
+  const [own, other] = [from, to].map(path => folderIn.exec(path)?.[1])
   if (!order.includes(own) || other === undefined) return undefined
   if (order.slice(0, order.indexOf(own) + 1).includes(other)) return undefined
-  return `core/${own}/ must not import from core/${other}/. See FOLDERS in .oxlint.config.mjs.`
+  return `${parent}/${own}/ must not import from ${parent}/${other}/. See FOLDERS in .oxlint.config.mjs.`
 }
 
 /** In `cli`, each folder except `shared` is a command. `file` is the path inside the folder `to`. */
@@ -39,16 +43,18 @@ const importsPointDown = {
   meta: { schema: [{ type: 'object' }] },
   create({ filename, options: [folders], report }) {
     const [, name, from, ownFile] = SOURCE.exec(filename)
-    const coreOrder = folders[`${name}/core`]?.split(' ')
+    const innerOrders = Object.entries(folders)
+      .filter(([key]) => key.startsWith(`${name}/`))
+      .map(([key, names]) => ({ parent: key.slice(name.length + 1), order: names.split(' ') }))
     const order = folders[name]?.split(' ')
     const check = node => {
       if (!node.source?.value?.startsWith('.')) return
       const [, , to, file] = SOURCE.exec(resolve(dirname(filename), node.source.value)) ?? []
       const isTypeOnly = (node.importKind ?? node.exportKind) === 'type'
-      const isInCore = from === 'core' && to === 'core'
-      const inFolders = isInCore
-        ? findCoreProblem({ from: ownFile, to: file, order: coreOrder })
-        : findProblem({ from, to, order, isTypeOnly })
+      const paths = { from: `${from}/${ownFile}`, to: `${to}/${file}` }
+      const inFolders =
+        findProblem({ from, to, order, isTypeOnly }) ??
+        innerOrders.map(inner => findInnerProblem({ ...paths, ...inner })).find(Boolean)
       const message = name === 'cli' ? findCommandProblem({ from, to, file }) : inFolders
       if (message !== undefined) report({ node, message })
     }
