@@ -184,7 +184,6 @@ describe.runIf(canBoot)('the .deb under systemd', () => {
     expect((await host.run(`ls -d ${paths} ${enabled} ${EDITS}`)).stdout).toBe(`${EDITS}\n`)
   })
 
-  // adopt-after-0.7.0.full.test.ts installs other versions on adopted hosts.
   test('an adopted host refuses the removal of the package, but not its replacement', async () => {
     const host = await bootWithBaton()
     await expectGuardedRemoval(host, {

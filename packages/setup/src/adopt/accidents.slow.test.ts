@@ -142,18 +142,15 @@ const CASES: [string, () => Promise<Case>][] = [
   ),
   ...(
     [
-      ['units', 'zkfc', false],
-      ['units', 'namenode', false],
-      ['runuser', 'namenode', false],
-      ['units', 'server', true],
-      ['runuser', 'namenode', true],
+      ['units', 'server'],
+      ['runuser', 'namenode'],
     ] as const
-  ).map(([how, part, isUndo]): [string, () => Promise<Case>] => [
-    `the ${isUndo ? 'undo' : 'update'} of ${part} (started by ${how}, adopted by 0.7.0)`,
+  ).map(([how, part]): [string, () => Promise<Case>] => [
+    `the undo of ${part} (started by ${how}, adopted by 0.7.0)`,
     async () => ({
       original: new FakeCluster(how),
       start: new FakeCluster(how).adoptAsRelease070(how, [part]),
-      request: requestFor(part, isUndo),
+      request: requestFor(part, true),
     }),
   ]),
   [

@@ -4,10 +4,8 @@
  * and removed last, so the same command can continue after a kill or a power loss.
  */
 import { cmd, messageOf } from '@baton/runtime'
-import { waitFor } from '@baton/host/access/commands'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
-import { propertiesOf } from '@baton/host/units/systemd'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { systemctl } from '../operations/systemctl.ts'
 import { compareProcesses, type Compared } from '../operations/attributes.ts'
@@ -16,11 +14,10 @@ import { startAsRecorded, type StartRecord } from '../operations/start-record.ts
 import { stopDaemon } from '../operations/stop.ts'
 import { ALONE } from '../operations/unit-writing.ts'
 import { coupledUnitOf, oldUnitsOf } from './old-names.ts'
-import { restartsInUpdate } from './outdated.ts'
 import { NOUNS } from './parts.ts'
 import { adviseStartByHand, planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
 import { mayBeNeeded, reasonsToKeep } from './quorum.ts'
-import { keepsUnit, readRecords, serverPidFileOf, writeRecord, type Adoption } from './records.ts'
+import { keepsUnit, serverPidFileOf, writeRecord, type Adoption } from './records.ts'
 import { isRetired, readDisabled } from './retirement.ts'
 import { askerOf, isAdopted, surveyHost, type Request } from './survey.ts'
 import { enable, forget, holdBack, JAVA_PATTERNS, release, removeFiles } from './switch.ts'
@@ -109,7 +106,6 @@ async function reportLosses(
 async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
   const { host, say } = run
   const { part } = adoption
-  const mustRestart = restartsInUpdate((await readRecords(host))[part] ?? adoption)
   await writeRecord(host, { ...adoption, isUpdating: true })
   await writeFiles(host, adoption)
   await systemctl(host, 'daemon-reload')
@@ -118,33 +114,9 @@ async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
     // The old name then shows the daemon's state. If that unit is masked or removed, nothing is lost.
     const old = coupledUnitOf(adoption)
     if (old !== undefined) await host.run(['systemctl', 'start', old])
-    if (mustRestart) await restartController(run, adoption, daemon)
   }
   await writeRecord(host, { ...adoption, isUpdating: false })
   say(`The adoption of the ${NOUNS[part]} is up to date.`)
-}
-
-/** After SIGTERM, the controller keeps its session. Before version 244, systemd sends a stop's signal. */
-async function restartController(run: Run, adoption: Adoption, { process }: Daemon): Promise<void> {
-  const { host } = run
-  const { unit } = adoption
-  run.say(`Restarting ${unit}`)
-  const { RestartKillSignal } = await propertiesOf(host, unit, ['RestartKillSignal'])
-  if (RestartKillSignal !== undefined) await systemctl(host, 'restart', unit)
-  else await systemctl(host, 'kill', unit, '--kill-who=main', '--signal=SIGTERM')
-  await waitFor(
-    host,
-    SETTLE_MS,
-    `${unit} has not restarted. See ${cmd`journalctl -u ${unit}`}.`,
-    async () => (await processesOf(host, 'zkfc')).some(one => one.process.pid !== process.pid),
-  )
-  // The cluster may be down for other reasons, so only an exit of the controller is a failure.
-  const why = await awaitCounting(
-    { ...run, waitMs: Math.min(run.waitMs, SETTLE_MS) },
-    adoption,
-    unit,
-  )
-  if (why !== undefined) run.say(`WARNING ${unit} runs, but is not ready: ${why}.`)
 }
 
 /** Only a NameNode that runs in the site's unit shows whether that unit can restart it. */

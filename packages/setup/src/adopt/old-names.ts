@@ -105,7 +105,7 @@ export function isForwarding({ path }: HostFile): boolean {
   return [FORWARD, NAMES].includes(basename(path, '.conf'))
 }
 
-/** Release 0.7.0 has kept an old unit from starting with such a drop-in. */
+/** In a record of format 1, such a drop-in keeps an old unit from starting. */
 export function isBlocking({ text }: HostFile): boolean {
   return /^AssertPathIsSymbolicLink=/m.test(text)
 }

@@ -8,7 +8,7 @@ import type { Cluster } from './cluster.ts'
 import { identityOf } from './identity.ts'
 import { nextStep } from './next-step.ts'
 import { isPart, PARTS, type Part } from './parts.ts'
-import { findOutdated } from './outdated.ts'
+import { adviseToRepeat, findOutdated, mustBeRepeated } from './outdated.ts'
 import { restartsByItself } from './plan.ts'
 import { hasSeveralNameNodes } from './quorum.ts'
 import { readRecords, type Adoption, type Adoptions } from './records.ts'
@@ -100,6 +100,11 @@ async function findNextStep(
   }
   const stale = daemons.filter(one => one.outdated.length > 0 && !several.includes(one.part))
   if (stale.length > 0 && !isUndo) {
+    const repeated = Object.values(records)
+      .filter(mustBeRepeated)
+      .map(({ part }) => part)
+    const isRepeated = stale.some(({ part }) => repeated.includes(part))
+    if (isRepeated) return adviseToRepeat(repeated.filter(part => !several.includes(part)))
     const parts = several.length === 0 ? 'all' : stale.map(({ part }) => part).join(' ')
     return `To bring this host up to date, run as root: ${cmd`baton adopt ${parts}`}`
   }

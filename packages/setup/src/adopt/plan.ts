@@ -7,7 +7,7 @@ import { describeStart, type StartRecord } from '../operations/start-record.ts'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import { hasMonitoring, lostProtections } from './identity.ts'
 import { coupledUnitOf } from './old-names.ts'
-import { restartsInUpdate } from './outdated.ts'
+import { adviseToRepeat, mustBeRepeated } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
 import { assumptionsOf, hasSeveralNameNodes, reasonsToKeep } from './quorum.ts'
@@ -119,13 +119,6 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
   } = facts
   const { unit, isFinished } = record
   const noun = NOUNS[part]
-  if (update?.returnsTo !== undefined && daemon !== undefined) {
-    const text = `Move the standby NameNode from ${unit} back to ${update.returnsTo}, and adopt it there. It restarts twice, and cannot take over meanwhile.`
-    return [
-      { action: 'renew', adoption: record, stops: daemon, text },
-      ...protectCluster(facts, false),
-    ]
-  }
   const entries: Entry[] = []
   if (!isFinished) {
     const text = `Continue the adoption of the ${noun}: start ${unit}, and wait until it is ready.`
@@ -133,30 +126,22 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
   } else if (daemon === undefined) {
     entries.push(describeStopped(record, facts.disabled))
   }
+  if (mustBeRepeated(record)) {
+    const text = `The adoption of the ${noun} stays outdated, because release 0.7.0 has written its files.`
+    return [...entries, `${text} ${adviseToRepeat([part])}`]
+  }
   if (update === undefined) return entries
   const adoption = { ...update.adoption, isFinished: true }
-  const effect = restartsInUpdate(record)
-    ? 'The controller restarts, and an active NameNode stays active.'
-    : 'It needs no restart.'
+  // The unfinished update may have given the fencing scripts rights, which apply only after a restart.
+  const effect =
+    part === 'zkfc' && record.isUpdating
+      ? `Afterwards, run ${cmd`systemctl restart ${unit}`}.`
+      : 'It needs no restart.'
   const text = `Update the adoption of the ${noun}, because ${update.outdated.join(', and ')}. ${effect}`
-  if (update.whyDisplaced !== undefined) {
-    entries.push(
-      `The NameNode stays in ${unit}, because ${update.whyDisplaced}. To move it to the site's unit, undo the adoption of namenode and zkfc, and repeat it.`,
-    )
-  }
-  return [
-    ...entries,
-    { action: 'update', adoption, text },
-    ...(record.format === 1 ? warnOfCoupling(adoption) : []),
-    ...protectCluster(facts, false),
-    ...problemsOf(facts.trial).map(problem => ({
-      text: `The ${noun} would not start again: ${problem}`,
-      remedy: `Correct that. To test it, run ${cmd`baton check`} as ${adoption.identity.user}.`,
-    })),
-  ]
+  return [...entries, { action: 'update', adoption, text }, ...protectCluster(facts, false)]
 }
 
-/** A tool that keeps the old service stopped has done nothing so far, and would now stop the new one. */
+/** A tool that keeps the old service stopped would stop the new one. */
 function warnOfCoupling(adoption: Adoption): readonly Warning[] {
   const old = coupledUnitOf(adoption)
   if (old === undefined) return []

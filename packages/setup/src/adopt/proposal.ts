@@ -103,7 +103,9 @@ export async function propose(around: Surroundings, subject: Subject): Promise<P
   const files = [...new Map(all.map(file => [file.path, file])).values()]
   const blocking = record?.files.filter(isBlocking).map(({ path }) => path) ?? []
   const adoption: Adoption = {
-    format: 2,
+    // A NameNode that returns to the site's unit keeps its files, and so their format.
+    format:
+      record !== undefined && keepsUnit(record) && own.unit === record.unit ? record.format : 2,
     part,
     isFinished: false,
     unit: own.unit,
@@ -160,7 +162,7 @@ async function ofNameNode(around: Surroundings, { daemon, record }: Subject): Pr
   const isElsewhere = starter.by === 'unit' && starter.unit.name !== record?.unit
   // A NameNode that was started with options, as in a rolling upgrade, returns to the site's unit.
   if (record !== undefined && keepsUnit(record) && !isElsewhere) {
-    const { files } = await updatedAdoption(around, record, { daemon, records: {} })
+    const { files } = await updatedAdoption(around, record, daemon)
     return { unit: record.unit, files, differences: [] }
   }
   const usual = await unitOf(host, NAME_NODE_UNIT)

@@ -8,7 +8,7 @@ import { PARTS, type Part } from './parts.ts'
 
 /** This is stored as JSON, and later releases must read it. It may contain secrets. */
 export interface Adoption {
-  /** Release 0.7.0 has written format 1, and could not undo the forwarding of format 2. */
+  /** Format 1, which release 0.7.0 has written, blocks the old units. Format 2 forwards them. */
   readonly format: 1 | 2
   readonly part: Part
   /** False until the new daemon has counted for the first time, and again during an undo. */
@@ -24,7 +24,7 @@ export interface Adoption {
   readonly pid: number
   readonly start: StartRecord
   readonly files: readonly HostFile[]
-  /** The paths of the files that an earlier release had added, and that `files` replace. */
+  /** The paths of the files of a record of format 1, and that `files` replace. */
   readonly obsolete?: readonly string[]
   /** The directories that were created for the files, the deepest first. */
   readonly directories: readonly string[]

@@ -88,11 +88,8 @@ test("a controller's unit that is bound to the NameNode's is not forwarded", asy
   await expect(cluster.adopt({ parts: ['zkfc'] })).rejects.toThrow(/^refused: .* has BindsTo=/)
 })
 
-test.each([
-  ['an adoption', () => new FakeCluster('units')],
-  ['an update', () => new FakeCluster('units').adoptAsRelease070('units')],
-])("%s refuses if Baton's unit conflicts with the old one", async (_, arrange) => {
-  const cluster = arrange()
+test("an adoption refuses if Baton's unit conflicts with the old one", async () => {
+  const cluster = new FakeCluster('units')
   const path = '/etc/systemd/system/baton-server.service.d/site.conf'
   cluster.host.put(path, 'Conflicts=zookeeper.service')
   cluster.host.systemctl('daemon-reload')
@@ -172,71 +169,42 @@ test('a lost shell profile is named and written again, without a restart', async
   expect([cluster.host.files.has(profile), cluster.host.running]).toEqual([true, running])
 })
 
-describe('on a host that release 0.7.0 has adopted', () => {
-  test('an update restarts only the controller, also beside the active NameNode', async () => {
-    const cluster = new FakeCluster('units').adoptAsRelease070('units')
-    const { host } = cluster
-    Object.assign(cluster.changes, { nn1: { state: 'active' }, nn2: { state: 'standby' } })
-    const { daemons, next } = await overviewOf(cluster)
-    expect(daemons[1].outdated).toContain('zookeeper.service does not act on baton-server.service')
-    expect(next).toBe('To bring this host up to date, run as root: baton adopt all')
-    const before = [...host.running]
-    await cluster.adopt()
-    expect(before.filter(one => !host.running.includes(one)).map(one => one.args.join())).toEqual([
-      expect.stringContaining('zkfc'),
-    ])
-    expect((await overviewOf(cluster)).daemons.flatMap(({ outdated }) => outdated)).toEqual([])
-    expect(dropInOf(cluster, 'baton-zkfc.service')).toContain('PrivateTmp=no\nProtectSystem=no')
-    expect(dropInOf(cluster, 'baton-server.service')).toContain('ReadWritePaths=-/data/zk\n')
-    expect(dropInOf(cluster, NAME_NODE)).toContain('SuccessExitStatus=143')
-    const exposed = [...host.files].filter(
-      ([path, text]) => text.includes('hush') && path.endsWith('.conf'),
+describe.each(['units', 'runuser'] as const)(
+  'on a host that release 0.7.0 has adopted (%s)',
+  how => {
+    test('an adoption changes nothing, and says to undo and adopt again', async () => {
+      const cluster = new FakeCluster(how).adoptAsRelease070(how)
+      const { steps, refusals, warnings } = await cluster.plan()
+      expect([steps, refusals]).toEqual([[], []])
+      expect(warnings.map(asPiped)).toEqual(
+        PARTS.map(part =>
+          expect.stringMatching(`Undo the adoption and adopt again.* ${part} .*--undo`),
+        ),
+      )
+    })
+
+    test.each([PARTS, ...PARTS.map(part => [part])].map(parts => [parts]))(
+      'the advised commands bring %s up to date',
+      async parts => {
+        const cluster = new FakeCluster(how).adoptAsRelease070(how, parts)
+        const { next } = await overviewOf(cluster)
+        const commands = [...next.matchAll(/baton adopt ([a-z ]+?)( --undo|"|$)/g)]
+        expect(commands.map(([, , end]) => end === ' --undo')).toEqual([true, false])
+        for (const [, names, end] of commands) {
+          await cluster.adopt({
+            parts: names.split(' '),
+            isAll: false,
+            isUndo: end === ' --undo',
+            accepted: parts.includes('namenode') ? [] : ['no-restart'],
+          })
+        }
+        const { daemons } = await overviewOf(cluster)
+        const renewed = daemons.filter(({ part }) => parts.includes(part))
+        expect(renewed).toMatchObject(parts.map(() => ({ isAdopted: true, outdated: [] })))
+      },
     )
-    expect(exposed).toEqual([])
-    host.systemctl('stop', 'zookeeper.service')
-    expect(host.isActive('baton-server.service')).toBe(false)
-  })
-
-  test('an update warns of tools that stop an old name, and finishes if that unit is gone', async () => {
-    const cluster = new FakeCluster('units').adoptAsRelease070('units')
-    cluster.host.files.delete('/lib/systemd/system/zookeeper.service')
-    expect((await cluster.plan()).warnings.join()).toContain(
-      'keeps hadoop-hdfs-journalnode.service stopped',
-    )
-    await cluster.adopt()
-    expect((await cluster.plan()).steps).toEqual([])
-  })
-
-  test('an update does not restart a controller that would not start again', async () => {
-    const cluster = new FakeCluster('units').adoptAsRelease070('units')
-    cluster.tried = { problems: ['node lacks a library'] }
-    await expect(cluster.adopt()).rejects.toThrow(/^refused: .*node lacks a library/)
-  })
-
-  test("an update keeps the operator's edits", async () => {
-    const cluster = new FakeCluster('runuser').adoptAsRelease070('runuser')
-    const paths = ['/etc/baton/adopted-zkfc.env', '/etc/baton/10-baton-adopt-namenode.env']
-    const { files } = cluster.host
-    for (const path of paths) files.set(path, `${files.get(path)}MINE="1"\n`)
-    expect((await cluster.plan()).warnings.join()).toContain(`${paths[1]} has been edited`)
-    await cluster.adopt()
-    for (const path of paths) expect(files.get(path)).toContain('MINE="1"\n')
-    expect(cluster.daemons()).toContain(IN_OWN_UNIT)
-  })
-
-  test("an update returns a standby NameNode to the site's init script", async () => {
-    const cluster = new FakeCluster('runuser').adoptAsRelease070('runuser')
-    expect(cluster.daemons()).toContain(IN_OWN_UNIT)
-    cluster.changes.nn1 = { state: 'active' }
-    cluster.changes.nn2 = { state: 'standby' }
-    await expect(cluster.adopt()).rejects.toThrow('is the active NameNode')
-    cluster.changes.nn1 = {}
-    cluster.changes.nn2 = {}
-    await cluster.adopt()
-    expect(cluster.daemons()).toContain(IN_SITE_UNIT)
-    expect((await overviewOf(cluster)).daemons[2]).toMatchObject({ isAdopted: true, outdated: [] })
-  })
-})
+  },
+)
 
 test("the next step of the way back takes the active NameNode's host last, and then ends", async () => {
   const cluster = new FakeCluster()

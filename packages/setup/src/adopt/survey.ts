@@ -12,14 +12,8 @@ import { startProblems } from '../operations/start-record.ts'
 import type { Failed, Identity, Lock, Surroundings, Trial, View } from './cluster.ts'
 import { whyForeign } from './foreign-server.ts'
 import { identityOf, withWildcards } from './identity.ts'
-import { bindingsOf, conflictsOf, ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
-import {
-  displacedUnitOf,
-  findOutdated,
-  restartsInUpdate,
-  updatedAdoption,
-  whyDisplacedForGood,
-} from './outdated.ts'
+import { ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
+import { findOutdated, mustBeRepeated, updatedAdoption } from './outdated.ts'
 import type { Part, Risk } from './parts.ts'
 import { newDirectories, propose, type Proposal } from './proposal.ts'
 import { keepsUnit, readRecords, type Adoption } from './records.ts'
@@ -38,10 +32,6 @@ export interface Request {
 interface Update {
   readonly adoption: Adoption
   readonly outdated: readonly string[]
-  /** The site's unit to which the NameNode returns. */
-  readonly returnsTo?: string
-  /** Why the NameNode does not return to the site's unit. */
-  readonly whyDisplaced?: string
 }
 
 export interface PartFacts {
@@ -193,36 +183,19 @@ async function surveyUpdate(
   record: Adoption,
   daemon: Daemon | undefined,
 ): Promise<Partial<PartFacts>> {
-  const { host, cluster } = around
+  if (mustBeRepeated(record)) return {}
+  const { host } = around
   const outdated = await findOutdated(host, record, daemon)
   if (outdated.length === 0) return {}
-  const siteUnit = displacedUnitOf(record)
-  const whyDisplaced = siteUnit && (await whyDisplacedForGood(host, record, { siteUnit, daemon }))
-  if (siteUnit && !whyDisplaced) {
-    return {
-      update: { adoption: record, outdated, returnsTo: siteUnit },
-      obstacles: await sideEffectsAround(host, record, daemon),
-      view: await cluster.view(record.identity),
-    }
-  }
-  const records = await readRecords(host)
-  const updated = await updatedAdoption(around, record, { daemon, records })
-  const created = [...record.directories, ...(await newDirectories(host, updated.files, records))]
-  const directories = [...new Set(created)].sort((a, b) => b.length - a.length)
-  const found = await Promise.all([
-    ...updated.files.map(({ path }) => writeProblem(host, path)),
-    record.format === 1 ? sideEffectsOfOldUnits(host, record) : [],
-    record.format === 1 ? bindingsOf(host, updated) : [],
-    record.format === 1 ? conflictsOf(host, updated) : [],
-  ])
+  const updated = await updatedAdoption(around, record, daemon)
+  const added = await newDirectories(host, updated.files, await readRecords(host))
+  const directories = [...new Set([...record.directories, ...added])].sort(
+    (a, b) => b.length - a.length,
+  )
+  const problems = await Promise.all(updated.files.map(({ path }) => writeProblem(host, path)))
   return {
-    update: {
-      adoption: { ...updated, directories },
-      outdated,
-      ...(whyDisplaced && { whyDisplaced }),
-    },
-    obstacles: found.flatMap(one => one ?? []),
-    ...(daemon && restartsInUpdate(record) && { trial: await cluster.trial(updated.identity) }),
+    update: { adoption: { ...updated, directories }, outdated },
+    obstacles: problems.flatMap(one => one ?? []),
   }
 }
 

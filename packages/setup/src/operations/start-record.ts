@@ -34,7 +34,7 @@ interface Launch {
   readonly env: Variables
   readonly cwd: string
   readonly attributes?: Attributes
-  /** Release 0.7.0 has recorded only this limit, and reads only this one. */
+  /** A record of format 1 has only this limit. */
   readonly openFilesMax?: number
   /** The directories for the log and the pid file. A reboot removes those below /run. */
   readonly directories: readonly string[]
