@@ -41,9 +41,7 @@ groups:
           summary: '{{ $labels.nameservice }} would not survive the next failure: {{ $labels.about }} ({{ $labels.rule }})'
           description: 'Run baton status, and follow its ERROR lines.'
       - alert: BatonNoActiveNameNode
-        # The active NameNode's controller may give no metrics, as Hadoop's does. Controllers before
-        # 0.10 do not ask the other NameNodes, and only see that such a controller holds the lock.
-        # Their role may be out of date without a session, or if a host is lost during a pause.
+        # The active NameNode's controller may give no metrics, as Hadoop's does.
         # In a nameservice that the label `cluster` splits, a partition may hide the active NameNode from
         # the other part. Its own report counts then, unless there are signs of two clusters with the same ids:
         # a target of the asking part had that id in the last day, or the active part lacks a controller
@@ -51,12 +49,6 @@ groups:
         expr: >-
           max by (cluster, nameservice) (baton_zkfc_namenode_active) == 0
           unless on (cluster, nameservice) baton_zkfc_other_namenode{state="active"} == 1
-          unless on (cluster, nameservice) (
-            baton_zkfc_election_role{state="standby"} == 1
-            unless on (cluster, nameservice) (baton_zkfc_lock_held == 1 or baton_zkfc_other_namenode)
-            unless on (cluster, nameservice) (baton_zkfc_paused == 1 and on (cluster) up{job="baton-zkfc"} == 0)
-            unless ignoring (state) baton_zkfc_session_connected == 0
-          )
           unless on (cluster, nameservice) (
             label_replace(group by (cluster, nameservice, target) (baton_zkfc_other_namenode), "namenode", "$1", "target", "(.*)")
             unless on (cluster, nameservice, namenode) (

@@ -33,12 +33,6 @@ const CASES = [
   ['the first start', { nn1: { ...ACTIVE, ...activated('start') }, nn2: STANDBY }, []],
   ['only the active has Baton', { nn1: ACTIVE }, []],
   ['only the standby has Baton', { nn2: { ...STANDBY, ...SEES_ACTIVE } }, []],
-  ['only the standby has Baton 0.9', { nn2: STANDBY }, []],
-  [
-    'only the standby has Baton 0.9, and it is paused',
-    { nn2: { ...STANDBY, can_take_over: 0, paused: 1 } },
-    [],
-  ],
   ['only the Observer has Baton', { nn3: { ...OBSERVER, ...SEES_ACTIVE } }, []],
   [
     'only the standby lacks Baton',
@@ -62,11 +56,6 @@ const CASES = [
     { nn2: { ...STANDBY, ...SEES_NONE } },
     ['NoActiveNameNode'],
   ],
-  [
-    'Baton 0.9 holds the lock in vain',
-    { nn1: { ...UP, lock_held: 1 }, nn2: STANDBY },
-    ['NoActiveNameNode'],
-  ],
   ['only the Observer is left', { nn3: { ...OBSERVER, ...SEES_NONE } }, ['NoActiveNameNode']],
   [
     'both NameNodes are down',
@@ -84,19 +73,9 @@ const CASES = [
     ['CoordinationServiceAway', 'NameNodeNotWell', 'NoStandby'],
   ],
   [
-    'Baton 0.9 is paused, and the active host is lost',
-    { nn1: LOST, nn2: { ...STANDBY, can_take_over: 0, paused: 1 } },
+    'failovers are paused, and the active host is lost',
+    { nn1: LOST, nn2: { ...STANDBY, ...SEES_NONE, can_take_over: 0, paused: 1 } },
     ['NoActiveNameNode', 'ControllerDown'],
-  ],
-  [
-    'only the standby has Baton 0.9, and a controller elsewhere is down',
-    { nn2: STANDBY, elsewhere: LOST },
-    ['ControllerDown'],
-  ],
-  [
-    'Baton 0.9 has lost the ensemble and the active NameNode',
-    { nn1: DOWN, nn2: { ...STANDBY, session_connected: 0 } },
-    ['NoActiveNameNode', 'CoordinationServiceAway', 'NameNodeNotWell'],
   ],
 ]
 

@@ -112,11 +112,9 @@ test.each([
   },
 )
 
-test('a dry run of adopt that fails prints nothing, so that older playbooks stop', async () => {
-  const found = await run(['adopt', 'all', '--json', '--dry-run'])
-  expect(found).toMatchObject({ rc: 1, stdout: '', stderr: TEXT })
-  const unparsed = await run(['adopt', 'all', '--json', '--wait', '0', '--dry-run'])
-  expect(unparsed).toMatchObject({ rc: 2, stdout: '', stderr: TEXT })
+test('a dry run of adopt that fails prints a failed plan, at which the playbooks stop', async () => {
+  const { rc, stdout } = await run(['adopt', 'all', '--json', '--dry-run'])
+  expect([rc, JSON.parse(stdout).result]).toEqual([1, 'failed'])
 })
 
 test('an unexpected error is reported as internal', async () => {

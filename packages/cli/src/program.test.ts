@@ -48,7 +48,6 @@ test.each([
   ['history -limit=0', 'history --limit 0'],
   ['txnlog show /none -path app', 'txnlog show /none --path app'],
   ['journal tail -from x', 'journal tail --from x'],
-  ['drill power-off --cluster a', 'drill power-off -ns a'],
   ['status -ns b -D dfs.nameservices=a', '-D dfs.nameservices=a status -ns b'],
   [
     '-Ddfs.nameservices=c journal ls -ns b -Ddfs.nameservices=a',

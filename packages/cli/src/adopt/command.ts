@@ -4,10 +4,6 @@ import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
 import type { FailureFields } from '../shared/command-line/json-failure.ts'
 
-/**
- * The playbooks of 0.7.0 and 0.8.0 take any output for a plan. They can work around a refusal of the
- * dry run, so a dry run that fails must print nothing.
- */
 const asFailedPlan: FailureFields = ({ message, remedy }) => ({
   result: 'failed',
   failure: message,
@@ -52,6 +48,5 @@ The risks for --accept:
 - unverified: the daemon's account cannot find out whether the daemons of other hosts are healthy.`)
     .exitCodes('0 done, or nothing to do; 1 refused, failed or interrupted; 2 for wrong arguments.')
     .addsToJsonFailure(asFailedPlan)
-    .omitsJsonFailureWith('--dry-run')
     .runsLazily(async () => (await import('./adopt.ts')).runAdopt)
 }

@@ -17,7 +17,6 @@ interface Options {
   readonly json?: true
   readonly allowDifferences?: true
   readonly ns?: string
-  readonly cluster?: string
 }
 
 export async function runDrill({
@@ -27,7 +26,7 @@ export async function runDrill({
   ...generic
 }: Invocation<Options>): Promise<number> {
   const kind = parseDrillKind(word)
-  const { json = false, ns = options.cluster } = options
+  const { json = false, ns } = options
   if (ns !== undefined) return drillRunning(io, generic, { ...options, kind, ns })
   const named = demoOf(generic.conf) ?? demoOf(io.env['HADOOP_CONF_DIR'])
   const demo = await connectToDemo(named)
@@ -48,7 +47,7 @@ async function drillRunning(
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../shared/switchover/tools.ts')
-  const command = `${repeatCommand('drill', kind, { ...options, cluster: undefined })} -ns ${ns}`
+  const command = `${repeatCommand('drill', kind, options)} -ns ${ns}`
   return withTools(io, generic, { ns, reason: 'drill', command }, tools =>
     runOnCluster(tools, kind, options),
   )

@@ -49,7 +49,7 @@ describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
   test('there is a recorded call for every JournalNode RPC method except discardSegments and getStorageInfo', () => {
     const recorded = new Set(CAPTURED_CALLS.map(({ method }) => method))
     const missing = [...METHODS.keys()].filter(name => !recorded.has(name))
-    expect(missing).toEqual(['discardSegments', 'getStorageInfo', 'getStorageInfoFromJournal'])
+    expect(missing).toEqual(['discardSegments', 'getStorageInfo'])
   })
 })
 
@@ -69,10 +69,10 @@ describe('fields have the same values as in Java', () => {
 
   test('a negative layout version is decoded correctly from both uint32 and sint32 fields', () => {
     const storage = { layoutVersion: -67, namespceID: 7, clusterID: 'c', cTime: 0 }
-    const { getStorageInfoFromJournal } = InterQJournalProtocol
-    const response = getStorageInfoFromJournal.encodeResponse(storage)
+    const { getStorageInfo } = InterQJournalProtocol
+    const response = getStorageInfo.encodeResponse(storage)
     expect(hex(response)).toBe('08bdffffff0f10071a01632000')
-    expect(getStorageInfoFromJournal.decodeResponse(response)).toEqual(storage)
+    expect(getStorageInfo.decodeResponse(response)).toEqual(storage)
     const reqInfo = { journalId: { identifier: 'j' }, epoch: 1, ipcSerialNumber: 0 }
     const { startLogSegment } = QJournalProtocol
     const start = startLogSegment.encodeRequest({ reqInfo, txid: 1, layoutVersion: -67 })

@@ -290,8 +290,7 @@ const getStorageInfo = defineMethod(
 
 /**
  * The methods of `InterQJournalProtocol`, which JournalNodes use among themselves. `getStorageInfo`
- * was added in Hadoop 3.5 (HDFS-16690). In Baton 0.1, that method had the name
- * `getStorageInfoFromJournal`.
+ * was added in Hadoop 3.5 (HDFS-16690).
  */
 export const InterQJournalProtocol = {
   name: INTER_NAME,
@@ -301,7 +300,6 @@ export const InterQJournalProtocol = {
     name: 'getEditLogManifestFromJournal',
   },
   getStorageInfo,
-  getStorageInfoFromJournal: { ...getStorageInfo, name: 'getStorageInfoFromJournal' },
 } as const
 
 /**

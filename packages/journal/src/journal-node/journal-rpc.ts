@@ -126,7 +126,6 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
         manifest(journal, { ...request, isForSyncer: true }, nextStep),
     ),
     getStorageInfo: ask(node, interMethods.getStorageInfo, formatted),
-    getStorageInfoFromJournal: ask(node, interMethods.getStorageInfoFromJournal, formatted),
   })
 }
 

@@ -58,9 +58,6 @@ const PROTOCOLS: Readonly<Record<string, readonly TlsVersion[]>> = {
 }
 
 function readProtocol(draft: Draft, value: string): string | undefined {
-  // ZooKeeper expects a single protocol name here. A comma-separated list is accepted too, because
-  // earlier Baton releases accepted it.
-  if (value.includes(',')) return readEnabled(draft, value)
   const name = value.trim().toLowerCase()
   if (!Object.hasOwn(PROTOCOLS, name)) return `expected TLS, ${TLS_VERSIONS.join(' or ')}`
   draft.rest.versions = PROTOCOLS[name]

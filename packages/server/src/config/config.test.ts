@@ -216,9 +216,9 @@ describe('TLS for clients', () => {
     expect([alone.clientAddress.port, alone.tls.isSecureOnly]).toEqual([2281, true])
   })
 
-  test('ssl.protocol accepts a list of TLS versions', () => {
-    const { tls } = parse(`secureClientPort=2281\n${STORE}ssl.protocol=TLSv1.2,TLSv1.3`)
-    expect(tls.clients?.versions).toEqual(['TLSv1.2', 'TLSv1.3'])
+  test('ssl.protocol takes no list of TLS versions, as in ZooKeeper', () => {
+    const text = `${MINIMAL}secureClientPort=2281\n${STORE}ssl.protocol=TLSv1.2,TLSv1.3`
+    expect(problems(text)).toEqual([expect.stringContaining('expected TLS, ')])
   })
 
   test('an unsupported or misspelled TLS option is reported with its line number', () => {

@@ -26,7 +26,7 @@ test.each([
   ['audit.enable=no', { auditEnabled: false }],
   ['digest.enabled=yes', { treeDigestEnabled: false }],
   ['admin.enableServer=no', { adminEnabled: true }],
-  ['admin.enableServer=FALSE', { adminEnabled: false }],
+  ['admin.enableServer=FALSE', { adminEnabled: true }],
   ['largeRequestMaxBytes=0', { requestThrottle: { largeBytesMax: 100 * 1024 * 1024 } }],
   [
     'connection_throttle_global_session_weight=0',

@@ -126,8 +126,7 @@ export const booleanProperty: TolerantType<boolean> = {
 
 /**
  * The type of a boolean setting that ZooKeeper compares with the exact lower-case text `word`. Any
- * other value leaves the default in place. Baton also accepts `word` in upper case, with a warning,
- * because earlier Baton releases accepted it.
+ * other value leaves the default in place, with a warning.
  */
 export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
   return {
@@ -136,7 +135,7 @@ export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
       if (text === word || text.toLowerCase() !== word) return flag.read(text)
       throw new RangeError(`ZooKeeper understands "${word}" only in lower case`)
     },
-    fallback: text => (text.toLowerCase() === word ? { text: word } : 'default'),
+    fallback: () => 'default',
   }
 }
 

@@ -67,7 +67,6 @@ export class BatonCommand extends Command {
   #usageExitCode: number = EXIT.usage
   #formatUsageError: ((message: string) => string) | undefined
   #failureFields: FailureFields | undefined
-  #optionWithoutJsonFailure: string | undefined
   #hasHandler = false
   #printsData = false
   #interruptedExitCode: number | undefined
@@ -115,12 +114,6 @@ export class BatonCommand extends Command {
   /** Adds fields to the error object of `--json`, for callers that expect them in any output. */
   addsToJsonFailure(fieldsOf: FailureFields): this {
     this.#failureFields = fieldsOf
-    return this
-  }
-
-  /** With this option, a failure prints no error object, for callers that rely on empty output. */
-  omitsJsonFailureWith(option: string): this {
-    this.#optionWithoutJsonFailure = option
     return this
   }
 
@@ -185,9 +178,7 @@ export class BatonCommand extends Command {
       wrappingIo(run.io).stderr(failure.text)
     }
     const { exitCode } = failure ?? run
-    // A wrong value ends the parsing, which may not have reached that option.
-    const isOmitted = argv.some(arg => arg === run.selected.#optionWithoutJsonFailure)
-    if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput && !isOmitted) {
+    if (exitCode !== EXIT.ok && run.wantsJson && !transcript.hasOutput) {
       const described = failure ?? transcript.describeFailure(exitCode)
       printJsonFailure(run.io, described, run.selected.#failureFields)
     }

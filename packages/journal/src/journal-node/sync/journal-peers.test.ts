@@ -52,11 +52,6 @@ describe('reading the namespace of a peer', () => {
       { getStorageInfo: { ...storage, layoutVersion: -67 } },
       -67,
     ],
-    [
-      'Baton 0.1 answers getStorageInfoFromJournal',
-      { getStorageInfoFromJournal: { ...storage, layoutVersion: -67 } },
-      -67,
-    ],
     ['Hadoop 3.3 reveals them in an error message and a segment header', {}, -66],
     [
       'the peer is Hadoop 2.10, which lacks InterQJournalProtocol',

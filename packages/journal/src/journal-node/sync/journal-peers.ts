@@ -241,13 +241,10 @@ async function fetchStorageInfo(
 ): Promise<Omit<StorageInfo, 'layoutVersion'> & { readonly layoutVersion?: number }> {
   const { client, signal } = tools
   const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, signal }
-  const { getStorageInfo, getStorageInfoFromJournal } = InterQJournalProtocol
-  for (const method of [getStorageInfo, getStorageInfoFromJournal]) {
-    try {
-      return await client.call(address, method, request, options)
-    } catch (error) {
-      if (!isLacking(error)) throw error
-    }
+  try {
+    return await client.call(address, InterQJournalProtocol.getStorageInfo, request, options)
+  } catch (error) {
+    if (!isLacking(error)) throw error
   }
   const journalUrl = `${url}/getJournal?jid=${encodeURIComponent(request.jid.identifier)}`
   const refusal = await fetchRefusalText(
