@@ -14,7 +14,7 @@
         tasks_from: install
       when: baton_to == 'baton'
 
-    - name: Ask Baton for its commands
+    - name: Check whether Baton runs on this host
       ansible.builtin.command: baton --help
       register: baton_help
       changed_when: false

@@ -23,10 +23,6 @@ const HOSTS = {
     baton_java_commands: { zookeeper: { stop: 'docker stop zk', start: 'docker start zk' } },
   },
   back: { baton_to: 'java' },
-  quoted: {
-    baton_to: 'java',
-    baton_java_commands: { zookeeper: { start: 'env END=java sh -c "true; touch $MARK.$END"' } },
-  },
 }
 const VARIABLES = {
   ansible_connection: 'local',
@@ -67,6 +63,6 @@ test('Baton starts only if the watchdog has really stopped the Java part', () =>
   expect(output).toContain('The Java part still runs after its stop command.')
 })
 
-test('a start command gets a shell only if it uses the syntax of one', () => {
-  expect(started('.java'), output).toEqual(['back.java', 'quoted.java'])
+test('a start command runs in a shell', () => {
+  expect(started('.java'), output).toEqual(['back.java'])
 })

@@ -1,6 +1,6 @@
 /**
- * Operators keep their copies of the playbooks, so those of each release must cope with the way in
- * which this release fails. A stand-in for `baton` repeats the output of real failures.
+ * Operators keep their copies of the playbooks, so those of the previous release must cope with the
+ * way in which this release fails. A stand-in for `baton` repeats the output of real failures.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const PLAN = { steps: [], refusals: [], warnings: [], result: 'done' }
 
 const STAND_IN = `#!/bin/sh
 case "$*" in
-  $FAILING) case "$*" in *--dry-run*) ;; *) cat "$0.$1.out" ;; esac; cat "$0.$1.err" >&2; exit 1 ;;
+  $FAILING) cat "$0.$1.out"; cat "$0.$1.err" >&2; exit 1 ;;
   'adopt --json') echo '${JSON.stringify(OVERVIEW)}' ;;
   adopt*) echo '${JSON.stringify(PLAN)}' ;;
   *) echo '{}' ;;
@@ -23,15 +23,12 @@ esac
 `
 
 /** Each case is a host. `failing` is a shell pattern for the calls that fail there. */
-const CASES_OF_ADOPT = {
+const CASES = {
   overview: { failing: 'adopt --json' },
   plan: { failing: 'adopt zkfc *' },
   change: { failing: 'adopt * --yes' },
   // The playbooks can do without the answer of `status`.
   status: { failing: 'status *', continues: true },
-}
-const CASES = {
-  ...CASES_OF_ADOPT,
   journal: { failing: 'journal ls *', task_files: ['inventory/wait-journalnode'] },
 }
 
@@ -72,29 +69,28 @@ function playIn(folder: string, playbooks: string) {
   return { vars, play: [{ hosts: 'all', gather_facts: false, environment, tasks: [task] }] }
 }
 
-test.each([
-  ['0.7.0', CASES_OF_ADOPT],
-  ['0.8.0', CASES],
-  ['this release', CASES],
-])('the playbooks of %s stop at a failed command, and show its cause', async (release, hosts) => {
-  const { path: folder, remove } = temporaryDirectory('ansible')
-  onTestFinished(() => remove())
-  const ansible = await Ansible.create(folder, {}, {})
-  const playbooks =
-    release === 'this release'
-      ? join(ROOT, 'deploy/ansible')
-      : await ansible.olderPlaybooks(release)
-  await writeStandIns(join(folder, 'bin'))
-  const { vars, play } = playIn(folder, playbooks)
-  const [playbook, inventory] = [join(folder, 'play.json'), join(folder, 'cases.json')]
-  writeFileSync(playbook, JSON.stringify(play))
-  writeFileSync(inventory, JSON.stringify({ all: { hosts } }))
+test.each(['0.11.0', 'this release'])(
+  'the playbooks of %s stop at a failed command, and show its cause',
+  async release => {
+    const { path: folder, remove } = temporaryDirectory('ansible')
+    onTestFinished(() => remove())
+    const ansible = await Ansible.create(folder, {}, {})
+    const playbooks =
+      release === 'this release'
+        ? join(ROOT, 'deploy/ansible')
+        : await ansible.olderPlaybooks(release)
+    await writeStandIns(join(folder, 'bin'))
+    const { vars, play } = playIn(folder, playbooks)
+    const [playbook, inventory] = [join(folder, 'play.json'), join(folder, 'cases.json')]
+    writeFileSync(playbook, JSON.stringify(play))
+    writeFileSync(inventory, JSON.stringify({ all: { hosts: CASES } }))
 
-  const { text } = await ansible.play(playbook, '-i', inventory, '-e', JSON.stringify(vars))
-  for (const [name, { continues }] of Object.entries(hosts)) {
-    const outcome = continues
-      ? `^${name} .* unreachable=0 +failed=0`
-      : `^fatal: \\[${name}\\].*${CAUSE}`
-    expect(text).toMatch(new RegExp(outcome, 'm'))
-  }
-})
+    const { text } = await ansible.play(playbook, '-i', inventory, '-e', JSON.stringify(vars))
+    for (const [name, { continues }] of Object.entries(CASES)) {
+      const outcome = continues
+        ? `^${name} .* unreachable=0 +failed=0`
+        : `^fatal: \\[${name}\\].*${CAUSE}`
+      expect(text).toMatch(new RegExp(outcome, 'm'))
+    }
+  },
+)

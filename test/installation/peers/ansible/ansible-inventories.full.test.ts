@@ -1,4 +1,4 @@
-/** The playbooks replace a ZooKeeper that `baton adopt` cannot serve, with an inventory of release 0.6.0. */
+/** The playbooks replace a ZooKeeper that `baton adopt` cannot serve. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Teardown } from '../../../support/child.ts'
 import { jarsOf } from '../../../support/java.ts'
@@ -6,8 +6,8 @@ import { temporaryDirectory } from '../../../support/paths.ts'
 import { upload } from '../../package-host.ts'
 import { SMALL_JVM } from '../../systemd/hadoop-hosts.ts'
 import { canBoot, type SystemdHost } from '../../systemd/host.ts'
-import { buildDeb, debOfCommit } from '../../systemd/packages.ts'
-import { Ansible, bootHosts, RELEASES } from './ansible.ts'
+import { buildDeb } from '../../systemd/packages.ts'
+import { Ansible, bootHosts } from './ansible.ts'
 
 const javaOn = (port: number, flags = ''): string =>
   `/usr/bin/java -Xmx128m ${SMALL_JVM} ${flags} -cp "/opt/zookeeper/*" org.apache.zookeeper.server.quorum.QuorumPeerMain /opt/${port}.cfg`
@@ -145,7 +145,7 @@ describe.runIf(canBoot)('a single ZooKeeper', () => {
     await expectRefusal('from-java.yml', 'would stop other daemons too')
   })
 
-  async function expectRefusalOutsideUnit(): Promise<void> {
+  test("to-java.yml fails if Baton's server runs outside its unit", async () => {
     const start = 'runuser -u zookeeper -- setsid -f baton server /opt/2181.cfg >/dev/null 2>&1'
     onTestFinished(
       async () => void (await host.run('while pkill -u zookeeper; do sleep 0.2; done')),
@@ -153,17 +153,5 @@ describe.runIf(canBoot)('a single ZooKeeper', () => {
     await host.mustRun(`cd /; ${start}`)
     await serving()
     await expectRefusal('to-java.yml', 'runs outside baton-server.service')
-  }
-
-  test("to-java.yml fails if Baton's server runs outside its unit", expectRefusalOutsideUnit)
-
-  describe.each(['0.7.0', '0.6.0'] as const)('with release %s installed', release => {
-    beforeAll(async () => {
-      const deb = await upload(host, await debOfCommit(RELEASES[release]))
-      await host.mustRun(`dpkg --force-unsafe-io -i ${deb}`)
-    })
-
-    test('a supervised server is replaced, and comes back', expectSupervisedRoundTrip)
-    test('a server outside its unit is noticed', expectRefusalOutsideUnit)
   })
 })

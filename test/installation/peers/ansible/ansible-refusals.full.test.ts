@@ -10,7 +10,6 @@ afterAll(remove)
 
 const IN_UNIT = { software: 'java', unit: 'java.service', startedBy: 'java.service' }
 const MANAGED = { software: 'java', unit: null, startedBy: 'Ambari' }
-const SHARED = { ...MANAGED, startedBy: 'hdfs.service, together with other daemons' }
 const STOP = { stop: 'stop it', start: 'start it' }
 const WITH_STOP = { baton_java_commands: { zookeeper: STOP, zkfc: STOP } }
 const WITH_WATCHDOG = { baton_java_commands: { zookeeper: { stop: '/usr/bin/monit stop zk' } } }
@@ -26,8 +25,6 @@ const [MAJORITY, ACTIVE, UNSEEN, UNSUPPORTED, OTHER] = [
   'other',
 ].map(kind => ({ kind }))
 const NO_LOCK = { kind: 'other', risk: 'no-lock' }
-/** Release 0.7.0 gives its refusals no kind. */
-const OF_0_7 = {}
 
 /** The expected decision, the part, the refusals, and the variables that differ. */
 const CASES = {
@@ -39,14 +36,11 @@ const CASES = {
   watchdog: ['inventory', 'zookeeper', [], WITH_WATCHDOG],
   watchdogOff: ['adopt', 'zookeeper', [], { ...WITH_WATCHDOG, baton_watchdogs: { rc: 1 } }],
   fileSuffix: ['adopt', 'zookeeper', [], WITH_SUFFIX],
-  backAfter06: ['adopt', 'zookeeper', [], GOING_BACK],
+  backAfterDropIn: ['adopt', 'zookeeper', [], GOING_BACK],
   backAfterInventory: ['inventory', 'zookeeper', [], { ...GOING_BACK, baton_units_shown: MOVED }],
   refusedNameNode: ['inventory', 'zkfc', [], { baton_namenode_refusals: [OTHER] }],
   group: ['adopt', 'journalnode', [], { baton_hdfs_group: 'hadoop' }],
   journalNodeFiles: ['inventory', 'journalnode', [UNSEEN, NO_LOCK]],
-  olderRelease: ['inventory', 'zookeeper', [], { baton_help: { stdout: '  status  ' } }],
-  managedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [MANAGED] }],
-  stoppedUnder07: ['inventory', 'zookeeper', [OF_0_7], { baton_daemons: [] }],
   adoptedBefore: ['adopt', 'zookeeper', [], ADOPTED],
   backAfterAdopt: ['adopt', 'zookeeper', [], { ...ADOPTED, baton_to: 'java' }],
 
@@ -55,10 +49,8 @@ const CASES = {
   majorityAndNoLock: ['refused', 'zookeeper', [MAJORITY, NO_LOCK]],
   majorityAndStopCommand: ['refused', 'zookeeper', [MAJORITY], WITH_WATCHDOG],
   unverifiedMajority: ['refused', 'journalnode', [{ ...MAJORITY, risk: 'unverified' }]],
-  majorityUnder07: ['refused', 'zookeeper', [OF_0_7], WITH_STOP],
   stopsOthers: ['refused', 'zookeeper', [OTHER, UNSUPPORTED], WITH_STOP],
   stopsOthersAndManaged: ['refused', 'zookeeper', [OTHER], { baton_daemons: [MANAGED] }],
-  sharedUnitUnder07: ['refused', 'zookeeper', [OF_0_7], { baton_daemons: [SHARED] }],
   kindOfLaterRelease: ['refused', 'zookeeper', [{ kind: 'new' }]],
   unseenRole: ['refused', 'zkfc', [UNSEEN]],
   adoptOnly: ['refused', 'zookeeper', [UNSUPPORTED], { baton_adopt_only: true }],
@@ -72,9 +64,7 @@ const CASES = {
     [UNSUPPORTED],
     { baton_active_in: ['ns'], baton_daemons: [] },
   ],
-  activeUnder07: ['switchover', 'zkfc', [OF_0_7], { baton_active_in: ['ns'] }],
   activeAndStopsOthers: ['refused', 'zkfc', [ACTIVE, OTHER]],
-  activeAndMoreUnder07: ['refused', 'zkfc', [OF_0_7, OF_0_7], { baton_active_in: ['ns'] }],
 }
 
 function variablesOf([, part, refusals, differences]) {
@@ -84,7 +74,6 @@ function variablesOf([, part, refusals, differences]) {
   return {
     baton_to: 'baton',
     baton_part: part,
-    baton_help: { stdout: '  adopt  ' },
     baton_plan: { stdout: JSON.stringify({ refusals: worded }) },
     baton_daemons: [IN_UNIT],
     baton_units_shown: { stdout: 'ActiveState=inactive\n\nActiveState=active' },

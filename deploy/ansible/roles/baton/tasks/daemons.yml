@@ -1,10 +1,9 @@
-# Sets baton_daemons to this host's daemons of the part. Releases without `baton adopt` list none.
+# Sets baton_daemons to this host's daemons of the part.
 - name: List the daemons of this host
   ansible.builtin.command: baton adopt --json
   register: baton_overview
   changed_when: false
   check_mode: false
-  when: baton_has_adopt
 
 # The default of baton_zoo_cfg selects nothing, because it may be the unused sample of a package.
 - name: Look for coordination servers with another file than baton_zoo_cfg

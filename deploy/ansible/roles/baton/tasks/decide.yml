@@ -10,4 +10,4 @@
 
 - name: Choose between baton adopt and the units and commands of the inventory
   ansible.builtin.set_fact:
-    baton_method: "{{ 'inventory' if not baton_has_adopt or baton_prefers_inventory or baton_unserved | length > 0 else 'adopt' }}"
+    baton_method: "{{ 'inventory' if baton_prefers_inventory or baton_unserved | length > 0 else 'adopt' }}"

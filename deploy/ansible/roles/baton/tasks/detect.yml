@@ -61,7 +61,7 @@
 
     - name: Record a part that was moved without baton adopt
       ansible.builtin.include_tasks: record.yml
-      when: baton_has_adopt and baton_was_moved_without_adopt
+      when: baton_was_moved_without_adopt
 
 - name: Check whether the NameNode is active, and whether something would restart it
   ansible.builtin.include_tasks: plan.yml

@@ -18,7 +18,7 @@
 - name: Make a plan
   ansible.builtin.include_tasks: plan.yml
 
-# These settings mark an inventory of release 0.6.0, whose playbooks never touched the NameNode.
+# With these settings, the inventory describes the controller, so it can move without its NameNode.
 # A refusal that also applies to the controller comes again, and ends the run.
 - name: Leave a NameNode alone that baton adopt refuses
   ansible.builtin.set_fact:

@@ -1,14 +1,4 @@
 # The playbooks can stop a daemon of Baton only through Baton's unit.
-- name: Look for Baton's processes, which this release does not list
-  ansible.builtin.shell: |
-    for pid in $(pgrep -f '^[^ ]*(node|baton)[^ ]* (.* )?[^ ]*(baton|bin[.]mjs) (.* )?{{ baton_kind }}( |$)'); do
-      grep -qF '/{{ baton_unit }}' "/proc/$pid/cgroup" || echo "$pid"
-    done
-  register: baton_strays
-  changed_when: false
-  check_mode: false
-  when: not baton_has_adopt
-
 - name: Stop if Baton's daemon runs outside its unit
   ansible.builtin.fail:
     msg: >-
@@ -17,5 +7,4 @@
       "By hand" in deploy/migrate.md describes. Then run the playbook again.
   when: baton_pids | length > 0
   vars:
-    baton_pids: "{{ baton_strays.stdout_lines | default([])
-      + baton_daemons | selectattr('software', 'eq', 'baton') | rejectattr('unit', 'eq', baton_unit) | map(attribute='pid') | list }}"
+    baton_pids: "{{ baton_daemons | selectattr('software', 'eq', 'baton') | rejectattr('unit', 'eq', baton_unit) | map(attribute='pid') | list }}"

@@ -9,7 +9,6 @@
   failed_when: (baton_plan.stdout | default('{}', true) | from_json).result | default('failed') == 'failed'
   changed_when: false
   check_mode: false
-  when: baton_has_adopt
 
 - name: Check whether this host has the active NameNode
   ansible.builtin.include_tasks: role.yml

@@ -38,8 +38,7 @@ baton_own_nameservice: "{{ baton_nameservice or baton_active_in | default([]) | 
 baton_switchover: "{{ baton_as_hdfs + ['baton', 'switchover'] + (['-ns', baton_own_nameservice] if baton_own_nameservice else []) }}"
 
 # The state of this host, from the results of tasks/detect.yml.
-baton_has_adopt: "{{ baton_help.stdout is search('(?m)^ +adopt ') }}"
-baton_listed: '{{ (baton_overview.stdout | from_json).daemons if baton_has_adopt else [] }}'
+baton_listed: '{{ (baton_overview.stdout | from_json).daemons }}'
 baton_software: "{{ baton_daemons | map(attribute='software') | list }}"
 baton_shown: "{{ baton_units_shown.stdout.split('\n\n') | first }}"
 baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
@@ -68,37 +67,21 @@ baton_needs_undo: "{{ baton_is_adopted or baton_to == 'java' and baton_with_name
 baton_was_moved_without_adopt: '{{ baton_record.rc == 0 or not baton_is_adopted and (baton_has_drop_in | bool or baton_runs) }}'
 baton_has_leftover: "{{ baton_to == 'baton' and baton_has_drop_in | bool and baton_software == ['java'] }}"
 
-# The refusals of the plan, sorted by their kind and risk. Release 0.7.0 gives them no kind.
-baton_refusals: '{{ (baton_plan.stdout | from_json).refusals if baton_has_adopt else [] }}'
-baton_kinds: "{{ baton_refusals | map(attribute='kind', default='unknown') | list }}"
-baton_must_switch: "{{ baton_part == 'zkfc' and ('active' in baton_kinds
-  or baton_active_in | default([]) | length > 0 and (baton_old_runs and not baton_is_done or 'unknown' in baton_kinds and baton_daemons | length > 0)) }}"
-# If the daemon is stopped, is one of several or has a manager, 0.7.0 refuses it only for that reason.
-# A service that 0.7.0 names as the manager runs other daemons too.
-baton_is_beyond_adopt: "{{ baton_daemons | length != 1 and not baton_is_adopted
-  or baton_daemons | length == 1 and baton_daemons[0].unit is none and baton_daemons[0].startedBy != 'hand'
-  and baton_daemons[0].startedBy is not match('[^ ]+[.]service') }}"
+# The refusals of the plan, sorted by their kind and risk.
+baton_refusals: '{{ (baton_plan.stdout | from_json).refusals }}'
+baton_must_switch: "{{ baton_part == 'zkfc' and ('active' in baton_refusals | map(attribute='kind')
+  or baton_active_in | default([]) | length > 0 and baton_old_runs and not baton_is_done) }}"
 # Only these kinds lead to tasks/inventory. A NameNode's host sees the JournalNodes in any case.
-baton_unserved_kinds: "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else [])
-  + (['unknown'] if baton_is_beyond_adopt and baton_kinds == ['unknown'] else []) }}"
+baton_unserved_kinds: "{{ ['unsupported'] + (['unseen'] if baton_part == 'journalnode' else []) }}"
 baton_unserved: >-
-  {{ [] if baton_adopt_only | bool else baton_refusals | zip(baton_kinds) | selectattr('1', 'in', baton_unserved_kinds) | map('first') | list
+  {{ [] if baton_adopt_only | bool else baton_refusals | selectattr('kind', 'in', baton_unserved_kinds) | list
   + baton_lockless }}
 baton_lockless: "{{ baton_refusals | selectattr('risk', 'defined') | selectattr('risk', 'eq', 'no-lock') | list }}"
 # Every other refusal ends the run, unless a switchover removes it.
-baton_obstacles: "{{ baton_refusals | zip(baton_kinds) | rejectattr('1', 'eq', 'active') | map('first') | reject('in', baton_unserved) | list }}"
-baton_may_change: '{{ baton_obstacles | length > (1 if baton_must_switch and "unknown" in baton_kinds else 0) or baton_lockless | length > 0 }}'
-# A real run has removed the drop-in by now. Release 0.7.0 does not mark the active NameNode's refusal.
-baton_is_refused:
-  "{{ baton_obstacles | length > (1 if ansible_check_mode and baton_has_leftover else 0)
-  + (1 if baton_must_switch and 'unknown' in baton_kinds and not baton_is_beyond_adopt else 0) }}"
-
-# An inventory of 0.7.0 may use the shell's syntax in a start command. One of 0.6.0 may rely on having
-# no shell, which would empty the variable in: su - hdfs -c "$HADOOP_HOME/bin/hdfs --daemon start zkfc"
-baton_quoted_text: >-
-  "[^"]*"|'[^']*'
-baton_shell_syntax: '[;&|<>`(]|^\s*\w+='
-baton_start_needs_shell: "{{ baton_java_command.start | regex_replace(baton_quoted_text, '') is search(baton_shell_syntax) }}"
+baton_obstacles: "{{ baton_refusals | rejectattr('kind', 'eq', 'active') | reject('in', baton_unserved) | list }}"
+baton_may_change: '{{ baton_obstacles | length > 0 or baton_lockless | length > 0 }}'
+# A real run has removed the drop-in by now.
+baton_is_refused: '{{ baton_obstacles | length > (1 if ansible_check_mode and baton_has_leftover else 0) }}'
 
 # `baton adopt` cannot see a watchdog that is not the daemon's parent, or a daemon in a container.
 # Monit and Pacemaker count only while they run. pgrep exits with 1 for none.

@@ -1,4 +1,4 @@
-# baton adopt does not examine the unit of a daemon that it cannot serve, and 0.6.0 has no such command.
+# baton adopt does not examine the unit of a daemon that it cannot serve.
 - name: Look for running services that systemd would stop together with the Java part
   ansible.builtin.command:
     argv: "{{ ['systemctl', 'is-active', '--'] + baton_dependents }}"
@@ -26,7 +26,7 @@
     baton_is_seen: "{{ baton_own_server_serves if baton_part == 'zookeeper' else 'java' in baton_software }}"
     baton_checks:
       - fails: '{{ baton_needs_undo }}'
-        text: baton adopt has moved this part, so only that command of release 0.7.0 or newer can change it.
+        text: baton adopt has moved this part, so only that command can change it.
       - fails: "{{ baton_shown is not search('LoadState=loaded') }}"
         text: systemd has no unit {{ baton_unit }}. Install Baton's units as deploy/install.md describes.
       - fails: "{{ baton_java_unit != '' and baton_java_shown is not search('LoadState=loaded') }}"

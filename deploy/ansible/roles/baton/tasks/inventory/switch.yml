@@ -75,11 +75,6 @@
       when: baton_java_unit != ''
 
     - name: Start the Java part with its start command
-      ansible.builtin.command: '{{ baton_java_command.start }}'
-      changed_when: true
-      when: baton_java_unit == '' and not baton_start_needs_shell
-
-    - name: Start the Java part with its start command, in a shell
       ansible.builtin.shell: '{{ baton_java_command.start }}'
       changed_when: true
-      when: baton_java_unit == '' and baton_start_needs_shell
+      when: baton_java_unit == ''
