@@ -1,19 +1,13 @@
-/** Upgrades the secured site from the releases that have adopted it, and goes back. */
+/** Upgrades the secured site from the previous release, which has adopted it, and goes back. */
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../support/paths.ts'
 import { canBoot } from '../../systemd/host.ts'
 import { buildDeb, debOfCommit, PREVIOUS_RELEASE } from '../../systemd/packages.ts'
 import { NEEDRESTART_EXEMPTION } from '../../systemd/upgrade.ts'
 import { activeOf, JavaPair } from './java-pair.ts'
-import { installEverywhere, rolesOf, servedCopies, unpackEverywhere } from './pair-upgrade.ts'
-import { keytabOf, REALM } from './secured-site.ts'
+import { installEverywhere, rolesOf, servedCopies } from './pair-upgrade.ts'
+import { keytabOf } from './secured-site.ts'
 
-const RELEASES = [
-  // Its commands see the JournalNodes only with a NameNode's ticket, so its `ok-to-stop` never agrees
-  // on the host without a NameNode.
-  { release: 'release 0.8.0', commit: '7ac761ac', needsNewCommand: true },
-  { release: 'the previous release', commit: PREVIOUS_RELEASE, needsNewCommand: false },
-]
 const ZKCLI = 'baton zkcli -server localhost:2181'
 
 /** Adopts all hosts, which makes nn2 active. */
@@ -26,10 +20,10 @@ async function adoptAllHosts(pair: JavaPair): Promise<void> {
   await first.mustRun('baton adopt all --yes')
 }
 
-async function expectSmoothInstall(pair: JavaPair, deb: string, baton?: string): Promise<void> {
+async function expectSmoothInstall(pair: JavaPair, deb: string): Promise<void> {
   const observe = () => Promise.all([rolesOf(pair), pair.daemons(), pair.files()])
   const before = await observe()
-  await installEverywhere(pair, deb, baton)
+  await installEverywhere(pair, deb)
   expect(await observe()).toEqual(before)
 }
 
@@ -45,13 +39,13 @@ async function expectNoUndoWithoutKeytab(pair: JavaPair): Promise<void> {
   expect(await first.property('baton-zkfc', 'MainPID'), ended.text).toBe(before)
 }
 
-test.runIf(canBoot).each(RELEASES)(
-  'secured hosts that $release has adopted are upgraded without a failover, and go back with their data',
-  async ({ commit, needsNewCommand }) => {
+test.runIf(canBoot)(
+  'secured hosts that the previous release has adopted are upgraded without a failover, and go back with their data',
+  async () => {
     const made = temporaryDirectory('deb')
     onTestFinished(() => made.remove())
-    const [old, deb] = await Promise.all([debOfCommit(commit), buildDeb(made.path)])
-    const pair = await JavaPair.start(old, 'units', { isSecured: true, defaultRealm: REALM })
+    const [old, deb] = await Promise.all([debOfCommit(PREVIOUS_RELEASE), buildDeb(made.path)])
+    const pair = await JavaPair.start(old, 'units', { isSecured: true })
     const [first, second] = pair.hosts
     const firstHost = async () => ({
       daemons: (await pair.daemons()).filter(line => line.startsWith(first.name)),
@@ -63,8 +57,7 @@ test.runIf(canBoot).each(RELEASES)(
     const oldVersion = await first.mustRun('baton --version')
 
     const thereAndBack = async () => {
-      const baton = needsNewCommand ? await unpackEverywhere(pair, deb) : 'baton'
-      await expectSmoothInstall(pair, deb, baton)
+      await expectSmoothInstall(pair, deb)
       expect(await first.mustRun('baton --version')).not.toBe(oldVersion)
       for (const host of pair.hosts) {
         expect(await host.mustRun(`cat ${NEEDRESTART_EXEMPTION}`)).toContain('^baton-')

@@ -59,8 +59,6 @@ export type Start = 'scripts' | 'units' | 'initScripts'
 export interface PairOptions {
   /** The site is that of `secured-site.ts`, with the KDC on the last host. Root's umask is 027. */
   readonly isSecured?: boolean
-  /** The default realm of a secured site's hosts. Releases before 0.10.0 need Hadoop's realm. */
-  readonly defaultRealm?: string
   /** ZooKeeper is Debian's service. Otherwise it is started by hand. */
   readonly hasZooKeeperService?: boolean
   /** Adds a fourth host for the writing client and a second DataNode. */
@@ -117,9 +115,7 @@ export class JavaPair {
     this.user = how === 'scripts' ? 'hadoop' : 'hdfs'
     this.#how = how
     this.#options = options
-    this.authority = options.isSecured
-      ? new Authority(this.client, this.user, options.defaultRealm)
-      : undefined
+    this.authority = options.isSecured ? new Authority(this.client, this.user) : undefined
   }
 
   /** Boots the hosts, and starts a cluster in which nn1 is active. */

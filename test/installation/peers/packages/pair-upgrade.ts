@@ -2,21 +2,12 @@
 import { upgradeHost } from '../../systemd/upgrade.ts'
 import { activeOf, type JavaPair } from './java-pair.ts'
 
-/** Unpacks a package on all hosts without installing it, and returns the path of its program. */
-export async function unpackEverywhere(pair: JavaPair, deb: string): Promise<string> {
-  for (const host of pair.hosts) {
-    await host.copy(deb, '/tmp/next.deb')
-    await host.mustRun('dpkg -x /tmp/next.deb /var/tmp/unpacked')
-  }
-  return '/var/tmp/unpacked/usr/bin/baton'
-}
-
-/** Installs a package on one host at a time. The program `baton` decides when a host may stop. */
-export async function installEverywhere(pair: JavaPair, deb: string, baton = 'baton') {
+/** Installs a package on one host at a time. */
+export async function installEverywhere(pair: JavaPair, deb: string) {
   const active = await activeOf(pair)
   for (const host of [pair.hosts[1 - active], pair.hosts[2], pair.hosts[active]]) {
     await host.copy(deb, '/tmp/next.deb')
-    await upgradeHost(host, 'dpkg --force-unsafe-io -i /tmp/next.deb', baton)
+    await upgradeHost(host, 'dpkg --force-unsafe-io -i /tmp/next.deb')
   }
   // The last JournalNode takes no edit until the next segment begins.
   await pair.as(pair.hosts[0], 'hdfs dfsadmin -rollEdits')

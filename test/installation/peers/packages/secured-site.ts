@@ -99,13 +99,11 @@ export function securedKeys(user: string) {
 export class Authority {
   readonly #host: SystemdHost
   readonly #user: string
-  readonly #defaultRealm: string
 
   /** `user` is the account of Hadoop's daemons, and the superuser's principal. */
-  constructor(host: SystemdHost, user: string, defaultRealm = DEFAULT_REALM) {
+  constructor(host: SystemdHost, user: string) {
     this.#host = host
     this.#user = user
-    this.#defaultRealm = defaultRealm
   }
 
   async start(): Promise<void> {
@@ -145,7 +143,7 @@ export class Authority {
 
   #joinRealm(host: SystemdHost): Promise<void> {
     const realm = `${REALM} = {\nkdc = ${fullName(this.#host)}\n}`
-    const defaults = `default_realm = ${this.#defaultRealm}\ndns_lookup_kdc = false`
+    const defaults = `default_realm = ${DEFAULT_REALM}\ndns_lookup_kdc = false`
     const domains = `[domain_realm]\n.example.com = ${REALM}`
     return host.write(
       '/etc/krb5.conf',
