@@ -40,7 +40,7 @@
   </property>
   <!--
     With Hadoop 3.5 or later, add these two keys too, so that a busy cluster fails over quickly.
-    They are unsafe with older releases, for which "A busy cluster" in operation.md has other keys.
+    They are unsafe with older releases of Hadoop, for which "A busy cluster" in operation.md has other keys.
   <property>
     <name>dfs.ha.tail-edits.in-progress</name>
     <value>true</value>

@@ -7,7 +7,7 @@
 # fits no instance, or more than one, is not acted upon.
 set -u
 
-# Controllers up to 0.4 set this variable when they only want a test.
+# A check has this variable. If this script is named as a check by mistake, it must do no harm.
 [ -z "${BATON_FENCING_REHEARSAL:-}" ] || exec "$(dirname "$0")/cloud-check.sh"
 
 # The script gives up after this time, because a failover waits for it. The instance still stops,

@@ -11,7 +11,7 @@
 # The password stays in its file: arguments and environment can be read by others.
 set -u
 
-# Controllers up to 0.4 set this variable when they only want a test.
+# A check has this variable. If this script is named as a check by mistake, it must do no harm.
 [ -z "${BATON_FENCING_REHEARSAL:-}" ] || exec "$(dirname "$0")/ipmi-check.sh"
 
 # The script gives up after this time. A host that loses its power often takes its BMC with it, and

@@ -102,8 +102,8 @@ describe('the fencing examples', () => {
     return execaSync('bash', ['-e', '-c', resolve(DEPLOY, 'fencing', script)], options)
   }
 
-  /** How the controllers and the manual of release 0.4 ask a fencing script for a test. */
-  const OLD_REHEARSAL = { BATON_FENCING_REHEARSAL: 'true' }
+  /** A fencing script has this variable if it is named as a check by mistake. */
+  const AS_CHECK = { BATON_FENCING_REHEARSAL: 'true' }
   const target = {
     target_host: 'nn1.example.com',
     target_address: 'nn1.example.com/192.0.2.1:8020',
@@ -194,7 +194,7 @@ describe('the fencing examples', () => {
 
     test.each([
       ['ipmi-check.sh', {}],
-      ['ipmi-power-off.sh', OLD_REHEARSAL],
+      ['ipmi-power-off.sh', AS_CHECK],
     ])('%s with the variables %j only reads the power state', async (script, more) => {
       expect(run(script, { ...variables(), ...more })).toMatchObject({
         exitCode: 0,
@@ -205,11 +205,9 @@ describe('the fencing examples', () => {
       expect(run(script, { ...variables(), ...more })).toMatchObject({ exitCode: 1 })
     })
 
-    test('a rehearsal of release 0.4 does no harm if the script was copied without its check', async () => {
+    test('a script that is named as a check does no harm if it was copied without its own check', async () => {
       await program('copy.sh', await readFile(join(DEPLOY, 'fencing/ipmi-power-off.sh'), 'utf8'))
-      expect(run(join(directory, 'copy.sh'), { ...variables(), ...OLD_REHEARSAL }).exitCode).toBe(
-        127,
-      )
+      expect(run(join(directory, 'copy.sh'), { ...variables(), ...AS_CHECK }).exitCode).toBe(127)
       expect(await readdir(directory)).not.toContain('power.calls')
     })
 
@@ -327,7 +325,7 @@ describe('the fencing examples', () => {
       ['An error occurred (DryRunOperation)', 0, 'PROOF=partly\ni-1 (192.0.2.1) may be stopped'],
       ['An error occurred (UnauthorizedOperation)', 1, 'may not be stopped'],
     ])(
-      'the check, and the script in a rehearsal of release 0.4, only ask for the permission to stop the instance (the cloud answers "%s")',
+      'the check, and the script if it is named as a check, only ask for the permission to stop the instance (the cloud answers "%s")',
       async (said, expected, words) => {
         await program(
           'aws',
@@ -335,9 +333,7 @@ describe('the fencing examples', () => {
         )
         const result = { exitCode: expected, all: expect.stringContaining(words) }
         expect(run('cloud-check.sh', variables)).toMatchObject(result)
-        expect(run('cloud-stop-instance.sh', { ...variables, ...OLD_REHEARSAL })).toMatchObject(
-          result,
-        )
+        expect(run('cloud-stop-instance.sh', { ...variables, ...AS_CHECK })).toMatchObject(result)
         const calls = await readFile(join(directory, 'aws.calls'), 'utf8')
         expect(calls).not.toMatch(/stop-instances (?!--dry-run)/)
       },

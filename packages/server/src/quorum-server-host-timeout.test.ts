@@ -21,7 +21,7 @@ test('all servers use the longest host timeout of a voter, and none while a vote
       await world.sleep(1_000)
       expect(await timeoutsOf(world)).toEqual([2500, 2500, 2500, 2500])
 
-      // An older release, like a Java server, sends an ACKEPOCH without the field.
+      // A Java server sends an ACKEPOCH without the field.
       const { write } = AckEpoch
       const older = vi.spyOn(AckEpoch, 'write')
       onTestFinished(() => older.mockRestore())

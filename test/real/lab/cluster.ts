@@ -149,7 +149,7 @@ export class Cluster {
 
   /** Adds `baton client-agent`, which has only the capability that its unit grants. */
   addAgent(host: number): Part {
-    // The agent is always this checkout's, because an earlier release under test may have none.
+    // The agent is always this checkout's, whichever release is under test.
     const command = [...BATON, 'client-agent']
     return this.#add(() => ({ name: 'agent', host, command, unit: 'baton-client-agent.service' }))
   }

@@ -36,7 +36,7 @@ const STEPS_MAX = 60
 export interface ConsoleHistory {
   /** Messages that explain why the history may be incomplete, and what to do. */
   readonly problems: readonly string[]
-  /** What the history of single nameservices lacks. Since 0.12. */
+  /** What the history of single nameservices lacks. */
   readonly gaps: readonly Gap[]
   /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
@@ -49,7 +49,7 @@ export interface ConsoleHistory {
   readonly turns: readonly ActivePeriod[]
   /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]
-  /** True while Redis cannot be read, so that `heard` may be outdated. Since 0.12. */
+  /** True while Redis cannot be read, so that `heard` may be outdated. */
   readonly isHeardOld?: boolean
 }
 

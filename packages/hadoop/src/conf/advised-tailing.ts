@@ -10,7 +10,7 @@ export const IN_PROGRESS_TAILING: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * For older releases, and only for clusters that write all the time. Each roll is a write, so an idle
+ * For older releases of Hadoop, and only for clusters that write all the time. Each roll is a write, so an idle
  * NameNode would no longer survive a brief loss of its JournalNodes. Hadoop 2 accepts no units.
  */
 export const FREQUENT_ROLLS: ReadonlyMap<string, string> = new Map([

@@ -51,6 +51,6 @@ export function namesToLookUp(
   if (searchDomains === undefined || isFinal) return [host]
   const completed = searchDomains.map(domain => `${host}.${domain}.`)
   if (host.includes('.')) return [`${host}.`, ...completed]
-  // Without a search list, older releases use the domain of this host, as the system's resolver does.
+  // Without a search list, older releases of Hadoop use this host's domain, as the resolver does.
   return completed.length > 0 ? [...completed, `${host}.`] : [`${host}.`, host]
 }

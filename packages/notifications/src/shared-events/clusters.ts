@@ -56,8 +56,8 @@ export function findClusters(stored: readonly StoredEvent[]): readonly (readonly
 }
 
 /**
- * Returns the events of the cluster that has a NameNode at one of `addresses`. Entries of releases
- * before 0.12 have no addresses, and count for each cluster unless they are provably another one's.
+ * Returns the events of the cluster that has a NameNode at one of `addresses`. Entries of release
+ * 0.11 have no addresses, and count for each cluster unless they are provably another one's.
  */
 export function eventsOfCluster(
   stored: readonly StoredEvent[],

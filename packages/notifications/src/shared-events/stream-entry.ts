@@ -11,7 +11,7 @@ export interface StreamEntry {
 export interface StoredEvent {
   readonly event: ControllerEvent
   readonly source: string
-  /** The addresses of the cluster's NameNodes. Releases before 0.12 stored none. */
+  /** The addresses of the cluster's NameNodes. Release 0.11 stores none. */
   readonly addresses: readonly string[]
 }
 
@@ -62,6 +62,6 @@ export function parseStoredEvent(words: readonly string[]): StoredEvent | undefi
   }
   const event = parseEventLine(field('event'))
   const addresses = field('addresses').split(',').filter(Boolean)
-  // Releases before 0.12 stored the output of scripts in the event.
+  // Release 0.11 stores the output of scripts in the event.
   return event && { event: eventWithoutOutput(event), source: field('source'), addresses }
 }

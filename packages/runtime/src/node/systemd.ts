@@ -49,8 +49,8 @@ function isJournal(descriptor: number, env: Environment): boolean {
  * wait for this file. Throws if the file cannot be written.
  *
  * This takes the place of sd_notify(3). Node cannot send its datagrams, the message of the program
- * `systemd-notify` can be lost before systemd 246, and a unit with `Type=notify` would kill an
- * older release of Baton at its start timeout.
+ * `systemd-notify` can be lost before systemd 246, and a unit with `Type=notify` would kill
+ * a program that does not send it, at the start timeout.
  */
 export function writeReadyFile(env: Environment = process.env): void {
   const path = env['BATON_READY_FILE']

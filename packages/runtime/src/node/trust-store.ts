@@ -125,7 +125,8 @@ export async function judgeChain(
 }
 
 function contextForValidation(options: TlsOptions): SecureContext {
-  // Of the configured cipher list, only a security level has a bearing on certificates.
+  // The cipher list may set `@SECLEVEL`, which decides whether a certificate's key is strong enough.
+  // The ciphers themselves do not matter for validation.
   const ciphers = ['DEFAULT', ...(options.ciphers?.match(/@SECLEVEL=\d/g) ?? [])].join(':')
   return makeSecureContext({ ...options, ciphers, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })
 }

@@ -8,7 +8,7 @@ import { GssError } from '../gssapi.ts'
 import type { KdcConnection } from './kdc-connections.ts'
 
 const CHECK_EVERY_MS = 500
-/** Earlier releases move on after 10 s. Being just ahead of them treats all releases alike. */
+/** Earlier releases of MIT Kerberos move on after 10 s. Being just ahead treats all of them alike. */
 const USUAL_WAIT_MS = 9_000
 /** Each ticket begins at the first KDC again, so one that has just hung is left sooner. */
 const SHORT_WAIT_MS = 400

@@ -7,7 +7,7 @@ const { runTrial } = inject('needsSources')
   ? await import('./trial.ts')
   : await importBundled(new URL('trial.ts', import.meta.url))
 
-/** Release 0.9.0 makes a false promise in each of these cases. */
+/** In each of these cases, a judgment by the configured lists alone would make a false promise. */
 test.each([
   ['move a JournalNode to another host', 0, /(the edits|namenode h2 has started): the forecast/],
   ['retire servers too early', 0, /has started: ok-to-stop server on h[12]/],
@@ -16,7 +16,7 @@ test.each([
   ['no change', 8, /the forecast|ok-to-stop server on h[13]/],
   // This site has groups.
   ['drift', 2, /namenode h3 .*: (the forecast|can take over)/],
-  // Release 0.10.0 does so too if the standby does not reach a JournalNode.
+  // The standby does not reach a JournalNode.
   ['block links', 6, /between h3 and h2/],
 ])(
   'in the story "%s" with seed %i, promises hold and no refusal of a healthy site is needless',

@@ -32,8 +32,8 @@ export function reportedMembership(
 
 /**
  * Whether the membership has the version that a conditional `reconfig` expects. The initial
- * membership matches both `INITIAL_VERSION` and 0. Clients see 0 on older releases of Baton, and on
- * ZooKeeper servers that follow a Baton leader.
+ * membership matches both `INITIAL_VERSION` and 0. Clients see 0 on ZooKeeper servers that
+ * follow a Baton leader.
  */
 export function hasVersion(membership: QuorumVerifier, version: number): boolean {
   return version === membership.version || (membership.version === 0 && version === INITIAL_VERSION)

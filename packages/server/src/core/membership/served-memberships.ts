@@ -81,7 +81,7 @@ export const NO_MEMBERSHIPS: ServedMemberships = { epoch: 0, memberships: [] }
 
 /**
  * Returns the stored memberships in which a new leader still needs a quorum. A Baton leader has its
- * learners store them before each new epoch, but a Java or Baton 0.1 leader does not. So if this
+ * learners store them before each new epoch, but a Java leader does not. So if this
  * server's epoch is later than the stored epoch, the stored memberships are outdated, and the
  * result is empty.
  */

@@ -21,8 +21,7 @@ import type { Core } from '@baton/runtime'
 
 /**
  * Returns the host timeout for an ensemble: the longest that a voter has offered. Returns 0, which
- * turns the timeout off, unless every voter has offered one. Java servers and older Baton servers
- * offer none.
+ * turns the timeout off, unless every voter has offered one. Java servers offer none.
  */
 export function agreedHostTimeoutMs(
   voters: Iterable<number>,

@@ -34,7 +34,7 @@ interface Remembered {
   readonly isEnabled: boolean
   /** The storage directories that the daemon has used. */
   readonly locked: readonly string[]
-  /** Release 0.7.0 has recorded neither these, nor the result of `linksOf`. */
+  /** A stored record of release 0.7.0 has neither these, nor the result of `linksOf`. */
   readonly attributes?: Attributes
   readonly links?: readonly string[]
 }
