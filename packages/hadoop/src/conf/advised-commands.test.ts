@@ -82,7 +82,7 @@ test.each([
   '`baton status` says how to end it',
   'run `baton zkfc -formatZK` on one host, and the controllers continue by themselves',
   'If another NameNode is active, stop this one now. Run `baton check` on this host to find the cause',
-])('the command in "%s", as release 0.9.0 sends it, is marked and completed', text => {
+])('the command in "%s", as a controller sends it, is marked and completed', text => {
   const [, command] = splitAtCommands(unquoted(commandCompleter(SITES['--conf FILE'], 'b')(text)))
   expect(command).toMatch(/^(baton|hdfs) .*-conf \/b.xml [^`]+$/)
 })
