@@ -11,7 +11,7 @@ import type {
   RunOptions,
 } from '@baton/host/access/host-reader'
 import type { Host } from '../src/operations/host.ts'
-import { ALONE } from '../src/operations/unit-writing.ts'
+import { WITHOUT_DEPENDENTS } from '../src/operations/unit-writing.ts'
 
 export const MAIN_CLASSES = {
   journalnode: 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',
@@ -209,7 +209,7 @@ export class FakeHost implements Host {
     this.beforeChange(command.join(' '))
     if (first === 'start' && this.fileOf(script) === undefined) return said('', 5)
     if (first === 'add-wants') this.systemctl('enable', rest[0])
-    else if (first === 'stop' && rest.includes(ALONE)) this.stop(script, true)
+    else if (first === 'stop' && rest.includes(WITHOUT_DEPENDENTS)) this.stop(script, true)
     else if (program === 'systemctl') this.systemctl(first, script)
     else if (program === 'rm') this.files.delete(command.at(-1))
     else if (script.startsWith('kill -s')) this.end(one => one.pid === Number(rest[1]))

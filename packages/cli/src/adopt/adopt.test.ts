@@ -8,7 +8,7 @@ let cluster: FakeCluster
 beforeEach(() => {
   cluster = new FakeCluster()
   vi.spyOn(clusters, 'openCluster').mockReturnValue(Object.assign(cluster, { close() {} }))
-  vi.spyOn(hostLock, 'holdHost').mockResolvedValue(() => {})
+  vi.spyOn(hostLock, 'lockHost').mockResolvedValue(() => {})
 })
 afterEach(() => void vi.restoreAllMocks())
 

@@ -11,7 +11,7 @@ import {
   surveyHost,
 } from '@baton/setup'
 import type { AdoptionPlan, Cluster, Host, Risk } from '@baton/setup'
-import { holdHost } from '@baton/setup/node/host-lock'
+import { lockHost } from '@baton/setup/node/host-lock'
 import { cmd } from '@baton/runtime'
 import { CommandFailure, UsageError } from '@baton/runtime/command-errors'
 import { DEPLOY_DIRECTORY, locateManual } from '../shared/about.ts'
@@ -74,7 +74,7 @@ async function change(given: Invocation<Options>, host: Host, cluster: Cluster):
   ]
   const request = { parts: isAll ? PARTS : words.filter(isPart), isAll, isUndo, isDryRun, accepted }
   const say = (text: string): void => (options.json ? io.stderr : io.stdout)(`${text}\n`)
-  const release = isDryRun ? undefined : await holdHost()
+  const release = isDryRun ? undefined : await lockHost()
   try {
     io.progress('Examining the daemons and the cluster …\n')
     const profile = await readFile(`${DEPLOY_DIRECTORY}/shellprofile.d/baton-units.sh`, 'utf8')

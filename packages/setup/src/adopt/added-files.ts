@@ -13,9 +13,9 @@ export const DROP_IN = '10-baton-adopt'
 /** This file tells Hadoop's scripts which Hadoop the NameNode's unit starts. */
 export const HOME_FILE = `${RECORD_DIRECTORY}/namenode.home`
 const PROFILE = 'shellprofile.d/baton-units.sh'
-const HEAD = '# Written by baton adopt. baton adopt --undo removes this file.'
+const HEADER_COMMENT = '# Written by baton adopt. baton adopt --undo removes this file.'
 /** baton-zkfc.service and baton-journalnode.service run these commands too. */
-const COMMANDS: Readonly<Record<string, string>> = {
+const DAEMON_ARGUMENTS: Readonly<Record<string, string>> = {
   zkfc: 'zkfc -D baton.zkfc.state-dir=%S/baton-zkfc',
   journalnode: 'journalnode',
 }
@@ -24,7 +24,11 @@ const CHECK_RULE = /* sh */ `file=$(mktemp -p /run); trap 'rm "$file"' EXIT
 printf %s "$0" >"$file"; visudo -cqf "$file"`
 
 export function textFile(path: string, lines: readonly (string | false)[], mode = 0o644): HostFile {
-  return { path, text: `${[HEAD, ...lines.filter(line => line !== false)].join('\n')}\n`, mode }
+  return {
+    path,
+    text: `${[HEADER_COMMENT, ...lines.filter(line => line !== false)].join('\n')}\n`,
+    mode,
+  }
 }
 
 export function variablesPath(part: Part): string {
@@ -42,7 +46,7 @@ export function homeFile(hadoopHome: string): HostFile {
 /** Returns the lines that replace the command of Baton's unit, if it needs another one. */
 export function commandLines({ part, conf, options }: Identity): readonly string[] {
   if (part !== 'server' && options.length === 0) return []
-  const command = COMMANDS[part] ?? `server ${commandWord(conf)}`
+  const command = DAEMON_ARGUMENTS[part] ?? `server ${commandWord(conf)}`
   return [
     'ExecStart=',
     ['ExecStart=/usr/bin/env baton', ...options.map(commandWord), command].join(' '),
@@ -131,17 +135,17 @@ export function batonUnitFiles(settings: Settings): readonly HostFile[] {
   return part === 'zkfc' ? [unit, secrets, page] : [unit, secrets]
 }
 
-interface Habits {
+interface ScriptRedirection {
   readonly files: readonly HostFile[]
   readonly warning?: Warning
 }
 
 /** Makes `hdfs --daemon`, and with it `start-dfs.sh` and `stop-dfs.sh`, act on the unit. */
-export async function keepHabits(
+export async function redirectHadoopScripts(
   host: Host,
   { part, unit, profile }: { readonly part: Part; readonly unit: string; readonly profile: string },
   { hadoopHome, conf, user, process, starter }: Daemon,
-): Promise<Habits> {
+): Promise<ScriptRedirection> {
   if (part === 'server') {
     if (starter.by === 'unit') return { files: [] }
     const warning = `From now on, start and stop ${unit} with systemctl, not with zkServer.sh. That script cannot stop Baton's server, even if it prints STOPPED. If it prints STARTED, it has run Java on the same data directory.`

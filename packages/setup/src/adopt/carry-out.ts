@@ -8,21 +8,34 @@ import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/h
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { systemctl } from '../operations/systemctl.ts'
-import { compareProcesses, type Compared } from '../operations/attributes.ts'
+import { compareProcesses, type ProcessSettings } from '../operations/attributes.ts'
 import type { Host } from '../operations/host.ts'
 import { startAsRecorded, type StartRecord } from '../operations/start-record.ts'
 import { stopDaemon } from '../operations/stop.ts'
-import { ALONE } from '../operations/unit-writing.ts'
+import { WITHOUT_DEPENDENTS } from '../operations/unit-writing.ts'
 import { coupledUnitOf, oldUnitsOf } from './old-names.ts'
 import { NOUNS } from './parts.ts'
 import { adviseStartByHand, planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
-import { mayBeNeeded, reasonsToKeep } from './quorum.ts'
+import { mayBeNeeded, reasonsNotToStop } from './quorum.ts'
 import { keepsUnit, serverPidFileOf, writeRecord, type Adoption } from './records.ts'
 import { isRetired, readDisabled } from './retirement.ts'
-import { askerOf, isAdopted, surveyHost, type Request } from './survey.ts'
-import { enable, forget, holdBack, JAVA_PATTERNS, release, removeFiles } from './switch.ts'
-import { switchOff, switchOn, writeFiles } from './switch.ts'
-import { awaitConsent, awaitCounting, CONTINUE, Interruption, SETTLE_MS } from './waiting.ts'
+import { identityForQueries, isAdopted, surveyHost, type Request } from './survey.ts'
+import {
+  enable,
+  removeAdoption,
+  blockStart,
+  JAVA_PATTERNS,
+  unblockStart,
+  removeFiles,
+} from './switch.ts'
+import { switchToOldUnits, forwardOldUnits, writeFiles } from './switch.ts'
+import {
+  awaitSafeToStop,
+  awaitReady,
+  ADVICE_TO_CONTINUE,
+  Interruption,
+  SETTLE_MS,
+} from './waiting.ts'
 import type { Run } from './waiting.ts'
 
 /** Hadoop's scripts kill a daemon too if it ignores SIGTERM. */
@@ -33,10 +46,10 @@ const KILL_AFTER_MS = 30_000
  * unit. On the way back, it first gives the Java daemon time to appear, and then prefers the old
  * unit, which starts Java or still forwards.
  */
-const RESCUE = `for _ in $(seq 600); do kill -0 "$0" || break; sleep 0.1; done
+const RESCUE_SCRIPT = `for _ in $(seq 600); do kill -0 "$0" || break; sleep 0.1; done
 kill -0 "$0" && exit; sleep "$1"
 pgrep -f "$2" && exit; systemctl daemon-reload
-[ -n "$4" ] && systemctl stop ${ALONE} "$4" && systemctl start "$4" || systemctl start "$3"`
+[ -n "$4" ] && systemctl stop ${WITHOUT_DEPENDENTS} "$4" && systemctl start "$4" || systemctl start "$3"`
 
 const ACTIONS = { adopt, undo, update, renew }
 
@@ -52,21 +65,21 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   const { adoption, stops: old } = step
   const { part, unit } = adoption
   if (old !== undefined) {
-    await awaitConsent(run, plan, adoption)
+    await awaitSafeToStop(run, plan, adoption)
     if (!(await processesOf(host, part)).some(({ process }) => process.pid === old.process.pid)) {
       const text = `The ${NOUNS[part]} has exited since the plan was made.`
-      throw new CommandFailure(`${text} ${CONTINUE}`)
+      throw new CommandFailure(`${text} ${ADVICE_TO_CONTINUE}`)
     }
   }
   const attributes = old && (await host.attributes(old.process.pid))
   await writeRecord(host, adoption)
   let why: string | undefined
   try {
-    await holdBack(host, adoption, old)
+    await blockStart(host, adoption, old)
     await writeFiles(host, adoption)
     await enable(host, adoption)
-    await exchange(run, { adoption, old, isWayBack: false }, () => startUnit(run, adoption))
-    why = await awaitCounting(run, adoption, unit)
+    await swapDaemons(run, { adoption, old, isWayBack: false }, () => startUnit(run, adoption))
+    why = await awaitReady(run, adoption, unit)
   } catch (error) {
     if (error instanceof Interruption) throw error
     return fallBack(run, step, `${messageOf(error)} See ${cmd`journalctl -u ${unit}`}.`)
@@ -74,10 +87,10 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   if (why !== undefined) {
     const text = `${unit} runs, but the ${NOUNS[part]} is not ready after ${run.waitMs / 1000} s: ${why}.`
     // A NameNode may need an hour for its start, and another restart would not be quicker.
-    const view = await run.cluster.view(await askerOf(host, adoption.identity))
-    const canStop = part !== 'namenode' && reasonsToKeep(part, view, true).length === 0
+    const view = await run.cluster.view(await identityForQueries(host, adoption.identity))
+    const canStop = part !== 'namenode' && reasonsNotToStop(part, view, true).length === 0
     if (canStop) return fallBack(run, step, text)
-    throw new CommandFailure(`${text} Stop no other daemon now. ${CONTINUE}`)
+    throw new CommandFailure(`${text} Stop no other daemon now. ${ADVICE_TO_CONTINUE}`)
   }
   await writeRecord(host, { ...adoption, isFinished: true })
   say(`The ${NOUNS[part]} is adopted.`)
@@ -94,7 +107,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
 
 async function reportLosses(
   { host, say }: Run,
-  old: Compared,
+  old: ProcessSettings,
   { kind, process }: Recognized,
 ): Promise<void> {
   const now = { attributes: await host.attributes(process.pid), env: process.env }
@@ -134,7 +147,7 @@ async function renew(run: Run, plan: Plan, step: Step): Promise<void> {
   const [refusal] = next.refusals
   if (refusal !== undefined) {
     const text = "The NameNode is back in the site's unit, but nothing restarts it yet."
-    throw new CommandFailure(`${text} ${refusal.text} ${refusal.remedy} ${CONTINUE}`)
+    throw new CommandFailure(`${text} ${refusal.text} ${refusal.remedy} ${ADVICE_TO_CONTINUE}`)
   }
   for (const warning of next.warnings) run.say(`WARNING ${warning}`)
   await carryOut(run, next)
@@ -144,9 +157,11 @@ async function renew(run: Run, plan: Plan, step: Step): Promise<void> {
 async function fallBack(run: Run, { adoption, outside }: Step, failure: string): Promise<never> {
   const noun = NOUNS[adoption.part]
   const [daemon] = await findDaemons(run.host, adoption.part)
-  if (daemon && isAdopted(daemon, adoption)) await requireDispensable(run, adoption, failure)
+  if (daemon && isAdopted(daemon, adoption)) await requireSafeToStop(run, adoption, failure)
   run.say(failure)
-  const outcome = await (outside ? leaveUnit(run, adoption, outside) : restore(run, adoption)).then(
+  const outcome = await (
+    outside ? startOutsideUnit(run, adoption, outside) : restorePreviousDaemon(run, adoption)
+  ).then(
     why => (why === undefined ? 'runs as before.' : `runs, but is not ready yet: ${why}.`),
     (error: unknown) =>
       error instanceof Interruption
@@ -156,19 +171,21 @@ async function fallBack(run: Run, { adoption, outside }: Step, failure: string):
   throw new CommandFailure(`${failure} The previous ${noun} ${outcome}`)
 }
 
-async function restore(run: Run, adoption: Adoption): Promise<string | undefined> {
+async function restorePreviousDaemon(run: Run, adoption: Adoption): Promise<string | undefined> {
   const { host } = run
   const [daemon] = await findDaemons(host, adoption.part)
   if (daemon === undefined || isAdopted(daemon, adoption)) {
     if (keepsUnit(adoption)) await removeFiles(host, adoption)
-    await exchange(run, { adoption, old: daemon, isWayBack: true }, () => startOld(run, adoption))
+    await swapDaemons(run, { adoption, old: daemon, isWayBack: true }, () =>
+      startOld(run, adoption),
+    )
   }
-  await forget(host, adoption)
-  return awaitCounting(run, adoption)
+  await removeAdoption(host, adoption)
+  return awaitReady(run, adoption)
 }
 
 /** Starts a NameNode outside its unit again. The adoption stays, as it was before the step. */
-async function leaveUnit(
+async function startOutsideUnit(
   run: Run,
   adoption: Adoption,
   outside: StartRecord,
@@ -176,16 +193,16 @@ async function leaveUnit(
   const { host } = run
   const [daemon] = await findDaemons(host, 'namenode')
   if (daemon === undefined || isAdopted(daemon, adoption)) {
-    await exchange(run, { adoption, old: daemon, isWayBack: false }, async () => {
-      await stopAlone(host, adoption.unit)
+    await swapDaemons(run, { adoption, old: daemon, isWayBack: false }, async () => {
+      await stopWithoutDependents(host, adoption.unit)
       const bypass = outside.by === 'script' && { env: { ...outside.env, BATON_UNITS: 'off' } }
       await startAsRecorded(host, { ...outside, ...bypass })
     })
   }
-  await release(host, adoption.unit)
+  await unblockStart(host, adoption.unit)
   await systemctl(host, 'daemon-reload')
   await writeRecord(host, { ...adoption, isFinished: true })
-  return awaitCounting(run, adoption)
+  return awaitReady(run, adoption)
 }
 
 /** systemd restarts a failing daemon again and again, so the process in the plan proves nothing. */
@@ -194,30 +211,32 @@ async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise
   const noun = NOUNS[adoption.part]
   if (staysOff && !keepsUnit(adoption)) await releaseRetired(host, adoption)
   if (staysOff || keepsUnit(adoption)) {
-    await forget(host, adoption)
+    await removeAdoption(host, adoption)
     return say(`The files for the ${noun} are removed.`)
   }
   const [daemon] = await findDaemons(host, adoption.part)
   const isBack = daemon !== undefined && !isAdopted(daemon, adoption)
-  if (isBack) await switchOff(host, adoption)
-  else if (daemon !== undefined) await awaitConsent(run, plan, adoption)
+  if (isBack) await switchToOldUnits(host, adoption)
+  else if (daemon !== undefined) await awaitSafeToStop(run, plan, adoption)
   await writeRecord(host, { ...adoption, isFinished: false, pid: 0 })
-  // If the daemon was stopped, all of HDFS may be, and then no daemon can count.
+  // If the daemon was stopped, all of HDFS may be, and then no daemon can become ready.
   const waitMs = daemon === undefined ? Math.min(run.waitMs, SETTLE_MS) : run.waitMs
   let why: string | undefined
   try {
     if (!isBack)
-      await exchange(run, { adoption, old: daemon, isWayBack: true }, () => startOld(run, adoption))
-    why = await awaitCounting({ ...run, waitMs }, adoption)
+      await swapDaemons(run, { adoption, old: daemon, isWayBack: true }, () =>
+        startOld(run, adoption),
+      )
+    why = await awaitReady({ ...run, waitMs }, adoption)
   } catch (error) {
     if (error instanceof Interruption) throw error
     return returnToUnit(run, adoption, `${messageOf(error)} ${await describeLog(host, adoption)}`)
   }
   const late = `The Java ${noun} runs, but is not ready after ${waitMs / 1000} s: ${why}.`
   if (why !== undefined && daemon !== undefined) {
-    throw new CommandFailure(`${late} Stop no other daemon now. ${CONTINUE}`)
+    throw new CommandFailure(`${late} Stop no other daemon now. ${ADVICE_TO_CONTINUE}`)
   }
-  await forget(host, adoption)
+  await removeAdoption(host, adoption)
   say(why === undefined ? `The Java ${noun} runs as before.` : late)
   const { start } = adoption
   const [now] = await processesOf(host, adoption.part)
@@ -229,9 +248,9 @@ async function undo(run: Run, plan: Plan, { adoption, staysOff }: Step): Promise
 async function releaseRetired(host: Host, adoption: Adoption): Promise<void> {
   if (!isRetired(await readDisabled(host, adoption))) {
     const text = `The ${NOUNS[adoption.part]} was started or enabled since the plan was made.`
-    throw new CommandFailure(`${text} ${CONTINUE}`)
+    throw new CommandFailure(`${text} ${ADVICE_TO_CONTINUE}`)
   }
-  for (const unit of oldUnitsOf(adoption)) await stopAlone(host, unit)
+  for (const unit of oldUnitsOf(adoption)) await stopWithoutDependents(host, unit)
 }
 
 async function describeLog(host: Host, { start }: Adoption): Promise<string> {
@@ -246,14 +265,14 @@ async function returnToUnit(run: Run, adoption: Adoption, failure: string): Prom
   const { part, unit, start } = adoption
   const [running] = await findDaemons(host, part)
   const old = running && isAdopted(running, { ...adoption, pid: 0 }) ? undefined : running
-  if (old !== undefined) await requireDispensable(run, adoption, failure)
+  if (old !== undefined) await requireSafeToStop(run, adoption, failure)
   try {
-    await holdBack(host, adoption, old)
-    await switchOn(host, adoption)
+    await blockStart(host, adoption, old)
+    await forwardOldUnits(host, adoption)
   } finally {
     // Even if the disk is full, one daemon must run.
-    await exchange(run, { adoption, old, isWayBack: false, isAlone: true }, async () => {
-      if (start.by === 'unit') await stopAlone(host, start.unit)
+    await swapDaemons(run, { adoption, old, isWayBack: false, isAlone: true }, async () => {
+      if (start.by === 'unit') await stopWithoutDependents(host, start.unit)
       await startUnit(run, adoption)
     })
   }
@@ -263,17 +282,17 @@ async function returnToUnit(run: Run, adoption: Adoption, failure: string): Prom
 }
 
 /** Since the plan, a failover or another failure may have made the running daemon indispensable. */
-async function requireDispensable(
+async function requireSafeToStop(
   { host, cluster }: Run,
   { part, identity }: Adoption,
   failure: string,
 ): Promise<void> {
-  if (!mayBeNeeded(part, await cluster.view(await askerOf(host, identity)))) return
+  if (!mayBeNeeded(part, await cluster.view(await identityForQueries(host, identity)))) return
   const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see ${cmd`baton status`}.`
-  throw new CommandFailure(`${failure} ${text} ${CONTINUE}`)
+  throw new CommandFailure(`${failure} ${text} ${ADVICE_TO_CONTINUE}`)
 }
 
-interface Exchange {
+interface DaemonSwap {
   readonly adoption: Adoption
   readonly old: Daemon | undefined
   readonly isWayBack: boolean
@@ -281,9 +300,9 @@ interface Exchange {
   readonly isAlone?: boolean
 }
 
-async function exchange(
+async function swapDaemons(
   { host, say }: Run,
-  { adoption, old, isWayBack, isAlone = false }: Exchange,
+  { adoption, old, isWayBack, isAlone = false }: DaemonSwap,
   start: () => Promise<void>,
 ): Promise<void> {
   if (old === undefined) return start()
@@ -292,7 +311,7 @@ async function exchange(
   const delaySeconds = isWayBack ? 10 : 0
   const oldUnit = isWayBack && adoption.start.by === 'unit' ? adoption.start.unit : ''
   const words = [`${pid}`, `${delaySeconds}`, JAVA_PATTERNS[part], unit, oldUnit]
-  const finish = host.ifKilled(['sh', '-c', RESCUE, ...words])
+  const finish = host.ifKilled(['sh', '-c', RESCUE_SCRIPT, ...words])
   try {
     say(`Stopping the ${NOUNS[part]} (process ${pid})`)
     await stopDaemon(host, old, KILL_AFTER_MS, { isAlone })
@@ -303,13 +322,13 @@ async function exchange(
 }
 
 /** Stops a unit whose daemon is gone. A service that has started to depend on it keeps running. */
-async function stopAlone(host: Host, unit: string): Promise<void> {
-  await host.run(['systemctl', 'stop', unit, ALONE])
+async function stopWithoutDependents(host: Host, unit: string): Promise<void> {
+  await host.run(['systemctl', 'stop', unit, WITHOUT_DEPENDENTS])
 }
 
 async function startUnit({ host, say }: Run, adoption: Adoption): Promise<void> {
   const { unit, identity } = adoption
-  await release(host, unit)
+  await unblockStart(host, unit)
   await systemctl(host, 'daemon-reload')
   say(`Starting ${unit}`)
   await host.run(['systemctl', 'reset-failed', unit])
@@ -323,8 +342,9 @@ async function startUnit({ host, say }: Run, adoption: Adoption): Promise<void> 
 
 async function startOld({ host, say }: Run, adoption: Adoption): Promise<void> {
   // The unit may be waiting to restart a daemon that has failed, and the old ones count as active.
-  for (const unit of [adoption.unit, ...oldUnitsOf(adoption)]) await stopAlone(host, unit)
-  await switchOff(host, adoption)
+  for (const unit of [adoption.unit, ...oldUnitsOf(adoption)])
+    await stopWithoutDependents(host, unit)
+  await switchToOldUnits(host, adoption)
   say(`Starting the Java ${NOUNS[adoption.part]}`)
   await startAsRecorded(host, adoption.start)
 }

@@ -20,7 +20,7 @@ export interface Identity {
 }
 
 /** A nameservice with its JournalNodes, or an ensemble, which has no NameNodes. */
-export interface Group {
+export interface QuorumGroup {
   /** The name that commands need. It is absent if the site files have only one nameservice. */
   readonly nameservice?: string
   readonly nameNodes: readonly NameNodeView[]
@@ -29,7 +29,7 @@ export interface Group {
 }
 
 export interface View {
-  readonly groups: readonly Group[]
+  readonly groups: readonly QuorumGroup[]
   readonly otherJournals?: ClusterView['otherJournals']
   /** The coordination servers that the daemon's files name. */
   readonly servers: readonly Member[]

@@ -14,10 +14,10 @@ import type { Identity, Trial } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
 /** Baton's units find `baton` and `node` here. The daemon's own folders are added. */
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+const UNIT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 /** systemd, a shell or Baton's units set these variables anew for each start. */
-const OF_ONE_START = [
+const PER_START_VARIABLES = [
   /^(?:_|SHLVL|(?:SHELL|BASH)OPTS|(?:OLD)?PWD|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|MAINPID)$/,
   /^(?:RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY$/,
   /^(?:SYSTEMD_EXEC_PID$|LISTEN_(?:FDS|FDNAMES|PID)$|WATCHDOG_(?:PID|USEC)$|MEMORY_PRESSURE_)|\W/,
@@ -27,10 +27,10 @@ const OF_ONE_START = [
 ]
 
 /** These variables would change Baton's own process, so not even a fencing script gets them. */
-const WITHHELD = ['NODE_OPTIONS', 'LD_PRELOAD']
+const WITHHELD_VARIABLES = ['NODE_OPTIONS', 'LD_PRELOAD']
 
 /** Only a controller runs the operator's programs, so the other parts need none of these. */
-const FOR_SCRIPTS =
+const FENCING_SCRIPT_VARIABLE =
   /^(?:HOME|USER|LOGNAME|SHELL|CLASSPATH|LD_LIBRARY_PATH|\w*JVMFLAGS|\w+_(?:OPTS|PROCESSED|LOGGER|LOGFILE))$/
 
 /** deploy/ansible/roles/baton/files/jvm-settings.sh has this pattern and the next one too. */
@@ -65,9 +65,13 @@ export async function carriedVariables(
   // Baton takes HOME for Java's user.home, which is always the account's own.
   const isForeignHome = (await host.stat(env['HOME'] ?? ''))?.uid !== uid
   const isCarried = (name: string): boolean => {
-    if (WITHHELD.includes(name) || OF_ONE_START.some(pattern => pattern.test(name))) return false
+    if (
+      WITHHELD_VARIABLES.includes(name) ||
+      PER_START_VARIABLES.some(pattern => pattern.test(name))
+    )
+      return false
     if (part === 'zkfc') return name !== 'HOME' || !isForeignHome
-    return !isSessionVariable(name) && !FOR_SCRIPTS.test(name)
+    return !isSessionVariable(name) && !FENCING_SCRIPT_VARIABLE.test(name)
   }
   return {
     ...Object.fromEntries(Object.entries(env).filter(([name]) => isCarried(name))),
@@ -77,7 +81,7 @@ export async function carriedVariables(
 
 /** Keeps the daemon's order, unless the unit would then find another `baton` or `node`. */
 async function searchPath(host: Host, path = ''): Promise<string> {
-  const [own, usual] = [path.split(':').filter(one => one.startsWith('/')), PATH.split(':')]
+  const [own, usual] = [path.split(':').filter(one => one.startsWith('/')), UNIT_PATH.split(':')]
   const find = async (folders: readonly string[], name: string): Promise<string | undefined> => {
     const files = await Promise.all(folders.map(folder => host.stat(`${folder}/${name}`)))
     const folder = folders[files.findIndex(Boolean)]
@@ -113,7 +117,7 @@ export async function hideValues(host: Host, identity: Identity): Promise<Identi
 
 /** Lists the variables that the scripts of the Java controller have, and those of Baton's lack. */
 export function withheldVariables({ process }: Daemon): readonly string[] {
-  return WITHHELD.filter(name => process.env[name])
+  return WITHHELD_VARIABLES.filter(name => process.env[name])
 }
 
 function flagVariables(part: Part, { flags, software, conf, process: { env } }: Daemon): Variables {
@@ -160,7 +164,7 @@ async function optionsOf(host: Host, daemon: Daemon): Promise<readonly string[]>
 }
 
 /** Lets a server listen on every interface with each port on which ZooKeeper does. */
-export async function withWildcards(
+export async function withWildcardAddresses(
   host: Host,
   { process }: Daemon,
   identity: Identity,

@@ -2,7 +2,7 @@
 import { cmd, shellWord } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
-import type { Group, Member, View } from './cluster.ts'
+import type { QuorumGroup, Member, View } from './cluster.ts'
 import { NOUNS, type Part } from './parts.ts'
 
 export interface Progress {
@@ -13,7 +13,7 @@ export interface Progress {
   readonly refused: readonly Part[]
 }
 
-type Placed = Pick<Member, 'address' | 'isHere' | 'isBaton'> & { readonly part: Part }
+type DaemonLocation = Pick<Member, 'address' | 'isHere' | 'isBaton'> & { readonly part: Part }
 
 const hostOf = ({ address }: Pick<Member, 'address'>): string => address.replace(/:\d+$/, '')
 
@@ -22,18 +22,18 @@ function otherHostsOf(daemons: readonly Pick<Member, 'address' | 'isHere'>[]): r
 }
 
 /** Lists the cluster's controllers, JournalNodes and coordination servers. */
-function partsOf({ groups, servers }: View): readonly Placed[] {
+function partsOf({ groups, servers }: View): readonly DaemonLocation[] {
   const controllers = groups
     .flatMap(group => group.nameNodes)
-    .flatMap(({ address, isHere, controller }): Placed | readonly [] =>
+    .flatMap(({ address, isHere, controller }): DaemonLocation | readonly [] =>
       controller ? { part: 'zkfc', address, isHere, isBaton: controller.isBaton } : [],
     )
   // The group of an ensemble has no NameNodes, and its members are the servers.
   const journalNodes = groups.flatMap(({ nameNodes, members }) => (nameNodes[0] ? members : []))
   return [
     ...controllers,
-    ...journalNodes.map((one): Placed => ({ ...one, part: 'journalnode' })),
-    ...servers.map((one): Placed => ({ ...one, part: 'server' })),
+    ...journalNodes.map((one): DaemonLocation => ({ ...one, part: 'journalnode' })),
+    ...servers.map((one): DaemonLocation => ({ ...one, part: 'server' })),
   ]
 }
 
@@ -47,7 +47,7 @@ export function nextStep(view: View, asker: Daemon, progress: Progress): string 
 }
 
 /** Names only the parts that the command accepts, and then the manual's steps for the others. */
-function stepBesideRefused({ undone, refused, isUndo }: Progress): string | undefined {
+function adviseWithRefusedParts({ undone, refused, isUndo }: Progress): string | undefined {
   const accepted = undone.filter(part => !refused.includes(part))
   if (accepted.length > 0) return `On this host, ${runAdopt(accepted.join(' '), isUndo)}`
   const [part] = undone
@@ -66,7 +66,7 @@ function describeSeveral(host: string, part: Part): string {
 /** The hosts without an active NameNode come first, and this host before the others. */
 function findHostStep(view: View, asker: Daemon, progress: Progress): string | undefined {
   const { isUndo, undone, refused } = progress
-  const left = listLeft(view, isUndo)
+  const left = listRemainingDaemons(view, isUndo)
   const leftHere = left.filter(({ isHere }) => isHere).map(({ part }) => part)
   const activeHere = view.groups.filter(group => listActive(group).some(({ isHere }) => isHere))
   const accepted = undone.filter(part => !refused.includes(part))
@@ -77,13 +77,13 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   const isWorkHere = refused.length === 0 ? hasWork : needsSwitchover
   if (refused.length > 0 && !needsSwitchover) {
     const byHand = leftHere.filter(part => refused.includes(part))
-    const step = stepBesideRefused({ ...progress, undone: [...undone, ...byHand] })
+    const step = adviseWithRefusedParts({ ...progress, undone: [...undone, ...byHand] })
     if (step !== undefined) return step
   }
   const command = runAdopt('all', isUndo)
   if (isWorkHere && activeHere.length === 0) return `On this host, ${command}`
 
-  const activeOn = (host: string): readonly Group[] =>
+  const activeOn = (host: string): readonly QuorumGroup[] =>
     view.groups.filter(group => listActive(group).some(one => hostOf(one) === host))
   const hosts = otherHostsOf(left)
   const ordinary = hosts.filter(host => findSeveral(view, host) === undefined)
@@ -97,13 +97,16 @@ function findHostStep(view: View, asker: Daemon, progress: Progress): string | u
   if (special !== undefined) return special
   if (!isWorkHere && hosts.length === 0) return undefined
   const groups = isWorkHere ? activeHere : hosts.flatMap(activeOn)
-  const switchovers = groups.map(group => `"${switchoverOf(group, asker)}"`).join(' and ')
+  const switchovers = groups.map(group => `"${switchoverCommand(group, asker)}"`).join(' and ')
   const last = isWorkHere ? 'this host' : hosts.join(', then on ')
   const parts = isWorkHere && refused.length > 0 ? accepted.join(' ') : 'all'
   return `On a NameNode's host, run ${switchovers}. Then, on ${last}, ${runAdopt(parts, isUndo)}`
 }
 
-function listLeft(view: View, isUndo: boolean): readonly Omit<Placed, 'isBaton'>[] {
+function listRemainingDaemons(
+  view: View,
+  isUndo: boolean,
+): readonly Omit<DaemonLocation, 'isBaton'>[] {
   const unsupervised = view.groups
     .flatMap(group => group.nameNodes)
     .filter(({ isUnsupervised }) => isUnsupervised && !isUndo)
@@ -111,7 +114,7 @@ function listLeft(view: View, isUndo: boolean): readonly Omit<Placed, 'isBaton'>
   return [...unsupervised, ...partsOf(view).filter(({ isBaton }) => isBaton === isUndo)]
 }
 
-function listActive({ nameNodes }: Group): Group['nameNodes'] {
+function listActive({ nameNodes }: QuorumGroup): QuorumGroup['nameNodes'] {
   return nameNodes.filter(({ state }) => state === 'active')
 }
 
@@ -125,7 +128,7 @@ function findSeveral(view: View, host: string): Part | undefined {
   )
 }
 
-function switchoverOf({ nameservice }: Group, { user, conf }: Daemon): string {
+function switchoverCommand({ nameservice }: QuorumGroup, { user, conf }: Daemon): string {
   const selection = nameservice === undefined ? '' : ` -ns ${shellWord(nameservice)}`
   return cmd`sudo -u ${shellWord(user)} baton --conf ${shellWord(conf)} switchover${selection}`
 }

@@ -14,9 +14,9 @@ import { textFile } from './added-files.ts'
 import type { Adoption } from './records.ts'
 
 /** systemd reads drop-ins in the order of their names, and none may bring a command back. */
-const FORWARD = 'zz-baton-adopt'
-const NAMES = '20-baton-adopt-names'
-const COMMANDS = ['Condition', 'StartPre', 'Start', 'StartPost', 'Reload', 'Stop', 'StopPost']
+const FORWARDING_DROP_IN = 'zz-baton-adopt'
+const OLD_NAMES_DROP_IN = '20-baton-adopt-names'
+const EXEC_SETTINGS = ['Condition', 'StartPre', 'Start', 'StartPost', 'Reload', 'Stop', 'StopPost']
 
 /**
  * `PartOf=` only queues the daemon's stop, so this script runs that job and waits for it. A restart
@@ -29,7 +29,7 @@ function awaitStop(unit: string): string {
 }
 
 function forwardFile(oldUnit: string, unit: string): HostFile {
-  return textFile(dropInPath(oldUnit, FORWARD), [
+  return textFile(dropInPath(oldUnit, FORWARDING_DROP_IN), [
     '[Unit]',
     `Description=Forwards to ${unit}`,
     `Wants=${unit}`,
@@ -46,7 +46,7 @@ function forwardFile(oldUnit: string, unit: string): HostFile {
     // Root runs the stop command, and these variables may name directories of the daemon's account.
     'Environment=',
     'EnvironmentFile=',
-    ...COMMANDS.map(name => `Exec${name}=`),
+    ...EXEC_SETTINGS.map(name => `Exec${name}=`),
     'ExecStart=-/bin/true',
     `ExecStop=-+/bin/sh -c '${awaitStop(unit)}'`,
   ])
@@ -64,7 +64,7 @@ export function forwardingFiles(
   const forwards = oldUnits.map(name => forwardFile(name, unit))
   if (start.by !== 'unit' || !oldUnits.includes(start.unit)) return forwards
   const names = ['[Unit]', `PartOf=${start.unit}`, `Wants=${start.unit}`]
-  return [...forwards, textFile(dropInPath(unit, NAMES), names)]
+  return [...forwards, textFile(dropInPath(unit, OLD_NAMES_DROP_IN), names)]
 }
 
 /** Returns the old unit whose stop also stops the new one. */
@@ -74,7 +74,10 @@ export function coupledUnitOf(adoption: Adoption): string | undefined {
 }
 
 /** `BindsTo=` would stop Baton's daemon when another one dies, and nothing would start it again. */
-export async function bindingsOf(host: Host, adoption: Adoption): Promise<readonly Obstacle[]> {
+export async function findBindsToObstacles(
+  host: Host,
+  adoption: Adoption,
+): Promise<readonly Obstacle[]> {
   const old = coupledUnitOf(adoption)
   if (old === undefined) return []
   const { BindsTo = [] } = await propertiesOf(host, old, ['BindsTo'])
@@ -86,7 +89,10 @@ export async function bindingsOf(host: Host, adoption: Adoption): Promise<readon
 }
 
 /** An operator may have kept the two daemons apart with `Conflicts=`, but now both units must run. */
-export async function conflictsOf(host: Host, adoption: Adoption): Promise<readonly Obstacle[]> {
+export async function findConflictsObstacles(
+  host: Host,
+  adoption: Adoption,
+): Promise<readonly Obstacle[]> {
   const units = [adoption.unit, ...oldUnitsOf(adoption)]
   const obstacles: Obstacle[] = []
   for (const unit of units) {
@@ -102,7 +108,7 @@ export async function conflictsOf(host: Host, adoption: Adoption): Promise<reado
 }
 
 export function isForwarding({ path }: HostFile): boolean {
-  return [FORWARD, NAMES].includes(basename(path, '.conf'))
+  return [FORWARDING_DROP_IN, OLD_NAMES_DROP_IN].includes(basename(path, '.conf'))
 }
 
 /** In a record of format 1, such a drop-in keeps an old unit from starting. */
@@ -125,7 +131,7 @@ export async function sideEffectsOfOldUnits(
 
 /** Returns the program of an old unit, which systemd does not show while the unit forwards. */
 export async function ownProgramOf(host: Host, unit: string): Promise<string | undefined> {
-  const forward = dropInPath(unit, FORWARD)
+  const forward = dropInPath(unit, FORWARDING_DROP_IN)
   const dropIns = (await host.list(dirname(forward))).map(name => `${dirname(forward)}/${name}`)
   const paths = [
     (await unitOf(host, unit)).file,
@@ -140,6 +146,6 @@ export async function ownProgramOf(host: Host, unit: string): Promise<string | u
 /** Lists the units that an adoption forwards or blocks. */
 export function oldUnitsOf({ files }: Pick<Adoption, 'files'>): readonly string[] {
   return files
-    .filter(file => basename(file.path, '.conf') === FORWARD || isBlocking(file))
+    .filter(file => basename(file.path, '.conf') === FORWARDING_DROP_IN || isBlocking(file))
     .map(({ path }) => basename(dirname(path), '.d'))
 }

@@ -46,7 +46,9 @@ export async function makeOverview(
   const [all, records] = await Promise.all([findDaemons(host), readRecords(host)])
   const daemons = await Promise.all(
     PARTS.flatMap(part =>
-      all.filter(({ kind }) => kind === part).map(one => listed(host, part, one, records[part])),
+      all
+        .filter(({ kind }) => kind === part)
+        .map(one => toListedDaemon(host, part, one, records[part])),
     ),
   )
   const next = isRoot
@@ -55,7 +57,7 @@ export async function makeOverview(
   return { host: host.name, daemons, next }
 }
 
-async function listed(
+async function toListedDaemon(
   host: Host,
   part: Part,
   daemon: Daemon,
@@ -81,7 +83,7 @@ async function listed(
   }
 }
 
-interface Found {
+interface HostState {
   readonly all: readonly Daemon[]
   readonly daemons: readonly ListedDaemon[]
   readonly records: Adoptions
@@ -91,7 +93,7 @@ interface Found {
 async function findNextStep(
   host: Host,
   cluster: Cluster,
-  { all, daemons, records, isUndo }: Found,
+  { all, daemons, records, isUndo }: HostState,
 ): Promise<string> {
   const open = Object.values(records).find(({ isFinished }) => !isFinished)
   const several = PARTS.filter(part => daemons.filter(one => one.part === part).length > 1)

@@ -10,11 +10,11 @@ import { coupledUnitOf } from './old-names.ts'
 import { adviseToRepeat, mustBeRepeated } from './outdated.ts'
 import { NOUNS, PARTS, type Part, type Refusal } from './parts.ts'
 import type { Proposal } from './proposal.ts'
-import { assumptionsOf, hasSeveralNameNodes, reasonsToKeep } from './quorum.ts'
+import { assumptionsOf, hasSeveralNameNodes, reasonsNotToStop } from './quorum.ts'
 import { keepsUnit, recordPath, serverPidFileOf, type Adoption } from './records.ts'
 import { describeStopped, isRetired } from './retirement.ts'
 import { isAdopted, type PartFacts, type Request, type Survey } from './survey.ts'
-import { wordEach, wordJoined, type Warning } from './warnings.ts'
+import { formatEachWarning, formatJoinedWarnings, type Warning } from './warnings.ts'
 
 export interface Step {
   /** `update` only writes files. `renew` undoes the adoption of a NameNode, and adopts it anew. */
@@ -67,8 +67,8 @@ export function planAdoption(survey: Survey, request: Request): Plan {
     isUndo,
     steps,
     refusals: distinct.filter(reason => !isAccepted(reason)),
-    warnings: wordEach(warnings),
-    joinedWarnings: wordJoined(warnings),
+    warnings: formatEachWarning(warnings),
+    joinedWarnings: formatJoinedWarnings(warnings),
     lockServers: survey.lock !== undefined && 'znodes' in survey.lock ? survey.servers : [],
   }
 }
@@ -138,7 +138,7 @@ function planAdopted(facts: PartFacts, record: Adoption): readonly Entry[] {
       ? `Afterwards, run ${cmd`systemctl restart ${unit}`}.`
       : 'It needs no restart.'
   const text = `Update the adoption of the ${noun}, because ${update.outdated.join(', and ')}. ${effect}`
-  return [...entries, { action: 'update', adoption, text }, ...protectCluster(facts, false)]
+  return [...entries, { action: 'update', adoption, text }, ...findClusterRefusals(facts, false)]
 }
 
 /** A tool that keeps the old service stopped would stop the new one. */
@@ -190,8 +190,8 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
     record !== undefined && record.unit !== adoption.unit
       ? { action: 'renew', adoption: record, stops: daemon, text }
       : { action: 'adopt', adoption, stops: daemon, text, ...(outside && { outside }) },
-    ...protectCluster(facts, false),
-    ...protectDaemon(facts, proposal),
+    ...findClusterRefusals(facts, false),
+    ...findDaemonRefusals(facts, proposal),
     ...(part === 'namenode' ? [] : lostProtections(part, daemon)),
     part !== 'namenode' &&
       hasMonitoring(daemon) &&
@@ -222,12 +222,12 @@ function planReplacement(facts: PartFacts, daemon: Daemon): readonly Entry[] {
 }
 
 /** The reasons that apply in both directions. */
-function protectCluster(facts: PartFacts, isUndo: boolean): readonly Entry[] {
+function findClusterRefusals(facts: PartFacts, isUndo: boolean): readonly Entry[] {
   const { part, view, obstacles = [], startProblems = [] } = facts
   const isSingle =
     part === 'server' && view !== undefined && 'servers' in view && view.servers.length === 1
   return [
-    ...(view === undefined ? [] : reasonsToKeep(part, view, isUndo)),
+    ...(view === undefined ? [] : reasonsNotToStop(part, view, isUndo)),
     ...(view === undefined ? [] : assumptionsOf(part, view, isUndo)),
     ...(isSingle
       ? ['This is the only coordination server, so no failover is possible while it restarts.']
@@ -254,7 +254,7 @@ function refusalOf({ text, remedy, isDependent }: SideEffect): Refusal {
 }
 
 /** The reasons why the new daemon would fail, or would differ from the old one. */
-function protectDaemon({ part, trial }: PartFacts, proposal: Proposal): readonly Entry[] {
+function findDaemonRefusals({ part, trial }: PartFacts, proposal: Proposal): readonly Entry[] {
   const { adoption, differences, occupied, openDirectories } = proposal
   const noun = NOUNS[part]
   const problems = problemsOf(trial)
@@ -327,12 +327,12 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
         staysOff: isRetired(facts.disabled),
         text: `Remove the files that were added for the ${noun}. It needs no restart.`,
       },
-      ...protectCluster(facts, true),
+      ...findClusterRefusals(facts, true),
     ]
   }
   if (isRetired(facts.disabled)) {
     const text = `Remove the files that were added for the ${noun}. The Java ${noun} is not started, because ${adoption.unit} is disabled. If it should start, enable that unit first.`
-    return [{ action: 'undo', adoption, staysOff: true, text }, ...protectCluster(facts, true)]
+    return [{ action: 'undo', adoption, staysOff: true, text }, ...findClusterRefusals(facts, true)]
   }
   const text = `Stop ${adoption.unit}, and start the Java ${noun} ${describeStart(adoption.start)}.`
   const fencing = trial !== undefined && 'hadoopFencing' in trial ? trial.hadoopFencing : []
@@ -343,7 +343,7 @@ function planUndo(facts: PartFacts, adoption: Adoption): readonly Entry[] {
     ),
     ...unknown.map(why => `It is unknown whether Hadoop's controller could fence: ${why}`),
     { action: 'undo', adoption, text, ...(daemon && { stops: daemon }) },
-    ...protectCluster(facts, true),
+    ...findClusterRefusals(facts, true),
   ]
 }
 
@@ -384,7 +384,7 @@ function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean):
     const text = `It is unknown whether another host is adopting, because the lock in ZooKeeper is not available: ${lock.failure}`
     return [{ text, remedy: 'Make sure that no other host does.', risk: 'no-lock' }]
   }
-  if (lock.holder !== undefined) return [heldBy(lock.holder)]
+  if (lock.holder !== undefined) return [refusalForHeldLock(lock.holder)]
   const others = lock.znodes.filter(name => !OWN_ZNODES.includes(name)).map(name => `/${name}`)
   if (isUndo || others.length === 0 || !steps.some(({ stops }) => stops?.kind === 'server'))
     return []
@@ -393,7 +393,7 @@ function requireLock({ lock }: Survey, steps: readonly Step[], isUndo: boolean):
   ]
 }
 
-export function heldBy(holder: string): Refusal {
+export function refusalForHeldLock(holder: string): Refusal {
   return {
     text: `${holder} is running ${cmd`baton adopt`} now, and two hosts at once could cost a quorum its majority.`,
     remedy:

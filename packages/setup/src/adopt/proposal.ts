@@ -17,13 +17,13 @@ import {
   capabilitiesOf,
   DROP_IN,
   inheritedLines,
-  keepHabits,
+  redirectHadoopScripts,
 } from './added-files.ts'
 import type { Identity, Surroundings, Trial } from './cluster.ts'
 import { withheldVariables } from './identity.ts'
 import {
-  bindingsOf,
-  conflictsOf,
+  findBindsToObstacles,
+  findConflictsObstacles,
   forwardingFiles,
   isBlocking,
   isForwarding,
@@ -71,7 +71,7 @@ export interface Proposal {
   readonly warning: Warning | undefined
 }
 
-interface Subject {
+interface DaemonToAdopt {
   readonly daemon: Daemon
   readonly identity: Identity
   readonly record: Adoption | undefined
@@ -81,14 +81,16 @@ interface Subject {
   readonly tried: Trial | undefined
 }
 
-export async function propose(around: Surroundings, subject: Subject): Promise<Proposal> {
+export async function propose(around: Surroundings, subject: DaemonToAdopt): Promise<Proposal> {
   const { host, profile } = around
   const { daemon, identity, record } = subject
   const { part } = identity
   const records = await readRecords(host)
-  const own = await (part === 'namenode' ? ofNameNode(around, subject) : ofBaton(host, subject))
+  const own = await (part === 'namenode'
+    ? planNameNodeUnit(around, subject)
+    : planBatonUnit(host, subject))
   const unit = await unitOf(host, own.unit)
-  const habits = await keepHabits(host, { part, unit: own.unit, profile }, daemon)
+  const habits = await redirectHadoopScripts(host, { part, unit: own.unit, profile }, daemon)
   const current = await currentStart(host, subject)
   // A daemon that has left its new unit still has the same way back.
   const start = record?.start.by === 'unit' ? record.start : current
@@ -126,24 +128,24 @@ export async function propose(around: Surroundings, subject: Subject): Promise<P
     isUnitInstalled: unit.isLoaded || part === 'namenode',
     differences: own.differences,
     program: own.program,
-    obstacles: await obstaclesTo(host, daemon, adoption),
-    losses: await lossesOf(host, daemon, adoption),
+    obstacles: await findObstacles(host, daemon, adoption),
+    losses: await listLostSettings(host, daemon, adoption),
     capabilities: await capabilitiesOf(host, daemon),
     outside: isReturn && (record.isFinished || isKept) ? current : undefined,
     mayChangeHadoop:
       isReturn && isKept && !(await startsSameHadoop(host, own.unit, daemon, earlierHadoop)),
     missesBoot: unit.isInitScript && !unit.isEnabled,
-    occupied: await occupiedAmong(host, files, records),
-    links: await linksAmong(host, files),
-    overrides: part === 'namenode' ? [] : await overridesOf(host, own.unit),
+    occupied: await findOccupiedPaths(host, files, records),
+    links: await findLinkProblems(host, files),
+    overrides: part === 'namenode' ? [] : await findOverridingDropIns(host, own.unit),
     editedFiles: part === 'namenode' ? await editedSinceStart(host, daemon) : [],
-    ...(await dataOf(host, subject)),
+    ...(await examineDataDirectories(host, subject)),
     warning: habits.warning,
   }
 }
 
 /** A unit that was started earlier may still count as active, although it does not run the daemon. */
-async function currentStart(host: Host, { daemon, record }: Subject): Promise<StartRecord> {
+async function currentStart(host: Host, { daemon, record }: DaemonToAdopt): Promise<StartRecord> {
   const { starter, software, kind, process } = daemon
   const isUnstopped = record?.isFinished === false && record.pid === process.pid
   if (isUnstopped && record.start.by !== 'unit') return record.start
@@ -156,7 +158,10 @@ async function currentStart(host: Host, { daemon, record }: Subject): Promise<St
   return recordStart(host, { ...daemon, starter: { by: 'hand' } }, exact)
 }
 
-async function ofNameNode(around: Surroundings, { daemon, record }: Subject): Promise<PlannedUnit> {
+async function planNameNodeUnit(
+  around: Surroundings,
+  { daemon, record }: DaemonToAdopt,
+): Promise<PlannedUnit> {
   const { host } = around
   const { starter } = daemon
   const isElsewhere = starter.by === 'unit' && starter.unit.name !== record?.unit
@@ -171,7 +176,7 @@ async function ofNameNode(around: Surroundings, { daemon, record }: Subject): Pr
   return nameNodeUnit(host, daemon, { unit, name: DROP_IN })
 }
 
-async function ofBaton(host: Host, subject: Subject): Promise<PlannedUnit> {
+async function planBatonUnit(host: Host, subject: DaemonToAdopt): Promise<PlannedUnit> {
   const { daemon, identity, nameNode: running, tried } = subject
   const current = running?.starter.by === 'unit' ? running.starter.unit.name : undefined
   // The controller can freeze the NameNode only with the same user and group.
@@ -186,7 +191,7 @@ async function ofBaton(host: Host, subject: Subject): Promise<PlannedUnit> {
   return { unit: `baton-${identity.part}.service`, files, differences: [] }
 }
 
-async function obstaclesTo(
+async function findObstacles(
   host: Host,
   daemon: Daemon,
   adoption: Adoption,
@@ -195,8 +200,8 @@ async function obstaclesTo(
     confProblem(host, daemon),
     sideEffectsOf(host, daemon),
     sideEffectsOfOldUnits(host, adoption),
-    bindingsOf(host, adoption),
-    conflictsOf(host, adoption),
+    findBindsToObstacles(host, adoption),
+    findConflictsObstacles(host, adoption),
     keepsUnit(adoption) ? sideEffectsOf(host, { kind: daemon.kind, unit: adoption.unit }) : [],
     ...adoption.files.map(({ path }) => writeProblem(host, path)),
   ])
@@ -204,7 +209,7 @@ async function obstaclesTo(
 }
 
 /** The site's own unit gives a NameNode what it gave it before. */
-async function lossesOf(
+async function listLostSettings(
   host: Host,
   daemon: Daemon,
   adoption: Adoption,
@@ -217,9 +222,9 @@ async function lossesOf(
   ]
 }
 
-async function dataOf(
+async function examineDataDirectories(
   host: Host,
-  { daemon: { kind, process }, tried }: Subject,
+  { daemon: { kind, process }, tried }: DaemonToAdopt,
 ): Promise<Pick<Proposal, 'openDirectories' | 'missingDirectories' | 'isUpgrading'>> {
   const locked = await lockedBy(host, process)
   const logs = (await openFilesOf(host, process)).filter(path =>
@@ -239,7 +244,7 @@ async function dataOf(
 }
 
 /** A file with the same text is no obstacle, because operators copy the site files to all hosts. */
-async function occupiedAmong(
+async function findOccupiedPaths(
   host: Host,
   files: readonly HostFile[],
   records: Adoptions,
@@ -252,7 +257,7 @@ async function occupiedAmong(
 }
 
 /** systemd reads drop-ins in the order of their names. */
-async function overridesOf(host: Host, unit: string): Promise<readonly string[]> {
+async function findOverridingDropIns(host: Host, unit: string): Promise<readonly string[]> {
   const own = dropInPath(unit, DROP_IN)
   const paths = (await host.list(dirname(own))).map(name => `${dirname(own)}/${name}`)
   const later = paths.filter(path => path.endsWith('.conf') && path > own)
@@ -266,7 +271,10 @@ async function editedSinceStart(host: Host, { conf, process }: Daemon): Promise<
   return paths.filter((_, at) => (files[at]?.modifiedAtMs ?? 0) > process.startedAtMs)
 }
 
-async function linksAmong(host: Host, files: readonly HostFile[]): Promise<readonly string[]> {
+async function findLinkProblems(
+  host: Host,
+  files: readonly HostFile[],
+): Promise<readonly string[]> {
   const directories = files.filter(file => file.refusesLink).map(({ path }) => dirname(path))
   const targets = await Promise.all(directories.map(path => host.readLink(path)))
   return directories.filter((_, at) => targets[at] !== undefined)

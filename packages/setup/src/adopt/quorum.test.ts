@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasAnswered, mayBeNeeded, reasonsToKeep, whyNotCounting } from './quorum.ts'
+import { hasAnswered, mayBeNeeded, reasonsNotToStop, whyNotReady } from './quorum.ts'
 
 const HERE = { address: 'h1', isHere: true, isVoter: true }
 const UP = { address: 'h2', isHere: false, isVoter: true }
@@ -17,7 +17,7 @@ const pair = (...nameNodes) => view(group([], nameNodes))
 
 /** The playbooks decide by the kind, and `--accept` overrides only a refusal with a risk. */
 const refusals = (part, seen, isUndo = false) =>
-  reasonsToKeep(part, seen, isUndo).map(({ kind = 'other', risk }) =>
+  reasonsNotToStop(part, seen, isUndo).map(({ kind = 'other', risk }) =>
     risk === undefined ? kind : `${kind} unless ${risk}`,
   )
 
@@ -73,7 +73,7 @@ test('a daemon may be needed if any nameservice needs it', () => {
 
 test('a new daemon does not count while the view fails, omits it, or shows its fault', () => {
   const edits = { first: quorum({ ...HERE, lastTxid: 1 }), segmentCount: 1 }
-  const why = seen => whyNotCounting('journalnode', seen, edits)
+  const why = seen => whyNotReady('journalnode', seen, edits)
   expect(why(quorum({ ...HERE, lastTxid: 2 }))).toBeUndefined()
   expect(why(quorum({ ...HERE, lastTxid: 2, fault: 'lags' }))).toBe('it lags')
   expect(why(quorum(UP))).toBe('its files do not name this host')

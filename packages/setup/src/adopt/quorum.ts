@@ -1,15 +1,15 @@
-/** Asks whether the cluster can do without a daemon for a moment, and decides when it counts again. */
+/** Asks whether the cluster can do without a daemon for a moment, and decides when it is ready again. */
 import { findObstacles, listAssumptions, type ClusterView } from '@baton/diagnosis/spare'
 import { commandCompleter, Configuration } from '@baton/hadoop'
 import { cmd } from '@baton/runtime'
-import type { Failed, Group, Member, NameNodeView, View } from './cluster.ts'
+import type { Failed, QuorumGroup, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
-const NO_EDIT = 'has not received an edit yet'
-const NO_FILES = Configuration.fromEntries([])
+const NO_EDIT_YET = 'has not received an edit yet'
+const EMPTY_CONFIGURATION = Configuration.fromEntries([])
 
 /** Returns the reasons against stopping this host's daemon now. */
-export function reasonsToKeep(
+export function reasonsNotToStop(
   part: Part,
   view: View | Failed,
   isUndo: boolean,
@@ -34,10 +34,10 @@ export function reasonsToKeep(
 
 /** Returns the sentences that name what was assumed, if there is no reason against the stop. */
 export function assumptionsOf(part: Part, view: View | Failed, isUndo: boolean): readonly string[] {
-  if ('failure' in view || reasonsToKeep(part, view, isUndo).length > 0) return []
+  if ('failure' in view || reasonsNotToStop(part, view, isUndo).length > 0) return []
   const loss = { purpose: purposeOf(part, isUndo), parts: [part] }
   return ownGroups(part, view).flatMap(group =>
-    listAssumptions(toCluster(part, { ...view, groups: [group] }), loss).map(text =>
+    listAssumptions(toClusterView(part, { ...view, groups: [group] }), loss).map(text =>
       inNameservice(group.nameservice, text),
     ),
   )
@@ -67,8 +67,8 @@ export function mayBeNeeded(part: Part, view: View | Failed): boolean {
   if (groups.length === 0) return true
   if (part === 'journalnode' || part === 'server') {
     // Hadoop caches its metrics, so a JournalNode that seems to be joining may count already.
-    const mayCount = ({ members }: Pick<Group, 'members'>): boolean => {
-      const { fault, isRefusing = false, isJoining = false } = here(members) ?? {}
+    const mayCount = ({ members }: Pick<QuorumGroup, 'members'>): boolean => {
+      const { fault, isRefusing = false, isJoining = false } = findOnThisHost(members) ?? {}
       return fault === undefined || isRefusing || isJoining
     }
     const otherJournals = view.otherJournals?.filter(mayCount) ?? []
@@ -76,20 +76,20 @@ export function mayBeNeeded(part: Part, view: View | Failed): boolean {
     return findRefusals(part, counting, 'rescue').length > 0
   }
   return groups.some(({ nameNodes }) => {
-    const { state, controller } = here(nameNodes) ?? {}
+    const { state, controller } = findOnThisHost(nameNodes) ?? {}
     if (state === 'active' || controller?.holdsLock) return true
     return state === undefined && !nameNodes.some(other => other.state === 'active')
   })
 }
 
-function ownGroups(part: Part, { groups }: View): readonly Group[] {
+function ownGroups(part: Part, { groups }: View): readonly QuorumGroup[] {
   const hasMembers = part === 'journalnode' || part === 'server'
   return groups.filter(group =>
     (hasMembers ? group.members : group.nameNodes).some(({ isHere }) => isHere),
   )
 }
 
-function toCluster(part: Part, view: View): ClusterView {
+function toClusterView(part: Part, view: View): ClusterView {
   const nameservices = ownGroups(part, view).map(({ nameservice, nameNodes, members, lists }) => ({
     name: nameservice ?? '',
     lists,
@@ -100,12 +100,12 @@ function toCluster(part: Part, view: View): ClusterView {
 }
 
 function findRefusals(part: Part, view: View, purpose: 'restart' | 'rescue'): readonly Refusal[] {
-  const cluster = toCluster(part, view)
+  const cluster = toClusterView(part, view)
   const obstacles = findObstacles(cluster, { purpose, parts: [part] })
   return obstacles.map(({ kind, text, remedy, risk, nameservice }) => ({
     text: inNameservice(nameservice, text),
     // Root has not read the site files, so a command gets only its nameservice.
-    remedy: nameservice ? commandCompleter(NO_FILES, nameservice)(remedy) : remedy,
+    remedy: nameservice ? commandCompleter(EMPTY_CONFIGURATION, nameservice)(remedy) : remedy,
     ...(kind && { kind }),
     ...(risk && { risk }),
   }))
@@ -119,8 +119,8 @@ interface Edits {
   readonly segmentCount: number
 }
 
-/** Says why this host's new daemon does not count yet, or returns undefined. */
-export function whyNotCounting(
+/** Says why this host's new daemon is not ready yet, or returns undefined. */
+export function whyNotReady(
   part: Part,
   view: View | Failed,
   { first, segmentCount }: Edits,
@@ -130,13 +130,13 @@ export function whyNotCounting(
   if (groups.length === 0) return 'its files do not name this host'
   const before = first && ownGroups(part, first)
   const faults = groups.map(({ members, nameNodes }, at) => {
-    const [member, nameNode] = [here(members), here(nameNodes)]
+    const [member, nameNode] = [findOnThisHost(members), findOnThisHost(nameNodes)]
     if (part === 'namenode') return nameNode?.fault
     if (part === 'zkfc') return nameNode?.controller?.fault
-    if (member?.isRefusing) return part === 'server' || segmentCount > at ? undefined : NO_EDIT
+    if (member?.isRefusing) return part === 'server' || segmentCount > at ? undefined : NO_EDIT_YET
     if (part === 'server' || member?.fault !== undefined) return member?.fault
-    const firstTxid = here(before?.[at]?.members ?? [])?.lastTxid ?? Infinity
-    return (member?.lastTxid ?? 0) > firstTxid ? undefined : NO_EDIT
+    const firstTxid = findOnThisHost(before?.[at]?.members ?? [])?.lastTxid ?? Infinity
+    return (member?.lastTxid ?? 0) > firstTxid ? undefined : NO_EDIT_YET
   })
   const at = faults.findIndex(one => one !== undefined)
   const nameservice = groups[at]?.nameservice
@@ -147,10 +147,11 @@ export function whyNotCounting(
 export function hasAnswered(view: View | Failed): view is View {
   if ('failure' in view) return false
   return ownGroups('journalnode', view).every(
-    ({ members }) => here(members)?.lastTxid !== undefined || here(members)?.isRefusing,
+    ({ members }) =>
+      findOnThisHost(members)?.lastTxid !== undefined || findOnThisHost(members)?.isRefusing,
   )
 }
 
-function here<T extends Member | NameNodeView>(all: readonly T[]): T | undefined {
+function findOnThisHost<T extends Member | NameNodeView>(all: readonly T[]): T | undefined {
   return all.find(({ isHere }) => isHere)
 }

@@ -11,7 +11,7 @@ export interface Adoption {
   /** Format 1, which release 0.7.0 has written, blocks the old units. Format 2 forwards them. */
   readonly format: 1 | 2
   readonly part: Part
-  /** False until the new daemon has counted for the first time, and again during an undo. */
+  /** False until the new daemon has been ready for the first time, and again during an undo. */
   readonly isFinished: boolean
   /** True until an update has written all files. */
   readonly isUpdating?: boolean

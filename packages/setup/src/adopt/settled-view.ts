@@ -1,7 +1,7 @@
 /** Reads the state of the cluster for a plan, just after the previous host may have finished. */
 import type { Failed, Identity, Surroundings, View } from './cluster.ts'
 import type { Part } from './parts.ts'
-import { reasonsToKeep } from './quorum.ts'
+import { reasonsNotToStop } from './quorum.ts'
 
 /** Hadoop's JournalNode caches its metrics for ten seconds. */
 const CATCH_UP_MS = 15_000
@@ -30,6 +30,6 @@ function lacksJoiningMember(view: View | Failed): boolean {
   const members = [...view.groups, ...(view.otherJournals ?? [])].flatMap(one => one.members)
   return (
     members.some(({ isHere, isJoining, fault }) => !isHere && isJoining && fault !== undefined) &&
-    reasonsToKeep('journalnode', view, false).some(({ kind }) => kind === 'majority')
+    reasonsNotToStop('journalnode', view, false).some(({ kind }) => kind === 'majority')
   )
 }

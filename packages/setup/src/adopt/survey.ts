@@ -11,7 +11,7 @@ import type { Host } from '../operations/host.ts'
 import { startProblems } from '../operations/start-record.ts'
 import type { Failed, Identity, Lock, Surroundings, Trial, View } from './cluster.ts'
 import { whyForeign } from './foreign-server.ts'
-import { identityOf, withWildcards } from './identity.ts'
+import { identityOf, withWildcardAddresses } from './identity.ts'
 import { ownProgramOf, sideEffectsOfOldUnits } from './old-names.ts'
 import { findOutdated, mustBeRepeated, updatedAdoption } from './outdated.ts'
 import type { Part, Risk } from './parts.ts'
@@ -125,7 +125,7 @@ async function surveyPart(
   const trial = await cluster.trial(plain)
   const tried = 'problems' in trial ? trial : undefined
   const options = [...plain.options, ...(tried?.options ?? [])]
-  const identity = await withWildcards(
+  const identity = await withWildcardAddresses(
     host,
     daemon,
     { ...plain, options },
@@ -141,7 +141,7 @@ async function surveyPart(
     proposal,
     startProblems: await startProblems(host, proposal.adoption.start, proposal.obstacles),
     trial,
-    view: await readSettledView(around, part, await askerOf(host, identity)),
+    view: await readSettledView(around, part, await identityForQueries(host, identity)),
   }
 }
 
@@ -162,7 +162,7 @@ async function surveyUndo(
   const links = folders.flatMap(({ problem }) => problem ?? [])
   if (keepsUnit(record) || (daemon !== undefined && !isAdopted(daemon, record)))
     return { obstacles: links }
-  const obstacles = [...links, ...(await sideEffectsAround(host, record, daemon))]
+  const obstacles = [...links, ...(await sideEffectsOfUndo(host, record, daemon))]
   if (isRetired(disabled)) return { obstacles }
   return {
     startProblems: await wayBackProblems(host, record, obstacles),
@@ -172,7 +172,7 @@ async function surveyUndo(
       view: await readSettledView(
         { host, cluster },
         record.part,
-        await askerOf(host, record.identity),
+        await identityForQueries(host, record.identity),
       ),
     }),
   }
@@ -200,7 +200,7 @@ async function surveyUpdate(
 }
 
 /** The way back stops the daemon, and with it the old names, to which other services may be bound. */
-async function sideEffectsAround(
+async function sideEffectsOfUndo(
   host: Host,
   record: Adoption,
   daemon: Daemon | undefined,
@@ -230,7 +230,7 @@ async function wayBackProblems(
 }
 
 /** A JournalNode's account may not be allowed to ask about the cluster, but a NameNode's always is. */
-export async function askerOf(host: Host, identity: Identity): Promise<Identity> {
+export async function identityForQueries(host: Host, identity: Identity): Promise<Identity> {
   if (identity.part !== 'journalnode') return identity
   const nameNode = (await findDaemons(host, 'namenode')).find(({ conf }) => conf === identity.conf)
   return nameNode === undefined ? identity : identityOf(host, 'namenode', nameNode)

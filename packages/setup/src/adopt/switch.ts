@@ -12,7 +12,7 @@ import { textFile } from './added-files.ts'
 import { isForwarding } from './old-names.ts'
 import { keepsUnit, readRecords, recordPath, type Adoption } from './records.ts'
 
-const TARGET = 'multi-user.target'
+const BOOT_TARGET = 'multi-user.target'
 /** These patterns match the command line of a Java daemon, but not their own text. */
 export const JAVA_PATTERNS = {
   journalnode: 'server[.]JournalNode',
@@ -21,26 +21,27 @@ export const JAVA_PATTERNS = {
   zkfc: 'tools[.]DFSZKFailoverController',
 }
 
-const holdPath = (unit: string): string => `/run/systemd/system/${unit}.d/baton-adopt-hold.conf`
+const startBlockPath = (unit: string): string =>
+  `/run/systemd/system/${unit}.d/baton-adopt-hold.conf`
 
 /**
  * Lets each start of the new unit fail while the Java process runs. The old names forward before that
  * process stops, and this program may be killed in between. systemd repeats a failed start, so the
  * new daemon follows as soon as the old one exits.
  */
-export async function holdBack(host: Host, adoption: Adoption, old?: Daemon): Promise<void> {
+export async function blockStart(host: Host, adoption: Adoption, old?: Daemon): Promise<void> {
   if (old === undefined || !adoption.files.some(isForwarding)) return
   const { part, unit } = adoption
   const runs = `grep -qs "${JAVA_PATTERNS[part]}" /proc/${old.process.pid}/cmdline`
   const refuse = `echo "The Java daemon still runs. Repeat baton adopt."; exit 1`
   // The unit has the PATH and the libraries of the daemon's account, so root must not run this.
   const line = `ExecStartPre=/bin/sh -c 'if ${runs}; then ${refuse}; fi'`
-  await host.write(textFile(holdPath(unit), ['[Service]', line]))
+  await host.write(textFile(startBlockPath(unit), ['[Service]', line]))
 }
 
-/** Removes the file of `holdBack`, as a reboot does. */
-export async function release(host: Host, unit: string): Promise<void> {
-  for (const path of [holdPath(unit), dirname(holdPath(unit))]) await host.remove(path)
+/** Removes the file of `blockStart`, as a reboot does. */
+export async function unblockStart(host: Host, unit: string): Promise<void> {
+  for (const path of [startBlockPath(unit), dirname(startBlockPath(unit))]) await host.remove(path)
 }
 
 /** The forwarding files come last, when the new unit has all its settings. */
@@ -51,7 +52,7 @@ export async function writeFiles(host: Host, { files, obsolete = [] }: Adoption)
 }
 
 /** systemd does not reload yet, so the old unit still has its own command for the stop. */
-export async function switchOn(host: Host, adoption: Adoption): Promise<void> {
+export async function forwardOldUnits(host: Host, adoption: Adoption): Promise<void> {
   for (const file of adoption.files.filter(isForwarding)) await host.write(file)
   await enable(host, adoption)
 }
@@ -59,13 +60,13 @@ export async function switchOn(host: Host, adoption: Adoption): Promise<void> {
 /** `systemctl enable` would also create the links of the unit's `Alias=` and `Also=`. */
 export async function enable(host: Host, adoption: Adoption): Promise<void> {
   if (keepsUnit(adoption) && adoption.wasEnabled) return
-  await systemctl(host, 'add-wants', TARGET, adoption.unit, '--no-reload')
+  await systemctl(host, 'add-wants', BOOT_TARGET, adoption.unit, '--no-reload')
 }
 
 /** Without the link, Hadoop's scripts ignore the new unit too. */
-export async function switchOff(host: Host, adoption: Adoption): Promise<void> {
+export async function switchToOldUnits(host: Host, adoption: Adoption): Promise<void> {
   if (!(keepsUnit(adoption) && adoption.wasEnabled))
-    await host.remove(`${UNIT_DIRECTORY}/${TARGET}.wants/${adoption.unit}`)
+    await host.remove(`${UNIT_DIRECTORY}/${BOOT_TARGET}.wants/${adoption.unit}`)
   const forwarding = adoption.files.filter(isForwarding)
   for (const { path } of forwarding.toReversed()) await host.remove(path)
   if (forwarding.length > 0) await systemctl(host, 'daemon-reload')
@@ -83,13 +84,13 @@ export async function removeFiles(host: Host, adoption: Adoption): Promise<void>
 }
 
 /** Removes every trace of an adoption, with its record last. */
-export async function forget(host: Host, adoption: Adoption): Promise<void> {
-  await switchOff(host, adoption)
+export async function removeAdoption(host: Host, adoption: Adoption): Promise<void> {
+  await switchToOldUnits(host, adoption)
   if (!keepsUnit(adoption)) {
     await host.run(['systemctl', 'stop', adoption.unit])
     await host.run(['systemctl', 'reset-failed', adoption.unit])
   }
-  await release(host, adoption.unit)
+  await unblockStart(host, adoption.unit)
   await removeFiles(host, adoption)
   await host.remove(recordPath(adoption.part))
   await host.remove(RECORD_DIRECTORY)

@@ -1,4 +1,4 @@
-/** The two waits of a step: until the cluster can do without a daemon, and until a daemon counts. */
+/** The two waits of a step: until the cluster can do without a daemon, and until a daemon is ready. */
 import { openFilesOf, processesOf } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { unitOf } from '@baton/host/units/systemd'
@@ -6,45 +6,45 @@ import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Host } from '../operations/host.ts'
 import type { Surroundings, View } from './cluster.ts'
 import { NOUNS, type Refusal, type Risk } from './parts.ts'
-import { heldBy, type Plan } from './plan.ts'
-import { hasAnswered, reasonsToKeep, whyNotCounting } from './quorum.ts'
+import { refusalForHeldLock, type Plan } from './plan.ts'
+import { hasAnswered, reasonsNotToStop, whyNotReady } from './quorum.ts'
 import type { Adoption } from './records.ts'
-import { askerOf } from './survey.ts'
+import { identityForQueries } from './survey.ts'
 
 export interface Run extends Surroundings {
   readonly accepted: readonly Risk[]
-  /** How long each daemon may take until it counts again. */
+  /** How long each daemon may take until it is ready again. */
   readonly waitMs: number
   readonly say: (text: string) => void
   readonly isInterrupted: () => boolean
 }
 
 const POLL_MS = 1_000
-const REPEAT_MS = 15_000
+const PROGRESS_INTERVAL_MS = 15_000
 /** A JournalNode may miss the first roll after its start. Each further pause is twice as long. */
 const ROLL_AGAIN_MS = 2_000
 /** How long a cluster may need to recover from the previous step, such as an election. */
 export const SETTLE_MS = 30_000
 /** A unit's script needs some time until it runs Java. */
-const APPEAR_MS = 60_000
-export const CONTINUE = 'Run the same command again to continue.'
+const PROCESS_START_MS_MAX = 60_000
+export const ADVICE_TO_CONTINUE = 'Run the same command again to continue.'
 
 /** The operator has interrupted the command at a moment when a daemon runs. */
 export class Interruption extends CommandFailure {
   constructor() {
-    super('Interrupted.', CONTINUE)
+    super('Interrupted.', ADVICE_TO_CONTINUE)
   }
 }
 
 /** The plan may be minutes old, so the cluster and the lock are checked again before each stop. */
-export async function awaitConsent(
+export async function awaitSafeToStop(
   run: Run,
   plan: Plan,
   { part, identity }: Adoption,
 ): Promise<void> {
   const { host, cluster } = run
   const untilMs = host.now() + SETTLE_MS
-  const asker = await askerOf(host, identity)
+  const asker = await identityForQueries(host, identity)
   // Without /jmx, an idle JournalNode does not show that a restart has left it out of the segment.
   let needsRoll = part === 'journalnode'
   for (;;) {
@@ -52,10 +52,10 @@ export async function awaitConsent(
       plan.lockServers.length === 0 ? undefined : await cluster.lock(plan.lockServers, 'take')
     const reasons: readonly Refusal[] = [
       ...(lock && 'failure' in lock
-        ? [{ text: `The lock is lost: ${lock.failure}`, remedy: CONTINUE }]
+        ? [{ text: `The lock is lost: ${lock.failure}`, remedy: ADVICE_TO_CONTINUE }]
         : []),
-      ...(lock && 'holder' in lock && lock.holder ? [heldBy(lock.holder)] : []),
-      ...reasonsToKeep(part, await cluster.view(asker), plan.isUndo),
+      ...(lock && 'holder' in lock && lock.holder ? [refusalForHeldLock(lock.holder)] : []),
+      ...reasonsNotToStop(part, await cluster.view(asker), plan.isUndo),
     ]
     const reason = reasons.find(({ risk }) => risk === undefined || !run.accepted.includes(risk))
     if (run.isInterrupted()) throw new Interruption()
@@ -75,16 +75,16 @@ export async function awaitConsent(
 }
 
 /**
- * Waits until the daemon counts, and returns undefined. At the limit, it returns what is missing.
+ * Waits until the daemon is ready, and returns undefined. At the limit, it returns what is missing.
  * It throws if the daemon exits, which systemd may hide by restarting `unit`.
  */
-export async function awaitCounting(
+export async function awaitReady(
   run: Run,
   { part, identity }: Adoption,
   unit?: string,
 ): Promise<string | undefined> {
   const { host, cluster, say } = run
-  const asker = await askerOf(host, identity)
+  const asker = await identityForQueries(host, identity)
   const beganMs = host.now()
   const restarts = unit === undefined ? 0 : (await unitOf(host, unit)).restarts
   let [saidMs, rollAtMs, rollCount] = [-Infinity, 0, 0]
@@ -94,10 +94,10 @@ export async function awaitCounting(
     const view = await cluster.view(asker)
     const [running] = await processesOf(host, part)
     const segmentCount = running && first ? await countSegments(host, running.process, beganMs) : 0
-    const why = whyNotCounting(part, view, { first, segmentCount })
+    const why = whyNotReady(part, view, { first, segmentCount })
     const now = unit === undefined ? undefined : await unitOf(host, unit)
     pid ??= running?.process.pid
-    const isLate = pid === undefined && host.now() - beganMs > APPEAR_MS
+    const isLate = pid === undefined && host.now() - beganMs > PROCESS_START_MS_MAX
     if (
       pid !== running?.process.pid ||
       isLate ||
@@ -108,7 +108,7 @@ export async function awaitCounting(
     if (why === undefined && pid !== undefined) return undefined
     if (run.isInterrupted()) throw new Interruption()
     if (host.now() - beganMs >= run.waitMs) return why ?? 'it has no process'
-    if (why !== undefined && host.now() - saidMs >= REPEAT_MS) {
+    if (why !== undefined && host.now() - saidMs >= PROGRESS_INTERVAL_MS) {
       say(`Waiting until the ${NOUNS[part]} is ready: ${why}`)
       saidMs = host.now()
     }

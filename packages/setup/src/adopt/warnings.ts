@@ -27,43 +27,52 @@ const WORDINGS = {
   coupling: ({ units, oldUnits, isOne }: Names) =>
     isOne
       ? `From now on, a stop of ${oldUnits[0]} stops ${units[0]}. Make sure that no tool, such as Puppet, keeps ${oldUnits[0]} stopped.`
-      : `From now on, a stop of an old service stops the daemon that replaces it. Make sure that no tool, such as Puppet, keeps ${oneOf(oldUnits)} stopped.`,
+      : `From now on, a stop of an old service stops the daemon that replaces it. Make sure that no tool, such as Puppet, keeps ${joinWithOr(oldUnits)} stopped.`,
   losses: ({ nouns, detail, isOne }: Names) =>
     isOne
-      ? `In its new unit, the ${allOf(nouns)} does not keep ${detail}.`
-      : `In their new units, the ${allOf(nouns)} do not keep ${detail}.`,
+      ? `In its new unit, the ${joinWithAnd(nouns)} does not keep ${detail}.`
+      : `In their new units, the ${joinWithAnd(nouns)} do not keep ${detail}.`,
   capabilities: ({ nouns, detail, isOne }: Names) =>
     isOne
       ? `Like the Java ${nouns[0]}, Baton's gets AmbientCapabilities=${detail}.`
-      : `Like the Java daemons, the ${allOf(nouns)} get AmbientCapabilities=${detail}.`,
+      : `Like the Java daemons, the ${joinWithAnd(nouns)} get AmbientCapabilities=${detail}.`,
   startedInside: ({ nouns, detail }: Names) =>
-    `${detail} has started the ${allOf(nouns)}. Make sure that it does not start Java's again.`,
+    `${detail} has started the ${joinWithAnd(nouns)}. Make sure that it does not start Java's again.`,
   withoutSudo: ({ units, detail }: Names) =>
-    `Without sudo, ${detail} cannot start or stop ${oneOf(units)}. Hadoop's scripts will print the command for root.`,
+    `Without sudo, ${detail} cannot start or stop ${joinWithOr(units)}. Hadoop's scripts will print the command for root.`,
   notAdopted: ({ nouns, isOne }: Names) =>
-    `${cmd`baton adopt`} has not started Baton's ${allOf(nouns)}, so ${isOne ? 'that stays' : 'these stay'}. ${BY_HAND}`,
+    `${cmd`baton adopt`} has not started Baton's ${joinWithAnd(nouns)}, so ${isOne ? 'that stays' : 'these stay'}. ${BY_HAND}`,
   stopped: ({ nouns, units, isOne }: Names) =>
-    `The ${allOf(nouns)} ${isOne ? 'is' : 'are'} adopted, but stopped: ${cmd`systemctl enable --now ${units.join(' ')}`}`,
+    `The ${joinWithAnd(nouns)} ${isOne ? 'is' : 'are'} adopted, but stopped: ${cmd`systemctl enable --now ${units.join(' ')}`}`,
   retired: ({ nouns, units, isOne }: Names) =>
-    `The ${allOf(nouns)} ${isOne ? 'stays' : 'stay'} off, because ${allOf(units)} ${isOne ? 'is' : 'are'} disabled.`,
+    `The ${joinWithAnd(nouns)} ${isOne ? 'stays' : 'stay'} off, because ${joinWithAnd(units)} ${isOne ? 'is' : 'are'} disabled.`,
   startedByOldName: ({ nouns, units, oldUnits, isOne }: Names) =>
-    `${allOf(units)} ${isOne ? 'is' : 'are'} disabled, but a boot starts the ${allOf(nouns)} by ${isOne ? 'its old name. To retire it' : 'their old names. To retire them'}: ${cmd`systemctl disable --now ${oldUnits.join(' ')}`}`,
+    `${joinWithAnd(units)} ${isOne ? 'is' : 'are'} disabled, but a boot starts the ${joinWithAnd(nouns)} by ${isOne ? 'its old name. To retire it' : 'their old names. To retire them'}: ${cmd`systemctl disable --now ${oldUnits.join(' ')}`}`,
 }
 
 /** Returns one text for each daemon's warning. */
-export function wordEach(warnings: readonly Warning[]): readonly string[] {
-  return [...new Set(warnings.map(one => (typeof one === 'string' ? one : word(one, [one]))))]
+export function formatEachWarning(warnings: readonly Warning[]): readonly string[] {
+  return [
+    ...new Set(warnings.map(one => (typeof one === 'string' ? one : formatWarning(one, [one])))),
+  ]
 }
 
 /** Returns one text for all warnings that differ only in their daemon. */
-export function wordJoined(warnings: readonly Warning[]): readonly string[] {
+export function formatJoinedWarnings(warnings: readonly Warning[]): readonly string[] {
   const ofDaemons = warnings.filter(one => typeof one !== 'string')
   const alike = ({ warning, detail }: DaemonWarning) =>
     ofDaemons.filter(other => other.warning === warning && other.detail === detail)
-  return [...new Set(warnings.map(one => (typeof one === 'string' ? one : word(one, alike(one)))))]
+  return [
+    ...new Set(
+      warnings.map(one => (typeof one === 'string' ? one : formatWarning(one, alike(one)))),
+    ),
+  ]
 }
 
-function word({ warning, detail = '' }: DaemonWarning, all: readonly DaemonWarning[]): string {
+function formatWarning(
+  { warning, detail = '' }: DaemonWarning,
+  all: readonly DaemonWarning[],
+): string {
   return WORDINGS[warning]({
     nouns: all.map(({ part }) => NOUNS[part]),
     units: all.flatMap(({ unit }) => unit ?? []),
@@ -73,10 +82,10 @@ function word({ warning, detail = '' }: DaemonWarning, all: readonly DaemonWarni
   })
 }
 
-const allOf = (names: readonly string[]): string => list(names, 'and')
-const oneOf = (names: readonly string[]): string => list(names, 'or')
+const joinWithAnd = (names: readonly string[]): string => joinNames(names, 'and')
+const joinWithOr = (names: readonly string[]): string => joinNames(names, 'or')
 
-function list(names: readonly string[], conjunction: string): string {
+function joinNames(names: readonly string[], conjunction: string): string {
   const first = names.slice(0, -1).join(', ')
   return first === '' ? names.join() : `${first} ${conjunction} ${names.at(-1)}`
 }

@@ -28,7 +28,7 @@ export async function write(host: Host, file: WrittenFile): Promise<void> {
 }
 
 /** This path leads into the opened directory, even if a link takes its place now. */
-function inside({ fd }: fs.FileHandle, name: string): Buffer {
+function pathInOpenDirectory({ fd }: fs.FileHandle, name: string): Buffer {
   return encodeText(`/proc/self/fd/${fd}/${name}`)
 }
 
@@ -37,7 +37,7 @@ async function openDirectory(path: string): Promise<fs.FileHandle> {
   if (path === '/') return fs.open(path, O_DIRECTORY)
   const parent = await openDirectory(dirname(path))
   try {
-    const entry = inside(parent, basename(path))
+    const entry = pathInOpenDirectory(parent, basename(path))
     const isMissing = (await fs.lstat(entry).catch(unlessUnreadable)) === undefined
     if (isMissing) await fs.mkdir(entry, { mode: 0o755, recursive: true })
     const folder = await fs.open(entry, O_DIRECTORY | O_NOFOLLOW)
@@ -48,14 +48,14 @@ async function openDirectory(path: string): Promise<fs.FileHandle> {
     }
     return folder
   } catch (error) {
-    throw withPath(error, path)
+    throw withRealPathInError(error, path)
   } finally {
     await parent.close()
   }
 }
 
 async function writeInto(folder: fs.FileHandle, { path, text, mode, owner }: WrittenFile) {
-  const temporary = inside(folder, `.${randomUUID()}.tmp`)
+  const temporary = pathInOpenDirectory(folder, `.${randomUUID()}.tmp`)
   let file: fs.FileHandle | undefined
   try {
     file = await fs.open(temporary, 'wx', 0o600)
@@ -63,17 +63,17 @@ async function writeInto(folder: fs.FileHandle, { path, text, mode, owner }: Wri
     if (owner !== undefined) await file.chown(owner.uid, owner.gid)
     await file.chmod(mode)
     await file.sync()
-    await fs.rename(temporary, inside(folder, basename(path)))
+    await fs.rename(temporary, pathInOpenDirectory(folder, basename(path)))
   } catch (error) {
     if (file) await fs.unlink(temporary).catch(unlessUnreadable)
-    throw withPath(error, path)
+    throw withRealPathInError(error, path)
   } finally {
     await file?.close()
   }
 }
 
 /** The operator cannot use a path below /proc/self/fd. */
-function withPath(error: unknown, path: string): unknown {
+function withRealPathInError(error: unknown, path: string): unknown {
   if (error instanceof Error)
     error.message = `${error.message.replace(/ '\/proc\/.*/, '')} '${path}'`
   return error

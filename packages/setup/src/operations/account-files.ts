@@ -18,7 +18,7 @@ const SYSTEM_FOLDER =
   /^\/(?:s?bin|boot|dev|etc|lib\w*|proc|root|run|sys|usr|var\/(?:lib|spool))(?:\/|$)|\/\./
 const HADOOP_FOLDER = /^\/(?:run|usr|usr\/(?:lib|local)|var\/lib)\/[^/]*(?:hadoop|dfs|hdp|zoo)/i
 
-interface Followed {
+interface ResolvedPath {
   /** The path without links. Its last parts may be missing. */
   readonly path: string
   /** Why root must not go this way. */
@@ -26,7 +26,7 @@ interface Followed {
 }
 
 /** Resolves a path. An account's link may only lead to, or through, something that it owns. */
-export async function followLinks(host: Host, path: string): Promise<Followed> {
+export async function followLinks(host: Host, path: string): Promise<ResolvedPath> {
   /** The links that have not yet led to anything of their owner, by that owner. */
   const doubtful = new Map<number, string>()
   let linkCount = 0
@@ -40,7 +40,7 @@ export async function followLinks(host: Host, path: string): Promise<Followed> {
         linkCount++
         real = await walk(real, target, true)
         const owner = await host.linkOwner(next)
-        if (owner && !(await isRootsLayout(host, next))) doubtful.set(owner, next)
+        if (owner && !(await wasLinkCreatedByRoot(host, next))) doubtful.set(owner, next)
       }
       if (!isTarget && doubtful.size > 0) doubtful.delete((await host.stat(real))?.uid ?? 0)
     }
@@ -57,7 +57,7 @@ export async function followLinks(host: Host, path: string): Promise<Followed> {
 }
 
 /** `chown -R` also gives away a link such as /opt/hadoop, which only root can have put there. */
-async function isRootsLayout(host: Host, link: string): Promise<boolean> {
+async function wasLinkCreatedByRoot(host: Host, link: string): Promise<boolean> {
   const [folder, target] = [await host.stat(dirname(link)), await host.stat(link)]
   return folder?.uid === 0 && !(folder.mode & WRITABLE_FOR_OTHERS) && target?.type === 'directory'
 }

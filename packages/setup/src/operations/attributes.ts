@@ -73,7 +73,7 @@ function limitText({ soft, hard }: Limit): string {
   return soft === hard ? soft : `${soft}:${hard}`
 }
 
-export interface Compared {
+export interface ProcessSettings {
   readonly attributes: Attributes
   readonly env?: Variables
 }
@@ -83,8 +83,8 @@ export interface Compared {
  * secret, so only its name appears. `compareFlags` covers the variables with the JVM's flags.
  */
 export function compareProcesses(
-  old: Compared,
-  now: Compared,
+  old: ProcessSettings,
+  now: ProcessSettings,
   [earlier, later] = ['before', 'now'],
 ): readonly string[] {
   const [before, after] = [describe(old.attributes), describe(now.attributes)]

@@ -16,10 +16,10 @@ import { sideEffectsOf, type NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
 import { systemctl } from './systemctl.ts'
 import type { Host } from './host.ts'
-import { ALONE } from './unit-writing.ts'
+import { WITHOUT_DEPENDENTS } from './unit-writing.ts'
 
 const START_WITHIN_MS = 60_000
-const IN_RUN = /^(?:\/var)?\/run\/[^/]+/
+const RUNTIME_DIRECTORY = /^(?:\/var)?\/run\/[^/]+/
 
 /** This is stored as JSON, and later releases must read it. The variables may be secret. */
 export type StartRecord = { readonly kind: DaemonKind; readonly user: string } & (
@@ -199,7 +199,7 @@ export async function startAsRecorded(host: Host, record: StartRecord): Promise<
     await startUnit(host, record)
   } else {
     const { account, env } = record
-    for (const directory of record.directories.filter(path => IN_RUN.test(path))) {
+    for (const directory of record.directories.filter(path => RUNTIME_DIRECTORY.test(path))) {
       const top = await missingInRun(host, directory)
       if (top)
         await must(host, ['install', '-d', '-o', `${account.uid}`, '-g', `${account.gid}`, top])
@@ -225,7 +225,7 @@ export async function startUnit(host: Host, target: NamedUnit): Promise<void> {
   requireNone(await sideEffectsOf(host, target, 'run'))
   await host.run(['systemctl', 'reset-failed', unit])
   if ((await unitOf(host, unit)).isActive) {
-    await systemctl(host, 'restart', unit, ALONE)
+    await systemctl(host, 'restart', unit, WITHOUT_DEPENDENTS)
   } else await systemctl(host, 'start', unit)
 }
 
@@ -238,7 +238,7 @@ function attributesOf({ attributes, openFilesMax, command }: Launch): Attributes
 
 /** Returns the directory in /run that leads to `path`, if a reboot has removed that directory. */
 export async function missingInRun(host: Host, path: string): Promise<string | undefined> {
-  const [top] = IN_RUN.exec(path) ?? []
+  const [top] = RUNTIME_DIRECTORY.exec(path) ?? []
   return top === undefined || (await host.stat(top)) ? undefined : top
 }
 

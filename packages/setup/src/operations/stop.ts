@@ -4,7 +4,7 @@ import type { HostProcess } from '@baton/host/access/host-reader'
 import { requireNone } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
 import type { Host } from './host.ts'
-import { ALONE } from './unit-writing.ts'
+import { WITHOUT_DEPENDENTS } from './unit-writing.ts'
 
 const STOP_WITHIN_MS = 120_000
 
@@ -23,7 +23,12 @@ export async function stopDaemon(
   requireNone(await sideEffectsOf(host, daemon, isAlone ? 'stopAlone' : 'stop'))
   // A unit's command may fail, and the daemon may end by itself, so only the wait below decides.
   if (starter.by === 'unit') {
-    await host.run(['systemctl', 'stop', starter.unit.name, ...(isAlone ? [ALONE] : [])])
+    await host.run([
+      'systemctl',
+      'stop',
+      starter.unit.name,
+      ...(isAlone ? [WITHOUT_DEPENDENTS] : []),
+    ])
     // A JVM exits with 143 after SIGTERM, which leaves many units in the state "failed".
     await host.run(['systemctl', 'reset-failed', starter.unit.name])
   }

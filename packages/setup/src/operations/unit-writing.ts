@@ -3,7 +3,7 @@ import type { Variables } from '@baton/host/access/host-reader'
 
 export const UNIT_DIRECTORY = '/etc/systemd/system'
 /** With this option of systemctl, a stop reaches only those dependent units that have `BindsTo=`. */
-export const ALONE = '--job-mode=ignore-requirements'
+export const WITHOUT_DEPENDENTS = '--job-mode=ignore-requirements'
 
 export function dropInPath(unit: string, name: string): string {
   return `${UNIT_DIRECTORY}/${unit}.d/${name}.conf`

@@ -1,7 +1,7 @@
 import { readZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { assumptionsOf, reasonsToKeep } from '../adopt/quorum.ts'
+import { assumptionsOf, reasonsNotToStop } from '../adopt/quorum.ts'
 import { viewEnsemble } from './server.ts'
 
 const IDS = [1, 2, 3]
@@ -50,7 +50,7 @@ test.each([
     const sim = startEnsemble(running)
     const view = await viewOn(sim, `h${id}`)
     expect(view.servers.flatMap(({ fault }) => fault ?? [])).toEqual([])
-    expect(reasonsToKeep('server', view, false)).toMatchObject(
+    expect(reasonsNotToStop('server', view, false)).toMatchObject(
       survives ? [] : [{ kind: 'majority' }],
     )
     sim.host(`h${id}`).crash()
@@ -74,9 +74,9 @@ function withoutSessions(runtime, word = 'srvr') {
 
 test('adopt does not rely on zoo.cfg if the servers accept no session in time', async () => {
   const sim = startEnsemble([line(4), line(5)])
-  expect(reasonsToKeep('server', await viewOn(sim, 'h2', withoutSessions), false)).toMatchObject([
-    { risk: 'unverified', text: expect.stringContaining('no session in time') },
-  ])
+  expect(reasonsNotToStop('server', await viewOn(sim, 'h2', withoutSessions), false)).toMatchObject(
+    [{ risk: 'unverified', text: expect.stringContaining('no session in time') }],
+  )
 })
 
 test('adopt does not take a timeout for a need of TLS if the servers forbid srvr', async () => {
@@ -84,13 +84,13 @@ test('adopt does not take a timeout for a need of TLS if the servers forbid srvr
   const view = await viewOn(startEnsemble([]), 'h2', runtime => withoutSessions(runtime, 'conf'))
   expect(view.servers[0].fault).toContain('whitelist')
   expect(assumptionsOf('server', view, false)).toEqual([])
-  expect(reasonsToKeep('server', view, false)).not.toEqual([])
+  expect(reasonsNotToStop('server', view, false)).not.toEqual([])
 })
 
 test('adopt relies on zoo.cfg if the servers require a login, and says so', async () => {
   const sim = startEnsemble(['enforce.auth.enabled=true', 'enforce.auth.schemes=digest'])
   const view = await viewOn(sim, 'h2')
-  expect(reasonsToKeep('server', view, false)).toEqual([])
+  expect(reasonsNotToStop('server', view, false)).toEqual([])
   expect(assumptionsOf('server', view, false)).toEqual([
     expect.stringContaining('the configured list was judged'),
   ])

@@ -7,7 +7,7 @@ import type { Problems } from './problems.ts'
 import { ownValue, type Keys, type Site } from './site.ts'
 import { isSameHost } from './survey.ts'
 
-const ANY = '0.0.0.0'
+const WILDCARD_ADDRESS = '0.0.0.0'
 
 /** Returns the key that has the single NameNode's RPC address, or undefined if there is none. */
 export function oldAddressKey(conf: Configuration, nameservice: string): string | undefined {
@@ -26,8 +26,8 @@ export async function addressKeys(
     rpc: { host: first, port: 8020 },
     servicerpc: undefined,
     'lifeline.rpc': undefined,
-    ...(http && { http: { host: ANY, port: isHadoop2 ? 50070 : 9870 } }),
-    ...(https && { https: { host: ANY, port: isHadoop2 ? 50470 : 9871 } }),
+    ...(http && { http: { host: WILDCARD_ADDRESS, port: isHadoop2 ? 50070 : 9870 } }),
+    ...(https && { https: { host: WILDCARD_ADDRESS, port: isHadoop2 ? 50470 : 9871 } }),
   }
   const keys = new Map<string, string>()
   for (const [kind, usual] of Object.entries(defaults)) {
@@ -54,7 +54,7 @@ export async function addressKeys(
     keys.set(ofNn2, formatAddress({ ...old, host: second }))
     const bindKey = `dfs.namenode.${kind}-bind-host`
     const bound = ownValue(conf, effectiveKey(conf, bindKey, nameservice))
-    if (bound === '' && old.host === ANY) keys.set(bindKey, ANY)
+    if (bound === '' && old.host === WILDCARD_ADDRESS) keys.set(bindKey, WILDCARD_ADDRESS)
     if (bound !== '' && !isLocalOnly(bound)) keys.set(suffixed(bindKey, nameservice, 'nn2'), second)
   }
   return keys

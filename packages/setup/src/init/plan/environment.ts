@@ -17,7 +17,14 @@ import { tryScript } from '@baton/host/daemons/try-script'
 import { isSessionVariable } from '../../operations/attributes.ts'
 import { withTrialDirectory } from '../../operations/trial-directory.ts'
 import type { Variables } from './machine.ts'
-import { ENV_FILE, evaluate, flagsVariableOf, keysOf, linesFile, scriptOf } from './site.ts'
+import {
+  ENV_FILE,
+  evaluateAssignments,
+  flagsVariableOf,
+  keysOf,
+  linesFile,
+  scriptOf,
+} from './site.ts'
 import { textFile, withScriptLines } from './site.ts'
 import type { FileContent, Files, Site } from './site.ts'
 
@@ -109,12 +116,12 @@ type Start = (inherited: Variables) => Promise<Jvm>
  * Calls `use` with a function that runs Hadoop's script over the site's files. If that is impossible,
  * as without Hadoop or without root, the function guesses, and the steps verify the result.
  */
-async function withScript<T>(site: Site, use: (start: Start) => Promise<T>): Promise<T> {
+async function withHadoopScript<T>(site: Site, use: (start: Start) => Promise<T>): Promise<T> {
   const { host } = site.machine
   const { hdfs, hadoopHome, javaHome, confDirectory: directory } = site.installation
   const guess = (inherited: Variables): Jvm => ({
     flags: [...guessedFlags(site).values()],
-    env: evaluate(site.installation, scriptOf(site), inherited),
+    env: evaluateAssignments(site.installation, scriptOf(site), inherited),
   })
   const account = await findLogin(host, site.installation.account)
   if (!account || (await host.run(['true'], { as: account })).code !== 0)
@@ -141,7 +148,7 @@ async function withScript<T>(site: Site, use: (start: Start) => Promise<T>): Pro
 /** Guesses a NameNode's flags from the plain assignments in this host's hadoop-env.sh. */
 function guessedFlags(site: Site): ReadonlyMap<string, string> {
   const { isHadoop2 } = site.installation
-  const env = evaluate(site.installation, scriptOf(site))
+  const env = evaluateAssignments(site.installation, scriptOf(site))
   const size = (flag: string, value = ''): string => value && flag + value.replace(/\d$/, '$&m')
   return byName([
     isHadoop2 ? '-Xmx1000m -Djava.net.preferIPv4Stack=true' : '',
@@ -171,7 +178,7 @@ export function readEnvironment(site: Site, hostNames: readonly string[]): Envir
     .filter(([, flag]) => !DERIVED_FLAG.test(flag))
     .filter(isKnown)
   const variables = Object.entries(
-    isOfProcess ? running.env : evaluate(site.installation, scriptOf(site)),
+    isOfProcess ? running.env : evaluateAssignments(site.installation, scriptOf(site)),
   )
     .filter(
       ([name, value]) =>
@@ -211,7 +218,7 @@ export function logVariables({ installation: { running }, machine }: Site): read
   return Object.entries(variables).flatMap(([name, value]) => (value ? [`${name}=${value}`] : []))
 }
 
-interface Carried {
+interface CarriedEnvironment {
   readonly site: Site
   /** The content of `PRIVATE_FILE`. */
   readonly variablesFile: FileContent
@@ -227,12 +234,12 @@ export function carryEnvironment(
   site: Site,
   first: Environment,
   isStandby: boolean,
-): Promise<Carried> {
-  return withScript(site, start => carry(site, { first, isStandby, start }))
+): Promise<CarriedEnvironment> {
+  return withHadoopScript(site, start => carryFlagsAndVariables(site, { first, isStandby, start }))
 }
 
 /** Returns the names of the flags that a NameNode would get, although the first one lacks them. */
-function surplusOf({ flags }: Jvm, first: Environment): readonly string[] {
+function findExtraFlags({ flags }: Jvm, first: Environment): readonly string[] {
   const wanted = byName(first.flags)
   const found = lackedFlags(flags, first.flags).filter(
     flag => !isDerivedFlag(flag) && flag !== ATTACH_FLAG,
@@ -240,14 +247,14 @@ function surplusOf({ flags }: Jvm, first: Environment): readonly string[] {
   return found.map(nameOf).filter(name => !wanted.has(name) && name !== ROOT_LOGGER)
 }
 
-async function carry(
+async function carryFlagsAndVariables(
   site: Site,
   {
     first,
     isStandby,
     start,
   }: { readonly first: Environment; readonly isStandby: boolean; readonly start: Start },
-): Promise<Carried> {
+): Promise<CarriedEnvironment> {
   const wanted = byName(first.flags)
   const paths = [...keysOf(site)].filter(([key]) => key.endsWith('.dir')).join()
   const movesStorage = (name: string): boolean =>
@@ -268,7 +275,7 @@ async function carry(
       ...Object.fromEntries(variables),
       ...(rootLogger && { HADOOP_ROOT_LOGGER: rootLogger }),
     })
-    return { variables, jvm, surplus: surplusOf(jvm, first) }
+    return { variables, jvm, surplus: findExtraFlags(jvm, first) }
   }
   let best = await startWith([])
   const ownVariable = flagsVariableOf(site)

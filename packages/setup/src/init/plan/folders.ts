@@ -20,7 +20,7 @@ import {
   type FileContent,
   type Files,
 } from './site.ts'
-import { nextSteps, OTHERS } from './steps.ts'
+import { nextSteps, OTHER_HOSTS_FOLDER } from './steps.ts'
 
 const ROLES = ['nn1', 'nn2']
 
@@ -39,13 +39,15 @@ export async function makeFolders(
   const inheritance = await packInheritance(site, nameNodes[0])
   const id = createId()
   const sshKeys = plan.needsSshKeys ? [createSshKey(), createSshKey()] : []
-  for (const [at, folder] of [...hosts, OTHERS].entries()) {
+  for (const [at, folder] of [...hosts, OTHER_HOSTS_FOLDER].entries()) {
     const add = (name: string, file: FileContent) => files.set(join(folder, name), file)
-    for (const [name, file] of folder === OTHERS ? withoutSecrets(siteFiles, plan) : siteFiles)
+    for (const [name, file] of folder === OTHER_HOSTS_FOLDER
+      ? withoutSecrets(siteFiles, plan)
+      : siteFiles)
       add(name, file)
     add('step', textFile(await shipped('init/step'), 0o755))
     add('steps.txt', steps)
-    const role = ROLES[at] ?? (folder === OTHERS ? 'other' : 'quorum')
+    const role = ROLES[at] ?? (folder === OTHER_HOSTS_FOLDER ? 'other' : 'quorum')
     if (nameNodes.includes(folder)) for (const [name, file] of inheritance) add(name, file)
     add('plan.sh', linesFile(planScript(plan, report, { id, folder, role })))
     const [own, peer] = [sshKeys[at], sshKeys[1 - at]]

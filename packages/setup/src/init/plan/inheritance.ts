@@ -11,7 +11,7 @@ import { isPublic, keysOf, ownValue, textFile } from './site.ts'
 import type { FileContent, Files, Site } from './site.ts'
 import { identitiesOf } from './survey.ts'
 
-const INDEX = 'namenode.json'
+const INDEX_FILE = 'namenode.json'
 export const FILES_FOLDER = 'files'
 const FILE_BYTES_MAX = 4 * 1024 * 1024
 
@@ -77,7 +77,7 @@ export async function packInheritance(site: Site, host: string): Promise<Files> 
     files,
     paths: [...new Set([...paths, ...named])].filter(path => machine.exists(path)),
   }
-  return packed.set(INDEX, textFile(`${JSON.stringify(index, undefined, 2)}\n`, 0o600))
+  return packed.set(INDEX_FILE, textFile(`${JSON.stringify(index, undefined, 2)}\n`, 0o600))
 }
 
 /** The comparison of the bytes also covers a link that was exchanged after root had read it. */
@@ -111,7 +111,7 @@ function holdsKeys({ bytes }: FileContent): boolean {
 }
 
 export async function readInheritance(machine: Machine, folder: string): Promise<Inheritance> {
-  const path = join(folder, INDEX)
+  const path = join(folder, INDEX_FILE)
   try {
     return JSON.parse(await machine.readText(path)) as Inheritance
   } catch (error) {

@@ -19,11 +19,11 @@ import { hasData, requireValid } from './plan.ts'
 import { Problems } from './problems.ts'
 import { requireSupported } from './refusals.ts'
 import { ownProperties } from './site-xml.ts'
-import { ENV_FILE, homeOf, isPublic, keysOf, linesFile, readSite, scriptOf } from './site.ts'
+import { ENV_FILE, siteFileOf, isPublic, keysOf, linesFile, readSite, scriptOf } from './site.ts'
 import { SITE_FILES, textFile, textOf, withAttachFlag, withKeys } from './site.ts'
 import type { Files, Keys, Site } from './site.ts'
 import { carryFiles, differentKeys, lacksPath, requireFiles } from './standby.ts'
-import { standbyKeys, withLastingNamespace } from './standby.ts'
+import { standbyKeys, withPersistentNameDirectories } from './standby.ts'
 import { DATA_DIR, isTemporary, NAME_DIR, storageOf } from './storage.ts'
 
 /** The files of a DataNode's host may lack these keys, which a JournalNode and the commands need. */
@@ -77,7 +77,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (!isBlank) requireNoLeak(host, keys, problems)
   let site = isBlank ? await copyOf(model, own) : await withKeys(own, keys)
   const further = isStandby ? await carryFiles(model, site, first?.files ?? []) : undefined
-  if (further) site = await withLastingNamespace(model, own, further.site)
+  if (further) site = await withPersistentNameDirectories(model, own, further.site)
   else if (!isBlank) site = await withOpenPolicy(own, site)
   if (isNameNode) site = withAttachFlag(site)
   const carried = first && (await carryEnvironment(site, first, isStandby))
@@ -98,7 +98,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (isBlank) files.set('was-blank', textFile(''))
   if (carried) files.set('tools.env', carried.toolsFile)
   if (carried) files.set('namenode.env', environment?.variablesFile ?? textFile(''))
-  const notes = listed(
+  const notes = sentenceWithNames(
     `${role} gets these settings of the existing NameNode from ${PRIVATE_FILE}, whose flags override ${ENV_FILE}, except for a larger -Xmx of the NameNode`,
     environment?.added,
   )
@@ -106,22 +106,21 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   return {
     files,
     notes: [
-      ...listed('nn2 keeps its namespace in', storage.name),
-      ...listed(
+      ...sentenceWithNames('nn2 keeps its namespace in', storage.name),
+      ...sentenceWithNames(
         `A REBOOT MAY DELETE these directories, so set ${NAME_DIR} on this host`,
         storage.name.filter(isTemporary),
       ),
-      ...listed('This host gets these keys and files of the first one', [
+      ...sentenceWithNames('This host gets these keys and files of the first one', [
         ...[...keys.keys()].filter(key => !planned.has(key)),
         ...further.added,
       ]),
       ...notes,
-      ...listed('These settings are NOT carried over, so the two NameNodes will differ in them', [
-        ...differentKeys(model, site),
-        ...further.different,
-        ...(environment?.different ?? []),
-      ]),
-      ...listed(
+      ...sentenceWithNames(
+        'These settings are NOT carried over, so the two NameNodes will differ in them',
+        [...differentKeys(model, site), ...further.different, ...(environment?.different ?? [])],
+      ),
+      ...sentenceWithNames(
         'These paths exist only on the first host, so provide those that a NameNode needs',
         first?.paths.filter(path => lacksPath(site, path)),
       ),
@@ -134,7 +133,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   }
 }
 
-function listed(sentence: string, names: readonly string[] = []): readonly string[] {
+function sentenceWithNames(sentence: string, names: readonly string[] = []): readonly string[] {
   return names.length === 0 ? [] : [`${sentence}: ${names.join(', ')}.`]
 }
 
@@ -158,10 +157,10 @@ function requireNoLeak({ model, own }: Host, keys: Keys, problems: Problems): vo
   for (const key of keys.keys()) {
     const source = relative(installation.confDirectory, conf.sourceOf(key))
     const isSensitive = isSecretKey(key, conf) || !SITE_FILES.some(name => name === source)
-    const target = own.files.get(homeOf(key))
+    const target = own.files.get(siteFileOf(key))
     if (!isSensitive || isPublic(files.get(source)) || (target && !isPublic(target))) continue
     problems.add(
-      `${key} is in the private file ${conf.sourceOf(key)}, and everybody may read this host's ${homeOf(key)}: set the key on this host yourself, in a private file`,
+      `${key} is in the private file ${conf.sourceOf(key)}, and everybody may read this host's ${siteFileOf(key)}: set the key on this host yourself, in a private file`,
     )
   }
 }

@@ -85,7 +85,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
     const oldStorage = storageOf(old.conf, oldName, '')
     const recommended = [
       ...recommendedKeys(layout, old.installation.account, ownsFencing),
-      ...(kind === 'new' ? lastingStorage(oldStorage) : []),
+      ...(kind === 'new' ? persistentStorageKeys(oldStorage) : []),
       ...ofKerberos,
     ].filter(([key]) => ownValue(given, key) === '')
     const edited = await withKeys(
@@ -182,7 +182,7 @@ function recommendedKeys(
 }
 
 /** Hadoop's defaults are below /tmp, where a new cluster would lose its data at a reboot. */
-function lastingStorage({ name, data }: Storage): Keys {
+function persistentStorageKeys({ name, data }: Storage): Keys {
   const keys = new Map<string, string>()
   if (name.some(isTemporary)) keys.set(NAME_DIR, 'file:///var/lib/hadoop/name')
   if (data.some(isTemporary)) keys.set(DATA_DIR, 'file:///var/lib/hadoop/data')

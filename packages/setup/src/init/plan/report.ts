@@ -5,7 +5,7 @@ import { isLocalOnly, type Roles } from './layout.ts'
 import { authorizes, neededPrincipals, type NeededPrincipal } from './kerberos.ts'
 import type { Plan } from './plan.ts'
 import { differences, ownValue, type Difference } from './site.ts'
-import { listSteps, OTHERS, type Operator, type Steps } from './steps.ts'
+import { listSteps, OTHER_HOSTS_FOLDER, type Operator, type Steps } from './steps.ts'
 import { isTemporary, type Storage } from './storage.ts'
 
 export interface Report extends Steps {
@@ -81,7 +81,7 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
     kind === 'conversion' &&
     '"step prepare" stops a SecondaryNameNode, and nothing then writes checkpoints. So finish the conversion on the same day.',
   () =>
-    `If further hosts have clients, copy the folder "${OTHERS}" to each, and run its "step prepare".`,
+    `If further hosts have clients, copy the folder "${OTHER_HOSTS_FOLDER}" to each, and run its "step prepare".`,
   ({ kind, oldAddress, nameservice }) =>
     kind === 'conversion' &&
     oldAddress &&

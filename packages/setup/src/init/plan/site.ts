@@ -92,7 +92,7 @@ export async function readSite(
  */
 function nameNodeJvm(installation: Installation, script: string) {
   const { account, accountHome } = installation
-  const env = evaluate(installation, script)
+  const env = evaluateAssignments(installation, script)
   const flags = [env['HADOOP_OPTS'], env['HADOOP_NAMENODE_OPTS'] ?? env['HDFS_NAMENODE_OPTS']]
   const given = [...flags.join(' ').matchAll(/(?<!\S)-D([^=\s]+)=(\S*)/g)]
   const systemProperties: Record<string, string> = {
@@ -118,7 +118,7 @@ export async function withKeys(site: Site, keys: Keys): Promise<Site> {
   const result = await editSiteFiles(edited, (text, name) =>
     appendProperties(
       text,
-      missing.filter(([key]) => homeOf(key) === name),
+      missing.filter(([key]) => siteFileOf(key) === name),
     ),
   )
   for (const [key, value] of changed) {
@@ -126,7 +126,7 @@ export async function withKeys(site: Site, keys: Keys): Promise<Site> {
     throw result.conf.problem(
       key,
       'must change, but is final or is read later. baton init edits no included file:',
-      `move the key to ${homeOf(key)}`,
+      `move the key to ${siteFileOf(key)}`,
     )
   }
   return result
@@ -143,7 +143,7 @@ function setExisting(text: string, [key, value]: readonly [string, string]): str
   return editProperty(renamed, key, ['value', value])
 }
 
-export function homeOf(key: string): string {
+export function siteFileOf(key: string): string {
   return /^(?:dfs|baton)\./.test(key) ? 'hdfs-site.xml' : 'core-site.xml'
 }
 
@@ -156,7 +156,7 @@ function editSiteFiles(site: Site, edit: (text: string, name: string) => string)
 }
 
 /** Returns the variables after the plain assignments of a hadoop-env.sh. */
-export function evaluate(
+export function evaluateAssignments(
   { account, accountHome, hadoopHome }: Installation,
   script: string,
   inherited: Variables = {},

@@ -54,7 +54,11 @@ export function standbyKeys(model: Site, own: Site): Keys {
 }
 
 /** Gives the standby the first NameNode's directories, if its own would lie below /tmp unasked. */
-export async function withLastingNamespace(model: Site, own: Site, site: Site): Promise<Site> {
+export async function withPersistentNameDirectories(
+  model: Site,
+  own: Site,
+  site: Site,
+): Promise<Site> {
   const nameservice = onlyNameServiceId(site.conf)
   const ofFirst = directoriesOf(promoteKeys(model.conf, nameservice, 'nn1'), NAME_DIR)
   const isAtRisk = storageOf(site.conf, nameservice, 'nn2').name.some(isTemporary)

@@ -5,7 +5,7 @@ import { nameNodeLogin } from './kerberos.ts'
 import type { Plan } from './plan.ts'
 
 /** The folder for all further hosts with DataNodes or clients. */
-export const OTHERS = 'others'
+export const OTHER_HOSTS_FOLDER = 'others'
 
 export interface Step {
   readonly host: string
@@ -30,7 +30,7 @@ export interface Operator {
 export function listSteps(plan: Plan, { directory, isRoot }: Operator): Steps {
   const [first, second] = plan.nameNodes
   const all = [...plan.hosts, ...plan.workers]
-  const folderOf = (host: string): string => (plan.hosts.includes(host) ? host : OTHERS)
+  const folderOf = (host: string): string => (plan.hosts.includes(host) ? host : OTHER_HOSTS_FOLDER)
   const { account, confDirectory, hdfs, javaHome } = plan.site.installation
   const step = (host: string, name: string, purpose: string): Step => {
     const folder = host === first ? shellWord(`${directory}/${host}`) : `~/${folderOf(host)}`
@@ -105,7 +105,7 @@ export function nextSteps(
   { steps, wayBack }: Steps,
   folder: string,
 ): ReadonlyMap<string, string> {
-  if (folder === OTHERS) {
+  if (folder === OTHER_HOSTS_FOLDER) {
     const names = kind === 'new' ? ['prepare', 'datanode'] : ['check', 'prepare', 'undo']
     return new Map(names.map(name => [name, 'Continue with the next step in steps.txt.']))
   }

@@ -7,7 +7,7 @@ import { ownValue, type Site } from './site.ts'
 
 const LOOKUP_MS_MAX = 5000
 const CONNECT_MS_MAX = 2000
-const SECONDARY = 'dfs.namenode.secondary.http-address'
+const SECONDARY_ADDRESS_KEY = 'dfs.namenode.secondary.http-address'
 
 /** Returns the name of a host together with its addresses. */
 export async function identitiesOf(runtime: Runtime, host: string): Promise<readonly string[]> {
@@ -63,7 +63,8 @@ export async function findWorkers(
   const read = (name: string) => machine.readText(join(installation.confDirectory, name))
   const text = (await read(installation.isHadoop2 ? 'slaves' : 'workers')) || (await read('slaves'))
   const listed = text.replace(/#.*/g, '').match(/\S+/g) ?? []
-  const secondary = ownValue(conf, SECONDARY) && addressOf(conf, SECONDARY, 0)?.host
+  const secondary =
+    ownValue(conf, SECONDARY_ADDRESS_KEY) && addressOf(conf, SECONDARY_ADDRESS_KEY, 0)?.host
   // The names become arguments of scp, and a DataNode chooses its own.
   const names = [...workers, ...listed, ...dataNodes, secondary ?? ''].filter(
     name => /^\w[\w.-]*$/.test(name) && !isLocalOnly(name),

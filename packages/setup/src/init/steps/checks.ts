@@ -12,9 +12,9 @@ import {
 } from './cluster.ts'
 import { checkInstallation, SERVER_DATA } from './install.ts'
 import { checkNameNodeStart, withNewFiles } from './name-node.ts'
-import { checkRestart, find, holds, lockedDirectories } from './restarts.ts'
+import { checkRestart, findRunningDaemon, locksDirectories, lockedDirectories } from './restarts.ts'
 import { mergeSiteFiles } from './site-files.ts'
-import { STATE, type Step } from './step.ts'
+import { STATE_DIRECTORY, type Step } from './step.ts'
 
 export async function checkHost(step: Step): Promise<void> {
   const { plan } = step
@@ -135,7 +135,7 @@ async function checkFencingLogin(step: Step): Promise<void> {
 
 /** The files may have been edited since the DataNode was started. */
 async function checkDataNodeStorage(step: Step): Promise<void> {
-  if ((await find(step, 'datanode'))?.user !== step.plan.account) return
+  if ((await findRunningDaemon(step, 'datanode'))?.user !== step.plan.account) return
   const used = await lockedDirectories(step, 'datanode')
   const named = await step.realDirectories('data')
   if (used.every(directory => named.includes(directory))) return
@@ -146,7 +146,7 @@ async function checkDataNodeStorage(step: Step): Promise<void> {
 
 async function checkSingleNameNode(step: Step): Promise<void> {
   const { account, webPort, host1, oldAddress } = step.plan
-  const daemon = await find(step, 'namenode')
+  const daemon = await findRunningDaemon(step, 'namenode')
   if (daemon === undefined)
     return step.refuse(
       'No NameNode runs on this host. Start it, because it must write a checkpoint.',
@@ -173,7 +173,7 @@ async function checkNamespace(step: Step, conf: string): Promise<void> {
     )
   }
   const named = await step.realDirectories('name')
-  if (!(await holds(step, 'namenode', named))) {
+  if (!(await locksDirectories(step, 'namenode', named))) {
     const used = await lockedDirectories(step, 'namenode')
     return step.refuse(
       `The NameNode uses ${used.join(' ')}, but its files say ${named.join(' ')}. Set dfs.namenode.name.dir to the directories in use.`,
@@ -190,9 +190,11 @@ async function checkNamespace(step: Step, conf: string): Promise<void> {
     // du exits with 1 if the NameNode removes a file meanwhile, but still prints the sum.
     neededMb += 2 * Number.parseInt((await host.run(['du', '-sm', `${directory}/current`])).stdout)
   }
-  const freeMb = Number(/\d+/.exec(await must(host, ['df', '-m', '--output=avail', STATE])))
+  const freeMb = Number(
+    /\d+/.exec(await must(host, ['df', '-m', '--output=avail', STATE_DIRECTORY])),
+  )
   if (!(freeMb > neededMb))
-    step.refuse(`The backup needs up to ${neededMb} MB in ${STATE}. Make room there.`)
+    step.refuse(`The backup needs up to ${neededMb} MB in ${STATE_DIRECTORY}. Make room there.`)
 }
 
 export async function checkEmptyNameDirectories(step: Step): Promise<void> {

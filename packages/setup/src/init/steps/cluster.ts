@@ -4,7 +4,7 @@ import { cmd, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Variables } from '../plan/machine.ts'
-import { LOG, MERGED, type Result, type Step } from './step.ts'
+import { LOG, MERGED_DIRECTORY, type Result, type Step } from './step.ts'
 
 /** `baton status` allows a standby 15 s to hear the DataNodes. */
 const COMPARABLE_AFTER_MS = 20_000
@@ -14,7 +14,7 @@ export function baton(step: Step, words: readonly string[], more?: Variables): P
 }
 
 /** Returns undefined if the command has printed no JSON. The log then has the reason. */
-async function json<T>(running: Promise<Result>): Promise<Partial<T> | undefined> {
+async function parseJsonOutput<T>(running: Promise<Result>): Promise<Partial<T> | undefined> {
   const { stdout } = await running
   return stdout.startsWith('{') ? (JSON.parse(stdout) as T) : undefined
 }
@@ -34,7 +34,7 @@ export async function nameNodeTool(
     HADOOP_LOGFILE: undefined,
     HADOOP_ROOT_LOGGER: undefined,
   }
-  const BATON_TOOLS = await step.host.read(`${MERGED}/tools.env`)
+  const BATON_TOOLS = await step.host.read(`${MERGED_DIRECTORY}/tools.env`)
   const script = 'eval "$BATON_TOOLS"; unset BATON_TOOLS; exec "$0" "$@"'
   const command = [hdfsOf(step), 'namenode', ...words]
   const ran = await step.asAccount(['bash', '-c', script, ...command], {
@@ -78,7 +78,7 @@ export async function hasZnode(step: Step, path: string): Promise<boolean> {
 }
 
 /** This znode exists while nn2 is installed. Closed ports do not tell a stopped nn2 from a removed one. */
-export function standbyMark({ plan }: Step): string {
+export function standbyZnode({ plan }: Step): string {
   return `${plan.znode}/BatonInitStandby`
 }
 
@@ -126,7 +126,10 @@ interface ListedJournal {
 
 async function listJournals(step: Step, more?: Variables): Promise<readonly ListedJournal[]> {
   type Listed = { readonly journalNodes: readonly ListedJournal[] }
-  return (await json<Listed>(baton(step, ['journal', 'ls', '--json'], more)))?.journalNodes ?? []
+  return (
+    (await parseJsonOutput<Listed>(baton(step, ['journal', 'ls', '--json'], more)))?.journalNodes ??
+    []
+  )
 }
 
 function isFormatted({ writerEpoch }: ListedJournal): boolean {
@@ -139,7 +142,7 @@ function isFormatted({ writerEpoch }: ListedJournal): boolean {
  * open, or ends it with a further txid. The epoch alone proves nothing: the copy takes epoch 1, but so
  * does a NameNode if the copy was killed after the format.
  */
-function hasOnlyCopy({ writerEpoch, segments }: ListedJournal): boolean {
+function hasOnlyInitialEdits({ writerEpoch, segments }: ListedJournal): boolean {
   if (typeof writerEpoch !== 'number' || writerEpoch > 1 || segments === undefined) return false
   return (
     segments.length <= 1 &&
@@ -148,12 +151,12 @@ function hasOnlyCopy({ writerEpoch, segments }: ListedJournal): boolean {
 }
 
 function isUnused(journal: ListedJournal): boolean {
-  return hasOnlyCopy(journal) || journal.isBlank === true
+  return hasOnlyInitialEdits(journal) || journal.isBlank === true
 }
 
 /** Returns the JournalNodes that have the journal, and show that no NameNode has written to it. */
-export async function journalsWithOnlyCopy(step: Step): Promise<readonly ListedJournal[]> {
-  return (await listJournals(step)).filter(hasOnlyCopy)
+export async function journalsWithOnlyInitialEdits(step: Step): Promise<readonly ListedJournal[]> {
+  return (await listJournals(step)).filter(hasOnlyInitialEdits)
 }
 
 /**
@@ -163,7 +166,7 @@ export async function journalsWithOnlyCopy(step: Step): Promise<readonly ListedJ
 export async function hasBeenActive(step: Step, more?: Variables): Promise<boolean | undefined> {
   const journals = await listJournals(step, more)
   const formatted = journals.filter(isFormatted)
-  if (!formatted.every(hasOnlyCopy)) return true
+  if (!formatted.every(hasOnlyInitialEdits)) return true
   const { length } = step.plan.journalHosts
   const unusedCount = journals.filter(isUnused).length
   if (unusedCount === length) return false
@@ -199,7 +202,7 @@ export async function isNn1Active(step: Step): Promise<boolean> {
 
 async function readStatus(step: Step): Promise<NameserviceStatus | undefined> {
   type Listed = { readonly nameservices: readonly NameserviceStatus[] }
-  return (await json<Listed>(baton(step, ['status', '--json'])))?.nameservices?.[0]
+  return (await parseJsonOutput<Listed>(baton(step, ['status', '--json'])))?.nameservices?.[0]
 }
 
 export async function isNn1Single(step: Step): Promise<boolean> {

@@ -6,9 +6,9 @@ import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts
 import { hasBeenActive, leaveSafeMode, mayFormatAgain, nameNodeTool } from './cluster.ts'
 import { installAll, restoreFiles, uninstall } from './install.ts'
 import { nameNodeUnitOf, startController, startNameNode } from './name-node.ts'
-import { finishStop, remember, restartDataNode, retireSecondary } from './restarts.ts'
-import { rememberSecondary, startAsBefore, startWithUnit, stop } from './restarts.ts'
-import { STATE, type Step } from './step.ts'
+import { finishStop, recordDaemon, restartDataNode, retireSecondary } from './restarts.ts'
+import { recordSecondary, startAsBefore, startWithUnit, stop } from './restarts.ts'
+import { STATE_DIRECTORY, type Step } from './step.ts'
 
 export async function convert(step: Step): Promise<void> {
   await recoverFromKilledRun(step)
@@ -30,8 +30,8 @@ async function shareEdits(step: Step): Promise<void> {
   await checkOtherDaemons(step, 'Run "step prepare" there first, and open that port.')
   step.endChecks()
   // With the new files, only the first record fits the old ones.
-  if (!(await step.hasReplacedFiles())) await remember(step, 'namenode')
-  await rememberSecondary(step)
+  if (!(await step.hasReplacedFiles())) await recordDaemon(step, 'namenode')
+  await recordSecondary(step)
   await step.mark('converting', await step.nameNodeProcess())
   step.onFailure = returnToSingleNameNode
   await installAll(step)
@@ -58,7 +58,7 @@ async function isSameNameNode(step: Step): Promise<boolean> {
 async function recoverFromKilledRun(step: Step): Promise<void> {
   if (!(await step.isDone('converting')) || (await step.isDone('edits-shared'))) return
   const hasNewFiles = await step.hasReplacedFiles()
-  if (hasNewFiles && (await hasGoneOnByHand(step))) return step.mark('edits-shared')
+  if (hasNewFiles && (await wasContinuedByHand(step))) return step.mark('edits-shared')
   step.defersInterrupt = true
   step.onFailure = returnToSingleNameNode
   // This NameNode is exiting, or has read the new files, or is the tool that copies the edits.
@@ -69,7 +69,7 @@ async function recoverFromKilledRun(step: Step): Promise<void> {
 }
 
 /** Once a NameNode has been active with the JournalNodes, nn1's own directories may lack changes. */
-async function hasGoneOnByHand(step: Step): Promise<boolean> {
+async function wasContinuedByHand(step: Step): Promise<boolean> {
   if (await isSameNameNode(step)) return false
   // The operator may also have copied the edits, for example after a kill during the backup.
   if (await step.listens(step.plan.controllerHost1, step.plan.controllerPort)) return true
@@ -106,7 +106,7 @@ async function startAnyway(step: Step): Promise<void> {
 }
 
 async function backUp(step: Step): Promise<void> {
-  const backup = `${STATE}/backup-${await step.timeStamp()}`
+  const backup = `${STATE_DIRECTORY}/backup-${await step.timeStamp()}`
   await step.say(`Copying the NameNode's directories to ${backup}`)
   await step.require(step.run(['mkdir', backup]))
   for (const directory of await step.realDirectories('name')) {

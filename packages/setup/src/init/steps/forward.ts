@@ -8,11 +8,17 @@ import { UNIT_PATH } from '../plan/environment.ts'
 import { checkEmptyNameDirectories, checkHost } from './checks.ts'
 import { awaitBlocks, awaitEqualStandby, awaitService, baton, createZnode } from './cluster.ts'
 import { hasZnode, hdfsOf, isNn1Active, journalExists, nameNodeTool } from './cluster.ts'
-import { standbyMark, zkcli } from './cluster.ts'
+import { standbyZnode, zkcli } from './cluster.ts'
 import { checkDirectories, createDirectories, installAll, uninstall } from './install.ts'
 import { setNameDirectoriesAside, startController, startNameNode } from './name-node.ts'
-import { finishStop, holds, recall, restartDataNode, retireSecondary } from './restarts.ts'
-import { checkUnit, rememberSecondary, startWithUnit, stop } from './restarts.ts'
+import {
+  finishStop,
+  locksDirectories,
+  readDaemonRecord,
+  restartDataNode,
+  retireSecondary,
+} from './restarts.ts'
+import { checkUnit, recordSecondary, startWithUnit, stop } from './restarts.ts'
 import type { Step } from './step.ts'
 
 /** An exit code of Hadoop's `BootstrapStandby`. It follows a manual activation without the copied edits. */
@@ -33,7 +39,7 @@ export async function check(step: Step): Promise<void> {
 export async function prepare(step: Step): Promise<void> {
   await checkHost(step)
   step.endChecks()
-  await rememberSecondary(step)
+  await recordSecondary(step)
   // If this step was killed and the conversion went on, nn1 needs the daemons of this host.
   if (!(await step.isDone('installed')) || !(await journalExists(step)))
     step.onFailure = returnToEarlierFiles
@@ -47,7 +53,7 @@ export async function prepare(step: Step): Promise<void> {
 async function returnToEarlierFiles(step: Step): Promise<void> {
   await step.unmark('installed')
   await uninstall(step)
-  if (!(await recall(step, 'datanode'))) return
+  if (!(await readDaemonRecord(step, 'datanode'))) return
   await finishStop(step)
   await restartDataNode(step)
   await step.say(
@@ -92,7 +98,7 @@ export async function standby(step: Step): Promise<void> {
     await step.require(ran, ran.code === LOGS_UNAVAILABLE ? remedy : '')
   })
   step.onFailure = undefined
-  const mark = standbyMark(step)
+  const mark = standbyZnode(step)
   if ((await zkcli(step, 'create', mark)).code !== 0 && !(await hasZnode(step, mark))) {
     await step.say(
       `${mark} could not be created, so "step undo" on ${host1} will not notice an nn2 that is only stopped`,
@@ -143,6 +149,6 @@ export async function datanode(step: Step): Promise<void> {
   }
   const directories = await step.realDirectories('data')
   await step.until(300, 'The DataNode has not opened its directories. See its log.', () =>
-    holds(step, 'datanode', directories),
+    locksDirectories(step, 'datanode', directories),
   )
 }

@@ -13,7 +13,7 @@ import { incompleteFolder } from '../plan/inheritance.ts'
 import { CLIENT_PORT } from '../plan/layout.ts'
 import { dropInOf, installNameNodeUnits, nameNodeFiles, putDropIn } from './name-node.ts'
 import { installSiteFiles, mergedFiles } from './site-files.ts'
-import { STATE, type Step, type StorageKind } from './step.ts'
+import { STATE_DIRECTORY, type Step, type StorageKind } from './step.ts'
 
 export const SERVER_DATA = '/var/lib/baton-server'
 const FENCING_KEY = '/etc/baton/fencing/id_ecdsa'
@@ -71,11 +71,11 @@ export async function checkDirectories(step: Step, directories: readonly string[
 export async function installAll(step: Step): Promise<void> {
   const { host, plan } = step
   if (plan.role !== 'other') await step.mark('owns-daemons')
-  await host.write({ path: `${STATE}/plan`, text: `${plan.id}\n`, mode: 0o600 })
+  await host.write({ path: `${STATE_DIRECTORY}/plan`, text: `${plan.id}\n`, mode: 0o600 })
   // The way back must not depend on a folder that somebody may delete.
-  if (plan.directory !== `${STATE}/folder`) {
-    await must(host, ['rm', '-rf', `${STATE}/folder`])
-    await must(host, ['cp', '-r', plan.directory, `${STATE}/folder`])
+  if (plan.directory !== `${STATE_DIRECTORY}/folder`) {
+    await must(host, ['rm', '-rf', `${STATE_DIRECTORY}/folder`])
+    await must(host, ['cp', '-r', plan.directory, `${STATE_DIRECTORY}/folder`])
   }
   await installSiteFiles(step)
   if (plan.role === 'other') return
@@ -109,7 +109,7 @@ async function startUnit(step: Step, unit: string, port: number): Promise<void> 
   )
 }
 
-async function ofFolder({ host, plan }: Step, name: string): Promise<string> {
+async function readFromFolder({ host, plan }: Step, name: string): Promise<string> {
   const text = await host.read(`${plan.directory}/${name}`)
   if (text === undefined) throw incompleteFolder(`${plan.directory}/${name}`)
   return text
@@ -122,14 +122,18 @@ function serverFileNames({ plan }: Step): readonly string[] {
 async function installServerFiles(step: Step): Promise<void> {
   const { host, files } = step
   for (const name of serverFileNames(step)) {
-    await files.put({ path: `/etc/baton/${name}`, text: await ofFolder(step, name), mode: 0o644 })
+    await files.put({
+      path: `/etc/baton/${name}`,
+      text: await readFromFolder(step, name),
+      mode: 0o644,
+    })
   }
   const owner = await findLogin(host, 'baton')
   if (owner === undefined)
     throw new CommandFailure("This host has no user baton. Install Baton's package again.")
   await files.put({
     path: `${SERVER_DATA}/myid`,
-    text: await ofFolder(step, 'myid'),
+    text: await readFromFolder(step, 'myid'),
     mode: 0o644,
     owner,
   })
@@ -157,12 +161,12 @@ async function installFencingKeys(step: Step): Promise<void> {
   await step.say(`Allowing the other NameNode's host to log in as ${owner.name}, for sshfence`)
   await step.files.put({
     path: FENCING_KEY,
-    text: await ofFolder(step, 'id_ecdsa'),
+    text: await readFromFolder(step, 'id_ecdsa'),
     mode: 0o600,
     owner,
   })
   await createDirectoryFor(step.host, owner, owner.home, '755')
-  const key = (await ofFolder(step, 'authorized_key')).trim()
+  const key = (await readFromFolder(step, 'authorized_key')).trim()
   if (!(await step.exists(authorizedKeysOf(step)))) await step.mark('new-authorized-keys')
   await step.require(step.asAccount(['sh', '-ec', AUTHORIZE, key]))
 }

@@ -29,9 +29,15 @@ import type { Variables } from '../plan/machine.ts'
 import { textFile } from '../plan/site.ts'
 import { hdfsOf, nameNodeTool } from './cluster.ts'
 import { mergedFiles } from './site-files.ts'
-import { checkUnit, compareWithRecord, disableUnit, find, scriptOf } from './restarts.ts'
+import {
+  checkUnit,
+  compareWithRecord,
+  disableUnit,
+  findRunningDaemon,
+  scriptOf,
+} from './restarts.ts'
 import { startWithUnit, stop } from './restarts.ts'
-import { MERGED, STATE, type Step } from './step.ts'
+import { MERGED_DIRECTORY, STATE_DIRECTORY, type Step } from './step.ts'
 
 const TEMPORARY_FILES = '/etc/tmpfiles.d/baton-init.conf'
 const NEW_UNIT_FILE = `${UNIT_DIRECTORY}/${NAME_NODE_UNIT}`
@@ -46,7 +52,10 @@ export function putDropIn(step: Step, unit: string, lines: readonly string[]): P
 }
 
 /** Returns the operator's own unit of the NameNode, if there is one. */
-async function ownUnit(step: Step, running: Daemon | undefined): Promise<string | undefined> {
+async function findOperatorUnit(
+  step: Step,
+  running: Daemon | undefined,
+): Promise<string | undefined> {
   if ((await step.files.list()).includes(NEW_UNIT_FILE)) return undefined
   if (running?.starter.by === 'unit') return running.starter.unit.name
   return (await unitsFor(step.host, 'namenode'))[0]?.name
@@ -75,10 +84,10 @@ function environmentLines(variables: Variables): readonly string[] {
 
 /** Runs Hadoop's script as the unit will. An existing unit sets what the running process shows. */
 async function tryUnit(step: Step, conf: string) {
-  const running = await find(step, 'namenode')
+  const running = await findRunningDaemon(step, 'namenode')
   const ofUnit = await unitVariables(step)
   const script =
-    running && (await ownUnit(step, running)) ? await scriptOf(step, running) : undefined
+    running && (await findOperatorUnit(step, running)) ? await scriptOf(step, running) : undefined
   const variables = script?.variables ?? {
     ...(await step.accountVariables()),
     ...ofUnit,
@@ -99,7 +108,10 @@ export async function withNewFiles(
   use: (conf: string) => Promise<void>,
 ): Promise<void> {
   const merged = await mergedFiles(step)
-  const variables = textFile((await step.host.read(`${MERGED}/namenode.env`)) ?? '', 0o600)
+  const variables = textFile(
+    (await step.host.read(`${MERGED_DIRECTORY}/namenode.env`)) ?? '',
+    0o600,
+  )
   const files = (copy: string) => trialFiles(merged, variables, copy)
   await withTrialDirectory(
     step.host,
@@ -111,8 +123,8 @@ export async function withNewFiles(
 /** Refuses unless the NameNode would start with the files in `conf`, and with its present flags. */
 export async function checkNameNodeStart(step: Step, conf: string): Promise<void> {
   const { account } = step.plan
-  const running = await find(step, 'namenode')
-  const unit = await ownUnit(step, running)
+  const running = await findRunningDaemon(step, 'namenode')
+  const unit = await findOperatorUnit(step, running)
   if (unit === undefined) await checkSystemdRunsHadoop(step, conf)
   else {
     const { User: user } = await propertiesOf(step.host, unit, ['User'])
@@ -136,7 +148,7 @@ export async function checkNameNodeStart(step: Step, conf: string): Promise<void
   if (code === 0) return
   const said = text.split('\n').slice(-5).join('\n')
   step.refuse(
-    `A NameNode does not start here with the new hadoop-env.sh, which is in ${MERGED}/conf: ${said}`,
+    `A NameNode does not start here with the new hadoop-env.sh, which is in ${MERGED_DIRECTORY}/conf: ${said}`,
   )
 }
 
@@ -174,8 +186,8 @@ async function checkSameFlags(
 async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
   const { host, plan } = step
   const unit = `baton-init-trial-${host.now()}`
-  const path = `${MERGED}/trial.env`
-  const exported = (await host.read(`${MERGED}/namenode.env`)) ?? ''
+  const path = `${MERGED_DIRECTORY}/trial.env`
+  const exported = (await host.read(`${MERGED_DIRECTORY}/namenode.env`)) ?? ''
   await host.write({ path, text: exported.replace(/^export\s/gm, ''), mode: 0o600 })
   const variables = { ...(await unitVariables(step)), HADOOP_CONF_DIR: conf }
   const tried = await tryUnit(step, conf)
@@ -199,7 +211,7 @@ async function checkSystemdRunsHadoop(step: Step, conf: string): Promise<void> {
 
 /** Lists the files that `installNameNodeUnits` may write. */
 export async function nameNodeFiles(step: Step): Promise<readonly string[]> {
-  const own = await ownUnit(step, await find(step, 'namenode'))
+  const own = await findOperatorUnit(step, await findRunningDaemon(step, 'namenode'))
   const ofUnit = own === undefined ? NEW_UNIT_FILE : dropInOf(own)
   return [PRIVATE_FILE, TEMPORARY_FILES, ofUnit, dropInOf('baton-zkfc.service')]
 }
@@ -208,7 +220,7 @@ export async function nameNodeFiles(step: Step): Promise<readonly string[]> {
 export async function installNameNodeUnits(step: Step): Promise<void> {
   const { host, plan, files } = step
   const { account, conf } = plan
-  const variables = await host.read(`${MERGED}/namenode.env`)
+  const variables = await host.read(`${MERGED_DIRECTORY}/namenode.env`)
   if (variables)
     await files.put({ path: PRIVATE_FILE, text: variables, mode: 0o600, owner: step.given.login })
   const tried = await tryUnit(step, conf)
@@ -219,8 +231,8 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
   )
   await files.put({ path: TEMPORARY_FILES, text, mode: 0o644 })
 
-  const running = await find(step, 'namenode')
-  const own = await ownUnit(step, running)
+  const running = await findRunningDaemon(step, 'namenode')
+  const own = await findOperatorUnit(step, running)
   const unit = own ?? NAME_NODE_UNIT
   if (own === undefined) {
     const lines = [
@@ -236,7 +248,7 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
       await putDropIn(step, unit, ['[Service]', ...RESTART_LINES])
   }
   await step.systemctl('daemon-reload')
-  await host.write({ path: `${STATE}/namenode-unit`, text: `${unit}\n`, mode: 0o600 })
+  await host.write({ path: `${STATE_DIRECTORY}/namenode-unit`, text: `${unit}\n`, mode: 0o600 })
   // The controller can freeze the NameNode only with the same user and group.
   const group = (await propertiesOf(step.host, unit, ['Group'])).Group || step.given.login.gid
   await putDropIn(step, 'baton-zkfc.service', [
@@ -250,7 +262,7 @@ export async function installNameNodeUnits(step: Step): Promise<void> {
 }
 
 export async function nameNodeUnitOf({ host }: Step): Promise<string> {
-  return (await host.read(`${STATE}/namenode-unit`))?.trim() ?? NAME_NODE_UNIT
+  return (await host.read(`${STATE_DIRECTORY}/namenode-unit`))?.trim() ?? NAME_NODE_UNIT
 }
 
 export async function startNameNode(step: Step): Promise<void> {
@@ -289,7 +301,8 @@ export async function startController(step: Step): Promise<void> {
 
 export async function disableNameNode(step: Step): Promise<void> {
   await stop(step, 'namenode')
-  if (!(await step.exists(`${STATE}/namenode-unit`)) || !(await step.hasReplacedFiles())) return
+  if (!(await step.exists(`${STATE_DIRECTORY}/namenode-unit`)) || !(await step.hasReplacedFiles()))
+    return
   const unit = await nameNodeUnitOf(step)
   await disableUnit(step, unit)
   await step.systemctl('stop', unit)

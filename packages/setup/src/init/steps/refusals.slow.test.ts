@@ -11,7 +11,7 @@ import {
 } from '../../../test/init-layouts.ts'
 import { FOLDER, type SimulatedHdfs } from '../../../test/simulated-hdfs.ts'
 import { HDFS_USER } from '../../../test/step-host.ts'
-import { STATE } from './step.ts'
+import { STATE_DIRECTORY } from './step.ts'
 
 type Change = (host: HadoopHost, cluster: SimulatedHdfs) => unknown
 type Row = readonly [words: string, layout: Layout, line: string, change: Change]
@@ -143,13 +143,13 @@ const OF_LATER_STEPS: readonly Row[] = [
   ['another run of baton init', BY_HAND, 'h2 standby', inPlan('PLAN=two')],
   ['nn1 is not active', BY_HAND, 'h2 standby', ends('h1', 'zkfc')],
   ['is not empty', BY_HAND, 'h2 standby', host => host.format(0)],
-  ['Run "step prepare" on this host first', BY_HAND, 'h2 standby', host => host.delete(`${STATE}/done/prepare`)],
-  ['"step undo" has begun', BY_HAND, 'h2 standby', host => host.create(`${STATE}/done/retired`, '')],
+  ['Run "step prepare" on this host first', BY_HAND, 'h2 standby', host => host.delete(`${STATE_DIRECTORY}/done/prepare`)],
+  ['"step undo" has begun', BY_HAND, 'h2 standby', host => host.create(`${STATE_DIRECTORY}/done/retired`, '')],
   ['is not formatted yet', NEW_CLUSTER, 'h1 start', host => host.delete(`${NAME}/current`)],
   ['nn1 does not run', NEW_CLUSTER, 'h9 datanode', ends('h1', 'namenode')],
   ['hadoop-hdfs-datanode.service is masked', NEW_CLUSTER, 'h9 datanode', mask('hadoop-hdfs-datanode')],
   ['stop-dfs.sh', NEW_CLUSTER, 'h9 datanode', host => host.create(`${UNITS}/datanode.service`, `ExecStart=${HDFS} datanode\n${STOPS_ALL}`)],
-  ['install -d -m 700 -o hdfs /etc/x', NEW_CLUSTER, 'h9 datanode', host => host.create(`${STATE}/merged/data-directories`, '/etc/x')],
+  ['install -d -m 700 -o hdfs /etc/x', NEW_CLUSTER, 'h9 datanode', host => host.create(`${STATE_DIRECTORY}/merged/data-directories`, '/etc/x')],
 ]
 
 const undone =

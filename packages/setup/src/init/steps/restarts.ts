@@ -24,10 +24,10 @@ import {
 } from '../../operations/start-record.ts'
 import { stopDaemon } from '../../operations/stop.ts'
 import { UNIT_DIRECTORY } from '../../operations/unit-writing.ts'
-import { STATE, type Step } from './step.ts'
+import { STATE_DIRECTORY, type Step } from './step.ts'
 
 /** This is stored as JSON, and later releases must read it. */
-interface Remembered {
+interface DaemonRecord {
   readonly start: StartRecord
   /** Hadoop's command, unless a unit starts the daemon. */
   readonly hdfs: string | undefined
@@ -44,9 +44,12 @@ const LIST_SCRIPTS = /* bash */ `exec 4>&1 >&2; trap 'echo "$BASH_SOURCE" >&4' D
 for file in "$HADOOP_CONF_DIR"/{hadoop,hdfs}-env.sh; do [[ ! -e $file ]] || . "$file"; done`
 const START_TIME_ERROR_MS = 1000
 
-const recordPath = (kind: DaemonKind): string => `${STATE}/${kind}.json`
+const recordPath = (kind: DaemonKind): string => `${STATE_DIRECTORY}/${kind}.json`
 
-export async function find({ host }: Step, kind: DaemonKind): Promise<Daemon | undefined> {
+export async function findRunningDaemon(
+  { host }: Step,
+  kind: DaemonKind,
+): Promise<Daemon | undefined> {
   return (await findDaemons(host, kind))[0]
 }
 
@@ -62,7 +65,7 @@ export async function lockedDirectories(
   return [...new Set((await Promise.all(family.map(one => lockedBy(host, one)))).flat())].sort()
 }
 
-export async function holds(
+export async function locksDirectories(
   step: Step,
   kind: DaemonKind,
   directories: readonly string[],
@@ -81,7 +84,7 @@ async function describe(
   step: Step,
   daemon: Daemon,
   script: Script | undefined,
-): Promise<Remembered> {
+): Promise<DaemonRecord> {
   const { starter } = daemon
   return {
     start: await recordStart(step.host, daemon, script),
@@ -93,8 +96,8 @@ async function describe(
   }
 }
 
-export async function remember(step: Step, kind: DaemonKind): Promise<void> {
-  const daemon = await find(step, kind)
+export async function recordDaemon(step: Step, kind: DaemonKind): Promise<void> {
+  const daemon = await findRunningDaemon(step, kind)
   if (daemon === undefined) return
   const script = daemon.starter.by === 'unit' ? undefined : await scriptOf(step, daemon)
   if (script && !script.jvm)
@@ -105,9 +108,12 @@ export async function remember(step: Step, kind: DaemonKind): Promise<void> {
   await step.host.write({ path: recordPath(kind), text, mode: 0o600 })
 }
 
-export async function recall({ host }: Step, kind: DaemonKind): Promise<Remembered | undefined> {
+export async function readDaemonRecord(
+  { host }: Step,
+  kind: DaemonKind,
+): Promise<DaemonRecord | undefined> {
   const text = await host.read(recordPath(kind))
-  return text === undefined ? undefined : (JSON.parse(text) as Remembered)
+  return text === undefined ? undefined : (JSON.parse(text) as DaemonRecord)
 }
 
 /** Refuses unless a daemon that runs now could be started again, and would get the same flags. */
@@ -173,11 +179,11 @@ export async function checkUnit(step: Step, kind: DaemonKind, unit: string): Pro
 
 /** Refuses unless `startAsBefore` would work. */
 export async function checkStart(step: Step, kind: DaemonKind): Promise<void> {
-  const record = await recall(step, kind)
+  const record = await readDaemonRecord(step, kind)
   if (record) await checkRecord(step, record, `, or the variables in ${recordPath(kind)}`)
 }
 
-async function checkRecord(step: Step, { start, hdfs }: Remembered, more = ''): Promise<void> {
+async function checkRecord(step: Step, { start, hdfs }: DaemonRecord, more = ''): Promise<void> {
   const problems = [
     ...(await startProblems(step.host, start)),
     ...(start.by === 'script' && hdfs ? await scriptProblems(step.host, start, hdfs) : []),
@@ -193,7 +199,7 @@ async function checkRecord(step: Step, { start, hdfs }: Remembered, more = ''): 
 }
 
 export async function stop(step: Step, kind: DaemonKind): Promise<void> {
-  const daemon = await find(step, kind)
+  const daemon = await findRunningDaemon(step, kind)
   if (daemon === undefined) return
   await step.say(`Stopping the ${kind}`)
   step.stopping = daemon
@@ -208,7 +214,7 @@ export async function finishStop(step: Step): Promise<void> {
 
 /** Nothing here heeds an interrupt, which must not come between a daemon's stop and its start. */
 export async function startAsBefore(step: Step, kind: DaemonKind): Promise<void> {
-  const record = await recall(step, kind)
+  const record = await readDaemonRecord(step, kind)
   if (record === undefined) return
   const { start, isEnabled, links } = record
   if (!(await step.runs(kind))) {
@@ -221,7 +227,7 @@ export async function startAsBefore(step: Step, kind: DaemonKind): Promise<void>
 
 /** Tells the operator what a restarted daemon has not kept. */
 export async function compareWithRecord(step: Step, kind: DaemonKind): Promise<void> {
-  const { attributes, start } = (await recall(step, kind)) ?? {}
+  const { attributes, start } = (await readDaemonRecord(step, kind)) ?? {}
   const [running] = await processesOf(step.host, kind)
   if (attributes === undefined || running === undefined) return
   const { pid, env } = running.process
@@ -233,7 +239,7 @@ export async function compareWithRecord(step: Step, kind: DaemonKind): Promise<v
 /** A DataNode reads the list of NameNodes when it starts. */
 export async function restartDataNode(step: Step): Promise<void> {
   const kind = 'datanode'
-  if (!(await recall(step, kind))) await remember(step, kind)
+  if (!(await readDaemonRecord(step, kind))) await recordDaemon(step, kind)
   const { onFailure } = step
   step.onFailure = async () => {
     try {
@@ -245,29 +251,30 @@ export async function restartDataNode(step: Step): Promise<void> {
   }
   await stop(step, kind)
   await startAsBefore(step, kind)
-  const locked = (await recall(step, kind))?.locked ?? []
+  const locked = (await readDaemonRecord(step, kind))?.locked ?? []
   // A DataNode opens its directories when it has reached a NameNode.
   const message = `The DataNode has not opened ${locked.join(' ')} again. See its log.`
   await step.until(300, message, async () => {
     if (locked.length === 0) return true
     if (!(await step.runs(kind))) throw new CommandFailure('The DataNode has exited. See its log.')
-    return holds(step, kind, locked)
+    return locksDirectories(step, kind, locked)
   })
   await step.host.remove(recordPath(kind))
   step.onFailure = onFailure
 }
 
 /** This must come before the new files, with which a SecondaryNameNode does not survive a reboot. */
-export async function rememberSecondary(step: Step): Promise<void> {
+export async function recordSecondary(step: Step): Promise<void> {
   const kind = 'secondarynamenode'
   // A repeated step must not record the unit as disabled.
-  if (!(await step.hasReplacedFiles()) || !(await recall(step, kind))) await remember(step, kind)
+  if (!(await step.hasReplacedFiles()) || !(await readDaemonRecord(step, kind)))
+    await recordDaemon(step, kind)
 }
 
 /** The standby writes the checkpoints, and Hadoop refuses to start a SecondaryNameNode beside it. */
 export async function retireSecondary(step: Step): Promise<void> {
-  await rememberSecondary(step)
-  const { start } = (await recall(step, 'secondarynamenode')) ?? {}
+  await recordSecondary(step)
+  const { start } = (await readDaemonRecord(step, 'secondarynamenode')) ?? {}
   if (start?.by === 'unit') await disableUnit(step, start.unit)
   await stop(step, 'secondarynamenode')
 }

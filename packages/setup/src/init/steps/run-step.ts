@@ -11,11 +11,11 @@ import { realPath } from '../../operations/replaced-files.ts'
 import { convert } from './convert.ts'
 import { check, datanode, prepare, standby, start } from './forward.ts'
 import { readStepPlan, type StepPlan } from './step-plan.ts'
-import { LOG, refusal, STATE, Step, type Surroundings } from './step.ts'
+import { LOG, refusal, STATE_DIRECTORY, Step, type Surroundings } from './step.ts'
 import { undo } from './undo.ts'
 
 /** A host remembers that one of these steps is done, and skips it when it is repeated. */
-const LASTING_STEPS: Readonly<Record<string, (step: Step) => Promise<void>>> = {
+const ONE_TIME_STEPS: Readonly<Record<string, (step: Step) => Promise<void>>> = {
   prepare,
   convert,
   start,
@@ -50,8 +50,8 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
     throw new UsageError(`only the step undo has an option. Run: ${cmd`${directory}/step ${name}`}`)
   }
   const found = await requireRightHost(around, plan)
-  await must(host, ['sh', '-ec', 'umask 077; mkdir -p "$0/done"; touch "$1"', STATE, LOG])
-  const lock = await runtime.disk.lock(`${STATE}/lock`).catch((error: unknown) => {
+  await must(host, ['sh', '-ec', 'umask 077; mkdir -p "$0/done"; touch "$1"', STATE_DIRECTORY, LOG])
+  const lock = await runtime.disk.lock(`${STATE_DIRECTORY}/lock`).catch((error: unknown) => {
     throw error instanceof DiskError && error.code === 'ELOCKED'
       ? new CommandFailure('Another step is running on this host.')
       : error
@@ -87,13 +87,13 @@ export async function runStep(around: Surroundings, request: Request): Promise<b
 async function perform(step: Step, { name, allowsDifferences }: Request): Promise<void> {
   if (
     (await step.hasReplacedFiles()) &&
-    (await step.host.read(`${STATE}/plan`))?.trim() !== step.plan.id
+    (await step.host.read(`${STATE_DIRECTORY}/plan`))?.trim() !== step.plan.id
   ) {
     throw new CommandFailure(
-      `This host was set up by another run of ${cmd`baton init`}. Use its steps, also to undo them: ${STATE}/folder/step`,
+      `This host was set up by another run of ${cmd`baton init`}. Use its steps, also to undo them: ${STATE_DIRECTORY}/folder/step`,
     )
   }
-  const work = LASTING_STEPS[name]
+  const work = ONE_TIME_STEPS[name]
   if (work === undefined) return name === 'undo' ? undo(step, allowsDifferences) : check(step)
   if (await step.isDone('retired'))
     throw new CommandFailure('"step undo" has begun on this host. Finish it first.')

@@ -4,17 +4,17 @@ import { must } from '@baton/host/access/commands'
 import { realPath } from '../../operations/replaced-files.ts'
 import type { FileContent, Files } from '../plan/site.ts'
 import { hdfsOf } from './cluster.ts'
-import { MERGED, type Step } from './step.ts'
+import { MERGED_DIRECTORY, type Step } from './step.ts'
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Writes the result to `MERGED`, unless files are installed already. Returns false after a refusal. */
+/** Writes the result to `MERGED_DIRECTORY`, unless files are installed already. Returns false after a refusal. */
 export async function mergeSiteFiles(step: Step): Promise<boolean> {
   const { host, plan, given } = step
   if (await step.hasReplacedFiles()) return true
   const own = (await step.exists(plan.conf)) ? plan.conf : `${given.scratch}/blank`
   await must(host, ['mkdir', '-p', `${given.scratch}/blank`])
-  await must(host, ['rm', '-rf', MERGED])
+  await must(host, ['rm', '-rf', MERGED_DIRECTORY])
   const { code, stdout, text } = await step.run(
     [
       'baton',
@@ -26,7 +26,7 @@ export async function mergeSiteFiles(step: Step): Promise<boolean> {
       '--like',
       plan.directory,
       '--out',
-      MERGED,
+      MERGED_DIRECTORY,
     ],
     { env: { ...given.env, HADOOP_HOME: hdfsOf(step).replace(/\/bin\/hdfs$/, '') } },
   )
@@ -37,10 +37,21 @@ export async function mergeSiteFiles(step: Step): Promise<boolean> {
 
 export async function mergedFiles({ host, given }: Step): Promise<Files> {
   const files = new Map<string, FileContent>()
-  if (!(await host.stat(`${MERGED}/conf`))) return files
-  const listed = await must(host, ['find', `${MERGED}/conf`, '-type', 'f', '-printf', '%m %P\\n'])
+  if (!(await host.stat(`${MERGED_DIRECTORY}/conf`))) return files
+  const listed = await must(host, [
+    'find',
+    `${MERGED_DIRECTORY}/conf`,
+    '-type',
+    'f',
+    '-printf',
+    '%m %P\\n',
+  ])
   for (const [, mode = '', name = ''] of listed.matchAll(/^(\d+) (.+)$/gm)) {
-    const bytes = await readFile(given.runtime.disk, `${MERGED}/conf/${name}`, FILE_BYTES_MAX)
+    const bytes = await readFile(
+      given.runtime.disk,
+      `${MERGED_DIRECTORY}/conf/${name}`,
+      FILE_BYTES_MAX,
+    )
     if (bytes) files.set(name, { bytes, mode: Number.parseInt(mode, 8) })
   }
   return files
@@ -69,7 +80,7 @@ export async function checkUneditedSiteFiles(step: Step): Promise<void> {
     const [now, before] = [await host.stat(path), await host.stat(original)]
     if (!now || !before || before.modifiedAtMs > now.modifiedAtMs) continue
     const equals = async (other: string) => (await host.run(['cmp', '-s', path, other])).code === 0
-    if ((await equals(`${MERGED}/conf/${name}`)) || (await equals(original))) continue
+    if ((await equals(`${MERGED_DIRECTORY}/conf/${name}`)) || (await equals(original))) continue
     step.refuse(
       `${path} was edited after the conversion. Repeat the edits that you want to keep in ${original}, which will replace it, or else touch that file.`,
     )

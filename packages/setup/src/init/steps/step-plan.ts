@@ -4,13 +4,13 @@ import type { Host } from '../../operations/host.ts'
 import { incompleteFolder } from '../plan/inheritance.ts'
 
 /** Bash reads the file, and prints each value, and each item of a list, as NAME=VALUE. */
-const PRINT = `set -ae; . "$0"; env -0
+const PRINT_VARIABLES_SCRIPT = `set -ae; . "$0"; env -0
 printf 'VARIABLE=%s\\0' "\${NAMENODE_VARIABLES[@]}"; printf 'READER=%s\\0' "\${KEYTABS[@]}"
 for step in "\${!NEXT[@]}"; do printf 'NEXT=%s=%s\\0' "$step" "\${NEXT[$step]}"; done`
 
 export type StepPlan = Readonly<Awaited<ReturnType<typeof readStepPlan>>>
 
-function split(text: string, separator: string): [string, string] {
+function splitAtFirst(text: string, separator: string): [string, string] {
   const at = text.indexOf(separator)
   return [text.slice(0, at), text.slice(at + 1)]
 }
@@ -18,9 +18,9 @@ function split(text: string, separator: string): [string, string] {
 export async function readStepPlan(host: Host, directory: string) {
   const path = `${directory}/plan.sh`
   if (!(await host.read(path))) throw incompleteFolder(path)
-  const pairs = (await must(host, ['bash', '-c', PRINT, path]))
+  const pairs = (await must(host, ['bash', '-c', PRINT_VARIABLES_SCRIPT, path]))
     .split('\0')
-    .map(one => split(one, '='))
+    .map(one => splitAtFirst(one, '='))
   const all = (name: string) =>
     pairs.filter(([key, value]) => key === name && value).map(([, value]) => value)
   const text = (name: string): string => all(name)[0] ?? ''
@@ -33,7 +33,7 @@ export async function readStepPlan(host: Host, directory: string) {
     hdfs: text('HDFS'),
     javaHome: text('JAVA'),
     /** The variables with which a new unit continues the log of the first NameNode. */
-    nameNodeVariables: Object.fromEntries(all('VARIABLE').map(one => split(one, '='))),
+    nameNodeVariables: Object.fromEntries(all('VARIABLE').map(one => splitAtFirst(one, '='))),
     isNew: text('KIND') === 'new',
     /** The name of this host, or `others`. */
     folder: text('FOLDER'),
@@ -63,9 +63,9 @@ export async function readStepPlan(host: Host, directory: string) {
     principal: text('PRINCIPAL'),
     keytab: text('KEYTAB'),
     /** Pairs of an account and a keytab that it must be able to read. */
-    keytabs: all('READER').map(one => split(one, ':')),
+    keytabs: all('READER').map(one => splitAtFirst(one, ':')),
     stepNames: text('STEPS'),
     /** The steps of this host, each with the sentence that it prints at its end. */
-    next: new Map(all('NEXT').map(one => split(one, '='))),
+    next: new Map(all('NEXT').map(one => splitAtFirst(one, '='))),
   }
 }

@@ -11,8 +11,8 @@ import { realPath, ReplacedFiles } from '../../operations/replaced-files.ts'
 import type { Variables } from '../plan/machine.ts'
 import type { StepPlan } from './step-plan.ts'
 
-export const STATE = '/var/lib/baton-init'
-export const MERGED = `${STATE}/merged`
+export const STATE_DIRECTORY = '/var/lib/baton-init'
+export const MERGED_DIRECTORY = `${STATE_DIRECTORY}/merged`
 export const LOG = '/var/log/baton-init.log'
 const POLL_MS = 800
 
@@ -28,7 +28,7 @@ export interface Surroundings {
   readonly interrupted: AbortSignal
 }
 
-interface Given extends Surroundings {
+interface StepInputs extends Surroundings {
   readonly plan: StepPlan
   readonly login: Login
   /** The path of Hadoop's command, if this host has it. */
@@ -43,7 +43,7 @@ export function refusal(obstacles: readonly string[]): CommandFailure {
 }
 
 export class Step {
-  readonly given: Given
+  readonly given: StepInputs
   readonly host: Host
   readonly plan: StepPlan
   readonly files: ReplacedFiles
@@ -55,11 +55,11 @@ export class Step {
   stopping: Daemon | undefined
   readonly #obstacles: string[] = []
 
-  constructor(given: Given) {
+  constructor(given: StepInputs) {
     this.given = given
     this.host = given.host
     this.plan = given.plan
-    this.files = new ReplacedFiles(given.host, STATE)
+    this.files = new ReplacedFiles(given.host, STATE_DIRECTORY)
   }
 
   /** Announces the next action, unless the operator has interrupted the step. */
@@ -188,7 +188,7 @@ export class Step {
 
   /** Returns the storage directories that the new files give to this host, as those name them. */
   async directories(kind: StorageKind): Promise<readonly string[]> {
-    return (await this.host.read(`${MERGED}/${kind}-directories`))?.match(/.+/g) ?? []
+    return (await this.host.read(`${MERGED_DIRECTORY}/${kind}-directories`))?.match(/.+/g) ?? []
   }
 
   /** Returns the same directories as the kernel names them. */
@@ -199,23 +199,23 @@ export class Step {
 
   /** True from the first replaced file until the files are restored. */
   hasReplacedFiles(): Promise<boolean> {
-    return this.exists(`${STATE}/replaced`)
+    return this.exists(`${STATE_DIRECTORY}/replaced`)
   }
 
   isDone(mark: string): Promise<boolean> {
-    return this.exists(`${STATE}/done/${mark}`)
+    return this.exists(`${STATE_DIRECTORY}/done/${mark}`)
   }
 
   mark(mark: string, text = ''): Promise<void> {
-    return this.host.write({ path: `${STATE}/done/${mark}`, text, mode: 0o600 })
+    return this.host.write({ path: `${STATE_DIRECTORY}/done/${mark}`, text, mode: 0o600 })
   }
 
   textOfMark(mark: string): Promise<string | undefined> {
-    return this.host.read(`${STATE}/done/${mark}`)
+    return this.host.read(`${STATE_DIRECTORY}/done/${mark}`)
   }
 
   unmark(mark: string): Promise<void> {
-    return this.host.remove(`${STATE}/done/${mark}`)
+    return this.host.remove(`${STATE_DIRECTORY}/done/${mark}`)
   }
 
   /** Names the NameNode's process, so that a later run can tell it from a restarted one. */

@@ -4,7 +4,7 @@ import { JOURNAL, ZNODE } from '../../../test/hadoop-host.ts'
 import { BY_HAND, describeHosts, differences, remembering } from '../../../test/init-layouts.ts'
 import { IN_UNITS, NEW_CLUSTER, setUp, type } from '../../../test/init-layouts.ts'
 import { at, FOLDER } from '../../../test/simulated-hdfs.ts'
-import { STATE } from './step.ts'
+import { STATE_DIRECTORY } from './step.ts'
 
 const before = remembering()
 
@@ -71,7 +71,7 @@ test.each(['cp -a', 'daemon-reload', 'baton-journalnode'])(
       return hasStopped && (what.includes(text) || what.includes('cp -a')) ? 'fails' : 'works'
     })
     expect([isDone, cluster.serves(), cluster.harm]).toEqual([false, true, ''])
-    expect(cluster.host('h1').below(STATE).join()).not.toContain('backup')
+    expect(cluster.host('h1').below(STATE_DIRECTORY).join()).not.toContain('backup')
   },
 )
 

@@ -4,7 +4,7 @@ import { CONF, HDFS, JOURNAL, NAME, ZNODE } from '../../../test/hadoop-host.ts'
 import { BY_HAND, describeHosts, differences, remembering } from '../../../test/init-layouts.ts'
 import { IN_UNITS, setUp, type } from '../../../test/init-layouts.ts'
 import { at, type SimulatedHdfs } from '../../../test/simulated-hdfs.ts'
-import { STATE } from './step.ts'
+import { STATE_DIRECTORY } from './step.ts'
 
 const before = remembering()
 
@@ -24,7 +24,11 @@ test.each([BY_HAND, IN_UNITS])(
     expect([cluster.harm, cluster.serves()]).toEqual(['', true])
     if (layout.hasOwnZooKeeper) expect([...cluster.znodes]).toEqual([])
     for (const host of cluster.hosts)
-      for (const path of ['/var/lib/baton-zkfc', '/var/lib/baton-server/version-2', STATE])
+      for (const path of [
+        '/var/lib/baton-zkfc',
+        '/var/lib/baton-server/version-2',
+        STATE_DIRECTORY,
+      ])
         expect(host.has(path), `${host.name}:${path}`).toBe(false)
   },
 )
@@ -64,7 +68,7 @@ test('the way back asks for site files if a DataNode would be left without any',
   await type(cluster.copy(), ['h9 undo'])
   host.spawn([HDFS, 'datanode'])
   expect((await cluster.run('h9 undo')).text).toContain('had no site files')
-  host.create(`${STATE}/before${CONF}/hdfs-site.xml`, '<name>fs.defaultFS</name>')
+  host.create(`${STATE_DIRECTORY}/before${CONF}/hdfs-site.xml`, '<name>fs.defaultFS</name>')
   await type(cluster, ['h9 undo'])
 })
 
@@ -114,7 +118,7 @@ test.each([
   ['a kill has left unfinished', 'bootstrapped'],
 ])('the way back sets aside a copy of the namespace that %s', async (_, missingMark) => {
   const cluster = await before(IN_UNITS, 'h1 failover')
-  cluster.host('h2').delete(`${STATE}/done/${missingMark}`)
+  cluster.host('h2').delete(`${STATE_DIRECTORY}/done/${missingMark}`)
   await type(cluster, ['h2 undo'])
   expect(cluster.host('h2').has(`${NAME}/current`)).toBe(false)
 })
@@ -148,7 +152,10 @@ test("after a conversion that has failed early, the NameNode and another cluster
 
 test.each([
   ['no JournalNode answers', cluster => stopAll(cluster, 'h3', 'h4', 'h5')],
-  ['a kill has lost the mark', cluster => cluster.host('h1').delete(`${STATE}/done/edits-shared`)],
+  [
+    'a kill has lost the mark',
+    cluster => cluster.host('h1').delete(`${STATE_DIRECTORY}/done/edits-shared`),
+  ],
   [
     'one JournalNode has missed that',
     ({ lagging, segments }) =>
