@@ -35,7 +35,7 @@ function showCommand(): BatonCommand {
   return new BatonCommand('show')
     .summary('print the txns')
     .description(`Prints one line per txn, with its time, zxid, session and operation. Damaged parts are reported and
-skipped. The server may be running.`)
+skipped. Logs outside --from and --to are not read. The server may be running.`)
     .argument('<log, data directory or zoo.cfg>')
     .option('--from <zxid>', 'begin with this txn', parseZxid)
     .option('--to <zxid>', 'end with this txn', parseZxid)

@@ -2,8 +2,12 @@
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { silentLogger } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { FileTxnSnapLog } from '../../../server/src/storage/file-txn-snap-log.ts'
+import { fill, log } from '../../../server/test/storage/store.ts'
+import { TxnMaker } from '../../../server/test/tree/txn-maker.ts'
 import { run } from '../../test/test-io.ts'
 
 /** The path is relative, because that of the checkout may have a space, at which `baton` splits. */
@@ -42,6 +46,38 @@ describe('txnlog', () => {
     expect(all[20]).toMatchObject({ zxid: '0x15', type: 'error', error: 'noNode' })
     // The password hash is masked.
     expect(all[11]).toMatchObject({ acl: 'digest:bob:x:cdrwa' })
+  })
+
+  test('txnlog show reads only the logs between --from and --to, and reports a gap in that range', async () => {
+    const data = await mkdtemp(join(tmpdir(), 'baton-range-'))
+    onTestFinished(() => rm(data, { recursive: true }))
+    const options = { dataDir: data, dataLogDir: data, preAllocBytes: 0 }
+    const { store } = await FileTxnSnapLog.open(
+      { ...createNodeRuntime(), logger: silentLogger },
+      options,
+    )
+    const maker = new TxnMaker()
+    for (let count = 0; count < 6; count += 1) {
+      fill(maker, 2)
+      await log(store, maker.made.splice(0))
+      store.roll()
+    }
+    await store.close()
+    for (const name of ['log.1', 'log.b'])
+      await writeFile(`${data}/version-2/${name}`, 'not a txn log, but long enough')
+    const zxids = async (range: string) =>
+      objects(await baton(`txnlog show --json ${data} ${range}`)).map(({ zxid }) => zxid)
+    expect(await zxids('--from 0x3 --to 0x5')).toEqual(['0x3', '0x4', '0x5'])
+    expect(await zxids('--from 0x4 --to 0x8')).toEqual(['0x4', '0x5', '0x6', '0x7', '0x8'])
+    expect((await run(['txnlog', 'show', data, '--from', '0x2', '--to', '0x5'])).rc).toBe(1)
+    await rm(`${data}/version-2/log.5`)
+    for (const [from, to] of [
+      ['0x3', '0x5'],
+      ['0x6', '0x7'],
+    ]) {
+      const { stderr } = await run(['txnlog', 'show', data, '--from', from, '--to', to])
+      expect(stderr).toContain('txns between 0x4 and 0x7')
+    }
   })
 
   test('txnlog cut does not overwrite a file that has the name of its temporary file', async () => {

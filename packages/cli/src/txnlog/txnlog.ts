@@ -1,5 +1,5 @@
 /** `baton txnlog`: shows, compares and cuts txn logs, like ZooKeeper 3.9's `TxnLogToolkit`. */
-import { decodeTxn, formatZxid, listDataFiles } from '@baton/server'
+import { decodeTxn, formatZxid, listDataFiles, logsAfter } from '@baton/server'
 import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
 import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
 import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
@@ -26,10 +26,10 @@ interface ShowOptions {
 
 /**
  * Returns the paths of the txn logs that the argument `given` refers to. If it names a log file,
- * that file is returned. If it names a directory or a zoo.cfg, all logs of that directory or server
- * are returned in zxid order.
+ * that file is returned. If it names a directory or a zoo.cfg, the logs of that directory or server
+ * are returned in zxid order, except those that end before `fromZxid` according to the names.
  */
-async function findLogs(run: Invocation, given: string): Promise<readonly string[]> {
+async function findLogs(run: Invocation, given: string, fromZxid = 0): Promise<readonly string[]> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
@@ -41,7 +41,7 @@ async function findLogs(run: Invocation, given: string): Promise<readonly string
     )
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
-  if (logs.length > 0) return logs.map(({ path }) => path)
+  if (logs.length > 0) return logsAfter(logs, fromZxid - 1).map(({ path }) => path)
   throw new UnusableArgument(`${source.directories.logs}: there is no txn log here`)
 }
 
@@ -54,9 +54,11 @@ export async function runShow(run: Invocation<ShowOptions>): Promise<number> {
     isDamaged ||= isDamage
     printWarnings(io, [text])
   }
-  const paths = await findLogs(run, args[0] ?? '')
+  const paths = await findLogs(run, args[0] ?? '', from)
   for await (const { zxid, bytes } of readTxns(runtime.disk, paths, onBad)) {
-    if (zxid < from || zxid > to) continue
+    // The first txn after the range is still read, because it reveals a gap at the range's end.
+    if (zxid > to) break
+    if (zxid < from) continue
     const { header, txn } = decodeTxn(bytes)
     const facts = txnFacts(txn, data)
     if (options.path !== undefined && !concerns(facts, options.path)) continue
