@@ -1,13 +1,10 @@
 import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { JournalPeers, PeerTools } from '@baton/journal'
+import { collectBuffersEarly } from '@baton/journal/node'
 import { sleep } from '@baton/runtime'
 import { findDifferences } from '@baton/journal/differences'
-import type { Compared, Overview, Problem } from '@baton/journal/differences'
-import {
-  listSegmentsOnce,
-  purgeCheck,
-  compareRange,
-} from '@baton/journal/inspection/compare-segments'
+import type { Overview, Problem } from '@baton/journal/differences'
+import { listSegmentsOnce, compareRanges } from '@baton/journal/inspection/compare-segments'
 import { printJson, table } from '../shared/io/print.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { selectJournal, withTools } from './journal-run.ts'
@@ -25,14 +22,12 @@ const RECHECK_DELAY_MS = 2_000
 export async function compare(run: JournalRun): Promise<number> {
   const { io, options } = run
   const peers = await selectJournal(run)
+  collectBuffersEarly()
   const { segments, problems } = await withTools(run, async tools => {
     const { ranges, problems: missing } = await listSegments(run, tools, peers)
-    const compared: Compared[] = []
-    const reading = { tools, peers, isPurgedNow: purgeCheck(tools, peers) }
-    for (const range of ranges) {
-      if (!options.json) io.progress(`reading ${range.firstTxid}-${range.lastTxid}\n`)
-      compared.push(await compareRange(reading, range))
-    }
+    const compared = await compareRanges(tools, peers, ranges, ({ firstTxid, lastTxid }) => {
+      if (!options.json) io.progress(`reading ${firstTxid}-${lastTxid}\n`)
+    })
     const differences = findDifferences(compared, peers.all.length)
     const complete = commandCompleter(run.conf, peers.nameServiceId)
     const all = [...missing, ...differences].map(one => completeFields(complete, one, ['advice']))

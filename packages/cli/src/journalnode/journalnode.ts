@@ -1,6 +1,6 @@
 import { ConfigurationError } from '@baton/hadoop'
 import { httpFetch, JournalNode, moveLiteralDirectories } from '@baton/journal'
-import { nodeFigures } from '@baton/journal/node'
+import { collectBuffersEarly, nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
 import { createLogger, NodeDisk } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
@@ -73,6 +73,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   })
   const logger = advisingLogger(log, conf, ({ journal }) => nameserviceOfJournal(conf, journal))
   const describeState = await logStateOnQuit(io, 'journalnode')
+  collectBuffersEarly()
   const disk = new NodeDisk({ ...config.editsModes, freeThreadCount: 1 })
   const runtime = { ...(await io.runtime(logger)), disk }
   for (const directory of await moveLiteralDirectories(conf, runtime.disk)) {

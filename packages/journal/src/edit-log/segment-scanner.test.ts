@@ -17,7 +17,10 @@ function segment(firstTxid: number, count: number): Buffer {
 function scan(bytes: Uint8Array, firstTxid: number, chunkBytes = 1e9, lastTxidMax?: number): Scan {
   const scanner = new SegmentScanner(firstTxid, lastTxidMax)
   for (let at = 0; at < bytes.length; at += chunkBytes) {
-    scanner.push(bytes.subarray(at, at + chunkBytes))
+    const chunk = new Uint8Array(bytes.subarray(at, at + chunkBytes))
+    scanner.push(chunk)
+    // A caller may reuse its buffer.
+    chunk.fill(0)
   }
   return scanner.finish()
 }

@@ -21,7 +21,7 @@ import {
  * The size of `OP_START_LOG_SEGMENT`. That op has no body, so it has the smallest possible size.
  */
 const START_OP_BYTES = OP_BYTES_MIN
-const CHUNK_BYTES = 1024 * 1024
+export const CHUNK_BYTES = 1024 * 1024
 /**
  * An op above this size is checksummed piece by piece instead of being buffered, so that a corrupt
  * length field cannot exhaust the memory.
@@ -113,18 +113,32 @@ export class SegmentScanner {
     this.#lastTxidMax = lastTxidMax
   }
 
-  /** Adds data. The scanner keeps the buffer, so the caller must not modify it afterwards. */
+  /** The offset after the last valid op so far. */
+  get endBytes(): number {
+    return this.#endBytes
+  }
+
+  /** Adds data. The scanner copies the bytes that it keeps, so the caller may reuse the buffer. */
   push(bytes: Uint8Array): void {
     this.#sizeBytes += bytes.length
+    for (let rest = bytes; rest.length > 0;) rest = this.#consume(rest)
+  }
+
+  /** Consumes the beginning of `bytes`, and returns the rest. */
+  #consume(bytes: Uint8Array): Uint8Array {
     if (this.#isStopped) {
       this.#isTailClean &&= isPadding(bytes)
-      return
+      return NOTHING
     }
-    const rest = this.#large === undefined ? bytes : this.#pushLarge(this.#large, bytes)
-    if (rest.length === 0) return
-    this.#parts.push(rest)
-    this.#partsBytes += rest.length
-    if (this.#partsBytes >= this.#wantedBytes) this.#scanParts()
+    if (this.#large !== undefined) return this.#pushLarge(this.#large, bytes)
+    // An incomplete op takes only the bytes that it lacks, so that the other ops are not copied.
+    const lackingBytes = this.#wantedBytes - this.#partsBytes
+    const taken = this.#partsBytes === 0 ? bytes : bytes.subarray(0, lackingBytes)
+    const isEnough = taken.length >= lackingBytes
+    this.#parts.push(isEnough ? taken : new Uint8Array(taken))
+    this.#partsBytes += taken.length
+    if (isEnough) this.#scanParts()
+    return bytes.subarray(taken.length)
   }
 
   /**
@@ -166,7 +180,7 @@ export class SegmentScanner {
     const [first = new Uint8Array(0)] = this.#parts
     const all = this.#parts.length === 1 ? first : joinBytes(this.#parts, this.#partsBytes)
     const rest = all.subarray(this.#scan(all))
-    this.#parts = rest.length === 0 ? [] : [rest]
+    this.#parts = rest.length === 0 ? [] : [new Uint8Array(rest)]
     this.#partsBytes = rest.length
   }
 
@@ -244,18 +258,19 @@ export class SegmentScanner {
   }
 }
 
-/** Scans a whole file. */
+/** Scans a whole file. A caller that scans many files passes a `buffer` for the reads. */
 export async function scanFile(
   file: Pick<DiskFile, 'read'>,
   firstTxid: number,
   lastTxidMax?: number,
+  buffer?: Uint8Array,
 ): Promise<Scan> {
   const scanner = new SegmentScanner(firstTxid, lastTxidMax)
-  for (let at = 0; ;) {
-    const bytes = await file.read(at, CHUNK_BYTES)
-    if (bytes.length === 0) return scanner.finish()
+  const chunkBytes = buffer?.length ?? CHUNK_BYTES
+  for (let at = 0; ; at += chunkBytes) {
+    const bytes = await file.read(at, chunkBytes, buffer)
     scanner.push(bytes)
-    at += bytes.length
+    if (bytes.length < chunkBytes) return scanner.finish()
   }
 }
 

@@ -1,6 +1,6 @@
 /** Lists the segments of all JournalNodes, and hashes each JournalNode's copy. */
 import { createHash } from 'node:crypto'
-import { formatAddress } from '@baton/runtime'
+import { atMost, formatAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { askPeer } from '../journal-node/sync/journal-peers.ts'
 import { FetchError } from '../edit-log/http-get.ts'
@@ -10,9 +10,15 @@ import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
 import type { PeerJournal, PeerTools } from '../journal-node/sync/journal-peers.ts'
 import { isPurged, compareSegmentLists, silentProblems } from '../core/journal-differences.ts'
 import type { Compared, Overview, Part, Range } from '../core/journal-differences.ts'
+import { mapConcurrently } from '../map-concurrently.ts'
 import { askAll } from './ask-all.ts'
 
 const TIMEOUT_MS = 60_000
+/** Each JournalNode serves this many downloads at once, beside its writer. */
+const SEGMENTS_AT_ONCE = 8
+/** Fewer of them may be large, so that the reads leave the disk to the writer. */
+const LARGE_SEGMENTS_AT_ONCE = 2
+const SMALL_SEGMENT_TXNS_MAX = 5_000
 const SEGMENT_BYTES_MAX = 2 ** 40
 
 export async function listSegmentsOnce(
@@ -41,7 +47,7 @@ interface Reading {
  * Returns a function that tells whether a JournalNode has purged a segment that it no longer serves.
  * One new list of its segments answers this for all segments of the same purge.
  */
-export function purgeCheck(tools: PeerTools, peers: JournalPeers): Reading['isPurgedNow'] {
+function purgeCheck(tools: PeerTools, peers: JournalPeers): Reading['isPurgedNow'] {
   const lists = new Map<Address, PeerJournal>()
   return async (address, firstTxid) => {
     const known = lists.get(address)
@@ -53,7 +59,23 @@ export function purgeCheck(tools: PeerTools, peers: JournalPeers): Reading['isPu
   }
 }
 
-export async function compareRange(
+/** Hashes all copies of the ranges, and calls `onRange` before each range. */
+export function compareRanges(
+  tools: PeerTools,
+  peers: JournalPeers,
+  ranges: readonly Range[],
+  onRange: (range: Range) => void,
+): Promise<readonly Compared[]> {
+  const reading = { tools, peers, isPurgedNow: purgeCheck(tools, peers) }
+  const asLarge = atMost(LARGE_SEGMENTS_AT_ONCE)
+  return mapConcurrently(ranges, Array.from({ length: SEGMENTS_AT_ONCE }), range => {
+    onRange(range)
+    const compare = (): Promise<Compared> => compareRange(reading, range)
+    return range.lastTxid - range.firstTxid < SMALL_SEGMENT_TXNS_MAX ? compare() : asLarge(compare)
+  })
+}
+
+async function compareRange(
   reading: Reading,
   { firstTxid, lastTxid, isInProgress, holders }: Range,
 ): Promise<Compared> {
@@ -87,7 +109,7 @@ async function hashCopy(
       scanner.push(bytes)
       // Hash only up to the end of the last complete edit log op. The bytes of an incomplete op
       // stay in `pieces` until the rest arrives.
-      hashedBytes = hashUpTo(hash, pieces, hashedBytes, scanner.finish().endBytes)
+      hashedBytes = hashUpTo(hash, pieces, hashedBytes, scanner.endBytes)
       return Promise.resolve()
     })
   } catch (error) {

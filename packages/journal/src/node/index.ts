@@ -1,1 +1,2 @@
 export { nodeFigures } from './process-figures.ts'
+export { collectBuffersEarly } from './collect-buffers.ts'

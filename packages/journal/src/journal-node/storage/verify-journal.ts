@@ -4,8 +4,8 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
-import { cmd, silentLogger, unlessMissing } from '@baton/runtime'
-import type { Disk } from '@baton/runtime'
+import { atMost, cmd, silentLogger, unlessMissing } from '@baton/runtime'
+import type { Disk, DiskFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {
   COMMITTED_FILE,
@@ -18,7 +18,12 @@ import {
 } from './jn-files.ts'
 import { JournalDirectory } from './journal-directory.ts'
 import { isSegment, nameOf } from './segment-files.ts'
-import { scanFile } from '../../edit-log/segment-scanner.ts'
+import { CHUNK_BYTES, scanFile, SegmentScanner, type Scan } from '../../edit-log/segment-scanner.ts'
+import { mapConcurrently } from '../../map-concurrently.ts'
+
+/** Several small files are read at once, because one of them takes less time than waking a thread. */
+const READER_COUNT = 16
+const SMALL_FILE_BYTES = 64 * 1024
 
 const PEER_SETTLES = 'A running JournalNode replaces both with the copy of another JournalNode.'
 const WRONG_FILE =
@@ -44,6 +49,12 @@ export interface VerifiedJournal {
   readonly problems: readonly string[]
 }
 
+/** What one file of the directory adds to the result. */
+interface FileResult {
+  readonly segment?: VerifiedSegment
+  readonly problem?: string
+}
+
 /** Verifies a journal and calls `onSegment` before each segment. Rejects with a `DiskError`. */
 export async function verifyJournal(
   disk: Disk,
@@ -59,6 +70,8 @@ class Verifier {
   readonly #onSegment: (name: string) => void
   readonly #problems: string[] = []
   readonly #segments: VerifiedSegment[] = []
+  readonly #inTurn = atMost(1)
+  readonly #largeBuffer = new Uint8Array(CHUNK_BYTES)
 
   constructor(directory: JournalDirectory, onSegment: (name: string) => void) {
     this.#directory = directory
@@ -66,7 +79,7 @@ class Verifier {
   }
 
   async run(): Promise<VerifiedJournal> {
-    const { root, current } = this.#directory
+    const { root } = this.#directory
     const info = await this.#readInfo()
     const promisedEpoch = await this.#readEpoch(PROMISED_FILE)
     const writerEpoch = await this.#readEpoch(WRITER_FILE)
@@ -79,7 +92,7 @@ class Verifier {
     }
     const bytes = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     const committed = decodeCommitted(bytes)
-    for (const name of await this.#directory.names(current)) await this.#readSegment(name)
+    await this.#readSegments()
     this.#segments.sort((a, b) => a.firstTxid - b.firstTxid)
     this.#checkSequence()
     if (committed !== INVALID_TXID) this.#checkEnd(committed)
@@ -115,11 +128,23 @@ class Verifier {
     return epoch
   }
 
-  async #readSegment(name: string): Promise<void> {
+  async #readSegments(): Promise<void> {
+    const names = await this.#directory.names(this.#directory.current)
+    const buffers = Array.from({ length: READER_COUNT }, () => new Uint8Array(SMALL_FILE_BYTES))
+    const results = await mapConcurrently(names, buffers, (name, buffer) =>
+      this.#readSegment(name, buffer),
+    )
+    for (const { segment, problem } of results) {
+      if (segment !== undefined) this.#segments.push(segment)
+      if (problem !== undefined) this.#problems.push(problem)
+    }
+  }
+
+  async #readSegment(name: string, buffer: Uint8Array): Promise<FileResult> {
     const said = parseEditsName(name)
-    if (!isSegment(said)) return
+    if (!isSegment(said)) return {}
     if (name !== nameOf(said))
-      return void this.#problems.push(`${name} is not used: it must be named ${nameOf(said)}`)
+      return { problem: `${name} is not used: it must be named ${nameOf(said)}` }
     this.#onSegment(name)
     const { firstTxid } = said
     const isInProgress = said.kind === 'inProgress'
@@ -127,16 +152,27 @@ class Verifier {
     // Skip a missing file: the running JournalNode may have finalized or purged the segment since
     // the directory was listed.
     const file = await this.#directory.disk.open(path, 'read').catch(unlessMissing)
-    if (file === undefined) return
+    if (file === undefined) return {}
     try {
-      const { lastTxid, sizeBytes, why } = await scanFile(file, firstTxid)
-      this.#segments.push({ name, firstTxid, lastTxid, isInProgress, sizeBytes })
-      if (said.kind === 'inProgress' || lastTxid === said.lastTxid) return
+      const { lastTxid, sizeBytes, why } = await this.#scan(file, firstTxid, buffer)
+      const segment = { name, firstTxid, lastTxid, isInProgress, sizeBytes }
+      if (said.kind === 'inProgress' || lastTxid === said.lastTxid) return { segment }
       const text = `${name} is valid only up to txid ${lastTxid}, but its name says ${said.lastTxid}`
-      this.#problems.push(`${text}; then it ${why ?? 'ends'}`)
+      return { segment, problem: `${text}; then it ${why ?? 'ends'}` }
     } finally {
       await file.close()
     }
+  }
+
+  /** Large files are read one after the other, so that the JournalNode's disk need not seek. */
+  async #scan(file: DiskFile, firstTxid: number, buffer: Uint8Array): Promise<Scan> {
+    const bytes = await file.read(0, buffer.length, buffer)
+    if (bytes.length === buffer.length) {
+      return this.#inTurn(() => scanFile(file, firstTxid, undefined, this.#largeBuffer))
+    }
+    const scanner = new SegmentScanner(firstTxid)
+    scanner.push(bytes)
+    return scanner.finish()
   }
 
   /** Finds gaps and overlaps. Abandoned edits at the end of an in-progress segment are no overlap. */
