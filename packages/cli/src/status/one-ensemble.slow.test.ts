@@ -1,9 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../../../test/support/paths.ts'
 import { run } from '../../test/test-io.ts'
+import { askCoordinationServer } from '../../../diagnosis/src/status/ask-coordination-server.ts'
+import { EnsembleComparison } from '../../../diagnosis/src/status/ensemble-comparison.ts'
 import { TestEnsemble } from '../../../demo/src/node/testing/test-ensemble.ts'
 
 const { path: root, remove } = temporaryDirectory('one-ensemble')
@@ -56,4 +59,12 @@ test.each([
       expected,
     )
   }
+})
+
+test('a server that only the server lines name counts only if it follows the same leader', async () => {
+  const runtime = createNodeRuntime()
+  const ask = port => askCoordinationServer(runtime, { host: '127.0.0.1', port })
+  const comparison = new EnsembleComparison(runtime, { quorum: '', auth: [] })
+  const isForeign = async port => comparison.isForeign(await ask(port), await ask(ports.a[1]))
+  expect([await isForeign(ports.a[0]), await isForeign(ports.b[1])]).toEqual([false, true])
 })

@@ -72,7 +72,7 @@ import { withPlacement } from './placement.ts'
 import { isSuperuserAt, RemoteStalls } from './remote-stalls.ts'
 import { reuseInConsole } from './reused-beans.ts'
 import type { ServerSessions } from './server-sessions.ts'
-import { groupByHost } from './shared-hosts.ts'
+import { groupByHost, withoutRepeatedAnswers } from './shared-hosts.ts'
 import { StandbyComparison } from './standby-comparison.ts'
 import { LastAnswers } from './last-answers.ts'
 import { readOwnId } from '../core/check/identity-rules.ts'
@@ -303,7 +303,9 @@ export class NameserviceWatch {
       this.#journal &&
         lastAnswers.orLast(
           'journal',
-          askJournalNodes({ ...this.#tools, conf }, this.#journal, writer),
+          askJournalNodes({ ...this.#tools, conf }, this.#journal, writer).then(nodes =>
+            withoutRepeatedAnswers(runtime, nodes),
+          ),
           () => true,
         ),
     ])

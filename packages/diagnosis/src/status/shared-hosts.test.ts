@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { groupByHost } from './shared-hosts.ts'
+import { groupByHost, withoutRepeatedAnswers } from './shared-hosts.ts'
 
 const IPS = { nn1: ['10.0.0.1'], zk1: ['10.0.0.1'], nn2: ['10.0.0.2'], localhost: ['127.0.0.1'] }
 
@@ -18,5 +18,16 @@ test('names are grouped by IP address, and a name server that is silent is not w
     { names: ['nn2'], isLocal: true },
     { names: ['jn3'], isLocal: false },
     { names: ['localhost'], isLocal: true },
+  ])
+})
+
+test('a JournalNode counts once, although two names lead to it', async () => {
+  const clock = { now: () => 0, after: () => () => {} }
+  const network = { resolve: async name => IPS[name] }
+  const addresses = ['nn1:8485', 'zk1:8485', 'zk1:8486', 'nn2:8485']
+  const nodes = addresses.map(address => ({ address, answer: { kind: 'answered' } }))
+  const counted = await withoutRepeatedAnswers({ clock, network }, nodes)
+  expect(counted.filter(({ answer }) => answer.kind === 'silent')).toMatchObject([
+    { address: 'zk1:8485', answer: { why: expect.stringContaining('as nn1:8485') } },
   ])
 })

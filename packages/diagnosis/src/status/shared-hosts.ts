@@ -1,8 +1,9 @@
 import { hasLocalAddress } from '@baton/hadoop'
-import { findAddresses, type Runtime } from '@baton/runtime'
+import { findAddresses, parseAddress, type Runtime } from '@baton/runtime'
 import type { Places } from '../core/spare/cluster.ts'
 import { hostOf, portOf } from '../core/status/facts/answers.ts'
-import type { HostFacts } from '../core/status/facts/facts.ts'
+import type { HostFacts, JournalNodeFacts } from '../core/status/facts/facts.ts'
+import { silent } from './answer-of.ts'
 
 /**
  * Groups host names by host. It compares IP addresses, because the configuration often has several
@@ -30,6 +31,26 @@ export async function groupByHost(
     ips: [...new Set(host.ips)],
     isLocal: hasLocalAddress(host.ips, localAddresses),
   }))
+}
+
+/** Counts a JournalNode only for the first of several entries whose names lead to it. */
+export async function withoutRepeatedAnswers(
+  runtime: Pick<Runtime, 'clock' | 'network'>,
+  nodes: readonly JournalNodeFacts[],
+): Promise<readonly JournalNodeFacts[]> {
+  const places = await Promise.all(
+    nodes.map(async ({ address }) => {
+      const { host, port } = parseAddress(address)
+      const ips = await findAddresses(runtime, host)
+      return ips.length === 0 ? address : `${ips.toSorted().join()} ${port}`
+    }),
+  )
+  return nodes.map((node, at) => {
+    const first = nodes[places.indexOf(places[at] ?? '')] ?? node
+    if (first === node || node.answer.kind === 'silent') return node
+    const why = `its name leads to the same JournalNode as ${first.address}`
+    return { address: node.address, answer: silent(why) }
+  })
 }
 
 export interface Viewpoint {
