@@ -1,6 +1,7 @@
 /** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { fetchText, nameNodeAttribute, type WebAccess } from '@baton/hadoop'
-import { askHttp, HttpError, within, type GetWebTicket } from '@baton/runtime'
+import { within, type GetWebTicket } from '@baton/runtime'
+import { askHttp, HttpError } from '@baton/runtime/http-client'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Namespace } from './node/writer.ts'
 

@@ -1,12 +1,15 @@
 /**
- * An HTTP/1.1 client (RFC 9112) with one request per connection. It uses `Network`, so it also
+ * An HTTP client with one request per connection. It uses `Network`, so it also
  * works in simulations. The connection is paused while the caller is slow to read the body.
  */
 import { formatAddress, type Address } from './address.ts'
-import { joinBytes } from './bytes.ts'
 import type { Clock } from './clock.ts'
-import { NetworkError, type CloseCause, type Connection, type Network } from './network.ts'
+import { CutOffError, HttpError } from './http-error.ts'
+import { NetworkError, type Connection, type Network } from './network.ts'
+import { HttpExchange, type OutgoingRequest } from './node/http-exchange.ts'
 import { isReplacedInTime, TICKETS_PER_LOGIN_MAX } from './ticket-wait.ts'
+
+export { HttpError }
 
 /** The parts of the runtime and the credentials that HTTP requests need. */
 export interface HttpAccess {
@@ -89,33 +92,7 @@ export interface HttpReply extends HttpHead {
   readonly body: AsyncIterable<Uint8Array>
 }
 
-/** Thrown if an HTTP request fails before the complete response has been received. */
-export class HttpError extends Error {
-  override readonly name = 'HttpError'
-  /** The code of the `NetworkError` if connecting failed. */
-  readonly code: string | undefined
-  /** The reason for a TLS failure. */
-  readonly fault: string | undefined
-  constructor(
-    message: string,
-    { code, fault }: { code?: string; fault?: string | undefined } = {},
-  ) {
-    super(message)
-    this.code = code
-    this.fault = fault
-  }
-}
-
 const CONNECT_TIMEOUT_MS = 10_000
-const HEAD_BYTES_MAX = 64 * 1024
-const INTERIM_COUNT_MAX = 100
-const CHUNK_HEAD_BYTES_MAX = 1024
-/**
- * The client stops reading from the connection when more than this many received bytes are buffered
- * and the caller has not consumed them yet.
- */
-const AHEAD_BYTES_MAX = 1024 * 1024
-const HEAD_DECODER = new TextDecoder('latin1')
 const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /**
@@ -151,12 +128,12 @@ export async function requestHttp<T>(
       if (error instanceof NetworkError) throw new HttpError(error.message, error)
       throw error
     }
-    const incoming = new Incoming(clock, connection, question)
-    const onLimit = (): void => incoming.stop(`no complete response within ${withinMs} ms`)
+    const exchange = new HttpExchange(clock, connection, question)
+    const onLimit = (): void => exchange.stop(`no complete response within ${withinMs} ms`)
     const cancelLimit = withinMs === undefined ? undefined : clock.after(leftMs(), onLimit)
-    connection.send(requestBytes(address, target, question, ticket))
     try {
-      const head = await readHead(incoming, ticket)
+      exchange.send(buildRequest(address, target, question, ticket))
+      const head = await readHead(exchange, ticket)
       const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
       if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
       const replacement = refusesTicket(head) ? ticket.sentTicket?.replace('refused') : undefined
@@ -164,22 +141,23 @@ export async function requestHttp<T>(
         const limits = { leftMs: Math.min(leftMs(), limitMs), signal }
         if (await isReplacedInTime(clock, replacement, limits)) continue
       }
-      return await read({ ...head, body: readBody(incoming, head, question) })
+      return await read({ ...head, body: exchange.body() })
     } finally {
       cancelLimit?.()
-      incoming.close()
+      exchange.close()
     }
   }
 }
 
-async function readHead(incoming: Incoming, ticket: WebTicket): Promise<HttpHead> {
+async function readHead(exchange: HttpExchange, ticket: WebTicket): Promise<HttpHead> {
   try {
-    for (let count = 0; count <= INTERIM_COUNT_MAX; count += 1) {
-      const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
-      // Interim responses precede the final one (RFC 9110, section 15.2). No HTTP follows a 101.
-      if (head.status >= 200 || head.status === 101) return head
+    const { statusCode: status = 0, statusMessage, headersDistinct } = await exchange.response()
+    return {
+      status,
+      statusText: `${status} ${statusMessage}`.trim(),
+      header: name => headersDistinct[name.toLowerCase()]?.at(-1),
+      ticketProblem: ticket.problem,
     }
-    throw new HttpError(`the server has sent more than ${INTERIM_COUNT_MAX} interim responses`)
   } catch (error) {
     // The server may have carried the request out, so the new ticket serves only the next request.
     if (error instanceof CutOffError) void ticket.sentTicket?.replace('closed')
@@ -290,206 +268,20 @@ function basicLogin({ username, password }: URL): WebTicket {
   return { authorization: `Basic ${btoa(bytes)}` }
 }
 
-function requestBytes(
+function buildRequest(
   address: Address,
   target: string,
   { method = 'GET', json, accept = '*/*', userAgent }: HttpQuestion,
   { authorization, userName }: WebTicket,
-): Uint8Array {
+): OutgoingRequest {
   const separator = target.includes('?') ? '&' : '?'
   const name = userName === undefined ? '' : `${separator}user.name=${encodeURIComponent(userName)}`
-  const encoder = new TextEncoder()
-  const body = encoder.encode(json === undefined ? '' : JSON.stringify(json))
-  const lines = [
-    `${method} ${target}${name} HTTP/1.1`,
-    `Host: ${formatAddress(address)}`,
-    ...(authorization === undefined ? [] : [`Authorization: ${authorization}`]),
-    ...(userAgent === undefined ? [] : [`User-Agent: ${userAgent}`]),
-    `Accept: ${accept}`,
-    ...(json === undefined ? [] : ['Content-Type: application/json']),
-    ...(method === 'GET' || method === 'HEAD' ? [] : [`Content-Length: ${body.length}`]),
-    'Connection: close',
-  ]
-  const head = encoder.encode(`${lines.join('\r\n')}\r\n\r\n`)
-  return joinBytes([head, body])
-}
-
-function parseHead(text: string, ticketProblem: string | undefined): HttpHead {
-  const [first = '', ...lines] = text.split('\r\n')
-  const [, statusText = '', status] = /^HTTP\/1\.[01] ((\d{3})(?: .*)?)$/.exec(first) ?? []
-  if (status === undefined) throw new HttpError('the response is not HTTP')
-  const headers = new Map(
-    lines.map(line => {
-      const colon = line.indexOf(':')
-      return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()]
-    }),
-  )
-  const header = (name: string): string | undefined => headers.get(name.toLowerCase())
-  return { status: Number(status), statusText: statusText.trim(), header, ticketProblem }
-}
-
-/**
- * Returns the response body as a stream. The status and the headers determine where the body ends,
- * as specified in RFC 9112, section 6.3.
- */
-function readBody(
-  incoming: Incoming,
-  { status, header }: HttpHead,
-  { method }: HttpQuestion,
-): AsyncIterable<Uint8Array> {
-  if (method === 'HEAD' || status === 204 || status === 304) return incoming.bytes(0)
-  if (header('transfer-encoding') !== undefined) return readChunkedBody(incoming)
-  const length = header('content-length')
-  return length === undefined ? incoming.bytesToEnd() : readFixedLengthBody(incoming, length)
-}
-
-async function* readFixedLengthBody(incoming: Incoming, length: string): AsyncIterable<Uint8Array> {
-  if (!/^\d{1,15}$/.test(length))
-    throw new HttpError(`the response has an invalid Content-Length: "${length}"`)
-  yield* incoming.bytes(Number(length))
-  if (incoming.hasMore) throw new HttpError('the response is longer than its Content-Length')
-}
-
-async function* readChunkedBody(incoming: Incoming): AsyncIterable<Uint8Array> {
-  for (;;) {
-    const head = await incoming.textUntil('\r\n', CHUNK_HEAD_BYTES_MAX)
-    const length = Number.parseInt(/^[\da-f]{1,12}/i.exec(head)?.[0] ?? '', 16)
-    if (Number.isNaN(length)) throw new HttpError('the response has an invalid chunk size')
-    if (length === 0) return
-    yield* incoming.bytes(length)
-    await incoming.textUntil('\r\n', CHUNK_HEAD_BYTES_MAX)
+  const headers = {
+    Host: formatAddress(address),
+    ...(authorization !== undefined && { Authorization: authorization }),
+    ...(userAgent !== undefined && { 'User-Agent': userAgent }),
+    Accept: accept,
+    ...(json !== undefined && { 'Content-Type': 'application/json' }),
   }
-}
-
-/** Buffers the bytes that were received on a connection and have not been read yet. */
-class Incoming {
-  readonly #clock: Pick<Clock, 'after'>
-  readonly #connection: Connection
-  readonly #question: HttpQuestion
-  #parts: Uint8Array[] = []
-  #length = 0
-  /**
-   * Undefined while more bytes may arrive. It becomes 'ended' when the stream has ended normally,
-   * or an `HttpError` when receiving has failed or was stopped.
-   */
-  #end: 'ended' | HttpError | undefined
-  #wake: () => void = () => {}
-
-  constructor(clock: Pick<Clock, 'after'>, connection: Connection, question: HttpQuestion) {
-    const { signal } = question
-    this.#clock = clock
-    this.#connection = connection
-    this.#question = question
-    connection.onData = bytes => this.#onData(bytes)
-    connection.onClose = cause => this.#onClose(cause)
-    signal?.addEventListener('abort', this.#onAbort, { once: true })
-    if (signal?.aborted === true) this.#onAbort()
-  }
-
-  get hasMore(): boolean {
-    return this.#length > 0
-  }
-
-  close(): void {
-    this.#question.signal?.removeEventListener('abort', this.#onAbort)
-    this.#connection.destroy('answered')
-  }
-
-  /** Stops receiving. The buffered bytes can still be read; after them, reading fails. */
-  stop(why: string): void {
-    this.#finish(new HttpError(why))
-  }
-
-  /**
-   * Reads up to and including the delimiter `mark`, and returns the text before the delimiter.
-   * Throws `HttpError` if the delimiter is not found within `bytesMax` bytes.
-   */
-  async textUntil(mark: string, bytesMax: number): Promise<string> {
-    let text = ''
-    while (text.length < bytesMax) {
-      const bytes = (await this.#take(bytesMax - text.length)) ?? cutOff()
-      text += HEAD_DECODER.decode(bytes)
-      const end = text.indexOf(mark)
-      if (end >= 0) {
-        this.#putBack(bytes.subarray(bytes.length - (text.length - end - mark.length)))
-        return text.slice(0, end)
-      }
-    }
-    throw new HttpError(`the response header is larger than ${bytesMax} bytes`)
-  }
-
-  async *bytes(length: number): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0;) {
-      const bytes = (await this.#take(left)) ?? cutOff()
-      left -= bytes.length
-      yield bytes
-    }
-  }
-
-  async *bytesToEnd(): AsyncGenerator<Uint8Array> {
-    for (let bytes = await this.#take(); bytes !== undefined; bytes = await this.#take()) {
-      yield bytes
-    }
-  }
-
-  /** Waits for data and returns up to `bytesMax` bytes, or undefined at the end of the stream. */
-  async #take(bytesMax = Infinity): Promise<Uint8Array | undefined> {
-    if (this.#length === 0 && this.#end === undefined) await this.#arrival()
-    const [first] = this.#parts
-    if (first === undefined) {
-      if (this.#end instanceof HttpError) throw this.#end
-      return undefined
-    }
-    const all = this.#parts.length === 1 ? first : joinBytes(this.#parts, this.#length)
-    this.#parts = []
-    this.#length = 0
-    this.#putBack(all.subarray(bytesMax))
-    this.#connection.resume()
-    return all.subarray(0, bytesMax)
-  }
-
-  #putBack(bytes: Uint8Array): void {
-    if (bytes.length === 0) return
-    this.#parts.unshift(bytes)
-    this.#length += bytes.length
-  }
-
-  async #arrival(): Promise<void> {
-    const { silenceMs } = this.#question
-    const giveUp = (): void => this.stop(`no data was received for ${silenceMs} ms`)
-    const cancel = silenceMs === undefined ? undefined : this.#clock.after(silenceMs, giveUp)
-    await new Promise<void>(resolve => (this.#wake = resolve))
-    cancel?.()
-  }
-
-  #onData(bytes: Uint8Array): void {
-    if (this.#end !== undefined) return
-    // Copy the bytes, because the connection may reuse its buffer.
-    this.#parts.push(bytes.slice())
-    this.#length += bytes.length
-    if (this.#length > AHEAD_BYTES_MAX) this.#connection.pause()
-    this.#wake()
-  }
-
-  #onClose({ kind, fault }: CloseCause): void {
-    if (kind === 'end') return this.#finish('ended')
-    this.#finish(fault === undefined ? new CutOffError() : new HttpError(fault, { fault }))
-  }
-
-  readonly #onAbort = (): void => this.stop(String(this.#question.signal?.reason ?? 'given up'))
-
-  #finish(end: 'ended' | HttpError): void {
-    this.#end ??= end
-    this.#wake()
-  }
-}
-
-class CutOffError extends HttpError {
-  constructor() {
-    super('the connection closed before the response was complete')
-  }
-}
-
-function cutOff(): never {
-  throw new CutOffError()
+  return { method, path: target + name, headers, body: json && JSON.stringify(json) }
 }

@@ -16,7 +16,14 @@ export { maxOf, minOf } from './extremes.ts'
 export { Fifo } from './fifo.ts'
 export { firstIndex } from './first-index.ts'
 export { HostNames, type LookUp, type LookupResult } from './host-names.ts'
-export * from './http-client.ts'
+export type {
+  GetWebTicket,
+  HttpAccess,
+  HttpHead,
+  HttpQuestion,
+  HttpReply,
+  WebTicket,
+} from './http-client.ts'
 export * from './http.ts'
 export { javaDate } from './java-date.ts'
 export { parseProperties, type Property } from './java-properties.ts'

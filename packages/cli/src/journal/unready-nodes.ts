@@ -3,7 +3,8 @@ import type { Finding } from '@baton/diagnosis/status'
 import { webUrlOf } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
 import { openWebAccess } from '@baton/hadoop'
-import { askHttp, formatAddress, HttpError } from '@baton/runtime'
+import { formatAddress } from '@baton/runtime'
+import { askHttp, HttpError } from '@baton/runtime/http-client'
 import type { JournalRun } from './journal-run.ts'
 
 const LIMITS = { withinMs: 10_000, bytesMax: 64 * 1024 }

@@ -10,7 +10,8 @@ import {
   type Configuration,
   type InitiatorCredential,
 } from '@baton/hadoop'
-import { askHttp, formatAddress, HttpError } from '@baton/runtime'
+import { formatAddress } from '@baton/runtime'
+import { askHttp, HttpError } from '@baton/runtime/http-client'
 import type { HttpAccess, Runtime } from '@baton/runtime'
 import { listQuorums } from '../core/check/site-rules.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'

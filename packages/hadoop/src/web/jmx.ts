@@ -1,5 +1,6 @@
 /** Reads JMX beans from `/jmx` on the web port of a Hadoop server (Java `JMXJsonServlet`). */
-import { askHttp, cmd, HttpError } from '@baton/runtime'
+import { cmd } from '@baton/runtime'
+import { askHttp, HttpError } from '@baton/runtime/http-client'
 import type { HttpAccess } from '@baton/runtime'
 
 /** The attributes of a bean, by name. */

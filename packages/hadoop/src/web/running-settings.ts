@@ -1,5 +1,6 @@
 /** Reads the settings with which a NameNode runs. None of these requests needs its namespace lock. */
-import { askHttp, fail, HttpError, succeed, type Result } from '@baton/runtime'
+import { fail, succeed, type Result } from '@baton/runtime'
+import { askHttp, HttpError } from '@baton/runtime/http-client'
 import { readBean, type WebEndpoint } from './jmx.ts'
 
 export interface RunningKey {

@@ -1,4 +1,4 @@
-import { HttpError, requestHttp } from '@baton/runtime'
+import { HttpError, requestHttp } from '@baton/runtime/http-client'
 import type { WebEndpoint } from './jmx.ts'
 
 /**

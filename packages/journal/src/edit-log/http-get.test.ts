@@ -99,7 +99,19 @@ describe('httpFetch rejects with an error that gives the reason', () => {
       /longer than its Content-Length/,
     ],
     ['another protocol', 'SSH-2.0-OpenSSH_9\r\n\r\n', /the response is not HTTP/],
-    ['headers that never end', 'x'.repeat(70_000), /header is larger than 65536 bytes/],
+    [
+      'headers that never end',
+      `${OK}X: ${'x'.repeat(70_000)}`,
+      /header is larger than 65536 bytes/,
+    ],
+    ['endless empty lines', '\r\n'.repeat(35_000), /header is larger than 65536 bytes/],
+    ['endless interim responses', 'HTTP/1.1 102 P\r\n\r\n'.repeat(101), /more than 100 interim/],
+    [
+      'a change of protocol',
+      'HTTP/1.1 101 S\r\nConnection: upgrade\r\nUpgrade: a\r\n\r\n',
+      /answered 101 S/,
+    ],
+    ['an invalid Content-Length', `${OK}Content-Length: x\r\n\r\n`, /Content-Length/],
   ])('httpFetch rejects a bad response: %s', async (_, answer, why) => {
     const { url } = await peer(socket => socket.write(answer))
     await expect(fetched(url)).rejects.toThrow(why)

@@ -1,5 +1,6 @@
 /** Downloads a segment over HTTP. As in Hadoop, the response must have a Content-Length header. */
-import { HttpError, requestHttp, type HttpAccess, type HttpReply } from '@baton/runtime'
+import type { HttpAccess, HttpReply } from '@baton/runtime'
+import { HttpError, requestHttp } from '@baton/runtime/http-client'
 
 export interface FetchLimits {
   /** The download fails if no data arrives for this long. */

@@ -1,5 +1,5 @@
 /** Delivers notifications by running the operator's program or by posting to a URL. */
-import { HttpError, readHttpText, requestHttp } from '@baton/runtime'
+import { HttpError, readHttpText, requestHttp } from '@baton/runtime/http-client'
 import type { Exec, HttpReply, Runtime, TlsOptions } from '@baton/runtime'
 import type { Notification } from '../core/notification-core.ts'
 import { readHostAuthorities } from '../host-authorities.ts'

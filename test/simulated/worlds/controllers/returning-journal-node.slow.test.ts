@@ -5,7 +5,7 @@
 import { IpcClient, NamenodeProtocol, QJournalProtocol } from '@baton/hadoop'
 import { JournalEpochs } from '@baton/journal'
 import { NamespaceProtocol, ReferenceNameNode } from '@baton/reference-namenode'
-import { askHttp } from '@baton/runtime'
+import { askHttp } from '@baton/runtime/http-client'
 import { parseZooCfg, startServer } from '@baton/server'
 import { Simulation } from '@baton/simulation'
 import { ControlClient } from '@baton/zkfc'
