@@ -8,6 +8,7 @@
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { parseCgroups } from '@baton/runtime/proc/process-files'
 import { openFiles, type ListedSocket } from './socket-table.ts'
 
 const ROUTER_CLASS = 'org.apache.hadoop.hdfs.server.federation.router.DFSRouter'
@@ -48,7 +49,7 @@ function selectOwned(pid: string, sockets: readonly ListedSocket[]): readonly Li
 
 /** Returns the id of the process's control group, unless another process is in that group. */
 function exclusiveGroupOf(pid: string): bigint | undefined {
-  const path = /^0::(.*)$/m.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1]
+  const path = parseCgroups(readFileSync(`/proc/${pid}/cgroup`, 'utf8')).get('')
   const root = CGROUP_ROOTS.find(one => statSync(`${one}/cgroup.procs`, { throwIfNoEntry: false }))
   if (path === undefined || root === undefined) return undefined
   const group = statSync(root + path, { bigint: true, throwIfNoEntry: false })

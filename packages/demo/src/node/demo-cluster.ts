@@ -26,6 +26,7 @@ import { clusterVariablesIn, HOST_ROOT } from '@baton/runtime/node/host-root'
 import { OwnProcesses, signalProcess, type OwnProcess } from '@baton/runtime/node/own-processes'
 import { freePorts } from '@baton/runtime/node/free-ports'
 import { CommandFailure } from '@baton/runtime/command-errors'
+import { stateIn } from '@baton/runtime/proc/process-files'
 import { writeMissing } from '../ensemble/ensemble-files.ts'
 import { logFields } from '../ensemble/log-line.ts'
 import { serverMode } from '../ensemble/server-mode.ts'
@@ -209,7 +210,7 @@ export class DemoCluster {
   /** Returns true if a signal has stopped the daemon. Throws if the daemon has exited. */
   isStopped(name: DaemonName): boolean {
     if (!this.signal(name, 0)) throw this.#failure(name, 'has exited')
-    return /^State:\tT/m.test(readFileSync(`/proc/${this.#pids.get(name)}/status`, 'utf8'))
+    return stateIn(readFileSync(`/proc/${this.#pids.get(name)}/status`, 'utf8')) === 'T'
   }
 
   /**

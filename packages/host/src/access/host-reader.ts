@@ -2,6 +2,7 @@
  * The interface through which Baton reads a host. `node/node-host-reader.ts` is the real one.
  * In all texts, a byte that is not part of UTF-8 is a lone surrogate, from U+DC80 to U+DCFF.
  */
+import type { Limit } from '@baton/runtime/proc/process-files'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
@@ -24,8 +25,7 @@ export interface HostProcess extends Account {
   readonly isInOtherNetwork?: boolean
 }
 
-/** A number, or `unlimited`. */
-export type Limit = Readonly<Record<'soft' | 'hard', string>>
+export type { Limit }
 
 /**
  * What a process inherits from whatever starts it. An absent field is unknown. This is stored as

@@ -1,5 +1,6 @@
 /** Reads the variables with which a running controller would run its fencing methods. */
 import { readFile, stat } from 'node:fs/promises'
+import { parseEnviron } from '@baton/runtime/proc/process-files'
 
 /** The errors for a process that has exited, or that the kernel does not let this user examine. */
 const UNREADABLE: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'])
@@ -14,8 +15,7 @@ export async function readControllerEnvironment(
   const directory = `/proc/${pid}`
   try {
     if ((await stat(directory)).uid !== process.getuid?.()) return undefined
-    const entries = (await readFile(`${directory}/environ`, 'utf8')).matchAll(/([^=\0]+)=([^\0]*)/g)
-    return Object.fromEntries([...entries].map(([, name, value]) => [name, value]))
+    return parseEnviron(await readFile(`${directory}/environ`, 'utf8'))
   } catch (error) {
     if (error instanceof Error && 'code' in error && UNREADABLE.has(error.code)) return undefined
     throw error

@@ -3,6 +3,13 @@
  * and no file is.
  */
 import { basename, dirname, resolve } from 'node:path'
+import {
+  decodeIp,
+  LISTENERS,
+  parseTcpTable,
+  TCP_TABLES,
+  type TcpSocket,
+} from '@baton/runtime/proc/tcp-table'
 import type { HostReader, HostProcess } from '../access/host-reader.ts'
 import { findStarter, type DaemonKind, type Starter } from './starter.ts'
 
@@ -202,9 +209,15 @@ export async function wildcardPortsOf(
   process: HostProcess,
 ): Promise<readonly number[]> {
   const own = await openFilesOf(host, process)
-  const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
-  const listeners = tables.join('\n').matchAll(/: 0+:(\w{4}) \S+ 0A(?: +\S+){5} +(\d+)/g)
-  return [...listeners]
-    .filter(([, , inode]) => own.includes(`socket:[${inode}]`))
-    .map(([, port = '']) => Number.parseInt(port, 16))
+  return (await listListeners(host))
+    .filter(
+      ({ localIp, inode }) => decodeIp(localIp) === undefined && own.includes(`socket:[${inode}]`),
+    )
+    .map(({ localPort }) => localPort)
+}
+
+/** Lists the TCP sockets that listen on this host. */
+export async function listListeners(host: HostReader): Promise<readonly TcpSocket[]> {
+  const tables = await Promise.all(TCP_TABLES.map(path => host.read(path)))
+  return parseTcpTable(tables.join('\n'), LISTENERS)
 }

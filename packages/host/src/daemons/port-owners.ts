@@ -1,8 +1,10 @@
 /** Finds the process that listens at a daemon's port, and what keeps that process from answering. */
 import { basename } from 'node:path'
 import type { LocalPort, LocalProcess, PortOwner } from '@baton/diagnosis/status'
+import { softLimit, stateIn } from '@baton/runtime/proc/process-files'
+import { decodeIp } from '@baton/runtime/proc/tcp-table'
 import type { HostProcess, HostReader } from '../access/host-reader.ts'
-import { recognize, userNameOf } from './daemons.ts'
+import { listListeners, recognize, userNameOf } from './daemons.ts'
 
 interface Socket {
   /** The target of a process's descriptor, such as `socket:[4711]`. */
@@ -10,7 +12,6 @@ interface Socket {
   readonly uid: number
 }
 
-const LISTENER = /: \w*(\w{8}):(\w{4}) \S+ 0A(?: +\S+){3} +(\d+) +\S+ +(\d+)/g
 /** These programs may run a daemon in a way that `recognize` does not know. */
 const RUNTIMES = /^(?:java|jsvc|node|baton)/
 /** A daemon opens its ports at its start, so the many connections of a NameNode need not be read. */
@@ -21,12 +22,10 @@ export async function findListeners(
   host: HostReader,
   { port, ips }: { readonly port: number | undefined; readonly ips: readonly string[] },
 ): Promise<readonly Socket[]> {
-  const tables = await Promise.all(['tcp', 'tcp6'].map(name => host.read(`/proc/net/${name}`)))
-  const rows = [...tables.join('\n').matchAll(LISTENER)]
-  return rows.flatMap(([, hexIp = '', hexPort = '', uid, inode]) => {
-    const ip = Buffer.from(hexIp, 'hex').reverse().join('.')
-    const isAt = Number.parseInt(hexPort, 16) === port && ['0.0.0.0', ...ips].includes(ip)
-    return isAt ? { link: `socket:[${inode}]`, uid: Number(uid) } : []
+  return (await listListeners(host)).flatMap(({ localIp, localPort, uid, inode }) => {
+    const ip = decodeIp(localIp)
+    const isAt = localPort === port && (ip === undefined || ips.includes(ip))
+    return isAt ? { link: `socket:[${inode}]`, uid } : []
   })
 }
 
@@ -97,9 +96,8 @@ async function findFault(
     host.read(`/proc/${pid}/limits`),
     host.list(`/proc/${pid}/fd`),
   ])
-  if (/^State:\tT/m.test(status)) return 'suspended'
-  if (/^State:\tt/m.test(status)) return 'traced'
+  if (stateIn(status) === 'T') return 'suspended'
+  if (stateIn(status) === 't') return 'traced'
   if (/^frozen 1$/m.test(events)) return 'frozenGroup'
-  const fileCountMax = Number(/^Max open files +(\d+)/m.exec(limits)?.[1])
-  return files.length >= fileCountMax ? 'outOfFiles' : undefined
+  return files.length >= softLimit('nofile', limits) ? 'outOfFiles' : undefined
 }

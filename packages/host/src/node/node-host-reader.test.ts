@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNodeHost } from '../../../setup/src/node/node-host.ts'
-import { systemdGroupIn } from './node-host-reader.ts'
 
 const host = createNodeHost()
 
@@ -61,12 +60,4 @@ test('a file that refuses a link is written into a directory, but not through a 
   symlinkSync('real', `${folder}/link`)
   await expect(write(`${folder}/link/second`)).rejects.toThrow(/ENOTDIR|ELOOP/)
   expect(readdirSync(`${folder}/real`)).toEqual(['first'])
-})
-
-test.each([
-  '0::/a.service\n',
-  '9:name=systemd:/\n0::/a.service\n',
-  '9:name=systemd:/a.service\n0::/\n',
-])('the control group of systemd is found in %j', groups => {
-  expect(systemdGroupIn(groups)).toBe('/a.service')
 })

@@ -3,6 +3,13 @@ import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'n
 import { hostname, uptime } from 'node:os'
 import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  numberAfter,
+  numbersOf,
+  parseEnviron,
+  parseStat,
+  systemdGroupIn,
+} from '@baton/runtime/proc/process-files'
 import type { HostProcess, HostReader } from '../access/host-reader.ts'
 import { linkOwner, list, read, readBytes, readLink, stat, unlessUnreadable } from './files.ts'
 import { run } from './programs.ts'
@@ -49,37 +56,25 @@ function listProcesses(isWanted = (_: readonly string[]) => true): readonly Host
     const cmdline = read('cmdline')
     if (!isWanted(cmdline.split('\0'))) return []
     const status = read('status')
-    const id = (name: string): number =>
-      Number(new RegExp(`^${name}:\t(\\d+)`, 'm').exec(status)?.[1])
     const namespace = read('ns/pid', readlinkSync)
-    const isInContainer = namespace === '' ? /^NSpid:\t\d+\t/m.test(status) : namespace !== ownRoot
+    const isInContainer =
+      namespace === '' ? numbersOf('NSpid', status).length > 1 : namespace !== ownRoot
     if (cmdline === '' || status === '' || isInContainer) return []
     const [name = '', ...args] = cmdline.replace(/\0$/, '').split('\0')
     const program = read('exe', path => realName(path, name))
-    const variables = read('environ').matchAll(/([^=\0]+)=([^\0]*)/g)
-    const startTicks = read('stat')
-      .replace(/^.*\) /s, '')
-      .split(' ')[19]
     return {
       pid: Number(pid),
-      parentPid: id('PPid'),
-      uid: id('Uid'),
-      gid: id('Gid'),
+      parentPid: numberAfter('PPid', status),
+      uid: numberAfter('Uid', status),
+      gid: numberAfter('Gid', status),
       args: [program || name, ...args],
-      env: Object.fromEntries([...variables].map(match => match.slice(1))),
+      env: parseEnviron(read('environ')),
       cwd: read('cwd', readlinkSync),
       cgroup: systemdGroupIn(read('cgroup')),
-      startedAtMs: bootedAtMs + Number(startTicks) * TICK_MS,
+      startedAtMs: bootedAtMs + Number(parseStat(read('stat'))?.startTicks) * TICK_MS,
       isInOtherNetwork: ![ownNetwork, ''].includes(read('ns/net', readlinkSync)),
     }
   })
-}
-
-/** A kernel may list both hierarchies while systemd uses only one, as in a container. */
-export function systemdGroupIn(groups: string): string {
-  const [, path = '/'] =
-    /^0::(\/.+)$/m.exec(groups) ?? /^\d+:name=systemd:(.*)$/m.exec(groups) ?? []
-  return path
 }
 
 /** Any user can start a setuid program with the name `java` and any variables, and root then owns it. */

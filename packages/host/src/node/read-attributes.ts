@@ -1,14 +1,10 @@
 /** Reads the attributes of a process from /proc. */
 import { CommandFailure } from '@baton/runtime/command-errors'
-import type { Account, Attributes, Limit } from '../access/host-reader.ts'
+import { numbersOf, parseLimits, parseStat, textAfter } from '@baton/runtime/proc/process-files'
+import type { Account, Attributes } from '../access/host-reader.ts'
 import { read } from './files.ts'
 import { openDialog, run } from './programs.ts'
 
-/** In the order of /proc/PID/limits. */
-const LIMITS =
-  'cpu fsize data stack core rss nproc nofile memlock as locks sigpending msgqueue nice rtprio rttime'.split(
-    ' ',
-  )
 /** By the kernel's numbers. */
 const SCHEDULERS = ['other', 'fifo', 'rr', 'batch', undefined, 'idle']
 
@@ -17,22 +13,22 @@ export async function readAttributes(pid: number): Promise<Attributes> {
     ...['status', 'stat', 'limits', 'oom_score_adj'].map(name => read(`/proc/${pid}/${name}`)),
     read('/proc/1/status'),
   ])
-  if (!status || !stat || !limits || !oomScore) return {}
-  const umask = valueIn(status, 'Umask')
-  const processors = valueIn(status, 'Cpus_allowed_list')
-  const field = (number: number): number =>
-    Number(stat.replace(/^.*\) /s, '').split(' ')[number - 3])
-  const [nice, priority, policy] = [field(19), field(40), SCHEDULERS[field(41)]]
+  const fields = parseStat(stat ?? '')
+  if (!status || !fields || !limits || !oomScore) return {}
+  const umask = textAfter('Umask', status)
+  const processors = textAfter('Cpus_allowed_list', status)
+  const { nice, realTimePriority: priority } = fields
+  const policy = SCHEDULERS[fields.policy]
   const [ioPriority, numaPolicy] = await Promise.all([ioPriorityOf(pid), numaPolicyOf(pid)])
   return {
     ...(await groupsIn(status)),
-    limits: limitsIn(limits),
+    limits: parseLimits(limits),
     ...(umask && { umask }),
     nice,
     ...(policy && { scheduler: priority > 0 ? `${policy}:${priority}` : policy }),
     ...(ioPriority && { ioPriority }),
     oomScoreAdjust: Number(oomScore),
-    processors: processors === valueIn(ofInit ?? '', 'Cpus_allowed_list') ? 'all' : processors,
+    processors: processors === textAfter('Cpus_allowed_list', ofInit ?? '') ? 'all' : processors,
     ...(numaPolicy && { numaPolicy }),
   }
 }
@@ -51,19 +47,10 @@ export async function tryAttributes(as: Account, attributes: Attributes): Promis
   }
 }
 
-function valueIn(status: string, name: string): string {
-  return new RegExp(`^${name}:\t(.*)$`, 'm').exec(status)?.[1]?.trim() ?? ''
-}
-
-function limitsIn(text: string): Readonly<Record<string, Limit>> {
-  const rows = [...text.matchAll(/ (\d+|unlimited) +(\d+|unlimited)\b/g)].slice(0, LIMITS.length)
-  return Object.fromEntries(rows.map(([, soft, hard], at) => [LIMITS[at], { soft, hard }]))
-}
-
 async function groupsIn(status: string): Promise<Pick<Attributes, 'groups' | 'extraGroups'>> {
   const numbers = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number)
-  const [[uid], [gid = 0]] = [numbers(valueIn(status, 'Uid')), numbers(valueIn(status, 'Gid'))]
-  const groups = [...new Set([gid, ...numbers(valueIn(status, 'Groups'))])].sort((a, b) => a - b)
+  const [[uid], [gid = 0]] = [numbersOf('Uid', status), numbersOf('Gid', status)]
+  const groups = [...new Set([gid, ...numbersOf('Groups', status)])].sort((a, b) => a - b)
   const usual = [gid, ...numbers((await run(['id', '-G', `${uid}`])).stdout)]
   const extra = groups.filter(one => !usual.includes(one)).map(String)
   const entries = extra.length > 0 ? (await run(['getent', 'group', ...extra])).stdout : ''

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { softLimit } from '../proc/process-files.ts'
 
 const KEPT_MAX = 256
 const KEPT_SHARE = 0.1
@@ -18,9 +19,7 @@ export function openFilesMax(): number {
 
 function readMax(): number {
   try {
-    const [, soft] =
-      /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? []
-    return soft === undefined ? Infinity : Number(soft)
+    return softLimit('nofile', readFileSync('/proc/self/limits', 'utf8'))
   } catch {
     return Infinity // not Linux
   }

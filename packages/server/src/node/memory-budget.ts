@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { freemem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { numberAfter, softLimit } from '@baton/runtime/proc/process-files'
 import type { MemoryBudget } from '../admin/uploaded-snapshot.ts'
 
 /**
@@ -42,10 +43,7 @@ function bytesBelowUlimits(): number {
   if (process.platform !== 'linux') return Infinity
   const limits = readFileSync('/proc/self/limits', 'utf8')
   const status = readFileSync('/proc/self/status', 'utf8')
-  const left = (limit: RegExp, usedKib: RegExp): number =>
-    Number(limit.exec(limits)?.[1] ?? Infinity) - Number(usedKib.exec(status)?.[1] ?? 0) * 1024
-  return Math.min(
-    left(/^Max data size +(\d+)/m, /^VmData:\s+(\d+)/m),
-    left(/^Max address space +(\d+)/m, /^VmSize:\s+(\d+)/m),
-  )
+  const left = (limit: 'data' | 'as', used: string): number =>
+    softLimit(limit, limits) - (numberAfter(used, status) || 0) * 1024
+  return Math.min(left('data', 'VmData'), left('as', 'VmSize'))
 }

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statSync, type Dirent } from 'node:fs'
 import { arch, hostname, release, tmpdir, type, userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
+import { softLimit } from '@baton/runtime/proc/process-files'
 import type { ProcessFacts, Rows } from '../metrics/process-facts.ts'
 import { makeProcessMetrics } from './process-metrics.ts'
 
@@ -10,9 +11,8 @@ export const nodeProcessFacts: ProcessFacts = {
   environment,
   openFiles() {
     try {
-      const max = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
-      if (max === undefined) return undefined
-      return { openCount: openCount(), maxCount: Number(max) }
+      const maxCount = softLimit('nofile', readFileSync('/proc/self/limits', 'utf8'))
+      return maxCount === Infinity ? undefined : { openCount: openCount(), maxCount }
     } catch {
       // Report no counts of open files if /proc cannot be read, as on systems other than Linux.
       return undefined

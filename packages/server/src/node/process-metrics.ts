@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Metric, Sample } from '@baton/runtime'
+import { parseStat } from '@baton/runtime/proc/process-files'
 
 const COLLECTORS: Readonly<Record<number, string>> = {
   [constants.NODE_PERFORMANCE_GC_MINOR]: 'minor',
@@ -118,18 +119,12 @@ function threads(): Metric[] {
 function threadLetters(): string[] {
   try {
     return readdirSync('/proc/self/task').map(
-      id => readStatFields(`/proc/self/task/${id}/stat`)[0] ?? '',
+      id => parseStat(readFileSync(`/proc/self/task/${id}/stat`, 'utf8'))?.state ?? '',
     )
   } catch {
     // Reading /proc fails if a thread exits meanwhile, and on systems other than Linux.
     return []
   }
-}
-
-/** Returns the fields of a /proc stat file after the program name, which may contain spaces. */
-function readStatFields(path: string): string[] {
-  const text = readFileSync(path, 'utf8')
-  return text.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
 function processFigures(): Metric[] {

@@ -1,6 +1,7 @@
 /** The files that an adoption adds to a host. It edits none, so the way back only removes them. */
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { RECORD_DIRECTORY } from '@baton/host/daemons/adoption-records'
+import { hasBit } from '@baton/runtime/proc/process-files'
 import { attributeLines } from '../operations/attributes.ts'
 import type { Host, HostFile } from '../operations/host.ts'
 import { commandWord, dropInPath, environmentFile } from '../operations/unit-writing.ts'
@@ -72,8 +73,7 @@ export async function capabilitiesOf(
   )
   if (kind !== 'zkfc' || own === undefined || own !== hosts) return []
   const status = (await host.read(`/proc/${process.pid}/status`)) ?? ''
-  const mask = BigInt(`0x${/^CapAmb:\t(\w+)$/m.exec(status)?.[1] ?? 0}`)
-  return [...Array(64).keys()].filter(bit => (mask >> BigInt(bit)) & 1n)
+  return [...Array(64).keys()].filter(bit => hasBit('CapAmb', bit, status))
 }
 
 /** Returns the lines that give Baton's daemon what the Java daemon has inherited from its starter. */

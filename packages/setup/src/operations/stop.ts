@@ -3,6 +3,7 @@ import type { Daemon } from '@baton/host/daemons/daemons'
 import type { HostProcess } from '@baton/host/access/host-reader'
 import { requireNone } from '@baton/host/access/obstacle'
 import { sideEffectsOf } from '@baton/host/daemons/side-effects'
+import { numberAfter, stateIn } from '@baton/runtime/proc/process-files'
 import type { Host } from './host.ts'
 import { WITHOUT_DEPENDENTS } from './unit-writing.ts'
 
@@ -51,6 +52,7 @@ export async function stopDaemon(
 /** An exiting JVM loses its command line before it closes its ports and locks. */
 async function exists(host: Host, { pid }: HostProcess): Promise<boolean> {
   const status = await host.read(`/proc/${pid}/status`)
-  const isZombie = /^State:\tZ/m.test(status ?? '') && /^Threads:\t1$/m.test(status ?? '')
-  return status !== undefined && !isZombie
+  if (status === undefined) return false
+  const isZombie = stateIn(status) === 'Z' && numberAfter('Threads', status) === 1
+  return !isZombie
 }

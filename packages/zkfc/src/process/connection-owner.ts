@@ -1,7 +1,9 @@
 /** Asks the kernel which account of this host has opened a TCP connection. */
 import { ipv4Bytes, ipv6Groups, type Address } from '@baton/runtime'
-import { ifReadable, numbersOf, type ProcReader } from './proc-files.ts'
-import { ESTABLISHED, readSockets } from './tcp-table.ts'
+import { numbersOf } from '@baton/runtime/proc/process-files'
+import { ESTABLISHED } from '@baton/runtime/proc/tcp-table'
+import { ifReadable, type ProcReader } from './proc-files.ts'
+import { readSockets } from './tcp-table.ts'
 
 const ROOT = 0
 /** In the table of IPv6 sockets, this precedes an IPv4 address. */

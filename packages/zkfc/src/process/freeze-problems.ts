@@ -1,5 +1,6 @@
+import { numbersOf, parseMountInfo, systemdGroupIn } from '@baton/runtime/proc/process-files'
 import type { FreezeProblem } from '../core/controller/report.ts'
-import { ifReadable, numbersOf } from './proc-files.ts'
+import { ifReadable } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
 const SAME_CONTAINER =
@@ -80,7 +81,7 @@ export const FREEZE_PROBLEMS = {
 const NAMENODE_COMMAND = /\0(-Dproc_namenode|[\w.]+\.NameNode|reference-namenode)\0/
 
 /** On a host with several NameNodes, each controller runs in its own copy of Baton's unit. */
-const CONTROLLER_UNIT = /\/([\w@.-]*zkfc[\w@.-]*)\.service$/m
+const CONTROLLER_UNIT = /\/([\w@.-]*zkfc[\w@.-]*)\.service$/
 
 /**
  * Explains why the controller cannot find the process that owns the NameNode's listening socket.
@@ -99,7 +100,8 @@ export async function explainUnseenOwner(
   const own = await read('/proc/self/status')
   const [ownUid = 0] = numbersOf('Uid', own)
   const [ownGid = 0] = numbersOf('Gid', own)
-  const unit = CONTROLLER_UNIT.exec(await read('/proc/self/cgroup'))?.[1] ?? 'baton-zkfc'
+  const unit =
+    CONTROLLER_UNIT.exec(systemdGroupIn(await read('/proc/self/cgroup')))?.[1] ?? 'baton-zkfc'
   const otherUser = async (): Promise<FreezeProblem> => {
     const users = await read('/etc/passwd')
     return FREEZE_PROBLEMS.otherUser(nameIn(users, ownUid), nameIn(users, socketUid), unit)
@@ -120,7 +122,10 @@ export async function explainUnseenOwner(
     const groups = await read('/etc/group')
     return FREEZE_PROBLEMS.otherGroup(nameIn(groups, ownGid), nameIn(groups, gid), unit)
   }
-  const isHiding = ownUid !== 0 && / \/proc .*\bhidepid=/.test(await read('/proc/self/mountinfo'))
+  const mounts = ownUid === 0 ? [] : parseMountInfo(await read('/proc/self/mountinfo'))
+  const isHiding = mounts.some(
+    ({ path, options }) => path === '/proc' && /\bhidepid=/.test(options),
+  )
   return isHiding ? FREEZE_PROBLEMS.hidden : FREEZE_PROBLEMS.otherPidNamespace
 }
 

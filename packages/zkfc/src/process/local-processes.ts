@@ -1,5 +1,13 @@
 import type { CallPorts } from '@baton/hadoop'
 import type { Address, Exec } from '@baton/runtime'
+import { hasSignal, numbersOf, parseStat, type ProcStat } from '@baton/runtime/proc/process-files'
+import {
+  LISTEN,
+  parseTcpTable,
+  TCP_TABLES,
+  unreadOrLeadingTo,
+  type TcpSocket,
+} from '@baton/runtime/proc/tcp-table'
 import { isOwnConnection } from './connection-owner.ts'
 import { isUnsupervised } from './supervision.ts'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
@@ -7,29 +15,11 @@ import type { FreezeProblem } from '../core/controller/report.ts'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { isSameProcess } from '../core/name-node/process-identity.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
-import {
-  codeOf,
-  hasSignal,
-  ifReadable,
-  ifReadableNow,
-  isMissing,
-  numbersOf,
-  parseStat,
-} from './proc-files.ts'
-import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
+import { codeOf, ifReadable, ifReadableNow, isMissing } from './proc-files.ts'
+import type { ProcessSignal, ProcReader } from './proc-files.ts'
 import { ProcessSampler, type DumpJavaThreads } from './process-sampler.ts'
 import { StopCheck, threadStateNow } from './stop-check.ts'
-import {
-  countJournalConnections,
-  hasAbandonedCalls,
-  LISTEN,
-  parseTcpTable,
-  readSockets,
-  readTable,
-  TCP_TABLES,
-  unreadOrLeadingTo,
-} from './tcp-table.ts'
-import type { TcpSocket } from './tcp-table.ts'
+import { countJournalConnections, hasAbandonedCalls, readSockets, readTable } from './tcp-table.ts'
 import type { LeaseProblem } from '../core/lease-faults.ts'
 
 /*

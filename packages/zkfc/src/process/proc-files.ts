@@ -31,46 +31,6 @@ export interface Descriptor {
 
 export type ProcessSignal = 'probe' | 'stop' | 'continue' | 'kill'
 
-/** The fields that we use from the `stat` file of a process or thread. */
-export interface ProcStat {
-  /** The state letter, as described in `man 5 proc`. */
-  readonly state: string
-  /** The time at which the process or thread started, in clock ticks since boot. */
-  readonly startTicks: string
-  readonly flags: number
-  /** The CPU time in user mode and kernel mode together. */
-  readonly cpuTicks: number
-  /** The page faults that had to read from a disk. */
-  readonly faultCount: number
-}
-
-/** Parses a `stat` file. Returns undefined if it is malformed. */
-export function parseStat(text: string): ProcStat | undefined {
-  // The program's name may contain spaces and parentheses, so count the fields after it.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  const [state, startTicks] = [fields[0], fields[19]]
-  if (state === undefined || startTicks === undefined) return undefined
-  const cpuTicks = Number(fields[11]) + Number(fields[12])
-  return { state, startTicks, flags: Number(fields[6]), cpuTicks, faultCount: Number(fields[9]) }
-}
-
-/** The numbers in one line of `/proc/PID/status`, such as the four user ids after `Uid`. */
-export function numbersOf(name: string, status: string): readonly number[] {
-  const line = new RegExp(`^${name}:(.*)`, 'm').exec(status)?.[1] ?? ''
-  return (line.match(/\d+/g) ?? []).map(Number)
-}
-
-/** The first number in such a line, or NaN. */
-export function numberAfter(name: string, text: string): number {
-  return numbersOf(name, text)[0] ?? NaN
-}
-
-/** True if one of the signal sets in `/proc/PID/status` contains the signal. */
-export function hasSignal(set: 'SigPnd' | 'ShdPnd', signal: number, status: string): boolean {
-  const bits = new RegExp(`^${set}:\\s*([0-9a-f]+)`, 'm').exec(status)?.[1] ?? '0'
-  return (BigInt(`0x${bits}`) & (1n << BigInt(signal - 1))) !== 0n
-}
-
 /** Runs a read from /proc. Resolves to undefined if the read fails with any system error. */
 export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {

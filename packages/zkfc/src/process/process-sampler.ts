@@ -1,8 +1,10 @@
 import type { ProcessSample, ResourceUse } from '@baton/hadoop'
+import { numberAfter, parseMountInfo, parseStat } from '@baton/runtime/proc/process-files'
+import { ESTABLISHED, unreadOrLeadingTo } from '@baton/runtime/proc/tcp-table'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import { ifReadable, ifThere, numberAfter, parseStat } from './proc-files.ts'
+import { ifReadable, ifThere } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
-import { ESTABLISHED, readSockets, unreadOrLeadingTo } from './tcp-table.ts'
+import { readSockets } from './tcp-table.ts'
 import { ThreadWaits, type Wait } from './thread-waits.ts'
 
 /** A thread dump in the format of `jstack`, or why a JVM that was asked gave none. */
@@ -124,13 +126,13 @@ export class ProcessSampler {
 
   /** Returns the device numbers, such as `8:0`, of the disks under the storage directories. */
   async #disksOf(pid: number): Promise<ReadonlySet<string>> {
-    const mounts = this.#proc.readNow(`/proc/${pid}/mountinfo`)
+    const mounts = parseMountInfo(this.#proc.readNow(`/proc/${pid}/mountinfo`))
     const disks = new Set<string>()
     for await (const descriptors of this.#proc.descriptors(`/proc/${pid}/fd`)) {
       for (const { name } of descriptors.filter(({ target }) => target.endsWith(STORAGE_LOCK))) {
         const info = ifThere(() => this.#proc.readNow(`/proc/${pid}/fdinfo/${name}`))
         const mount = numberAfter('mnt_id', info ?? '')
-        const disk = new RegExp(`^${mount} \\d+ (\\d+:\\d+) `, 'm').exec(mounts)?.[1]
+        const disk = mounts.find(({ id }) => id === mount)?.device
         if (disk !== undefined) disks.add(disk)
       }
     }

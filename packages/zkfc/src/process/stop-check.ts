@@ -1,5 +1,6 @@
+import { hasSignal, parseStat } from '@baton/runtime/proc/process-files'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import { hasSignal, ifThere, parseStat } from './proc-files.ts'
+import { ifThere } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
 const SIGSTOP = 19

@@ -1,6 +1,7 @@
 /** Finds out whether anything would restart a NameNode that is killed or exits in a failover. */
 import { restartsAfterFailure, type Exec } from '@baton/runtime'
 import { readUnit } from '@baton/runtime/unit-properties'
+import { numbersOf, systemdGroupIn } from '@baton/runtime/proc/process-files'
 
 const ANSWER_WITHIN_MS = 5_000
 /** A shell that runs a script may be a loop that restarts the NameNode, but a login shell is not. */
@@ -16,13 +17,13 @@ export async function isUnsupervised(
   exec: Exec,
 ): Promise<boolean> {
   const status = await read(`/proc/${pid}/status`)
-  const [, parent = '0'] = /^PPid:\t(\d+)$/m.exec(status) ?? []
+  const [parent = 0] = numbersOf('PPid', status)
   // The end of a container's main process usually makes its runtime start the container again.
-  if (/^NSpid:\t\d+\t/m.test(status)) return false
-  if (INTERACTIVE_SHELL.test(await read(`/proc/${parent}/cmdline`))) return parent !== '1'
+  if (numbersOf('NSpid', status).length > 1) return false
+  if (INTERACTIVE_SHELL.test(await read(`/proc/${parent}/cmdline`))) return parent !== 1
   if (!['systemd\n', 'init\n'].includes(await read(`/proc/${parent}/comm`))) return false
-  const groups = await read(`/proc/${pid}/cgroup`)
-  const [, path = '', unit] = /^\d+:(?:name=systemd)?:(.*)\/([^/\n]+\.service)$/m.exec(groups) ?? []
+  const group = systemdGroupIn(await read(`/proc/${pid}/cgroup`))
+  const [, path = '', unit] = /^(.*)\/([^/]+\.service)$/.exec(group) ?? []
   if (unit === undefined) return true
   if (path.includes('/user@')) return false
   // A process that was started over ssh or by cron is in their unit, which does not restart it.

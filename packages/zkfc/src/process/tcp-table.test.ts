@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest'
-import {
-  countJournalConnections,
-  hasAbandonedCalls,
-  parseTcpTable,
-  unreadOrLeadingTo,
-} from './tcp-table.ts'
+import { parseTcpTable, unreadOrLeadingTo } from '@baton/runtime/proc/tcp-table'
+import { countJournalConnections, hasAbandonedCalls } from './tcp-table.ts'
 
 test.each([
   ['an idle connection', ['01 0:0'], 0, 0, 1],

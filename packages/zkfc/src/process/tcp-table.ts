@@ -1,37 +1,16 @@
-/** Reads the kernel's tables of TCP sockets, `/proc/net/tcp` and `/proc/net/tcp6`. */
+/** Reads the kernel's tables of TCP sockets, and judges the connections of a NameNode. */
 import type { CallPorts } from '@baton/hadoop'
+import {
+  CLOSE_WAIT,
+  ESTABLISHED,
+  LISTEN,
+  parseTcpTable,
+  SYN_SENT,
+  TCP_TABLES,
+  type TcpSocket,
+} from '@baton/runtime/proc/tcp-table'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { isMissing, type ProcReader } from './proc-files.ts'
-
-export const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
-export const ESTABLISHED = '01'
-const SYN_SENT = '02'
-const CLOSE_WAIT = '08'
-export const LISTEN = '0A'
-
-/** One line of a table. The IP address and the state are in the kernel's hexadecimal form. */
-export interface TcpSocket {
-  readonly localPort: number
-  readonly remoteIp: string
-  readonly remotePort: number
-  readonly state: string
-  readonly unacknowledgedBytes: number
-  readonly unreadBytes: number
-  /** The user who created the socket. */
-  readonly uid: number
-  readonly inode: string
-}
-
-const ANY_SOCKET = /^ *\d+: .*/gm
-
-/**
- * Returns a pattern for the lines of sockets that have unread bytes, or lead to one of
- * `remotePorts`. Matching a line costs far less than parsing it, and most connections are idle.
- */
-export function unreadOrLeadingTo(remotePorts: readonly number[]): RegExp {
-  const ports = remotePorts.map(port => `|${port.toString(16).padStart(4, '0')} `).join('')
-  return new RegExp(`^ *\\d+: \\S+ \\w+:(?:\\w+ \\w+ \\w+:0*[1-9A-F]${ports}).*`, 'gim')
-}
 
 export async function* readSockets(
   proc: ProcReader,
@@ -49,26 +28,6 @@ export async function* readTable(proc: ProcReader, path: string): AsyncIterable<
     // A kernel without IPv6 has no tcp6 table.
     if (!path.endsWith('6') || !isMissing(error)) throw error
   }
-}
-
-export function parseTcpTable(table: string, wanted = ANY_SOCKET): readonly TcpSocket[] {
-  const hex = (digits = ''): number => Number.parseInt(digits, 16)
-  return (table.match(wanted) ?? []).map(line => {
-    const [, local = '', remote = '', state = '', queues = '', ...rest] = line.trim().split(/\s+/)
-    const [, localPort] = local.split(':')
-    const [remoteIp = '', remotePort] = remote.split(':')
-    const [unacknowledged, unread] = queues.split(':')
-    return {
-      localPort: hex(localPort),
-      remoteIp,
-      remotePort: hex(remotePort),
-      state,
-      unacknowledgedBytes: hex(unacknowledged),
-      unreadBytes: hex(unread),
-      uid: Number(rest[2]),
-      inode: rest[4] ?? '',
-    }
-  })
 }
 
 /**

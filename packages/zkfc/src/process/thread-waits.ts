@@ -1,3 +1,4 @@
+import { stateIn, textAfter } from '@baton/runtime/proc/process-files'
 import { ifThere, type ProcReader } from './proc-files.ts'
 
 /*
@@ -6,12 +7,12 @@ import { ifThere, type ProcReader } from './proc-files.ts'
  * can wait for a disk without delaying any client.
  */
 const ROLES = [
-  ['editLog', /^Name:\tFSEditLog/],
-  ['handler', /^Name:\tIPC Server hand/],
+  ['editLog', /^FSEditLog/],
+  ['handler', /^IPC Server hand/],
   // Some builds of Java 8 name every thread `java`, and others shorten names in the middle. Such a
   // thread may be an RPC server's listener, for example, which sleeps for long in good health.
-  ['unnamed', /^Name:\t(IPC Ser\S*\.\.|java\n)/],
-  ['server', /^Name:\tIPC Ser/],
+  ['unnamed', /^(IPC Ser\S*\.\.|java$)/],
+  ['server', /^IPC Ser/],
 ] as const
 type Role = (typeof ROLES)[number][0] | 'other'
 
@@ -105,11 +106,12 @@ export class ThreadWaits {
 
   #readThread(thread: string, nowMs: number): Wait | undefined {
     const status = ifThere(() => this.#proc.readNow(`${this.#folder}/${thread}/status`)) ?? ''
-    const role: Role = ROLES.find(([, name]) => name.test(status))?.[0] ?? 'other'
-    const state = /\nState:\t(.)/.exec(status)?.[1]
+    const threadName = textAfter('Name', status)
+    const role: Role = ROLES.find(([, pattern]) => pattern.test(threadName))?.[0] ?? 'other'
+    const state = stateIn(status)
     const mayServe = role === 'handler' || role === 'unnamed'
     const isWaiting = state === 'D' ? role !== 'other' : state === 'S' && mayServe
-    const name = `${thread}/${/\nvoluntary_ctxt_switches:\t(\d+)/.exec(status)?.[1]}`
+    const name = `${thread}/${textAfter('voluntary_ctxt_switches', status)}`
     const before = this.#threads.get(thread)
     const sinceMs = before?.wait?.name === name ? before.wait.sinceMs : nowMs
     const isStuck = role === 'handler' && nowMs - sinceMs >= STUCK_MS

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { parseTcpTable } from '../../../../packages/zkfc/src/process/tcp-table.ts'
+import { parseTcpTable } from '@baton/runtime/proc/tcp-table'
 import { Application } from '../../../support/application.ts'
 import { Teardown, until } from '../../../support/child.ts'
 import { CLIENT_HOST } from '../../lab/hosts.ts'

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
+import { numbersOf } from '@baton/runtime/proc/process-files'
 import type { Invocation } from '../command-line/invocation.ts'
 
 const EACH_MS = 2_000
@@ -34,6 +35,6 @@ export async function withProgress<T>(
  */
 function countedBytes(): readonly number[] {
   if (!existsSync(COUNTS)) return []
-  const counts = readFileSync(COUNTS, 'utf8').matchAll(/^[rw]char: (\d+)/gm)
-  return [...counts].map(([, count]) => Number(count))
+  const counts = readFileSync(COUNTS, 'utf8')
+  return ['rchar', 'wchar'].flatMap(name => numbersOf(name, counts))
 }
