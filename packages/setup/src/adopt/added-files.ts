@@ -32,7 +32,7 @@ export function textFile(path: string, lines: readonly (string | false)[], mode 
   }
 }
 
-export function variablesPath(part: Part): string {
+function variablesPath(part: Part): string {
   return `/etc/baton/adopted-${part}.env`
 }
 
@@ -45,7 +45,7 @@ export function homeFile(hadoopHome: string): HostFile {
 }
 
 /** Returns the lines that replace the command of Baton's unit, if it needs another one. */
-export function commandLines({ part, conf, options }: Identity): readonly string[] {
+function commandLines({ part, conf, options }: Identity): readonly string[] {
   if (part !== 'server' && options.length === 0) return []
   const command = DAEMON_ARGUMENTS[part] ?? `server ${commandWord(conf)}`
   return [
@@ -58,7 +58,7 @@ export function commandLines({ part, conf, options }: Identity): readonly string
  * Returns the lines that give a controller's scripts the rights that they had under Hadoop's. The
  * unit gets the NameNode's group, so the controller's own becomes a further one.
  */
-export function scriptLines({ account }: Identity): readonly string[] {
+function scriptLines({ account }: Identity): readonly string[] {
   return ['PrivateTmp=no', 'ProtectSystem=no', `SupplementaryGroups=${account.gid}`]
 }
 

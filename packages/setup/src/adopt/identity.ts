@@ -57,7 +57,7 @@ export async function identityOf(host: Host, part: Part, daemon: Daemon): Promis
 }
 
 /** Returns the variables of a Java daemon that Baton's daemon gets. */
-export async function carriedVariables(
+async function carriedVariables(
   host: Host,
   part: Part,
   { env, uid }: { readonly env: Variables; readonly uid: number },
@@ -98,7 +98,7 @@ async function searchPath(host: Host, path = ''): Promise<string> {
  * Moves the values of `-D` options into variables, because every account can read a unit and a
  * command line, and the journal stores the latter.
  */
-export async function hideValues(host: Host, identity: Identity): Promise<Identity> {
+async function hideValues(host: Host, identity: Identity): Promise<Identity> {
   if (identity.part === 'server') return identity
   const env = { ...identity.env }
   const options: string[] = []

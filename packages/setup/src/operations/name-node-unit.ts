@@ -25,7 +25,7 @@ export const RESTART_LINES = ['Restart=on-failure', 'RestartSec=5s']
  * command of the unit that fails because the daemon is gone would cause a restart too. Without the
  * third, the unit would stay active, and a later start would do nothing.
  */
-export const CLEAN_STOP_LINES = [
+const CLEAN_STOP_LINES = [
   'SuccessExitStatus=143',
   'RestartPreventExitStatus=143 SIGTERM',
   'RemainAfterExit=no',
