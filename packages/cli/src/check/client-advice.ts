@@ -15,17 +15,23 @@ import {
   type Finding,
 } from '@baton/diagnosis/check'
 import { readTcpRetries } from '@baton/host/resources/tcp-retries'
-import { routersAmong, type Identified } from '../shared/cluster/routers.ts'
+import { isInDoubt, routersAmong, type Identified } from '../shared/cluster/routers.ts'
 import { linesText } from '../shared/io/print.ts'
 import { wrap, type Page } from '../shared/io/text-page.ts'
 
 /** The estimate for a nameservice, or the reason why there is none. */
 export type ClientAdvice =
   | (ClientWait & { readonly mayBeRouters?: true })
-  | { readonly nameservice: string; readonly problem: string; readonly isOfRouters?: true }
+  | {
+      readonly nameservice: string
+      readonly problem: string
+      readonly isOfRouters?: true
+      readonly mayBeRouters?: true
+    }
 
 const START_AGENT = `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`
 const BEHIND_ROUTERS = `its servers are Routers, so the connection that waits for a lost NameNode host is a Router's. Run ${cmd`baton client-agent`} on the Routers' hosts, because an agent beside these clients does not help them. No agent shortens the wait for a lost Router's host`
+const UNIDENTIFIED = `none of its servers has said whether it is a Router. If they are Routers, run ${cmd`baton client-agent`} on their hosts, and otherwise beside the clients`
 
 /** Returns an entry for each nameservice in this host's files that has a standby. */
 export async function clientWaits(
@@ -38,6 +44,9 @@ export async function clientWaits(
   const ofRouters = routersAmong(identified).map(
     ({ nameservice }) => ({ nameservice, problem: BEHIND_ROUTERS, isOfRouters: true }) as const,
   )
+  const inDoubt = identified
+    .filter(one => isInDoubt(conf, one) && !nameservicesOf(conf).includes(one.nameservice))
+    .map(({ nameservice }) => ({ nameservice, problem: UNIDENTIFIED, mayBeRouters: true }) as const)
   const kindOf = (name: string) => identified.find(({ nameservice }) => nameservice === name)?.kind
   const ofNameNodes = nameservicesOf(conf)
     .filter(name => getNameNodeIds(conf, name).length > 1 && kindOf(name) !== 'routers')
@@ -50,7 +59,7 @@ export async function clientWaits(
         return { nameservice, problem: error.message }
       }
     })
-  return [...ofNameNodes, ...ofRouters]
+  return [...ofNameNodes, ...ofRouters, ...inDoubt]
 }
 
 /** Checks the files of each host. Only this host's kernel can be asked for its parameter. */
@@ -77,8 +86,8 @@ export function renderClientWaits(all: readonly ClientAdvice[], page: Page): str
       ...wrap(`  -> ${remedy}`, page, '     '),
     ]
   }
-  const ofNameNodes = all.filter(advice => !('isOfRouters' in advice))
-  const ofRouters = all.filter(advice => 'isOfRouters' in advice)
+  const ofRouters = all.filter(one => 'problem' in one && (one.isOfRouters ?? one.mayBeRouters))
+  const ofNameNodes = all.filter(one => !ofRouters.includes(one))
   return linesText([
     ...section(ofNameNodes, START_AGENT),
     ...section(ofRouters, 'see "Routers" in deploy/federation.md'),

@@ -94,6 +94,10 @@ test("silent servers are not called Routers because of the Routers' default port
   const { rc, stdout } = await baton(`-D dfs.internal.nameservices=${OWN} status`)
   expect(stdout).toMatch(/Servers of fed:[^]*WARNING no server of fed answers/)
   expect(rc).toBe(0)
+  const checked = await baton(`-D dfs.internal.nameservices=${OWN} check --client --json`)
+  expect(JSON.parse(checked.stdout).clients.filter(one => one.nameservice === 'fed')).toEqual([
+    { nameservice: 'fed', mayBeRouters: true, problem: expect.stringContaining('If they are') },
+  ])
 })
 
 test.each(['status', 'explain --why-not'])(

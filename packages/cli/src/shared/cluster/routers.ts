@@ -3,7 +3,6 @@ import { dirname } from 'node:path'
 import { askIsRouter, clientRpcAddress, Configuration, ConfigurationError } from '@baton/hadoop'
 import { consistsOfRouters, getNameNodeIds, getNameServiceIds, GssError } from '@baton/hadoop'
 import { hasNameNodeKeys, hasRouterKeys, hasRoutersPort } from '@baton/hadoop'
-import { mayBeRouters } from '@baton/hadoop'
 import { INTERNAL_NAMESERVICES, IpcError, ownNameServiceIds, ProtocolError } from '@baton/hadoop'
 import { RemoteException, requireOffered, type IpcClient } from '@baton/hadoop'
 import { cmd, DiskError, formatAddress, type Address } from '@baton/runtime'
@@ -76,20 +75,15 @@ export function isSilent({ members }: Pick<Identified, 'members'>): boolean {
   return members.every(({ isRouter, isRefusing }) => !isRouter && !isRefusing)
 }
 
-/**
- * Returns the Routers, and the silent nameservices that may be Routers and that no status covers,
- * because `dfs.internal.nameservices` leaves them out.
- */
+/** True if `dfs.internal.nameservices` leaves out a nameservice that may be this host's Routers. */
+export function isInDoubt(conf: Configuration, { nameservice, kind }: Identified): boolean {
+  if (kind !== 'unknown' || ownNameServiceIds(conf).includes(nameservice)) return false
+  return hasRoutersPort(conf, nameservice) || isDefault(conf, nameservice)
+}
+
+/** Returns the Routers, and the silent nameservices that may be Routers and that no status covers. */
 export function listShown(conf: Configuration, all: readonly Identified[]): readonly Identified[] {
-  const isInDoubt = (id: string): boolean =>
-    !ownNameServiceIds(conf).includes(id) &&
-    mayBeRouters(conf, id) &&
-    (hasRoutersPort(conf, id) || isDefault(conf, id))
-  return all.filter(
-    one =>
-      one.kind === 'routers' ||
-      (one.kind === 'unknown' && isSilent(one) && isInDoubt(one.nameservice)),
-  )
+  return all.filter(one => one.kind === 'routers' || (isInDoubt(conf, one) && isSilent(one)))
 }
 
 /** Gives the nameservices of `earlier` their `later` answers. Routers that fall silent stay Routers. */

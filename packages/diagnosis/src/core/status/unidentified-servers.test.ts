@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { REFUSED } from './facts/facts.ts'
+import { NO_ANSWER, REFUSED } from './facts/facts.ts'
 import { buildStatus } from './verdict/status.ts'
 
 const tell = value => ({ kind: 'answered', value })
@@ -24,6 +24,11 @@ test('silent servers that may be Routers are an outage, without advice for NameN
   const { verdict, findings } = statusOf()
   expect(verdict.outcome).toBe('noneActive')
   expect(findings.map(({ rule }) => rule)).toEqual(['unidentified-servers'])
+})
+
+test('a host that gets no answer at all still cannot tell', () => {
+  const coordinationServers = [{ address: 'h3:2181', answer: NO_ANSWER }]
+  expect(statusOf({ election: NO_ANSWER, coordinationServers }).verdict.outcome).toBe('cannotTell')
 })
 
 test.each([

@@ -17,7 +17,9 @@ import { findUnidentified } from './unidentified-servers.ts'
 import { listAnswers, adviseOnRefusal, type View } from '../view/view.ts'
 
 export function collectFindings(view: View): readonly Finding[] {
-  const unidentified = findUnidentified(view)
+  // A host that is cut off learns nothing from the silence of these servers.
+  const isInformed = !isCutOff(view) || isEverythingDown(view)
+  const unidentified = isInformed ? findUnidentified(view) : undefined
   if (unidentified !== undefined) return [unidentified]
   // If all components are down, report that as one problem, and not once for each component.
   if (isEverythingDown(view)) {
