@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Application } from '../../../support/application.ts'
 import { Teardown, until } from '../../../support/child.ts'
 import { succeeded } from '../../lab/cluster.ts'
 import { emptyCoordinationData } from '../../lab/daemons.ts'
@@ -21,6 +22,14 @@ const NAME_NODES = ['mycluster.nn1', 'mycluster.nn2', 'other.nn-other1', 'other.
 /** A quiet machine needs under 15 s, and 120 s without the agent. The limit leaves room for a busy one. */
 const WAIT_MS_MAX = 30_000
 
+/** Only the NameNodes of `other` accept the Routers' word on which client has made a call. */
+const SITE = {
+  ...FOR_ROUTERS,
+  hdfs: { 'dfs.namenode.ip-proxy-users': '${routers}' },
+  launcher: part =>
+    part.startsWith('nn-other') ? ['env', 'JAVA_TOOL_OPTIONS=-Drouters=hdfs'] : [],
+}
+
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 let lab: Lab
@@ -29,16 +38,33 @@ let processes
 let agents
 
 beforeAll(async () => {
-  lab = await Lab.start(teardown, 'kerberos=apart user=hdfs nameservices=2', () => FOR_ROUTERS)
+  lab = await Lab.start(teardown, 'kerberos=apart user=hdfs nameservices=2', () => SITE)
   routers = new Routers(teardown, lab.cluster, HOSTS, NAME_NODES)
   ;[processes, agents] = await Promise.all([
     Promise.all(HOSTS.map(host => routers.start(host, { hasUnit: host !== OWN_HOST }))),
     Promise.all(HOSTS.map(host => routers.startAgent(host))),
   ])
-  await routers.admin(OWN_HOST, '-add /elsewhere other /elsewhere')
+  for (const path of ['/elsewhere', '/recognized'])
+    await routers.admin(OWN_HOST, `-add ${path} other ${path}`)
 }, 600_000)
 
 const baton = (host, line) => lab.cluster.baton(host, line.split(' '))
+
+/** Returns the last txid that each JournalNode has confirmed to the NameNode on a host. */
+async function readWritten(host: number): Promise<number[]> {
+  const { NameJournalStatus } = await lab.cluster.bean(host, 'NameNodeInfo')
+  return [...`${NameJournalStatus}`.matchAll(/Written txid (\d+)/g)].map(([, txid]) => Number(txid))
+}
+
+/** Has the NameNode on `host` store a resting application's next change. Its answer is lost. */
+async function leaveInFlight(application: Application, host: number): Promise<void> {
+  const last = Math.max(...(await readWritten(host)))
+  lab.cluster.fabric.cut(host, OWN_HOST)
+  await lab.cluster.fabric.untilCut()
+  application.work()
+  const isStored = async () => (await readWritten(host)).filter(txid => txid > last).length >= 2
+  await until('the change is in the journal', isStored)
+}
 
 test('no command takes a Router for a NameNode', async () => {
   const status = JSON.parse((await baton(STANDBY_HOST, 'status --json')).stdout)
@@ -54,7 +80,10 @@ test('no command takes a Router for a NameNode', async () => {
 
 test("applications follow the loss of both active NameNodes' hosts, and the daemons' user is spared", async () => {
   const { hosts, logs } = lab.cluster
-  const applications = await Promise.all([
+  const [repeated, recognized, ...applications] = await Promise.all([
+    ...['repeated', 'recognized'].map(name =>
+      routers.startApplication(name, OWN_HOST, { renames: 500 }),
+    ),
     ...HOSTS.map(host => routers.startApplication(`behind${host}`, host)),
     routers.startApplication('elsewhere', STANDBY_HOST),
   ])
@@ -70,7 +99,11 @@ test("applications follow the loss of both active NameNodes' hosts, and the daem
   await until('they are connected', () => bystanders.every(({ log }) => log.includes('connected')))
   expect(agents.map(({ log }) => log).join()).not.toContain('reset the connection')
 
-  const waitsMs = await measureWaits(applications, async () => {
+  const waitsMs = await measureWaits([repeated, recognized, ...applications], async () => {
+    await Promise.all([
+      leaveInFlight(repeated, 1),
+      leaveInFlight(recognized, OTHER_NAME_NODE_HOSTS[0]),
+    ])
     lab.cluster.fabric.isolate(OTHER_NAME_NODE_HOSTS[0])
     await lab.step('power-off host1')
     for (const part of ['nn-other1', 'zkfc-other1'])
@@ -80,23 +113,27 @@ test("applications follow the loss of both active NameNodes' hosts, and the daem
   console.info(`The applications waited ${waitsMs.join(', ')} ms.`)
   expect(Math.max(...waitsMs)).toBeLessThan(WAIT_MS_MAX)
   expect(bystanders.map(({ exitCode }) => exitCode)).toEqual([undefined, undefined])
-  for (const application of applications) {
+  for (const application of [...applications, recognized, repeated]) {
     await application.untilRests()
     expect((await application.verify()).lost).toEqual([])
     // A rename or a delete that runs twice returns false, and so fails its step.
-    expect(application.failures()).toEqual([])
+    const expected = application === repeated ? [expect.stringContaining('rename failed')] : []
+    expect.soft(application.failures(), application.child.name).toEqual(expected)
     await application.child.kill()
   }
 }, 400_000)
 
-test('after the loss of all coordination servers, a restored backup has the mount table', async () => {
+test('after the loss of all coordination servers, a restored backup has the mount table and the tokens', async () => {
   const { cluster } = lab
   const servers = cluster.hostsOf('servers')
   const zooCfg = host => join(configuration(cluster.hosts, host), 'zoo.cfg')
   const backups = join(cluster.directory, 'backups')
   mkdirSync(backups)
   await cluster.hosts.giveToUser(backups)
+  const [older, newer] = ['older', 'newer'].map(name => join(cluster.disk(CLIENT_HOST), name))
+  await routers.fetchToken(OWN_HOST, older)
   succeeded(await baton(servers[0], `server backup ${zooCfg(servers[0])} ${backups}`))
+  await routers.fetchToken(OWN_HOST, newer)
   for (const { child } of cluster.partsOf('zk')) await child.kill()
   await emptyCoordinationData(cluster.hosts)
 
@@ -110,7 +147,16 @@ test('after the loss of all coordination servers, a restored backup has the moun
 
   const hasMount = async () => (await routers.admin(OWN_HOST, '-ls')).includes('other->/elsewhere')
   expect(await until('the Router lists its mount', hasMount, { everyMs: 1000 })).toBe(true)
-})
+  await routers.untilServes(OWN_HOST)
+  const [kept, lost] = await Promise.all(
+    [older, newer].map(file => routers.listWithToken(OWN_HOST, file)),
+  )
+  expect(kept, kept.text).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('/served') })
+  expect(lost).toMatchObject({
+    exitCode: 1,
+    text: expect.stringContaining("can't be found in cache"),
+  })
+}, 400_000)
 
 test('status warns if no Router answers', async () => {
   for (const router of processes) await router.kill()
