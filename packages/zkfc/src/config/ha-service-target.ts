@@ -8,7 +8,7 @@ import {
 } from '@baton/hadoop'
 import type { Configuration, HaTarget, Identity } from '@baton/hadoop'
 import type { Address, Network } from '@baton/runtime'
-import { isSameAddress } from '../core/election/active-breadcrumb.ts'
+import { isSameAddress } from '../core/session/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
 /** An `HaTarget` with its resolved host names. */

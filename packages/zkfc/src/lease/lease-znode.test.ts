@@ -1,6 +1,6 @@
 import { MultiError, OpCode } from '@baton/client'
 import { expect, test } from 'vitest'
-import { znodeData } from '../core/election/active-breadcrumb.ts'
+import { znodeData } from '../core/session/active-breadcrumb.ts'
 import { LeaseZnode } from './lease-znode.ts'
 
 const NN1 = { nameserviceId: 'ns', namenodeId: 'nn1', host: 'h1', port: 8020, zkfcPort: 8019 }

@@ -3,7 +3,7 @@ import type { ACL, MultiOp, OperationOf, Stat, ZooKeeper, ZooKeeperError } from 
 import { fail, succeed } from '@baton/runtime'
 import type { Result, Runtime } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
-import { isSameAddress, namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
+import { isSameAddress, namedIn, znodeData } from '../core/session/active-breadcrumb.ts'
 import type { BreadcrumbWrite, NodeRef, ZkResult } from '../core/inputs-and-effects.ts'
 import type { LeaseWriteResult } from '../core/lease/lease-messages.ts'
 import { CRUMB_NAME, LOCK_NAME } from '../zookeeper/election-znodes.ts'

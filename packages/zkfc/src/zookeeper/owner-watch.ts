@@ -1,7 +1,7 @@
 import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import type { Cancel, Runtime } from '@baton/runtime'
-import { distinct, includes, isSameAddress } from '../core/election/active-breadcrumb.ts'
+import { distinct, includes, isSameAddress } from '../core/session/active-breadcrumb.ts'
 import type { OwnerRead } from '../core/inputs-and-effects.ts'
 import { encodeJson } from '../storage/stored-json.ts'
 import { CRUMB_NAME, findOwner } from './election-znodes.ts'

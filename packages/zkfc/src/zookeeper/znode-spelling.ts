@@ -1,6 +1,6 @@
 import { findAddresses } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
-import { configuredAs, namedIn, znodeData } from '../core/election/active-breadcrumb.ts'
+import { configuredAs, namedIn, znodeData } from '../core/session/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
 /*

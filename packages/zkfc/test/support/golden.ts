@@ -8,7 +8,7 @@ import type {
 import type { FailoverSettings } from '../../src/core/settings.ts'
 import type { ZkResult } from '../../src/core/inputs-and-effects.ts'
 import { ZkFailoverController } from '../../src/core/controller/zk-failover-controller.ts'
-import { namedIn, znodeData } from '../../src/core/election/active-breadcrumb.ts'
+import { namedIn, znodeData } from '../../src/core/session/active-breadcrumb.ts'
 import { printEffect } from './print-effect.ts'
 
 /*

@@ -22,7 +22,7 @@ import { updateView } from '../history/controller-view.ts'
 import type { ActivationFailure, ControllerView } from '../history/controller-view.ts'
 import { explainRole } from '../history/why-not.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
-import type { SilentNameNode } from '../survey/contacts.ts'
+import type { SilentNameNode } from '../name-node/contacts.ts'
 
 /**
  * The status that a controller reports to `baton status`, the console and other clients. It is

@@ -9,8 +9,8 @@
  * healthy. The standby's regular roll still follows then.
  */
 import type { Channel } from '@baton/hadoop'
-import { isUndisturbed } from '../survey/standing.ts'
-import type { Standing } from '../survey/standing.ts'
+import { isUndisturbed } from '../readiness/standing.ts'
+import type { Standing } from '../readiness/standing.ts'
 
 /** What a JournalNode says about itself. */
 export interface JournalNodeState {

@@ -4,11 +4,11 @@ import type { ZkOperation, ZkResult } from '../inputs-and-effects.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { nameOf } from './active-breadcrumb.ts'
-import type { Outcome, SessionUser } from './session-user.ts'
-import { ZkRefusal } from './zk-refusal.ts'
-import { aclAdvice, codeOf, isAbsent } from './zk-results.ts'
-import type { ZkSession } from './zk-session.ts'
+import { nameOf } from '../session/active-breadcrumb.ts'
+import type { Outcome, SessionUser } from '../session/session-user.ts'
+import { ZkRefusal } from '../session/zk-refusal.ts'
+import { aclAdvice, codeOf, isAbsent } from '../session/zk-results.ts'
+import type { ZkSession } from '../session/zk-session.ts'
 
 /*
  * Contends for the election lock and watches it (Java: ActiveStandbyElector).

@@ -1,4 +1,4 @@
-import { isSameAddress } from './active-breadcrumb.ts'
+import { isSameAddress } from '../session/active-breadcrumb.ts'
 import type { BreadcrumbReader } from '../events.ts'
 import type { Called, NodeRef } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'

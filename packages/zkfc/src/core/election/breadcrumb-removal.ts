@@ -1,8 +1,8 @@
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Breadcrumb } from './breadcrumb.ts'
-import type { Outcome, SessionUser } from './session-user.ts'
-import { isAbsent } from './zk-results.ts'
+import type { Outcome, SessionUser } from '../session/session-user.ts'
+import { isAbsent } from '../session/zk-results.ts'
 
 /** The evidence that our NameNode needs no fencing, which allows deleting our breadcrumb. */
 export type InactivityProof = 'standbyConfirmed' | 'processGone'

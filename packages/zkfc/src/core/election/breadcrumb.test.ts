@@ -3,7 +3,7 @@ import { SETTINGS, DATA } from '../../../test/support/golden.ts'
 import { printEffect } from '../../../test/support/print-effect.ts'
 import { StepContext } from '../step-context.ts'
 import { Breadcrumb } from './breadcrumb.ts'
-import { ZkSession } from './zk-session.ts'
+import { ZkSession } from '../session/zk-session.ts'
 
 const { local, others } = SETTINGS
 const ABSENT = { ok: false, error: 'noNode' }

@@ -3,11 +3,11 @@ import type { ElectionOwner, NodeRef, ZkOperation, ZkResult } from '../inputs-an
 import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { isSameAddress, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
-import type { Failure } from './retry-backoff.ts'
-import { codeOf, dataIn, isAbsent } from './zk-results.ts'
-import { NO_BREADCRUMB } from './zk-session.ts'
-import type { ZkSession } from './zk-session.ts'
+import { isSameAddress, judgeBreadcrumb, namedIn, znodeData } from '../session/active-breadcrumb.ts'
+import type { Failure } from '../session/retry-backoff.ts'
+import { codeOf, dataIn, isAbsent } from '../session/zk-results.ts'
+import { NO_BREADCRUMB } from '../session/zk-session.ts'
+import type { ZkSession } from '../session/zk-session.ts'
 
 /*
  * The only component that writes or deletes the breadcrumb. It keeps two rules:

@@ -1,5 +1,5 @@
 import type { NodeRef } from '../inputs-and-effects.ts'
-import { distinct, includes } from './active-breadcrumb.ts'
+import { distinct, includes } from '../session/active-breadcrumb.ts'
 
 /*
  * Decides whether the election's znodes belong to our cluster. Ids cannot show that: `mycluster` and

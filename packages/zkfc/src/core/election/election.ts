@@ -16,8 +16,8 @@ import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
 import type { InactivityProof } from './breadcrumb-removal.ts'
 import { describeForeign, RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './election-owner.ts'
 import type { Pauses } from './pauses.ts'
-import { RetryBackoff } from './retry-backoff.ts'
-import type { FailedAttempt } from './retry-backoff.ts'
+import { RetryBackoff } from '../session/retry-backoff.ts'
+import type { FailedAttempt } from '../session/retry-backoff.ts'
 import { PausedElection } from './paused-election.ts'
 import { RoleResumption } from './role-resumption.ts'
 import type {
@@ -26,9 +26,9 @@ import type {
   ElectionFacts,
   Outcome,
   SessionUser,
-} from './session-user.ts'
-import { ZkRefusal } from './zk-refusal.ts'
-import type { ZkSession } from './zk-session.ts'
+} from '../session/session-user.ts'
+import { ZkRefusal } from '../session/zk-refusal.ts'
+import type { ZkSession } from '../session/zk-session.ts'
 
 /*
  * Runs this controller's part of the election. It opens and closes the ZooKeeper session, and lends

@@ -1,6 +1,6 @@
 import type { FailoverStep, NodeName } from '../events.ts'
 import type { StepContext } from '../step-context.ts'
-import type { AttemptResult } from './session-user.ts'
+import type { AttemptResult } from '../session/session-user.ts'
 
 /** Collects the steps of a failover for the event `failoverEnded`. It decides nothing. */
 export class FailoverRecord {

@@ -1,5 +1,5 @@
 import type { ZkResult } from '../inputs-and-effects.ts'
-import type { ZkSession } from './zk-session.ts'
+import type { ZkSession } from '../session/zk-session.ts'
 
 /** `parked`: the check waits for a connection to ZooKeeper. */
 type Phase = 'passed' | 'parked' | 'verifying'

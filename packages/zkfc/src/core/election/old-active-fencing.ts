@@ -2,9 +2,9 @@ import { assert } from '@baton/runtime'
 import type { Fenced, NodeRef } from '../inputs-and-effects.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import { includes, nodeName } from './active-breadcrumb.ts'
+import { includes, nodeName } from '../session/active-breadcrumb.ts'
 import type { FailoverRecord } from './failover-record.ts'
-import type { Failure } from './retry-backoff.ts'
+import type { Failure } from '../session/retry-backoff.ts'
 
 type FenceVerdict =
   | { readonly kind: 'fenced' }

@@ -3,9 +3,9 @@ import type { PhaseTable } from '@baton/runtime'
 import type { ZkResult } from '../inputs-and-effects.ts'
 import type { HealthMonitor } from '../name-node/health-monitor.ts'
 import type { StepContext } from '../step-context.ts'
-import type { Outcome, SessionUser } from './session-user.ts'
-import { codeOf } from './zk-results.ts'
-import type { ZkSession } from './zk-session.ts'
+import type { Outcome, SessionUser } from '../session/session-user.ts'
+import { codeOf } from '../session/zk-results.ts'
+import type { ZkSession } from '../session/zk-session.ts'
 
 type Phase = 'resumeLock' | 'resumeCrumb' | 'resumeHold'
 

@@ -1,6 +1,6 @@
 import type { NodeRef } from '../inputs-and-effects.ts'
 import type { LocalNameNode } from '../name-node/local-name-node.ts'
-import { distinct, includes, isSameAddress } from './active-breadcrumb.ts'
+import { distinct, includes, isSameAddress } from '../session/active-breadcrumb.ts'
 import { reportsInactive, saysActive, seemsActive } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 

@@ -1,5 +1,5 @@
 import { durationText } from '@baton/runtime'
-import { nodeName } from '../election/active-breadcrumb.ts'
+import { nodeName } from '../session/active-breadcrumb.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
 import { describeStep, HADOOP_LINES, methodsThatActed, summarizeAttempts } from './fence-results.ts'
 import type { FenceAttempt, FencingStep } from './fence-results.ts'

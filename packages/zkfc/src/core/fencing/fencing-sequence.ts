@@ -1,6 +1,6 @@
 import { assert, enterPhase, unreachable } from '@baton/runtime'
 import type { Core, PhaseTable } from '@baton/runtime'
-import { isSameAddress } from '../election/active-breadcrumb.ts'
+import { isSameAddress } from '../session/active-breadcrumb.ts'
 import type { NodeRef } from '../inputs-and-effects.ts'
 import { SILENCE_CHECK_MS } from '../lease/lease-as-fence.ts'
 import { CALLED_OFF, HOST_IS_SILENT, LEASE_WAS_FIRST } from './fence-results.ts'

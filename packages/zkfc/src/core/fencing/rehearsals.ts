@@ -11,7 +11,7 @@
  * repeated when that host returns, and its failure is not reported meanwhile.
  */
 import { Effects, type Core } from '@baton/runtime'
-import type { Return } from '../survey/contacts.ts'
+import type { Return } from '../name-node/contacts.ts'
 import { REHEARSAL_LIMIT_MS, untried } from './fence-results.ts'
 import type { MethodRehearsal } from './fence-results.ts'
 

@@ -1,5 +1,5 @@
-import type { ZkSession } from '../election/zk-session.ts'
-import { NO_BREADCRUMB } from '../election/zk-session.ts'
+import type { ZkSession } from '../session/zk-session.ts'
+import { NO_BREADCRUMB } from '../session/zk-session.ts'
 import type { BreadcrumbWrite, ZkResult } from '../inputs-and-effects.ts'
 import type { StepContext } from '../step-context.ts'
 import type { LeaseWriteResult } from './lease-messages.ts'

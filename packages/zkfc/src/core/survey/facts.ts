@@ -15,7 +15,7 @@ import type { JournalNodeState } from '../edit-log/roll-decision.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import type { SafeModeFacts } from '../readiness/safe-mode-pause-end.ts'
 import type { Fencing, TakeoverVerdict } from '../readiness/takeover.ts'
-import type { Standing } from './standing.ts'
+import type { Standing } from '../readiness/standing.ts'
 
 /** A fact is absent if it was not wanted, or if its query has failed or has taken too long. */
 export interface Facts {

@@ -16,7 +16,7 @@ import type { TakeoverVerdict } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { RefusalWatch } from './refusal-watch.ts'
-import type { Standing } from './standing.ts'
+import type { Standing } from '../readiness/standing.ts'
 import { takeoverOf } from './facts.ts'
 import type { Facts, Peer, Wanted } from './facts.ts'
 

@@ -1,13 +1,13 @@
 import { durationText } from '@baton/runtime'
-import type { CedeRequests } from '../controller/cede-requests.ts'
+import type { CedeRequests } from './cede-requests.ts'
 import type { ProgressWatch } from '../name-node/progress-watch.ts'
 import { findSafeModeRisk } from '../readiness/safe-mode-guard.ts'
 import { TAKEOVER_ANSWER_MS } from '../readiness/takeover.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
-import type { Facts, Surveyed } from './facts.ts'
-import type { Successors } from './successors.ts'
-import type { Surveys } from './surveys.ts'
+import type { Facts, Surveyed } from '../survey/facts.ts'
+import type { Successors } from '../survey/successors.ts'
+import type { Surveys } from '../survey/surveys.ts'
 
 /*
  * Gives the active role away once the NameNode answers again after its JVM was entirely silent for longer
