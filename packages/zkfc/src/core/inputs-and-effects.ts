@@ -242,7 +242,9 @@ export type InputBody =
   /** The watch on the breadcrumb has fired. */
   | { readonly kind: 'breadcrumbChanged' }
   | OwnerRead
-  | LeaseInput
+  | Exclude<LeaseInput, { kind: 'freezeChecked' }>
+  // The controller tells the lease whether these facts show a successor.
+  | (Extract<LeaseInput, { kind: 'freezeChecked' }> & { readonly facts?: Facts })
   | Called
   | Fenced
   | { readonly kind: 'processRecorded'; readonly id: number; readonly identity?: ProcessIdentity }

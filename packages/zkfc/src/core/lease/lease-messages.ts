@@ -1,7 +1,6 @@
 /** The inputs and effects of the controller's core that concern its own lease. */
 import type { ProcessIdentity } from '../name-node/process-identity.ts'
 import type { Epochs } from './lease-epochs.ts'
-import type { Facts } from '../survey/facts.ts'
 import type { FreezeCheck } from './unsynced-edits.ts'
 import type { WatchdogFreeze } from './watchdog.ts'
 import type { LeaseProblem } from '../lease-faults.ts'
@@ -80,7 +79,6 @@ export type LeaseInput =
       readonly kind: 'freezeChecked'
       readonly askedMs: number
       readonly check: FreezeCheck
-      readonly facts?: Facts
     }
   | { readonly kind: 'signalled'; readonly signal: LeaseSignal; readonly outcome: SignalOutcome }
 
