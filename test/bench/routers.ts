@@ -1,6 +1,6 @@
 /* What an unchanged application behind a Router waits when the active NameNode's host loses power. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Teardown } from '../support/child.ts'
+import { Teardown, until } from '../support/child.ts'
 import type { ControllerKind } from '../support/hadoop-cluster.ts'
 import { NAMESERVICE } from '../support/site.ts'
 import { seconds } from '../real/lab/history.ts'
@@ -57,12 +57,13 @@ async function prepare(teardown: Teardown, side: ControllerKind): Promise<() => 
   if (side === 'baton') await routers.startAgent(HOST)
   await routers.untilServes(HOST)
   const application = await routers.startApplication('bench', HOST)
-  const problem = await lab.cluster.problem()
-  if (problem !== undefined) throw new Error(`the cluster is not ready for a failure: ${problem}`)
+  const isWhole = async () => (await lab.cluster.problem()) === undefined
+  await until('the cluster is whole', isWhole, { everyMs: 1000 })
   await application.untilRests()
   return async () => {
     // The Router has closed its idle connection to the NameNode, and opens a new one here.
     await application.resume()
+    await lab.untilActive('nn1')
     const [waitMs] = await measureWaits([application], () => lab.step('power-off host1'))
     const problems = [...(await application.verify()).lost, ...application.failures()]
     for (const line of [seconds(waitMs), ...problems]) process.stderr.write(`${side}: ${line}\n`)
