@@ -7,6 +7,7 @@ import { median } from './statistics.ts'
 
 const CALL = { rpcTimeoutMs: 30_000 }
 const BATCH_BYTES = 200
+const LARGE_BATCH = { txnCount: 5_000, opBytes: 100 }
 
 /** The throughput and latency of writers that have one call in flight each. */
 export interface RawLoad {
@@ -39,6 +40,30 @@ export async function openWriters(
     throw error
   }
   return { run: forMs => measure(writers, forMs), close: () => client.close() }
+}
+
+/** A writer and reader of batches of 500 KB, which is about the most that a NameNode sends. */
+export interface LargeBatches {
+  write(): Promise<void>
+  /** Reads the newest batch from the JournalNode's cache, as a standby does. */
+  tail(): Promise<void>
+  close(): void
+}
+
+/** Formats a journal and writes its first large batch. `logIn` is for Kerberos. */
+export async function openLargeBatches(address: Address, logIn?: LogIn): Promise<LargeBatches> {
+  const client = new IpcClient(createNodeRuntime(), { user: 'hdfs', ...(logIn && { logIn }) })
+  const writer = new RawWriter(client, address, 'large')
+  const { txnCount, opBytes } = LARGE_BATCH
+  const write = async (): Promise<void> => void (await writer.send(txnCount, opBytes))
+  try {
+    await writer.begin()
+    await write()
+  } catch (error) {
+    client.close()
+    throw error
+  }
+  return { write, tail: () => writer.tail(txnCount), close: () => client.close() }
 }
 
 async function measure(writers: readonly RawWriter[], forMs: number): Promise<RawLoad> {
@@ -78,19 +103,30 @@ class RawWriter {
   }
 
   async write(endMs: number, tookMs: number[]): Promise<void> {
-    while (performance.now() < endMs) {
-      const txid = this.#nextTxid++
-      const request = {
-        reqInfo: this.#info(),
-        firstTxnId: txid,
-        numTxns: 1,
-        segmentTxnId: 1,
-        records: ops(txid, 1, BATCH_BYTES),
-      }
-      const begunMs = performance.now()
-      await this.#client.call(this.#address, QJournalProtocol.journal, request, CALL)
-      tookMs.push(performance.now() - begunMs)
-    }
+    while (performance.now() < endMs) tookMs.push(await this.send(1, BATCH_BYTES))
+  }
+
+  /** Writes one batch, and returns the duration of the call in milliseconds. */
+  async send(numTxns: number, opBytes: number): Promise<number> {
+    const firstTxnId = this.#nextTxid
+    this.#nextTxid += numTxns
+    const records = ops(firstTxnId, numTxns, opBytes)
+    const request = { reqInfo: this.#info(), firstTxnId, numTxns, segmentTxnId: 1, records }
+    const begunMs = performance.now()
+    await this.#client.call(this.#address, QJournalProtocol.journal, request, CALL)
+    return performance.now() - begunMs
+  }
+
+  async tail(maxTxns: number): Promise<void> {
+    const request = { jid: { identifier: this.#id }, sinceTxId: this.#nextTxid - maxTxns, maxTxns }
+    const { txnCount } = await this.#client.call(
+      this.#address,
+      QJournalProtocol.getJournaledEdits,
+      request,
+      CALL,
+    )
+    if (txnCount !== maxTxns)
+      throw new Error(`the JournalNode has sent ${txnCount} of ${maxTxns} txns`)
   }
 
   #info(): RequestInfo {
