@@ -2,6 +2,7 @@
 import { withTls, type BeginSaslLogin, type ZooKeeper } from '@baton/client'
 import { readFile, type Disk, type Runtime } from '@baton/runtime'
 import { UnusableArgument } from '@baton/runtime/command-errors'
+import { EncodingError, textOfFile } from '@baton/security'
 import type { CliIo } from '../io/cli-io.ts'
 import type { GenericOptions } from '../command-line/generic-options.ts'
 import { openClientTls, readClientProperties } from './client-properties.ts'
@@ -63,7 +64,13 @@ async function identitiesIn(
   if (file === undefined) return []
   const bytes = await readFile(disk, file, AUTH_BYTES_MAX)
   if (bytes === undefined) throw new UnusableArgument(`${file}: there is no such file`)
-  const lines = Buffer.from(bytes).toString().trim().split(/\r?\n/)
+  let lines: readonly string[]
+  try {
+    lines = textOfFile(bytes).trim().split(/\r?\n/)
+  } catch (error) {
+    if (error instanceof EncodingError) throw new UnusableArgument(`${file}: ${error.message}`)
+    throw error
+  }
   return lines.map((line, index) => {
     const [, scheme, id] = /^(\w+):(.+)$/.exec(line) ?? []
     if (scheme !== undefined && id !== undefined) return [scheme, id] as const
