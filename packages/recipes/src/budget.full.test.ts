@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { World } from '../test/world.ts'
-import { InterProcessMutex, NodeCache, TreeCache } from './index.ts'
+import { InterProcessMutex, NodeCache, ServiceDiscovery, TreeCache } from './index.ts'
 
 const range = length => Array.from({ length }, (_, n) => n)
 
@@ -89,4 +89,31 @@ test('an operation that waits for the budget ends at its timeout, and an urgent 
     expect(order).toEqual(['lock', 'cache'])
   }
   await play(program, { outstandingMax: 4 })
+})
+
+test('calls get through while the client sets more watches again than its queue holds', async () => {
+  const world = new World()
+  const program = async zk => {
+    await createChildren(zk, 200)
+    const cache = new TreeCache(zk, '/p')
+    await cache.start()
+    const call = new Promise(resolve =>
+      zk.onState(now => now === 'connected' && resolve(zk.exists('/p'))),
+    )
+    world.restartServer(100)
+    expect(await call).toMatchObject({ numChildren: 200 })
+    cache.close()
+  }
+  world.run('a', program, { outstandingBytesMax: 2_000 })
+  await world.end()
+})
+
+test('a ServiceDiscovery unregisters more instances than the queue holds', async () => {
+  const program = async zk => {
+    const discovery = new ServiceDiscovery(zk, '/services')
+    for (const port of range(1_600)) await discovery.register({ name: 'a', address: 'h', port })
+    await discovery.close()
+    expect(await zk.getEphemerals()).toEqual([])
+  }
+  await play(program, { outstandingMax: 1_500 })
 })

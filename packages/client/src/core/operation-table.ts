@@ -395,12 +395,17 @@ function outOfChroot(chroot: Chroot) {
   }
 }
 
+/** The names of each operation's options. Joining them in every call would slow a large cache. */
+const OPTIONS_OF = Object.fromEntries(
+  Object.entries(rows).map(([kind, { options }]) => [kind, { ...options, ...CALL_OPTIONS }]),
+)
+
 /**
  * Returns the reason why the options are invalid for this kind of operation, or undefined if they
  * are valid.
  */
 export function callProblem(kind: Kind, options: unknown): string | undefined {
-  return optionsProblem(options, { ...rows[kind].options, ...CALL_OPTIONS })
+  return optionsProblem(options, OPTIONS_OF[kind] as object)
 }
 
 /** Returns the table row for an operation. Pass only that same operation to the row's methods. */
