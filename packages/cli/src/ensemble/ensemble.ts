@@ -282,7 +282,13 @@ async function withClient(
   task: (zk: ZooKeeper, reach: ServerAccess) => Promise<number>,
 ): Promise<number> {
   const { server = await findDefaultServers(given.io, given), authFile } = given.options
-  return withSession({ ...given, server, authFile }, (zk, runtime, sasl) =>
-    task(zk, { runtime, sasl, named: parseConnectString(server).servers }),
-  )
+  const closing: Promise<void>[] = []
+  const awaitLater = (one: Promise<void>): void => void closing.push(one)
+  try {
+    return await withSession({ ...given, server, authFile }, (zk, runtime, sasl) =>
+      task(zk, { runtime, sasl, named: parseConnectString(server).servers, awaitLater }),
+    )
+  } finally {
+    await Promise.all(closing)
+  }
 }

@@ -11,6 +11,8 @@ export interface ServerAccess {
   readonly runtime: Runtime
   readonly sasl?: BeginSaslLogin | undefined
   readonly named: readonly Address[]
+  /** Takes the end of sessions, which the caller awaits together with the end of its own. */
+  readonly awaitLater: (closing: Promise<void>) => void
 }
 
 /** What a server tells in a session. */
@@ -29,6 +31,10 @@ export class MemberSessions {
 
   constructor(access: ServerAccess) {
     this.#access = access
+  }
+
+  get isEmpty(): boolean {
+    return this.#opened.length === 0
   }
 
   /** Rejects with `ZooKeeperError` if the server gives this caller no session. */

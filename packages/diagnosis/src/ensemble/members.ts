@@ -47,6 +47,11 @@ export function askEnsemble(
 ): Promise<Ensemble> {
   return withSessions(access, async sessions => {
     const found = await queryMembers(access, sessions, config)
+    // Our ensemble has most of the members, so it gets more of the sessions than a foreign one.
+    // Zxids that are equal before and after those sessions are therefore no coincidence.
+    const wereInStep =
+      sessions.isEmpty &&
+      found.members.every(({ zxid, problem }) => problem !== undefined || zxid === zk.lastZxidSeen)
     // The sessions begin together, so that the ensemble can commit them with one write to its disks.
     const [leaders] = await Promise.all([
       readLeadersList(access, sessions, found, zk.server),
@@ -56,7 +61,8 @@ export function askEnsemble(
       leaders === undefined || leaders === found.list.text
         ? found
         : await queryMembers(access, sessions, leaders)
-    return { list, members: await checkIdentities(access, sessions, zk, members) }
+    const needsWrite = !wereInStep || members !== found.members
+    return { list, members: await checkIdentities(access, sessions, zk, { members, needsWrite }) }
   })
 }
 
@@ -68,7 +74,7 @@ export async function askJoiningServer(
 ): Promise<Member> {
   const member = await askMember(access, server, undefined)
   const [checked = member] = await withSessions(access, sessions =>
-    checkIdentities(access, sessions, zk, [member]),
+    checkIdentities(access, sessions, zk, { members: [member], needsWrite: true }),
   )
   return checked
 }
@@ -81,7 +87,7 @@ async function withSessions<T>(
   try {
     return await task(sessions)
   } finally {
-    await sessions.close()
+    access.awaitLater(sessions.close())
   }
 }
 
@@ -109,7 +115,7 @@ async function checkIdentities(
   { runtime, named }: ServerAccess,
   sessions: MemberSessions,
   zk: ZooKeeper,
-  members: readonly Member[],
+  { members, needsWrite }: { readonly members: readonly Member[]; readonly needsWrite: boolean },
 ): Promise<readonly Member[]> {
   const visits = await askInSessions(sessions, members)
   // A login may work only under the name in `--server`, or only with `--auth-file`.
@@ -122,7 +128,7 @@ async function checkIdentities(
     runtime.clock,
     () => readZxidAfterSync(zk),
     readers,
-    () => sessions.open(zk.server ?? named.map(formatAddress).join()),
+    needsWrite ? () => sessions.open(zk.server ?? named.map(formatAddress).join()) : undefined,
   )
   const checked = new Map(visits.map((one, at) => [one.member, identify(one, found[at] ?? false)]))
   return members.map(member => checked.get(member) ?? member)

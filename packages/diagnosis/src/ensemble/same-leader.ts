@@ -16,28 +16,34 @@ export type ReadZxid = () => Promise<number>
 const PAUSES_MS = [2, 8, 40, 150]
 
 /**
- * Says for each of `theirs` whether it follows the same leader as `ours`. `write` must add a txn to
- * our ensemble only. The result is an error for a server that could not be compared.
+ * Says for each of `theirs` whether it follows the same leader as `ours`. The result is an error for a
+ * server that could not be compared. `write` must add a txn to our ensemble only. It is undefined if
+ * the caller has already ruled out that the zxids are equal by chance.
  */
 export async function followSameLeader(
   clock: Clock,
   ours: ReadZxid,
   theirs: readonly ReadZxid[],
-  write: () => Promise<unknown>,
+  write: (() => Promise<unknown>) | undefined,
 ): Promise<readonly (boolean | ZooKeeperError)[]> {
-  const compare = async (read: ReadZxid): Promise<boolean> => {
-    const reached = await awaitZxid(clock, read, await ours())
-    return reached !== undefined && (await awaitZxid(clock, ours, reached)) !== undefined
+  const compare = async (read: ReadZxid, ownRead: Promise<number>): Promise<boolean> => {
+    const own = await ownRead
+    const reached = await awaitZxid(clock, read, own)
+    if (reached === undefined) return false
+    return reached === own || (await awaitZxid(clock, ours, reached)) !== undefined
   }
-  const first = await Promise.all(theirs.map(read => orError(compare(read))))
-  if (!first.includes(true)) return first
+  if (theirs.length === 0) return []
+  const before = ours()
+  const first = await Promise.all(theirs.map(read => orError(compare(read, before))))
+  if (write === undefined || !first.includes(true)) return first
   // Two ensembles may happen to have the same zxid, but not both before and after a write to one.
   const written = await orError(write())
   // A server may limit the connections of this host. The first comparison must do then.
   if (written instanceof ZooKeeperError) return first
+  const after = ours()
   return Promise.all(
     theirs.map(async (read, at) =>
-      first[at] === true ? orError(compare(read)) : (first[at] ?? false),
+      first[at] === true ? orError(compare(read, after)) : (first[at] ?? false),
     ),
   )
 }
