@@ -192,7 +192,7 @@ const PARSERS = [
   'packages/setup/src/operations/start-record.ts',
   'packages/host/src/units/systemd.ts',
   'packages/host/src/node/programs.ts',
-  'packages/zkfc/src/core/history/older-formats.ts',
+  'packages/zkfc/src/reports/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
   'packages/zkfc/src/process/{java-deadlock,stuck-handlers,thread-waits}.ts',

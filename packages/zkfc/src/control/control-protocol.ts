@@ -1,6 +1,6 @@
 import { CONTROL_PROTOCOL, defineJsonMethod, type Empty } from '@baton/hadoop'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
-import type { ControllerReport } from '../core/controller/report.ts'
+import type { ControllerReport } from '../reports/report.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 

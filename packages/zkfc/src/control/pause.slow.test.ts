@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { ask } from '../../test/support/ask.ts'
 import { World } from '../../test/support/world.ts'
 import { describeEvent } from '../core/events.ts'
-import { describeChange } from '../core/history/describe-change.ts'
-import { roleChanges } from '../core/history/role-changes.ts'
+import { describeChange } from '../reports/describe-change.ts'
+import { roleChanges } from '../reports/role-changes.ts'
 
 const MINUTE_MS = 60_000
 const at = id => ({ host: id, port: 8019 })

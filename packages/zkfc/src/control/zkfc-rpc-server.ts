@@ -10,11 +10,11 @@ import {
   hasOutput,
   reportHasOutput,
   reportWithoutOutput,
-} from '../core/history/script-output.ts'
+} from '../reports/script-output.ts'
 import { PAUSE_MS_MAX } from '../core/pause-requests.ts'
 import type { PauseRequest, ResumeRequest } from '../core/pause-requests.ts'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
-import type { ControllerReport } from '../core/controller/report.ts'
+import type { ControllerReport } from '../reports/report.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import type {

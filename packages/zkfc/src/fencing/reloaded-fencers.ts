@@ -2,7 +2,7 @@ import { ConfigurationError, promoteKeys } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { DiskError, within } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
-import type { ControllerProblem } from '../core/controller/report.ts'
+import type { ControllerProblem } from '../reports/report.ts'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-method.ts'
 import { NodeFencer } from './node-fencer.ts'
 

@@ -2,7 +2,7 @@ import { markQuoted, messageOf, withFile } from '@baton/runtime'
 import type { DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'
-import { upgradeEvent } from '../core/history/older-formats.ts'
+import { upgradeEvent } from '../reports/older-formats.ts'
 
 /*
  * Appends the controller's events to a file next to its state file, one JSON line each, so that the

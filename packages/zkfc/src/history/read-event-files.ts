@@ -5,7 +5,7 @@
 import { unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { ControllerEvent } from '../core/events.ts'
-import { mergeEvents } from '../core/history/merge-events.ts'
+import { mergeEvents } from '../reports/merge-events.ts'
 import { ENDING, OLDER, parseEventLine } from './event-file.ts'
 
 const BLOCK_BYTES = 64 * 1024

@@ -1,5 +1,5 @@
 import { numbersOf, parseMountInfo, systemdGroupIn } from '@baton/runtime/proc/process-files'
-import type { FreezeProblem } from '../core/controller/report.ts'
+import type { FreezeProblem } from '../reports/report.ts'
 import { ifReadable } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 

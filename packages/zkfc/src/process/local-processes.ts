@@ -11,7 +11,7 @@ import {
 import { isOwnConnection } from './connection-owner.ts'
 import { isUnsupervised } from './supervision.ts'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import type { FreezeProblem } from '../core/controller/report.ts'
+import type { FreezeProblem } from '../reports/report.ts'
 import type { FrozenSockets } from '../core/lease/unsynced-edits.ts'
 import { isSameProcess } from '../core/name-node/process-identity.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'

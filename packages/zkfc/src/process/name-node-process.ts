@@ -3,11 +3,7 @@ import type { JvmCounters, NameNodeHost, NameNodeSampler, WebEndpoint } from '@b
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config/config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
-import {
-  describeFreezeProblem,
-  NO_ATTACH_SOCKET,
-  type FreezeProblem,
-} from '../core/controller/report.ts'
+import { describeFreezeProblem, NO_ATTACH_SOCKET, type FreezeProblem } from '../reports/report.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
 import type { EventSender } from '../history/event-sender.ts'
 import { FREEZE_PROBLEMS } from './freeze-problems.ts'

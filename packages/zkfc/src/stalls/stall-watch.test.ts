@@ -9,7 +9,7 @@ import {
 import { NetworkError, silentLogger as logger, sleep } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { listStalls } from '../core/history/stalls.ts'
+import { listStalls } from '../reports/stalls.ts'
 import { carryOut } from '../daemon/effects.ts'
 import { StallWatch } from './stall-watch.ts'
 

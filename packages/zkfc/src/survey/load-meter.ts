@@ -1,6 +1,6 @@
 import { NOTABLE_LOAD_TXNS, type TailerSample } from '@baton/hadoop'
 import { sleep, type Clock } from '@baton/runtime'
-import type { EditLoading } from '../core/controller/report.ts'
+import type { EditLoading } from '../reports/report.ts'
 import type { ControllerEvent } from '../core/events.ts'
 
 const PAUSE_MS_MIN = 200

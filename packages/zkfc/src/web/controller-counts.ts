@@ -1,7 +1,7 @@
 import type { StallCause } from '@baton/hadoop'
 import type { ControllerEvent, FailoverStep } from '../core/events.ts'
-import { actionIn } from '../core/history/automatic-actions.ts'
-import { stallIn } from '../core/history/stalls.ts'
+import { actionIn } from '../reports/automatic-actions.ts'
+import { stallIn } from '../reports/stalls.ts'
 
 /** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {

@@ -1,4 +1,4 @@
-import type { ControllerReport } from '../core/controller/report.ts'
+import type { ControllerReport } from '../reports/report.ts'
 import { safeModeMessage } from '../core/readiness/readiness.ts'
 import type { Obstacle, ServingFacts } from '../core/readiness/readiness.ts'
 import type { TakeoverVerdict } from '../core/readiness/takeover.ts'

@@ -1,4 +1,4 @@
-import type { ControllerEvent } from '../events.ts'
+import type { ControllerEvent } from '../core/events.ts'
 import { eventWithoutOutput, hasOutput } from './script-output.ts'
 
 /** Merges events from several sources, without duplicates and the oldest first. */

@@ -3,7 +3,7 @@
  * counts first (`outage-recorder.ts`). Without one, as after the loss of its host, both are inferred
  * from what the next controller saw.
  */
-import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
+import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../core/events.ts'
 import { ANSWER_AGE_MS, because, earliestOf, isResignation } from './outage-recorder.ts'
 
 /** Finds the first event of a kind. With `by`, only the controller of that NameNode counts. */

@@ -1,4 +1,4 @@
-import type { ControllerEvent } from '../events.ts'
+import type { ControllerEvent } from '../core/events.ts'
 import { updateView } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 import { roleChanges } from './role-changes.ts'

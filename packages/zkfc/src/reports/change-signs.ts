@@ -1,4 +1,4 @@
-import type { ControllerEvent, HealthState } from '../events.ts'
+import type { ControllerEvent, HealthState } from '../core/events.ts'
 import { isFailedTry } from './change-cause.ts'
 import { isLeaving } from './outage-recorder.ts'
 

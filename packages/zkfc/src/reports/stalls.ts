@@ -1,5 +1,5 @@
 import { ageText } from '@baton/runtime'
-import { timeOfDay, type ControllerEvent, type StallRecord } from '../events.ts'
+import { timeOfDay, type ControllerEvent, type StallRecord } from '../core/events.ts'
 import { Timeline } from './timeline.ts'
 
 /** One stall in the history. */

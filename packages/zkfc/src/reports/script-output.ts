@@ -2,8 +2,8 @@
  * Removes what fencing methods and their checks have printed. That output is as secret as the script:
  * with `set -x`, it shows the password of a BMC. The method, its result and a pointer to the log stay.
  */
-import type { ControllerEvent } from '../events.ts'
-import type { RehearsalVerdict } from '../fencing/fence-results.ts'
+import type { ControllerEvent } from '../core/events.ts'
+import type { RehearsalVerdict } from '../core/fencing/fence-results.ts'
 
 /** Stands in the place of a method's output, so that programs of every release show it. */
 export const WITHHELD_OUTPUT = "[the output is not shown here: it is in this controller's log]"

@@ -1,11 +1,11 @@
 import type { Identity, ServiceReport, WebRefusal } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
-import type { LeaseFault, LeaseProblem } from '../lease-faults.ts'
-import type { Pause } from '../pause-requests.ts'
-import { toPause } from '../election/pauses.ts'
-import type { TransitionProgress } from '../name-node/progress-watch.ts'
-import type { ZkFailoverController } from './zk-failover-controller.ts'
-import { describeSilence, HANG_PROOFS } from '../events.ts'
+import type { LeaseFault, LeaseProblem } from '../core/lease-faults.ts'
+import type { Pause } from '../core/pause-requests.ts'
+import { toPause } from '../core/election/pauses.ts'
+import type { TransitionProgress } from '../core/name-node/progress-watch.ts'
+import type { ZkFailoverController } from '../core/controller/zk-failover-controller.ts'
+import { describeSilence, HANG_PROOFS } from '../core/events.ts'
 import type {
   BreadcrumbReader,
   ControllerEvent,
@@ -13,16 +13,16 @@ import type {
   EventOf,
   FailoverStep,
   HealthState,
-} from '../events.ts'
-import type { FencingProof } from '../fencing/rehearsals.ts'
-import { updateActions, type AutomaticAction } from '../history/automatic-actions.ts'
-import { fencingRunIn, keepLastRuns, type FencingRun } from '../history/fencing-runs.ts'
-import { creditLease } from '../history/older-formats.ts'
-import { updateView } from '../history/controller-view.ts'
-import type { ActivationFailure, ControllerView } from '../history/controller-view.ts'
-import { explainRole } from '../history/why-not.ts'
-import type { NodeRef } from '../inputs-and-effects.ts'
-import type { SilentNameNode } from '../name-node/contacts.ts'
+} from '../core/events.ts'
+import type { FencingProof } from '../core/fencing/rehearsals.ts'
+import { updateActions, type AutomaticAction } from './automatic-actions.ts'
+import { fencingRunIn, keepLastRuns, type FencingRun } from './fencing-runs.ts'
+import { creditLease } from './older-formats.ts'
+import { updateView } from './controller-view.ts'
+import type { ActivationFailure, ControllerView } from './controller-view.ts'
+import { explainRole } from './why-not.ts'
+import type { NodeRef } from '../core/inputs-and-effects.ts'
+import type { SilentNameNode } from '../core/name-node/contacts.ts'
 
 /**
  * The status that a controller reports to `baton status`, the console and other clients. It is

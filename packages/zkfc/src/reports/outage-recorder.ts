@@ -3,7 +3,7 @@
  * both to each event with which it gives up the role, and the history takes the earliest record.
  */
 import { durationText } from '@baton/runtime'
-import type { ControllerEvent, EventOf, Outage, OutageStart } from '../events.ts'
+import type { ControllerEvent, EventOf, Outage, OutageStart } from '../core/events.ts'
 
 /** True if a controller shows by this event that its own NameNode is ceasing to be active. */
 export function isLeaving(event: ControllerEvent): boolean {

@@ -1,6 +1,6 @@
 /** Divides a failover into its phases, for `baton explain`, `baton drill` and the console alike. */
 import { durationText } from '@baton/runtime'
-import type { ControllerEvent } from '../events.ts'
+import type { ControllerEvent } from '../core/events.ts'
 import { withoutActiveText } from './describe-change.ts'
 import { isServingAgain, type RoleChange, type WithoutActive } from './role-changes.ts'
 

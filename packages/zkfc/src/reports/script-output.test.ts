@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { showingOutput } from '../fencing/fence-results.ts'
+import { showingOutput } from '../core/fencing/fence-results.ts'
 import { mergeEvents } from './merge-events.ts'
 import { upgradeEvent, upgradeReport } from './older-formats.ts'
 import { eventWithoutOutput, reportWithoutOutput } from './script-output.ts'

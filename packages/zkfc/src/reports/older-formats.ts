@@ -3,11 +3,11 @@
  * other code draws a conclusion from the words of a controller. `sent-advice.ts` in the package
  * `hadoop` only finds the commands in them.
  */
-import type { ControllerEvent, EventOf, FailureKind } from '../events.ts'
-import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../fencing/fence-results.ts'
-import type { MethodRehearsal } from '../fencing/fence-results.ts'
-import { isScript, LEASE_METHOD } from '../fencing/method-names.ts'
-import type { Pause } from '../pause-requests.ts'
+import type { ControllerEvent, EventOf, FailureKind } from '../core/events.ts'
+import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../core/fencing/fence-results.ts'
+import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
+import { isScript, LEASE_METHOD } from '../core/fencing/method-names.ts'
+import type { Pause } from '../core/pause-requests.ts'
 import { OutageRecorder } from './outage-recorder.ts'
 
 const CALLED_OFF = 'killed because the failover was called off'

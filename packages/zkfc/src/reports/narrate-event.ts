@@ -4,7 +4,7 @@ import {
   describeWithoutId,
   type ControllerEvent,
   type HealthState,
-} from '../events.ts'
+} from '../core/events.ts'
 import { because } from './outage-recorder.ts'
 
 const HEALTH_SENTENCES: Readonly<Record<HealthState, string>> = {

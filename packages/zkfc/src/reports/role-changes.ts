@@ -1,6 +1,6 @@
 import { firstIndex } from '@baton/runtime'
-import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../events.ts'
-import { LEASE_METHOD } from '../fencing/method-names.ts'
+import type { ControllerEvent, EventKind, EventOf, OutageStart } from '../core/events.ts'
+import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 import { listActions, type AutomaticAction } from './automatic-actions.ts'
 import { describeCause, find, findOutageStart, isFailedTry } from './change-cause.ts'
 import { ChangeSigns } from './change-signs.ts'

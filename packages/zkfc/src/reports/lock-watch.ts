@@ -1,4 +1,4 @@
-import type { ControllerEvent, EventOf } from '../events.ts'
+import type { ControllerEvent, EventOf } from '../core/events.ts'
 
 /**
  * What the next active NameNode's controller knows about the time before it got the lock. These are

@@ -1,7 +1,7 @@
 import { durationText } from '@baton/runtime'
-import { HANG_PROOFS } from '../events.ts'
-import type { ControllerEvent } from '../events.ts'
-import { LEASE_METHOD } from '../fencing/method-names.ts'
+import { HANG_PROOFS } from '../core/events.ts'
+import type { ControllerEvent } from '../core/events.ts'
+import { LEASE_METHOD } from '../core/fencing/method-names.ts'
 
 export const ACTION_KINDS = ['freeze', 'continue', 'kill', 'leaseTakeover', 'attach'] as const
 

@@ -1,5 +1,5 @@
-import type { ControllerEvent } from '../events.ts'
-import { fencesNothing, LEASE_METHOD } from '../fencing/method-names.ts'
+import type { ControllerEvent } from '../core/events.ts'
+import { fencesNothing, LEASE_METHOD } from '../core/fencing/method-names.ts'
 
 /** How a fencing method has ended in a failover. */
 export interface FencingRun {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { alreadyActive } from '../events.ts'
+import { alreadyActive } from '../core/events.ts'
 import { describeChange } from './describe-change.ts'
 import { addOutages } from './older-formats.ts'
 import { roleChanges } from './role-changes.ts'
