@@ -58,7 +58,8 @@ const FOLDERS = {
   server: 'core config metrics network storage clients serving quorum-auth election zab admin',
   client: 'core',
   journal: 'core edit-log journal-node',
-  zkfc: 'core config storage history zookeeper control name-node process survey lease fencing stalls web',
+  zkfc: 'core reports config storage history zookeeper control name-node process survey lease fencing stalls web',
+  'zkfc/core': 'session name-node lease fencing readiness edit-log election survey controller',
   'reference-namenode': 'core gen',
   notifications: 'core',
   diagnosis: 'core status',
@@ -192,6 +193,7 @@ const PARSERS = [
   'packages/setup/src/operations/start-record.ts',
   'packages/host/src/units/systemd.ts',
   'packages/host/src/node/programs.ts',
+  'packages/zkfc/src/core/pause-cause.ts',
   'packages/zkfc/src/reports/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
@@ -264,7 +266,8 @@ const config = {
       rules: { 'baton/no-spread-arguments': 'error' },
     },
     {
-      files: CORES,
+      // The reports on failovers decide nothing, but they keep the same rules.
+      files: [...CORES, 'packages/zkfc/src/reports/**'],
       excludeFiles: TESTS,
       rules: {
         'no-restricted-globals': ['error', ...IN_CORES],

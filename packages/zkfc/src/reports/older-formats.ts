@@ -1,13 +1,12 @@
 /*
- * Reads stored events and pauses that lack today's typed fields, and the reports of release 0.11. No
- * other code draws a conclusion from the words of a controller. `sent-advice.ts` in the package
- * `hadoop` only finds the commands in them.
+ * Reads stored events that lack today's typed fields, and the reports of release 0.11. Only this file
+ * and `core/pause-cause.ts` draw a conclusion from the words of a controller. `sent-advice.ts` in
+ * the package `hadoop` only finds the commands in them.
  */
 import type { ControllerEvent, EventOf, FailureKind } from '../core/events.ts'
 import { HOST_IS_SILENT, LEASE_WAS_FIRST } from '../core/fencing/fence-results.ts'
 import type { MethodRehearsal } from '../core/fencing/fence-results.ts'
 import { isScript, LEASE_METHOD } from '../core/fencing/method-names.ts'
-import type { Pause } from '../core/pause-requests.ts'
 import { OutageRecorder } from './outage-recorder.ts'
 
 const CALLED_OFF = 'killed because the failover was called off'
@@ -109,12 +108,6 @@ export function addOutages(events: readonly ControllerEvent[]): readonly Control
     recorders.set(key, recorder)
     return recorder.record(event)
   })
-}
-
-/** A stored pause may have only the words of its reason, and no `cause`. */
-export function causeOfPause({ cause, reason }: Pause): Pause['cause'] {
-  const words = 'its controller was stopped, and a failover would end the protection of safe mode'
-  return cause ?? (reason.startsWith(words) ? 'safeMode' : undefined)
 }
 
 interface OlderReport {
