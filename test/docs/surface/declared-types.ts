@@ -25,7 +25,7 @@ const JSON_SOURCES = {
   init: 'cli/src/init/init.ts',
   journal: 'cli/src/journal/',
   'pause,resume,retry': 'cli/src/pause/',
-  server: 'cli/src/server/data/server-data',
+  server: 'cli/src/server/data/',
   snapshot: 'cli/src/snapshot/',
   status: 'cli/src/status/',
   switchover: 'cli/src/switchover/',
