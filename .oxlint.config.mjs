@@ -64,6 +64,7 @@ const FOLDERS = {
   notifications: 'core',
   diagnosis: 'core status',
   'diagnosis/core': 'spare spare-text',
+  'diagnosis/core/status': 'facts evidence view advice rules findings verdict',
   host: 'access secrets units daemons configuration resources boot collection logs node',
   setup: 'operations adopt init node',
   console: 'web',
