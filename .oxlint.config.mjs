@@ -1,6 +1,7 @@
 /**
  * Lint rules: the usual ones, and rules that enforce the design described in packages/README.md.
  */
+import { existsSync } from 'node:fs'
 import { globSync } from 'tinyglobby'
 
 /** Lists what each package may import. Packages of the same layer never import each other. */
@@ -175,7 +176,7 @@ const imports = Object.keys(LAYERS).flatMap(layer => {
   ]
 })
 
-/** These files recognize the messages of other programs, or of earlier releases, by their words. */
+/** These files recognize the messages of other programs, or of stored events, by their words. */
 const PARSERS = [
   'packages/notifications/src/notify/refusal.ts',
   'packages/host/src/collection/collector.ts',
@@ -198,7 +199,7 @@ const PARSERS = [
   'packages/zkfc/src/reports/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
-  'packages/zkfc/src/process/{java-deadlock,stuck-handlers,thread-waits}.ts',
+  'packages/zkfc/src/process/thread-waits.ts',
 ]
 
 const config = {
@@ -280,15 +281,30 @@ const config = {
   ],
 }
 
+/** Turns `a/{b,c}.ts` into `a/b.ts` and `a/c.ts`, so that each of them is checked. */
+function listAlternatives(pattern) {
+  const [braces, list] = /\{(.*?)\}/.exec(pattern) ?? []
+  if (braces === undefined) return [pattern]
+  return list.split(',').flatMap(name => listAlternatives(pattern.replace(braces, name)))
+}
+
 // Fail if a pattern matches no file. A rule with such a pattern checks nothing, and an exception
 // with such a pattern would silently exempt a file that is added later.
 const patterns = config.overrides.flatMap(({ files, excludeFiles = [] }) => [
   ...files,
   ...excludeFiles,
 ])
-for (const pattern of new Set(patterns)) {
+for (const pattern of new Set(patterns.flatMap(listAlternatives))) {
   if (globSync(pattern, { ignore: '**/node_modules/**' }).length === 0) {
     throw new Error(`.oxlint.config.mjs: no file matches ${pattern}`)
+  }
+}
+
+for (const [parent, names] of Object.entries(FOLDERS)) {
+  const [name, ...below] = parent.split('/')
+  for (const folder of names.split(' ')) {
+    const path = ['packages', name, 'src', ...below, folder].join('/')
+    if (!existsSync(path)) throw new Error(`.oxlint.config.mjs: FOLDERS names the missing ${path}`)
   }
 }
 
