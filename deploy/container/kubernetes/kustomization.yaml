@@ -27,6 +27,6 @@ images:
   # Where you pushed the image that ../Dockerfile makes.
   - name: baton-ha
     newName: registry.example.com/baton-ha
-    newTag: 0.11.0
+    newTag: 0.12.0
   - name: apache/hadoop
     newTag: 3.4.3
