@@ -185,13 +185,24 @@ test('a bug report names the files that it cannot decode, and leaves them and th
       utf16('a\n'),
       Buffer.from('13:00:00 logging in with password=Zq04x\n'),
     ]),
+    'logs/mixed-short.log': Buffer.concat([utf16('a\n'), Buffer.from('password=Zq05x!\n')]),
+    // One byte of 不 is a carriage return.
+    'logs/unmarked-le.log': Buffer.from('password=不Zq06x\n', 'utf16le'),
+    'logs/unmarked-be.log': Buffer.from('password=不Zq07x\n', 'utf16le').swap16(),
+    'logs/mixed-unmarked.log': Buffer.concat([Buffer.from('a\n'), utf16('password=不Zq08x\n')]),
   }
-  const host = openHost({ ...undecodable, 'logs/a.log': 'got Zq01x Zq02x Zq03x' })
+  const host = openHost({
+    ...undecodable,
+    'logs/a.log': 'got Zq01x Zq02x Zq03x',
+    'logs/b.log': Buffer.from('zurück password=Zq09x', 'utf16le'),
+  })
   const { stdout } = await host.report()
   for (const name of Object.keys(undecodable)) {
     expect(stdout).toContain(`Missing: ${host.at(name)}: the file is not valid UTF-`)
   }
   expect(await mustRun(['tar', '-tzf', host.archive])).not.toMatch(/site\.xml|zoo\.cfg|mixed/)
+  expect(host.everything()).not.toMatch(PLANTED)
+  expect(await host.read('b.log')).toBe('zurück password=[removed]')
   expect(await host.read('a.log')).toBe('got [removed] [removed] [removed]')
 })
 

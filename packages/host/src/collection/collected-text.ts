@@ -6,8 +6,11 @@ import { decodeText, EncodingError, encodingOf, utf8OrLatin1 } from '@baton/secu
 
 /** The length of the byte-order mark of UTF-16. */
 export const MARK_BYTES = 2
-/** The end of a line in ASCII. A shorter one could be Chinese or Japanese text in UTF-16. */
-const ASCII_LINE = /[\t\r -~]{32}\n(?!\0)/
+/** The end of a line in ASCII. Inside a file, a shorter one could be Chinese text in UTF-16. */
+const ASCII_LINE = /[\t\r -~]{32}\n(?!\0)|[\t\r -~]{8}\n$/
+const ASCII_IN_UTF16 = /(?:[ -~]\0){8}/
+/** UTF-16 has such a pair of bytes only for a character beyond Latin-1. */
+const PAIR_WITHOUT_ZERO = /[^\0]{2}/
 
 export function wholeText(bytes: Buffer): string {
   refuseMixture(bytes)
@@ -35,12 +38,20 @@ function isUtf16(bytes: Buffer): boolean {
   return encodingOf(bytes, 'utf-8') !== 'UTF-8'
 }
 
-/** ASCII that was appended to a file in UTF-16 is valid there, but would turn into other letters. */
+/**
+ * Refuses bytes that are valid, but would turn into other letters: ASCII in a file in UTF-16, and
+ * UTF-16 in a file without its mark. There, half of a character can even end a secret's line.
+ */
 function refuseMixture(bytes: Buffer): void {
-  if (isUtf16(bytes) && ASCII_LINE.test(bytes.toString('latin1'))) throw new EncodingError('UTF-16')
+  const raw = bytes.toString('latin1')
+  if (isUtf16(bytes)) {
+    if (ASCII_LINE.test(raw)) throw new EncodingError('UTF-16')
+  } else if (ASCII_IN_UTF16.test(raw) && PAIR_WITHOUT_ZERO.test(raw)) {
+    throw new EncodingError('UTF-8')
+  }
 }
 
-/** Dropping zeros closes the holes that a rotation leaves, and keeps appended UTF-16 readable. */
+/** Dropping zeros closes the holes that a rotation leaves, and makes UTF-16 without a mark readable. */
 function tidy(text: string): string {
   return text.replaceAll('\0', '').replace(/\r\n?/g, '\n')
 }

@@ -104,11 +104,6 @@ test.each([
   ['a large log in UTF-16LE', Buffer.from(LARGE, 'utf16le'), CLEANED],
   ['a large log in UTF-16BE', Buffer.from(LARGE, 'utf16le').swap16(), CLEANED],
   [
-    'a log that mixes encodings',
-    Buffer.concat([Buffer.from(line('ASCII')), Buffer.from(LEAK, 'utf16le')]),
-    'with [removed] [removed] failed',
-  ],
-  [
     'UTF-8 in a log that is read as Latin-1',
     Buffer.concat([Buffer.from(line('zurück'), 'latin1'), Buffer.from(LEAK)]),
     'with [removed] failed',
@@ -121,6 +116,14 @@ test.each([
   put('etc/hadoop/hdfs-site.xml', `<configuration>${auth}</configuration>`)
   put(`logs/${LOG}`, log)
   expect(await quote()).toContain(text)
+})
+
+test('a log that mixes encodings is named, and not quoted', async () => {
+  const { put, quote } = install()
+  put(`logs/${LOG}`, Buffer.concat([Buffer.from(line('ASCII')), Buffer.from(LEAK, 'utf16le')]))
+  const text = await quote()
+  expect(text).toMatch(new RegExp(`${LOG}.*not valid UTF-8`))
+  expect(text).not.toContain('failed')
 })
 
 test('only the end of a log of 10 GB is read', async () => {
