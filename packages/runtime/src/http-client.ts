@@ -1,15 +1,16 @@
 /**
- * An HTTP client with one request per connection. It uses `Network`, so it also
+ * An HTTP client, by default with one request per connection. It uses `Network`, so it also
  * works in simulations. The connection is paused while the caller is slow to read the body.
  */
 import { formatAddress, type Address } from './address.ts'
 import type { Clock } from './clock.ts'
 import { CutOffError, HttpError } from './http-error.ts'
+import { IdleConnections } from './idle-connections.ts'
 import { NetworkError, type Connection, type Network } from './network.ts'
 import { HttpExchange, type OutgoingRequest } from './node/http-exchange.ts'
 import { isReplacedInTime, TICKETS_PER_LOGIN_MAX } from './ticket-wait.ts'
 
-export { HttpError }
+export { HttpError, IdleConnections }
 
 /** The parts of the runtime and the credentials that HTTP requests need. */
 export interface HttpAccess {
@@ -25,6 +26,8 @@ export interface HttpAccess {
    * undefined, a request has credentials only if its URL contains `user:password@`.
    */
   readonly ticketFor?: GetWebTicket | undefined
+  /** If this is set, GET requests reuse connections. */
+  readonly idleConnections?: IdleConnections | undefined
 }
 
 /** The credentials of a request. */
@@ -96,7 +99,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /**
- * Sends a request, passes the response to `read`, and closes the connection when `read` finishes.
+ * Sends a request, passes the response to `read`, and ends the exchange when `read` finishes.
  * If the server refuses the Kerberos ticket, the request is repeated with another ticket.
  * Rejects with an `HttpError` or with the error of `read`.
  */
@@ -107,34 +110,32 @@ export async function requestHttp<T>(
   read: (reply: HttpReply) => Promise<T>,
 ): Promise<T> {
   const { clock } = access
-  const { address, target, network, login } = parseTarget(access, url)
-  const { withinMs, signal, onReached } = question
+  const { origin, address, target, network, login } = parseTarget(access, url)
+  const { withinMs, signal } = question
   const endMs = clock.now() + (withinMs ?? Infinity)
   const leftMs = (): number => Math.max(0, Math.round(endMs - clock.now()))
   let refusalCount = 0
-  for (let isDemanded = false; ; isDemanded = true) {
+  // Only a GET may be repeated if the server has closed an idle connection just before it arrived.
+  let idle = (question.method ?? 'GET') === 'GET' ? access.idleConnections : undefined
+  for (let isDemanded = false; ;) {
     const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
     const wait = { isDemanded, limitMs, signal }
     const ticket = { ...login, ...(await getTicket(access, address.host, wait)) }
     const timeoutMs = Math.min(leftMs(), question.connectMs ?? CONNECT_TIMEOUT_MS)
-    let connection: Connection
-    try {
-      connection = await network.connect(address, {
-        timeoutMs,
-        onReached,
-        ...(signal && { signal }),
-      })
-    } catch (error) {
-      if (error instanceof NetworkError) throw new HttpError(error.message, error)
-      throw error
-    }
+    const reused = idle?.take(origin)
+    const connection = reused ?? (await connect(network, address, timeoutMs, question))
     const exchange = new HttpExchange(clock, connection, question)
     const onLimit = (): void => exchange.stop(`no complete response within ${withinMs} ms`)
     const cancelLimit = withinMs === undefined ? undefined : clock.after(leftMs(), onLimit)
     try {
-      exchange.send(buildRequest(address, target, question, ticket))
+      exchange.send(buildRequest(address, target, question, ticket, idle !== undefined))
+      if (reused !== undefined && (await isCutOff(exchange))) {
+        idle = undefined
+        continue
+      }
       const head = await readHead(exchange, ticket)
       const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
+      isDemanded = true
       if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
       const replacement = refusesTicket(head) ? ticket.sentTicket?.replace('refused') : undefined
       if (replacement !== undefined && ++refusalCount < TICKETS_PER_LOGIN_MAX) {
@@ -144,8 +145,33 @@ export async function requestHttp<T>(
       return await read({ ...head, body: exchange.body() })
     } finally {
       cancelLimit?.()
-      exchange.close()
+      exchange.close(idle?.keep.bind(idle, origin))
     }
+  }
+}
+
+async function connect(
+  network: Endpoint['network'],
+  address: Address,
+  timeoutMs: number,
+  { onReached, signal }: HttpQuestion,
+): Promise<Connection> {
+  try {
+    return await network.connect(address, { timeoutMs, onReached, ...(signal && { signal }) })
+  } catch (error) {
+    if (error instanceof NetworkError) throw new HttpError(error.message, error)
+    throw error
+  }
+}
+
+/** True if the connection closes before a response arrives. Rejects with any other `HttpError`. */
+async function isCutOff(exchange: HttpExchange): Promise<boolean> {
+  try {
+    await exchange.response()
+    return false
+  } catch (error) {
+    if (error instanceof CutOffError) return true
+    throw error
   }
 }
 
@@ -236,6 +262,7 @@ export async function readHttpText(
 }
 
 interface Endpoint {
+  readonly origin: string
   readonly address: Address
   readonly target: string
   readonly network: Pick<Network, 'connect'>
@@ -254,7 +281,8 @@ function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Endpoi
   const host = parsed.hostname.replace(/^\[|\]$/g, '')
   const port = parsed.port === '' ? defaultPort : Number(parsed.port)
   const target = `${parsed.pathname}${parsed.search}`
-  return { address: { host, port }, target, network: wanted, login: basicLogin(parsed) }
+  const { origin } = parsed
+  return { origin, address: { host, port }, target, network: wanted, login: basicLogin(parsed) }
 }
 
 /** Turns `user:password@` of a URL into Basic authentication (RFC 7617), as curl does. */
@@ -273,6 +301,7 @@ function buildRequest(
   target: string,
   { method = 'GET', json, accept = '*/*', userAgent }: HttpQuestion,
   { authorization, userName }: WebTicket,
+  keepsAlive: boolean,
 ): OutgoingRequest {
   const separator = target.includes('?') ? '&' : '?'
   const name = userName === undefined ? '' : `${separator}user.name=${encodeURIComponent(userName)}`
@@ -281,6 +310,7 @@ function buildRequest(
     ...(authorization !== undefined && { Authorization: authorization }),
     ...(userAgent !== undefined && { 'User-Agent': userAgent }),
     Accept: accept,
+    ...(keepsAlive && { Connection: 'keep-alive' }),
     ...(json !== undefined && { 'Content-Type': 'application/json' }),
   }
   return { method, path: target + name, headers, body: json && JSON.stringify(json) }

@@ -15,6 +15,7 @@ import { httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
+import { IdleConnections } from '@baton/runtime/http-client'
 import { askAll } from '@baton/journal/inspection/ask-all'
 import { InputError } from '@baton/runtime/command-errors'
 import { printWarnings, type CliIo } from '../shared/io/cli-io.ts'
@@ -111,13 +112,16 @@ export async function logInToJournal(run: LocalRun, command: string): Promise<Jo
   return { ...run, login }
 }
 
-export async function openAccess({ conf, runtime, login }: JournalRun): Promise<{
+export async function openAccess(
+  { conf, runtime, login }: JournalRun,
+  idleConnections?: IdleConnections,
+): Promise<{
   readonly logIn: LogIn | undefined
   readonly fetch: SegmentFetch
 }> {
   const options = { conf, runtime, credential: login.credential }
   const logIn = await openKerberosLogIn(options)
-  return { logIn, fetch: httpFetch(await openWebAccess(options)) }
+  return { logIn, fetch: httpFetch({ ...(await openWebAccess(options)), idleConnections }) }
 }
 
 /** Runs `task` with an RPC client for the JournalNodes, and closes the client afterwards. */
@@ -125,13 +129,15 @@ export async function withTools<T>(
   run: JournalRun,
   task: (tools: PeerTools) => Promise<T>,
 ): Promise<T> {
-  const { fetch } = await openAccess(run)
+  const idleConnections = new IdleConnections()
+  const { fetch } = await openAccess(run, idleConnections)
   const client = (await ipcClients(run.io, run.conf, run.login))()
   try {
     const { signal } = new AbortController()
     return await task({ client, fetch, signal })
   } finally {
     client.close()
+    idleConnections.close()
   }
 }
 

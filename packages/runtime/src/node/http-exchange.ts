@@ -49,6 +49,8 @@ export class HttpExchange {
   #aheadBytes = 0
   /** Undefined while more of the response may arrive. */
   #end: 'complete' | HttpError | undefined
+  /** True once the connection has closed, or has carried bytes that belong to no response. */
+  #isSpoiled = false
   #wake: () => void = () => {}
 
   constructor(clock: Pick<Clock, 'after'>, connection: Connection, limits: Limits) {
@@ -98,10 +100,18 @@ export class HttpExchange {
     this.#finish(new HttpError(why))
   }
 
-  close(): void {
+  /** Passes the connection to `keep` if it can carry another request, and otherwise closes it. */
+  close(keep?: (connection: Connection) => void): void {
     this.#limits.signal?.removeEventListener('abort', this.#onAbort)
-    this.#connection.destroy('answered')
+    if (keep !== undefined && this.#isReusable()) keep(this.#connection)
+    else this.#connection.destroy('answered')
     this.#socket.destroy()
+  }
+
+  #isReusable(): boolean {
+    const response = this.#response
+    if (this.#end !== 'complete' || this.#isSpoiled || response?.httpVersion !== '1.1') return false
+    return !/\bclose\b/i.test(response.headers.connection ?? '')
   }
 
   #take(): Uint8Array {
@@ -123,6 +133,7 @@ export class HttpExchange {
   }
 
   #onData(bytes: Uint8Array): void {
+    this.#isSpoiled ||= this.#end !== undefined
     if (this.#end !== undefined) return
     if (this.#missingBytes === undefined) this.#parse(bytes)
     else this.#passOn(bytes, this.#missingBytes)
@@ -165,6 +176,7 @@ export class HttpExchange {
   }
 
   #onClose({ kind, fault }: CloseCause): void {
+    this.#isSpoiled = true
     // The end of the stream completes a body that has no length.
     if (kind === 'end') this.#socket.emit('end')
     if (this.#response?.complete === true) this.#finish('complete')
@@ -172,6 +184,7 @@ export class HttpExchange {
   }
 
   #onError({ code, message }: NodeJS.ErrnoException): void {
+    this.#isSpoiled = true
     if (this.#response?.complete === true) {
       // Surplus bytes do no harm after a response without a body, or after the last chunk.
       const { headers, readableLength } = this.#response
