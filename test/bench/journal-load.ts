@@ -45,6 +45,8 @@ export async function openWriters(
 /** A writer and reader of batches of 500 KB, which is about the most that a NameNode sends. */
 export interface LargeBatches {
   write(): Promise<void>
+  /** Writes a batch of 5 KB. */
+  writeSmall(): Promise<void>
   /** Reads the newest batch from the JournalNode's cache, as a standby does. */
   tail(): Promise<void>
   close(): void
@@ -63,7 +65,8 @@ export async function openLargeBatches(address: Address, logIn?: LogIn): Promise
     client.close()
     throw error
   }
-  return { write, tail: () => writer.tail(txnCount), close: () => client.close() }
+  const writeSmall = async (): Promise<void> => void (await writer.send(txnCount / 100, opBytes))
+  return { write, writeSmall, tail: () => writer.tail(txnCount), close: () => client.close() }
 }
 
 async function measure(writers: readonly RawWriter[], forMs: number): Promise<RawLoad> {

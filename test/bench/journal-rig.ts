@@ -95,9 +95,9 @@ export class JournalRig {
   }
 
   /** Starts the JournalNode on its existing files. Kills it first if it is running. */
-  async restart(): Promise<void> {
+  async restart(javaHeap = '256m'): Promise<void> {
     await this.kill()
-    const java = { flags: ['-Xmx256m'], classPath: [this.configuration] }
+    const java = { flags: [`-Xmx${javaHeap}`], classPath: [this.configuration] }
     const begunMs = performance.now()
     const child = this.#teardown.start({
       name: `journalnode-${this.kind}`,

@@ -5,8 +5,10 @@ import { JournalRig } from '../../journal-rig.ts'
 import { costOfDaemon } from '../feature.ts'
 import type { Cost, Feature, Workspace } from '../feature.ts'
 
-/** Both kinds of JournalNode compile their code during this many calls. */
-const WARM_UP_COUNT = 40
+/** A JVM needs about this many calls of each kind to compile its code, as in a running cluster. */
+const WARM_UP = { smallWrites: 1_000, writes: 60, tails: 80 }
+/** With a small heap, Hadoop's JournalNode would spend more time on garbage collections. */
+const JAVA_HEAP = '1g'
 
 export const features = [
   withPrivacy('writes', batches => batches.write()),
@@ -22,19 +24,23 @@ function withPrivacy(name: string, call: (batches: LargeBatches) => Promise<void
     async prepare(size, workspace) {
       const site = await siteWithPrivacy(workspace)
       const start = async (kind: JournalRig['kind']): Promise<() => Promise<Cost>> => {
-        const rig = await JournalRig.start(kind, site)
+        const rig = await JournalRig.create(kind, site)
         workspace.teardown.add(() => rig.stop())
+        await rig.restart(JAVA_HEAP)
         const batches = await openLargeBatches(rig.address, rig.logIn)
         workspace.teardown.add(() => batches.close())
-        const repeat = async (count: number): Promise<void> => {
-          for (let done = 0; done < count; done += 1) await call(batches)
-        }
-        await repeat(WARM_UP_COUNT)
-        return () => costOfDaemon(rig, () => repeat(size))
+        await repeat(WARM_UP.smallWrites, () => batches.writeSmall())
+        await repeat(WARM_UP.writes, () => batches.write())
+        await repeat(WARM_UP.tails, () => batches.tail())
+        return () => costOfDaemon(rig, () => repeat(size, () => call(batches)))
       }
       return { baseline: await start('java'), baton: await start('baton') }
     },
   }
+}
+
+async function repeat(count: number, call: () => Promise<void>): Promise<void> {
+  for (let done = 0; done < count; done += 1) await call()
 }
 
 async function siteWithPrivacy({ teardown }: Workspace) {

@@ -1,5 +1,5 @@
 /**
- * Sends bursts of reads to a JournalNode that runs only a fifth of the time. The waits of writes and
+ * Sends bursts of calls to a JournalNode that runs only a fifth of the time. The waits of writes and
  * lease probes are measured in its processor time, so that other work on the machine does not count.
  */
 import { readFileSync } from 'node:fs'
@@ -11,6 +11,7 @@ import { httpFetch, QuorumJournal } from '@baton/journal'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterEach, expect, test } from 'vitest'
 import { beginSegment, fillSegment } from '../../../bench/journal-edits.ts'
+import { openLargeBatches } from '../../../bench/journal-load.ts'
 import { JournalRig } from '../../../bench/journal-rig.ts'
 import { Teardown } from '../../../support/child.ts'
 import {
@@ -71,6 +72,15 @@ function download(url: string): Promise<number> {
   })
 }
 
+/** Writes batches to a second journal, and returns their sizes. */
+async function writeLargeBatches({ address, logIn }: JournalRig): Promise<number[]> {
+  const batches = await openLargeBatches(address, logIn)
+  teardown.add(() => batches.close())
+  const sizes: number[] = []
+  while (sizes.length < 20) sizes.push(await batches.write().then(() => 500_000))
+  return sizes
+}
+
 const EDITS = { sinceTxId: OPEN_TXID, maxTxns: 5_000 }
 const BURSTS = {
   'cached edits': {
@@ -81,6 +91,11 @@ const BURSTS = {
     protection: 'privacy',
     bytesMin: 990_000,
     send: rig => callAtOnce(rig, 5, getJournaledEdits, EDITS),
+  },
+  'large encrypted writes': {
+    protection: 'privacy',
+    bytesMin: 500_000,
+    send: writeLargeBatches,
   },
   'long manifests': {
     segmentCount: 10_000,
