@@ -1,6 +1,6 @@
 import { opcodeName, qjournalOptions, QuorumError, QuorumJournal, readOp } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
-import { maxOf, sleep } from '@baton/runtime'
+import { maxOf, sleep, viewOf } from '@baton/runtime'
 import { InputError } from '@baton/runtime/command-errors'
 import { userName } from '../shared/io/cli-io.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -97,8 +97,9 @@ function newest(answered: readonly PeerJournal[]): number {
 
 function formatOps(records: Uint8Array, asJson: boolean): string {
   const lines: string[] = []
+  const view = viewOf(records)
   for (let at = 0; at < records.length;) {
-    const op = readOp(records, at)
+    const op = readOp(view, at)
     if (op.kind !== 'op') break
     const name = opcodeName(records[at] ?? 0)
     const bytes = op.end - at

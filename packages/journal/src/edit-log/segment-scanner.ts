@@ -4,9 +4,9 @@
  *
  * The data is pushed in pieces, from a file or from the network, and is scanned in a single pass.
  */
-import CRC32 from 'crc-32'
-import { joinBytes } from '@baton/runtime'
+import { joinBytes, viewOf } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
+import { crc32 } from '../core/edit-log/crc32.ts'
 import {
   HEADER_BYTES,
   OLDEST_LAYOUT,
@@ -78,7 +78,7 @@ class LargeOp {
   /** Consumes bytes and returns how many of them belong to this op. */
   push(bytes: Uint8Array): number {
     const counted = Math.min(this.#leftBytes, bytes.length)
-    this.#computedChecksum = CRC32.buf(bytes.subarray(0, counted), this.#computedChecksum)
+    this.#computedChecksum = crc32(viewOf(bytes), 0, counted, this.#computedChecksum)
     this.#leftBytes -= counted
     const rest = bytes.subarray(counted, counted + CHECKSUM_BYTES - this.#storedChecksum.length)
     this.#storedChecksum = [...this.#storedChecksum, ...rest]
@@ -191,10 +191,11 @@ export class SegmentScanner {
       if (!this.#readHeader(all)) return all.length
       at = HEADER_BYTES
     }
+    const view = viewOf(all)
     while (this.#lastTxid < this.#lastTxidMax) {
-      const op = readOp(all, at)
+      const op = readOp(view, at)
       if (op.kind === 'cut' || op.kind === 'damaged') {
-        this.#isHeadDamaged = this.#endBytes === HEADER_BYTES && this.#hasSecondOp(all, at)
+        this.#isHeadDamaged = this.#endBytes === HEADER_BYTES && this.#hasSecondOp(view, at)
       }
       if (op.kind === 'cut') return this.#await(all, at, op.bytes)
       if (op.kind === 'damaged') return this.#stop(all, at, op.why)
@@ -215,7 +216,7 @@ export class SegmentScanner {
     // This op is very large, but it is the first op of the segment, which is always small. Its
     // length field must therefore be corrupt.
     if (this.#endBytes === HEADER_BYTES) return this.#stop(all, at, `has an op of ${opBytes} bytes`)
-    this.#large = new LargeOp(txidAt(all, at), opBytes)
+    this.#large = new LargeOp(txidAt(viewOf(all), at), opBytes)
     this.#large.push(all.subarray(at))
     return all.length
   }
@@ -226,7 +227,7 @@ export class SegmentScanner {
   }
 
   #readHeader(all: Uint8Array): boolean {
-    const view = new DataView(all.buffer, all.byteOffset, all.length)
+    const view = viewOf(all)
     const layoutVersion = view.getInt32(0)
     const hasFlags = view.getInt32(4) !== 0
     if (layoutVersion <= OLDEST_LAYOUT && !hasFlags) {
@@ -234,7 +235,7 @@ export class SegmentScanner {
       this.#endBytes = HEADER_BYTES
       return true
     }
-    const first = readOp(all, HEADER_BYTES)
+    const first = readOp(view, HEADER_BYTES)
     this.#isHeadDamaged = first.kind === 'op' && first.txid === this.#firstTxid
     const text = hasFlags ? ' with flags' : ''
     this.#stop(all, 0, `has layout version ${layoutVersion}${text} in its header`)
@@ -245,8 +246,8 @@ export class SegmentScanner {
    * True if a valid second op follows the invalid first op. That shows that the first op was
    * written completely and was corrupted later.
    */
-  #hasSecondOp(all: Uint8Array, at: number): boolean {
-    const behind = readOp(all, at + START_OP_BYTES)
+  #hasSecondOp(view: DataView, at: number): boolean {
+    const behind = readOp(view, at + START_OP_BYTES)
     return behind.kind === 'op' && behind.txid === this.#firstTxid + 1
   }
 

@@ -11,7 +11,7 @@
  * IDs, because it has no retry cache.
  */
 import { opcodeName, readOp } from '@baton/journal'
-import { unreachable } from '@baton/runtime'
+import { unreachable, viewOf } from '@baton/runtime'
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import CRC32 from 'crc-32'
 import { FieldError, FieldReader, FieldWriter } from './op-fields.ts'
@@ -157,8 +157,9 @@ export interface LoggedOp {
 
 /** Decodes a sequence of complete ops. Throws `DamagedEditsError` if an op is invalid. */
 export function* decodeEditLogOps(records: Uint8Array): Generator<LoggedOp> {
+  const view = viewOf(records)
   for (let at = 0; at < records.length;) {
-    const found = readOp(records, at)
+    const found = readOp(view, at)
     if (found.kind !== 'op') {
       const why = found.kind === 'damaged' ? found.why : 'is truncated'
       throw new DamagedEditsError(`an op of the journal ${why}`)

@@ -8,7 +8,8 @@
  * A file consists of an 8-byte header (the layout version and 0), ops with consecutive txids, and
  * padding. Padding bytes are 0xff, which is not a valid opcode.
  */
-import CRC32 from 'crc-32'
+import { viewOf } from '@baton/runtime'
+import { crc32 } from './crc32.ts'
 
 export const HEADER_BYTES = 8
 export const OP_BYTES_MIN = 17
@@ -41,35 +42,31 @@ export type OpAt =
   | { readonly kind: 'padding' }
   | { readonly kind: 'damaged'; readonly why: string }
 
-export function readOp(bytes: Uint8Array, at: number): OpAt {
-  const left = bytes.length - at
-  if (left === 0) return { kind: 'cut', bytes: OP_BYTES_MIN }
-  if (bytes[at] === OP_INVALID) return { kind: 'padding' }
+export function readOp(view: DataView, at: number): OpAt {
+  const left = view.byteLength - at
+  if (left > 0 && view.getUint8(at) === OP_INVALID) return { kind: 'padding' }
   if (left < OP_BYTES_MIN) return { kind: 'cut', bytes: OP_BYTES_MIN }
-  const txid = txidAt(bytes, at)
-  const opBytes = (int32At(bytes, at + 1) >>> 0) + UNCOUNTED_BYTES
+  const txid = txidAt(view, at)
+  const opBytes = opBytesAt(view, at)
   if (opBytes < OP_BYTES_MIN || opBytes > OP_BYTES_MAX) {
     return { kind: 'damaged', why: `has an op of ${opBytes} bytes` }
   }
   if (opBytes > left) return { kind: 'cut', bytes: opBytes }
   const end = at + opBytes
-  const found = CRC32.buf(bytes.subarray(at, end - 4), 0)
-  if (found !== int32At(bytes, end - 4)) {
+  if (crc32(view, at, end - 4) !== view.getInt32(end - 4)) {
     return { kind: 'damaged', why: wrongChecksum(txid) }
   }
   return { kind: 'op', txid, end }
 }
 
 /** Returns the txid of the op at offset `at`. */
-export function txidAt(bytes: Uint8Array, at: number): number {
-  return int32At(bytes, at + 5) * UINT32 + (int32At(bytes, at + 9) >>> 0)
+export function txidAt(view: DataView, at: number): number {
+  return view.getInt32(at + 5) * UINT32 + view.getUint32(at + 9)
 }
 
-/** Reads a big-endian number. To create a `DataView` for each op would take longer. */
-function int32At(bytes: Uint8Array, at: number): number {
-  let value = 0
-  for (let next = at; next < at + 4; next += 1) value = (value << 8) | (bytes[next] ?? 0)
-  return value
+/** Returns the size that the op at offset `at` claims to have. */
+export function opBytesAt(view: DataView, at: number): number {
+  return view.getUint32(at + 1) + UNCOUNTED_BYTES
 }
 
 export function wrongChecksum(txid: number): string {
@@ -81,9 +78,10 @@ export function wrongChecksum(txid: number): string {
  * Returns a description of the problem, or undefined if there is none.
  */
 export function checkOps(bytes: Uint8Array, firstTxid: number, count: number): string | undefined {
+  const view = viewOf(bytes)
   let at = 0
   for (let txid = firstTxid; txid < firstTxid + count; txid += 1) {
-    const op = readOp(bytes, at)
+    const op = readOp(view, at)
     if (op.kind === 'damaged') return op.why
     if (op.kind !== 'op') return `ends before txid ${txid}`
     if (op.txid !== txid) return `has txid ${op.txid} where ${txid} was expected`

@@ -2,7 +2,7 @@
  * Parses a streamed edit log, validates each op and returns the ops in a range of txids (Java
  * `EditLogFileInputStream`). It buffers at most one chunk and one op.
  */
-import { joinBytes } from '@baton/runtime'
+import { joinBytes, viewOf } from '@baton/runtime'
 import { HEADER_BYTES, OLDEST_LAYOUT, readOp, txidAt } from './edit-log-ops.ts'
 
 /** The default of `dfs.namenode.max.op.size`. */
@@ -86,10 +86,11 @@ export class EditLogReader {
   }
 
   #cut(bytes: Uint8Array): EditsChunk | undefined {
+    const view = viewOf(bytes)
     let at = 0
     let from: number | undefined
     for (;;) {
-      const op = readOp(bytes, at)
+      const op = readOp(view, at)
       if (op.kind === 'damaged') throw new EditLogError(`it ${op.why}`)
       const opBytes = op.kind === 'op' ? op.end - at : op.kind === 'cut' ? op.bytes : 0
       if (opBytes > this.#opBytesMax) {
@@ -128,7 +129,7 @@ export class EditLogReader {
   }
 
   #chunk(bytes: Uint8Array, from: number, to: number): EditsChunk {
-    const firstTxid = txidAt(bytes, from)
+    const firstTxid = txidAt(viewOf(bytes), from)
     return { firstTxid, lastTxid: this.lastTxid ?? firstTxid, records: bytes.subarray(from, to) }
   }
 

@@ -8,8 +8,8 @@
  * chunk is evicted first. An edit is found within its chunk by skipping over the ops before it.
  */
 import { INVALID_TXID } from '@baton/hadoop'
-import { assert, joinBytes } from '@baton/runtime'
-import { encodeHeader, OLDEST_LAYOUT, readOp } from '../edit-log/edit-log-ops.ts'
+import { assert, joinBytes, viewOf } from '@baton/runtime'
+import { encodeHeader, OLDEST_LAYOUT, opBytesAt, txidAt } from '../edit-log/edit-log-ops.ts'
 import { JournalError } from './journal-error.ts'
 
 const CHUNK_BYTES_MAX = 64 * 1024
@@ -163,13 +163,10 @@ export class JournaledEditsCache {
   }
 }
 
-/** Returns the offset of an edit within its chunk. */
+/** Returns the offset of an edit within its chunk. The checksums were verified before the write. */
 function findEditOffset({ bytes, usedBytes }: Chunk, txid: number): number {
-  const used = bytes.subarray(0, usedBytes)
-  for (let at = 0; ;) {
-    const op = readOp(used, at)
-    assert(op.kind === 'op', 'a cached chunk must contain only whole edits')
-    if (op.txid === txid) return at
-    at = op.end
-  }
+  const used = viewOf(bytes.subarray(0, usedBytes))
+  let at = 0
+  while (txidAt(used, at) !== txid) at += opBytesAt(used, at)
+  return at
 }

@@ -9,6 +9,7 @@
  * If other first ops were allowed, one writer could leave its op on a single JournalNode, and the
  * next writer could write a different op with the same txid to the others.
  */
+import { viewOf } from '@baton/runtime'
 import { OP_BYTES_MIN, readOp } from '../edit-log/edit-log-ops.ts'
 import { hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
@@ -102,6 +103,6 @@ export class OpenSegment {
 
 function isStartOp(records: Uint8Array, txid: number): boolean {
   if (records[0] !== OP_START_LOG_SEGMENT || records.length !== OP_BYTES_MIN) return false
-  const op = readOp(records, 0)
+  const op = readOp(viewOf(records), 0)
   return op.kind === 'op' && op.txid === txid
 }
