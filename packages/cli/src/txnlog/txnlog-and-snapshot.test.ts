@@ -69,6 +69,7 @@ describe('txnlog', () => {
       objects(await baton(`txnlog show --json ${data} ${range}`)).map(({ zxid }) => zxid)
     expect(await zxids('--from 0x3 --to 0x5')).toEqual(['0x3', '0x4', '0x5'])
     expect(await zxids('--from 0x4 --to 0x8')).toEqual(['0x4', '0x5', '0x6', '0x7', '0x8'])
+    expect(await zxids('--from 0x9 --to 0xa')).toEqual(['0x9', '0xa'])
     expect((await run(['txnlog', 'show', data, '--from', '0x2', '--to', '0x5'])).rc).toBe(1)
     await rm(`${data}/version-2/log.5`)
     for (const [from, to] of [
@@ -78,6 +79,9 @@ describe('txnlog', () => {
       const { stderr } = await run(['txnlog', 'show', data, '--from', from, '--to', to])
       expect(stderr).toContain('txns between 0x4 and 0x7')
     }
+    // A txn that was logged twice is shown twice, although a later txn lies between the copies.
+    await copyFile(`${data}/version-2/log.7`, `${data}/version-2/log.6`)
+    expect(await zxids('--from 0x6 --to 0x7')).toEqual(['0x7', '0x7'])
   })
 
   test('txnlog cut does not overwrite a file that has the name of its temporary file', async () => {

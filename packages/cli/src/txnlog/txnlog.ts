@@ -1,6 +1,6 @@
 /** `baton txnlog`: shows, compares and cuts txn logs, like ZooKeeper 3.9's `TxnLogToolkit`. */
-import { decodeTxn, formatZxid, listDataFiles, logsAfter } from '@baton/server'
-import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
+import { decodeTxn, formatZxid, listDataFiles, logsAfter, mayFollow } from '@baton/server'
+import { gapBefore, readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
 import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
 import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
 import { cmd } from '@baton/runtime'
@@ -24,15 +24,26 @@ interface ShowOptions {
   readonly json?: true
 }
 
+interface FoundLogs {
+  readonly paths: readonly string[]
+  /** The first log after the range, with the zxid in its name. */
+  readonly next?: { readonly path: string; readonly zxid: number } | undefined
+}
+
 /**
- * Returns the paths of the txn logs that the argument `given` refers to. If it names a log file,
- * that file is returned. If it names a directory or a zoo.cfg, the logs of that directory or server
- * are returned in zxid order, except those that end before `fromZxid` according to the names.
+ * Finds the txn logs that the argument `given` refers to. If it names a log file, that file is
+ * returned. If it names a directory or a zoo.cfg, the logs of that directory or server are returned
+ * in zxid order, except those whose names show that they are outside the range.
  */
-async function findLogs(run: Invocation, given: string, fromZxid = 0): Promise<readonly string[]> {
+async function findLogs(
+  run: Invocation,
+  given: string,
+  { from = 0, to = Number.POSITIVE_INFINITY }: Pick<ShowOptions, 'from' | 'to'> = {},
+): Promise<FoundLogs> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
-  if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
+  if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given))
+    return { paths: [given] }
   const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
     throw new UnusableArgument(
@@ -41,8 +52,10 @@ async function findLogs(run: Invocation, given: string, fromZxid = 0): Promise<r
     )
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
-  if (logs.length > 0) return logsAfter(logs, fromZxid - 1).map(({ path }) => path)
-  throw new UnusableArgument(`${source.directories.logs}: there is no txn log here`)
+  if (logs.length === 0)
+    throw new UnusableArgument(`${source.directories.logs}: there is no txn log here`)
+  const inside = logsAfter(logs, from - 1).filter(({ zxid }) => zxid <= to)
+  return { paths: inside.map(({ path }) => path), next: logs.find(({ zxid }) => zxid > to) }
 }
 
 /** `baton txnlog show`. */
@@ -54,11 +67,12 @@ export async function runShow(run: Invocation<ShowOptions>): Promise<number> {
     isDamaged ||= isDamage
     printWarnings(io, [text])
   }
-  const paths = await findLogs(run, args[0] ?? '', from)
+  const { paths, next } = await findLogs(run, args[0] ?? '', options)
+  let lastZxid = Number.POSITIVE_INFINITY
+  // Each log is read to its end, because a faulty server may have logged txns twice or out of order.
   for await (const { zxid, bytes } of readTxns(runtime.disk, paths, onBad)) {
-    // The first txn after the range is still read, because it reveals a gap at the range's end.
-    if (zxid > to) break
-    if (zxid < from) continue
+    lastZxid = zxid
+    if (zxid < from || zxid > to) continue
     const { header, txn } = decodeTxn(bytes)
     const facts = txnFacts(txn, data)
     if (options.path !== undefined && !concerns(facts, options.path)) continue
@@ -67,8 +81,10 @@ export async function runShow(run: Invocation<ShowOptions>): Promise<number> {
     const all = { time, zxid: shownZxid, session, cxid: header.cxid, ...facts }
     if (json) io.stdout(`${JSON.stringify(all)}\n`)
     else io.stdout(`${time} ${shownZxid} session ${session} ${factsText(facts)}\n`)
-    if (!(await io.waitForReader())) break
+    if (!(await io.waitForReader())) return isDamaged ? EXIT.problem : EXIT.ok
   }
+  if (next !== undefined && lastZxid < to && !mayFollow(lastZxid, next.zxid))
+    onBad(gapBefore(next.path, lastZxid, next.zxid))
   return isDamaged ? EXIT.problem : EXIT.ok
 }
 
@@ -90,7 +106,7 @@ export function runCompare(run: Invocation<{ readonly json?: true }>): Promise<n
     const bad: BadPart[] = []
     const [one, other] = await Promise.all(
       args.map(async given => {
-        const paths = await findLogs(run, given)
+        const { paths } = await findLogs(run, given)
         return new LogCursor(readTxns(runtime.disk, paths, part => bad.push(part)))
       }),
     )

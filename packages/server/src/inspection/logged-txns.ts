@@ -66,7 +66,8 @@ async function* recordsUnlessDeleted(
   }
 }
 
-function gapBefore(path: string, lastZxid: number, zxid: number): BadPart {
+/** Describes the missing txns before the log `path`, which begins with `zxid`. */
+export function gapBefore(path: string, lastZxid: number, zxid: number): BadPart {
   const text =
     `${path}: no log has the txns between ${formatZxid(lastZxid)} and ${formatZxid(zxid)}. ` +
     'A log was removed, or the server got them in a snapshot from its leader'
