@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { wholeText } from '../collection/collected-text.ts'
 import { Secrets } from './secrets.ts'
 
 const clean = text => new Secrets([]).clean(text)
@@ -16,6 +17,23 @@ test.each([
 
 test('the value of an ordinary property is no secret', () => {
   expect(clean('<name>dfs.replication</name><value>3</value>')).toContain('>3<')
+})
+
+test.each([
+  ['GBK', '密码Geheim42', 'c3dcc2eb47656865696d3432'],
+  ['Shift_JIS', 'パスワード', '83708358838f815b8368'],
+  ['KOI8-R', 'пароль-7', 'd0c1d2cfccd82d37'],
+  ['GB18030', 'Köln55', '4b81308b326c6e3535'],
+  ['EUC-KR', '비밀ü99', 'baf1b9d03f3939'],
+])('a known secret is removed from a log in %s', (_, value, hex) => {
+  const secrets = new Secrets([{ name: 'ssl.keyStore.password', value }])
+  const log = Buffer.concat([
+    Buffer.from('INFO using '),
+    Buffer.from(hex, 'hex'),
+    Buffer.from(' now'),
+  ])
+  expect(secrets.clean(wholeText(log))).toBe('INFO using [removed] now')
+  expect(secrets.clean('INFO 日本語のログです, déjà vu?')).toBe('INFO 日本語のログです, déjà vu?')
 })
 
 const OF_METHOD = { nameserviceId: 'c', target: 'nn1' }

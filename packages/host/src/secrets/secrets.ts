@@ -36,6 +36,7 @@ const ORDINARY =
 const DISTINCT_LENGTH_MIN = 6
 /** A longer value is searched for in pieces, to keep the regular expression within its limits. */
 const PIECE = /.{3,1000}/g
+const BEYOND_ASCII = /[^\0-\x7f]+/g
 const LINE_LENGTH_MAX = 100_000
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*-----|$)/g
 
@@ -56,10 +57,8 @@ export class Secrets {
     const naming = settings.filter(({ name }) => NAMING_KEY.test(name))
     this.#clusterWords = new Set(naming.flatMap(({ value }) => value.split(/[\s,:]+/)))
     for (const setting of settings) this.#learnSetting(setting)
-    this.#recurrences = compile(
-      this.#values,
-      [...keysWithDefault(), ...settings.map(({ name }) => name)].join(),
-    )
+    const keyNames = [...keysWithDefault(), ...settings.map(({ name }) => name)].join()
+    this.#recurrences = [...compile(this.#values, keyNames), ...compileGarbled(this.#values)]
   }
 
   /** Returns the value of a setting as the report may show it. */
@@ -220,12 +219,31 @@ function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp
   const choices = [...pieces]
     .sort((a, b) => b.length - a.length)
     .map(piece => {
-      const literal = piece.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+      const literal = escapePattern(piece)
       // `org.apache.[removed].hdfs` would give away the password `hadoop`.
       if (keyNames.includes(piece)) return `(?<![\\w./-])${literal}(?![./-]?\\w)`
       return piece.length < DISTINCT_LENGTH_MIN ? `(?<!\\w)${literal}(?!\\w)` : literal
     })
   return choices.length === 0 ? [] : [new RegExp(`(${choices.join('|')})`, 'dg')]
+}
+
+/**
+ * Finds the values in a log whose encoding is unknown, such as GBK or KOI8-R. Such a log is read as
+ * Latin-1, which garbles the characters outside ASCII, but keeps their bytes for anybody to decode.
+ */
+function compileGarbled(values: ReadonlySet<string>): readonly RegExp[] {
+  const highBytes = readAsLatin1(Buffer.from(Array.from({ length: 0x80 }, (_, at) => 0x80 + at)))
+  // A character has up to three such bytes, and ASCII may follow each. Java writes `?` if it has none.
+  const garbled = (run: string): string =>
+    `(?:[${highBytes}][0-~]?|\\?){${Array.from(run).length},${3 * run.length}}`
+  return [...values]
+    .flatMap(value => value.match(PIECE) ?? [])
+    .filter(piece => piece.search(BEYOND_ASCII) >= 0)
+    .map(piece => new RegExp(`(${escapePattern(piece).replace(BEYOND_ASCII, garbled)})`, 'dg'))
+}
+
+function escapePattern(text: string): string {
+  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 }
 
 /** Replaces the spans, which may overlap. */
