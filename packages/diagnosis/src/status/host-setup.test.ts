@@ -2,9 +2,10 @@ import { expect, test } from 'vitest'
 import { commandTo } from '../core/status/advice/commands.ts'
 import { adviseInsteadOfStart } from '../core/status/advice/silent-daemons.ts'
 import { REFUSED } from '../core/status/facts/facts.ts'
-import { readHostSetup } from './host-setup.ts'
+import { readHostSetup, unitsReader } from './host-setup.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
 
+const unitsOf = (run, now = () => 0) => unitsReader({ clock: { now }, exec: { run } }, {})
 const unit = (name, more = '') =>
   `Id=${name}.service\nLoadState=loaded\n${more.replaceAll(' ', '\n')}`
 const STOPPED = 'ActiveState=inactive SubState=dead NRestarts=0'
@@ -63,7 +64,7 @@ test.each([
   ],
 ])('the advice fits a host that %s', async (_, daemon, units, advice) => {
   const run = async () => ({ stdout: units.join('\n\n') })
-  const view = { setup: await readHostSetup({ run }, {}, { [daemon]: 'here' }) }
+  const view = { setup: await readHostSetup(unitsOf(run), { [daemon]: 'here' }) }
   const refused = REFUSED
   expect(
     asPiped(adviseInsteadOfStart(view, daemon, 'here', refused)) ??
@@ -75,7 +76,7 @@ test.each([
 test("a NameNode's host without a coordination server names Baton's unit first", async () => {
   const units = [unit('baton-server', STOPPED), unit('baton-zkfc', 'ActiveState=active')]
   const run = async () => ({ stdout: units.join('\n\n') })
-  const setup = await readHostSetup({ run }, {}, { zkfc: 'here' })
+  const setup = await readHostSetup(unitsOf(run), { zkfc: 'here' })
   expect(asPiped(commandTo({ setup }, 'start', 'server'))).toMatch(
     /^systemctl start baton-server .*zkServer/,
   )
@@ -87,7 +88,7 @@ test('a unit says where its daemon logs, and an old unit that only forwards does
     `${unit('namenode', LOOPS)}\nEnvironment=HDFS_COMMAND=/opt/h/bin/hdfs HADOOP_LOG_DIR=/srv/log`,
   ]
   const run = async () => ({ stdout: units.join('\n\n') })
-  const { namenode } = (await readHostSetup({ run }, {}, { namenode: 'here' })).units
+  const { namenode } = (await readHostSetup(unitsOf(run), { namenode: 'here' })).units
   expect(namenode).toMatchObject({ name: 'namenode', logDirectories: ['/srv/log', '/opt/h/logs'] })
 })
 
@@ -97,6 +98,24 @@ test("the directories of a unit's logs keep their spaces", async () => {
     'Environment="HADOOP_LOG_DIR=/srv/my logs" A=1',
     'ExecStart={ path=/usr/bin/env ; argv[]=/usr/bin/env /my hadoop/bin/hdfs namenode ; }',
   ].join('\n')
-  const { units } = await readHostSetup({ run: async () => ({ stdout }) }, {}, { namenode: 'here' })
+  const { units } = await readHostSetup(
+    unitsOf(async () => ({ stdout })),
+    { namenode: 'here' },
+  )
   expect(units.namenode.logDirectories).toEqual(['/srv/my logs', '/my hadoop/logs'])
+})
+
+test('many nameservices share one call of systemctl, which is repeated after two seconds', async () => {
+  let [nowMs, callsCount] = [0, 0]
+  const run = async () => {
+    callsCount += 1
+    return { stdout: '' }
+  }
+  const readUnits = unitsOf(run, () => nowMs)
+  const poll = () => Promise.all([1, 2, 3].map(() => readHostSetup(readUnits, {})))
+  await poll()
+  expect(callsCount).toBe(1)
+  nowMs = 2_000
+  await poll()
+  expect(callsCount).toBe(2)
 })

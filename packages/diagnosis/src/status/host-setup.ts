@@ -1,6 +1,6 @@
 /** Asks systemd how this host runs the daemons. */
 import { hasLocalAddress, type Configuration } from '@baton/hadoop'
-import { type Exec, type Runtime } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import { parseUnits, showCommand, type UnitProperties } from '@baton/runtime/unit-properties'
 import { hostOf } from '../core/status/facts/answers.ts'
 import { ANSWER_WITHIN_MS } from '../core/status/facts/facts.ts'
@@ -14,13 +14,14 @@ import {
 } from './other-nameservices.ts'
 
 export interface HostSetupOptions {
-  readonly runtime: Pick<Runtime, 'clock' | 'exec' | 'network'>
+  readonly runtime: Pick<Runtime, 'network'>
   readonly conf: Configuration
-  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly readUnits: ReadUnits
   /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
 }
 
+type Environment = Readonly<Record<string, string | undefined>>
 type UnitKind = keyof HostSetup['units']
 type Members = Pick<
   NameserviceFacts,
@@ -74,28 +75,45 @@ const FORWARDER = '/bin/true'
 
 type Properties = UnitProperties<(typeof PROPERTIES)[number]>
 
+/** Lists the daemons' units on this host. Resolves with undefined if systemd is too slow. */
+export type ReadUnits = () => Promise<readonly Properties[] | undefined>
+
+/** Asking systemd starts a program, so all nameservices share one reader, which reuses its answer. */
+export function unitsReader(
+  { clock, exec }: Pick<Runtime, 'clock' | 'exec'>,
+  environment: Environment,
+): ReadUnits {
+  const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
+  const show = showCommand(ASKED_UNITS, PROPERTIES, ['--all'])
+  return atMostEvery(clock, ASKED_EVERY_MS, async () => {
+    const { stdout, timedOut } = await exec.run(show, { env, timeoutMs: ANSWER_WITHIN_MS })
+    if (timedOut) return undefined
+    return parseUnits(stdout, PROPERTIES)
+      .filter(one => one.LoadState === 'loaded' && one.ExecStart?.at(-1)?.program !== FORWARDER)
+      .sort((a, b) => rankUse(b) - rankUse(a))
+  })
+}
+
 /** The returned function resolves with undefined if systemd does not answer in time. */
 export function hostSetupReader(
   options: HostSetupOptions,
   members: Members,
 ): () => Promise<HostSetup | undefined> {
   const hosts = findLocalHosts(options, members)
-  const { conf, runtime, environment } = options
+  const { conf, readUnits } = options
   const { nameservice } = members
   const others = Promise.all(
     listOtherNameNodeHosts(conf, nameservice).map(host => isThisHost(options, host)),
   )
-  return atMostEvery(runtime.clock, ASKED_EVERY_MS, async () => {
+  return async () => {
     const count = (await others).filter(Boolean).length + Number('namenode' in (await hosts))
     const wanted = { conf, nameservice, isHostShared: count > 1 }
-    return readHostSetup(runtime.exec, environment, await hosts, wanted)
-  })
+    return readHostSetup(readUnits, await hosts, wanted)
+  }
 }
 
 /** The kubelet gives every container the address of the API server. The namespace is optional. */
-export function findKubernetes(
-  environment: HostSetupOptions['environment'],
-): NameserviceFacts['kubernetes'] {
+export function findKubernetes(environment: Environment): NameserviceFacts['kubernetes'] {
   if (!environment['KUBERNETES_SERVICE_HOST']) return undefined
   return { namespace: environment['POD_NAMESPACE'] || undefined }
 }
@@ -127,18 +145,12 @@ async function findLocalHosts(options: HostSetupOptions, members: Members): Prom
 }
 
 export async function readHostSetup(
-  exec: Exec,
-  environment: HostSetupOptions['environment'],
+  readUnits: ReadUnits,
   hosts: LocalHosts,
   wanted?: Wanted,
 ): Promise<HostSetup | undefined> {
-  const env = { PATH: environment['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C' }
-  const show = showCommand(ASKED_UNITS, PROPERTIES, ['--all'])
-  const { stdout, timedOut } = await exec.run(show, { env, timeoutMs: ANSWER_WITHIN_MS })
-  if (timedOut) return undefined
-  const loaded = parseUnits(stdout, PROPERTIES)
-    .filter(one => one.LoadState === 'loaded' && one.ExecStart?.at(-1)?.program !== FORWARDER)
-    .sort((a, b) => rankUse(b) - rankUse(a))
+  const loaded = await readUnits()
+  if (loaded === undefined) return undefined
   const isShared = wanted !== undefined && hasSeveralNameNodes(loaded, hosts, wanted)
   const unitsOf = (daemon: UnitKind): readonly Properties[] => {
     const all = ofKind(loaded, daemon)

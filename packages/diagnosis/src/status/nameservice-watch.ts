@@ -60,7 +60,7 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { findLogSubjects, type LogSubject } from '../core/status/findings/log-subjects.ts'
 import { listSilentPorts, type LocalPort } from '../core/status/evidence/daemons.ts'
 import type { Finding } from '../core/status/rules/index.ts'
-import { findKubernetes, hostSetupReader, isThisHost } from './host-setup.ts'
+import { findKubernetes, hostSetupReader, isThisHost, type ReadUnits } from './host-setup.ts'
 import { listOtherNameNodeHosts } from './other-nameservices.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
@@ -99,6 +99,8 @@ export interface NameserviceWatchOptions {
   readonly nameservice: string
   /** Shared by the watches of a command, which closes them. */
   readonly sessions: ServerSessions
+  /** Shared by the watches of a command. */
+  readonly readUnits: ReadUnits
   /** The user name that the servers see. */
   readonly user: string
   /** The Kerberos login, if Kerberos is on. The field `user` is then used only in messages. */

@@ -2,7 +2,7 @@ import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
 import { commandForLog, commandTo } from '../core/status/advice/commands.ts'
-import { hostSetupReader } from './host-setup.ts'
+import { hostSetupReader, unitsReader } from './host-setup.ts'
 import { nameserviceOfUnit } from './other-nameservices.ts'
 
 const unit = (name: string, state: string, options = '') =>
@@ -24,7 +24,12 @@ async function viewOfLogs(here: string, sales: string[], units: string[]) {
   const names = ['host2', 'host3']
   const nameNodes = names.map(host => ({ host, address: `${host}:8030` }))
   const facts = { nameservice: 'logs', nameNodes, coordinationServers: [] }
-  const options = { runtime, conf, environment: {}, localAddresses: [ipOf(here)] }
+  const options = {
+    runtime,
+    conf,
+    readUnits: unitsReader(runtime, {}),
+    localAddresses: [ipOf(here)],
+  }
   return {
     ...facts,
     hosts: names.map(name => ({ names: [name], isLocal: name === here })),

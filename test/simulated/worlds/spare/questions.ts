@@ -3,7 +3,7 @@
  * in the simulated world decide whether that step was harmless. Nothing here counts members.
  */
 import { judgeStop, judgeTestFence } from '@baton/diagnosis/spare'
-import { NameserviceWatch, ServerSessions } from '@baton/diagnosis/status'
+import { NameserviceWatch, ServerSessions, unitsReader } from '@baton/diagnosis/status'
 import { surveyCluster } from '@baton/diagnosis/survey'
 import { Configuration } from '@baton/hadoop'
 import { NAMESERVICE, RPC_PORT } from '../controllers/cluster-conf.ts'
@@ -35,6 +35,7 @@ function inspect(site, host, { user = 'hdfs', entries = [], beside = undefined }
       ...options,
       nameservice: NAMESERVICE,
       sessions: new ServerSessions(runtime),
+      readUnits: unitsReader(runtime, {}),
       user,
       environment: {},
     })

@@ -2,6 +2,7 @@ import {
   ADVICE_WITHOUT_HA,
   NameserviceWatch,
   ServerSessions,
+  unitsReader,
   type LocalPort,
   type NameserviceStatus,
   type StallQuery,
@@ -70,6 +71,7 @@ export async function withWatches<T>(
     wantsOutput: !isForOthers && wantsScriptOutput(io),
   }
   const here = {
+    readUnits: unitsReader(runtime, io.env),
     localAddresses: io.localAddresses(),
     startCommand: startInDemo(conf),
     findPortOwners: async (ports: readonly LocalPort[]) => findPortOwners(await io.host(), ports),
