@@ -35,6 +35,7 @@ async function printed(line, omitted) {
   expect(stderr, line).toBe('')
   return codeBlock(
     stdout
+      .replace(/\ndeploy\/ is the manual.*/s, '')
       .split('\n\n')
       .filter(paragraph => !omitted.some(start => paragraph.startsWith(start)))
       .join('\n\n')

@@ -30,6 +30,13 @@ describe('baton', () => {
     expect(await readdir(DEPLOY_DIRECTORY)).toContain('systemd')
   })
 
+  test('a help that cites a page of the manual says where that page is', async () => {
+    const { stdout } = await run(['status', '--help'])
+    const [, page] = /deploy\/([\w-]+\.md)/.exec(stdout)
+    const [, directory] = /^deploy\/ is the manual, in (.+)$/m.exec(stdout)
+    expect(await readdir(directory)).toContain(page)
+  })
+
   test('an unknown command or option is a usage error', async () => {
     expect(await run(['nope'])).toMatchObject({ rc: 1, stderr: "error: unknown command 'nope'\n" })
     expect((await run(['--nope'])).rc).toBe(1)

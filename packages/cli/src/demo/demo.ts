@@ -3,6 +3,7 @@ import type { TourResult } from '@baton/drill'
 import { playDemo, TOUR, Narrator, type TourStep } from '@baton/demo'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { INTERRUPTS, type CliIo } from '../shared/io/cli-io.ts'
+import { locateManual } from '../shared/about.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import {
@@ -54,7 +55,11 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   // and without a handler a late second signal would kill the process.
   io.onSignal(INTERRUPTS, () => over.abort())
   const narrator = new Narrator()
-  const write = options.json ? io.stderr : io.stdout
+  const print = options.json ? io.stderr : io.stdout
+  const write = (text: string): void => {
+    print(text)
+    for (const line of locateManual([text])) print(`${line}\n`)
+  }
   narrator.listen({ write, isVerbose: options.verbose === true })
   const { tour, keep = false, json = false, summary } = options
   const onResult = (result: TourResult): void => void printResult(io, result, json, summary)

@@ -11,8 +11,9 @@
 import { Command, CommanderError, Option } from 'commander'
 import type { ErrorOptions, ParseOptionsResult } from 'commander'
 import { CommandFailure, UnusableArgument, UsageError } from '@baton/runtime/command-errors'
+import { locateManual } from '../about.ts'
 import type { CliIo } from '../io/cli-io.ts'
-import { wrappingIo } from '../io/wrapping-io.ts'
+import { wrapLines, wrappingIo } from '../io/wrapping-io.ts'
 import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { formatDocumentation, generateUsage, HELP_FORMAT, joinLines } from './help-format.ts'
@@ -213,9 +214,10 @@ export class BatonCommand extends Command {
   }
 
   override helpInformation(): string {
-    return (
-      super.helpInformation() + formatDocumentation(this.documentation, this.#run?.io.columns())
-    )
+    const columns = this.#run?.io.columns()
+    const [manual] = locateManual([this.documentation.notes])
+    const location = manual === undefined ? '' : `\n${wrapLines(manual, columns ?? Infinity)}\n`
+    return super.helpInformation() + formatDocumentation(this.documentation, columns) + location
   }
 
   /** commander calls this method for each command on the command line, from `baton` inwards. */
