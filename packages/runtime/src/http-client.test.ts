@@ -29,6 +29,7 @@ const ANSWERS = {
     response.writeEarlyHints({ link: '</a.css>; rel=preload' })
     response.end('final')
   },
+  '/raw': ({ socket, url }) => socket.end(decodeURIComponent(url.split('?')[1])),
   '/slow': (_, response) => response.write('some'),
   '/said': async (request, response) => {
     const body = await request.toArray()
@@ -59,6 +60,18 @@ test('the HTTP client reads chunked, close-delimited and empty response bodies',
   const head = await ask('/pieces', { method: 'HEAD' })
   expect(head).toMatchObject({ status: 200, text: '' })
   expect(Date.parse(head.header('Date'))).toBeGreaterThan(0)
+})
+
+const CHUNKS = 'Transfer-Encoding: chunked\r\n\r\n1\r\no\r\n1\r\nk\r\n0\r\n\r\n'
+
+test.each([
+  ['several chunks in one packet', CHUNKS],
+  ['a control character in a cookie', `Set-Cookie: a=\x01\r\n${CHUNKS}`],
+  ['a folded header', `Via: a,\r\n b\r\n${CHUNKS}`],
+  ['a length beside its chunks', `Content-Length: 1\r\n${CHUNKS}`],
+])('the HTTP client reads the answer to a POST with %s', async (_, rest) => {
+  const answer = encodeURIComponent(`HTTP/1.1 200 OK\r\n${rest}`)
+  expect(await ask(`/raw?${answer}`, { method: 'POST' })).toMatchObject({ status: 200, text: 'ok' })
 })
 
 test('the HTTP client skips interim responses', async () => {

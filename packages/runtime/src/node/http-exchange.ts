@@ -73,7 +73,10 @@ export class HttpExchange {
   send({ body, ...head }: OutgoingRequest): void {
     const { request } = requireBuiltin('node:http') as typeof import('node:http')
     const onResponse = (response: IncomingMessage): void => void (this.#response = response)
-    request({ ...head, maxHeaderSize: HEAD_BYTES_MAX, createConnection: () => this.#socket })
+    // A proxy before a webhook can add headers that the strict parser refuses, and a POST is then
+    // repeated. Strictness protects only a connection that is reused, and that of a POST is not.
+    const parser = { maxHeaderSize: HEAD_BYTES_MAX, insecureHTTPParser: head.method === 'POST' }
+    request({ ...head, ...parser, createConnection: () => this.#socket })
       .on('information', () => this.#onInterim())
       .on('response', onResponse)
       .on('upgrade', onResponse)
@@ -146,10 +149,11 @@ export class HttpExchange {
     this.#fruitlessBytes += bytes.length
     this.#socket.emit('data', Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
     const response = this.#response
-    const part = response?.read() as Buffer | null | undefined
+    // Without a size, Node 26 can return only the first of several chunks.
+    const part = response?.read(response.readableLength) as Buffer | null | undefined
     if (part) this.#keep(part)
     if (part || (response && !hadHead)) this.#fruitlessBytes = 0
-    const length = response?.headers['content-length']
+    const length = response && declaredLength(response)
     if (response?.complete === true) this.#finish('complete')
     else if (length !== undefined) this.#missingBytes = Number(length) - this.#aheadBytes
     else if (this.#fruitlessBytes > HEAD_BYTES_MAX) this.stop(HEAD_TOO_LARGE)
@@ -187,8 +191,8 @@ export class HttpExchange {
     this.#isSpoiled = true
     if (this.#response?.complete === true) {
       // Surplus bytes do no harm after a response without a body, or after the last chunk.
-      const { headers, readableLength } = this.#response
-      if (headers['content-length'] !== undefined && readableLength > 0) this.stop(BODY_TOO_LONG)
+      const hasLength = declaredLength(this.#response) !== undefined
+      if (hasLength && this.#response.readableLength > 0) this.stop(BODY_TOO_LONG)
     } else if (code === 'HPE_HEADER_OVERFLOW') this.stop(HEAD_TOO_LARGE)
     else if (code === 'ECONNRESET') this.#finish(new CutOffError())
     else this.stop(`the response is not HTTP (${message})`)
@@ -200,4 +204,9 @@ export class HttpExchange {
     this.#end ??= end
     this.#wake()
   }
+}
+
+/** `Transfer-Encoding` overrides `Content-Length` (RFC 9112, section 6.3). */
+function declaredLength({ headers }: IncomingMessage): string | undefined {
+  return headers['transfer-encoding'] === undefined ? headers['content-length'] : undefined
 }
