@@ -52,6 +52,7 @@ export function readTxnLog(
   path: string,
   afterZxid: number,
   onTxn: OnLoggedTxn,
+  { mayGrow = false } = {},
 ): Promise<LogEnd> {
   return withFile(disk, path, 'read', async file => {
     const fileBytes = await file.size()
@@ -82,15 +83,20 @@ export function readTxnLog(
       lastRecordAt = at
       at += RECORD_HEAD_BYTES + length + 1
     }
-    const torn = await hasTornTail(reader, path, { at, lastZxid })
+    const torn = await hasTornTail(reader, path, { at, lastZxid }).catch(async (error: unknown) => {
+      if (!mayGrow || !(error instanceof DamageError)) throw error
+      if ((await new LogFile(file, fileBytes).recordAt(at)) === undefined) throw error
+      // The record was written after its place had been read, so the log did end here at that time.
+      return false
+    })
     return { validEnd: at, lastRecordAt, fileBytes, torn, lastZxid, marks }
   })
 }
 
 /**
- * Like `readTxnLog`, for a file that a server may be writing. A record can look damaged because it
- * was read in the middle of a write, so the file is read again. Damage is reported only if it is
- * found twice at the same offset.
+ * Like `readTxnLog`, for a file that a server may be writing. Txns that arrive meanwhile may be left
+ * out. A record can look damaged because it was read in the middle of a write, so the file is then
+ * read again. Damage is reported only if it is found twice at the same offset.
  */
 export async function readGrowingLog(
   disk: Disk,
@@ -100,12 +106,13 @@ export async function readGrowingLog(
 ): Promise<LogEnd> {
   let given = afterZxid
   let badAt: number | undefined
+  const give: OnLoggedTxn = (zxid, bytes, offset) => {
+    onTxn(zxid, bytes, offset)
+    given = zxid
+  }
   for (;;) {
     try {
-      return await readTxnLog(disk, path, given, (zxid, bytes, offset) => {
-        onTxn(zxid, bytes, offset)
-        given = zxid
-      })
+      return await readTxnLog(disk, path, given, give, { mayGrow: true })
     } catch (error) {
       const isNew = error instanceof DamageError && error.offset !== badAt
       if (!isNew || error.offset === undefined) throw error
