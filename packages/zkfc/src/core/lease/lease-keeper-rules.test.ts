@@ -77,6 +77,20 @@ describe('the watchdog', () => {
     expect(overdue().until(33_000).fate).toBe('killed')
   })
 
+  test.each([
+    ['is silent', UNKNOWN],
+    ['refuses', REFUSED],
+    ['has a breadcrumb that another controller has written back', FOREIGN],
+  ])('the wait for the record of a step-down ends if ZooKeeper %s', (_, result) => {
+    const keeper = leased().stalls(30_000).watchdogFreezes({ connectedMs: 0 }).hasUnsyncedEdits()
+    const fateAt = endMs => {
+      for (let atMs = endMs - 25_000; atMs <= endMs && keeper.fate === 'frozen'; atMs += 1000)
+        keeper.until(atMs).epochs(6).written(result)
+      return keeper.fate
+    }
+    expect([fateAt(55_000), fateAt(80_000)]).toEqual(['frozen', 'killed'])
+  })
+
   test('a freeze that has crossed the end of the lease is undone, but not that of an earlier process', () => {
     expect(new DrivenKeeper().watchdogFreezes().times('continue')).toEqual([0])
     const identity = { ...IDENTITY, pid: 6 }
