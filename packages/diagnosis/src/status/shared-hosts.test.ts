@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { adviseStart } from '../core/status/advice/silent-daemons.ts'
 import { groupByHost, withoutRepeatedAnswers } from './shared-hosts.ts'
 
 const IPS = { nn1: ['10.0.0.1'], zk1: ['10.0.0.1'], nn2: ['10.0.0.2'], localhost: ['127.0.0.1'] }
@@ -30,4 +31,7 @@ test('a JournalNode counts once, although two names lead to it', async () => {
   expect(counted.filter(({ answer }) => answer.kind === 'silent')).toMatchObject([
     { address: 'zk1:8485', answer: { why: expect.stringContaining('as nn1:8485') } },
   ])
+  expect(adviseStart({}, 'journalnode', 'zk1', counted[1].answer)).toMatch(
+    /^zk1 leads to the same JournalNode as nn1:8485, so correct that name/,
+  )
 })

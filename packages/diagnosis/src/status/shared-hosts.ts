@@ -49,7 +49,7 @@ export async function withoutRepeatedAnswers(
     const first = nodes[places.indexOf(places[at] ?? '')] ?? node
     if (first === node || node.answer.kind === 'silent') return node
     const why = `its name leads to the same JournalNode as ${first.address}`
-    return { address: node.address, answer: silent(why) }
+    return { address: node.address, answer: { ...silent(why), sameAs: first.address } }
   })
 }
 

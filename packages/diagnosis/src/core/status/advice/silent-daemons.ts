@@ -60,6 +60,9 @@ export function adviseInsteadOfStart(
   host: string,
   answer: Answer<unknown>,
 ): string | undefined {
+  if (answer.kind === 'silent' && answer.sameAs !== undefined) {
+    return `${host} leads to the same JournalNode as ${answer.sameAs}, so correct that name in dfs.namenode.shared.edits.dir, or in /etc/hosts or the DNS`
+  }
   const pod = podOf(view, host)
   if (pod !== undefined) return adviseOnSilentPod(pod, daemon, answer)
   return (

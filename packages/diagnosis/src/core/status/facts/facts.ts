@@ -58,6 +58,8 @@ export interface Silent {
   readonly isUnknownHost?: boolean
   /** True if it accepted the connection, and closed it without an answer. */
   readonly isClosed?: boolean
+  /** The earlier entry of the list of JournalNodes whose name leads to the same daemon. */
+  readonly sameAs?: string
   readonly why: string
   /** Added by `evidence.ts`, before the rules run. */
   readonly evidence?: Evidence
