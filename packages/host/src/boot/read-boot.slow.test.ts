@@ -6,6 +6,7 @@ const [NAME_NODE, SERVER] = ['hadoop-hdfs-namenode.service', 'baton-server.servi
 const [NAME_NODE_FILE, SERVER_FILE] = [NAME_NODE, SERVER].map(name => `etc/systemd/system/${name}`)
 const unit = (...lines) => ['[Service]', 'User=ACCOUNT', ...lines].join('\n')
 const DISABLED = { UnitFileState: 'disabled', WantedBy: '' }
+const runs = path => ({ ExecStart: `{ path=${path} ; argv[]=${path} ; }` })
 
 /** A NameNode in a unit of the site, with further lines in a drop-in that systemd has not loaded yet. */
 const nameNode = (files = {}, ...lines) => ({
@@ -77,7 +78,7 @@ test.each([
     'a server beside the old unit that forwards to it',
     {
       files: server({ 'etc/systemd/system/zookeeper.service': '' }),
-      units: { 'zookeeper.service': { ExecStart: '{ path=/bin/true ; argv[]=/bin/true ; }' } },
+      units: { 'zookeeper.service': runs('/bin/true') },
     },
   ],
 ])('baton check says that %s would start, and starts nothing', (_, host) =>
@@ -124,12 +125,18 @@ test('baton check examines a stopped unit beside a running one of its kind, unle
     files: nameNode({
       [`etc/systemd/system/${second}`]: unit('ExecStart=ROOT/gone/hdfs namenode'),
     }),
-    units: { [NAME_NODE]: { MainPID: 7 }, [second]: state },
+    units: { [NAME_NODE]: { MainPID: 7 }, [second]: { ...runs('ROOT/gone/hdfs'), ...state } },
     processes: inUnit,
   })
   const starts = async state => (await checkBootedHost(host(state))).boot.map(one => one.starts)
   expect(await starts({})).toEqual(['yes', 'no'])
   expect(await starts(DISABLED)).toEqual(['yes'])
+})
+
+test("baton check takes no other program for a daemon because its unit's name begins alike", () => {
+  const [name, program] = ['baton-server-exporter.service', 'ROOT/gone/exporter']
+  const files = server({ [`etc/systemd/system/${name}`]: unit(`ExecStart=${program}`) })
+  return expectBoot({ files, units: { [name]: runs(program) } }, { starts: 'yes' })
 })
 
 test.each([

@@ -32,6 +32,9 @@ const UNIT_NAMES: Readonly<Record<DaemonKind, RegExp>> = {
 const LOGINS = /^(?:sshd?(?:@.*)?|(?:serial-|console-|container-)?getty(?:@.*)?|user@.*)\.service$/
 const WRAPPERS = /^-?(?:(?:ba|da|z|k)?sh|su|sudo|runuser|env|nohup)$/
 
+/** The programs with which the `ExecStart=` of Baton's units begins. */
+const OWN_PROGRAMS: ReadonlySet<string> = new Set(['env', 'baton', 'hdfs'])
+
 export function isNamedAfter(kind: DaemonKind, unit: string): boolean {
   return UNIT_NAMES[kind].test(unit)
 }
@@ -52,7 +55,8 @@ export async function copiedUnitsFor(host: HostReader, kind: DaemonKind): Promis
     name => name.startsWith(`baton-${kind}-`) && !isNamedAfter(kind, name),
   )
   const units = await Promise.all(names.map(name => unitOf(host, name)))
-  return units.filter(one => one.isLoaded)
+  // A unit such as baton-server-exporter.service is no copy.
+  return units.filter(one => one.isLoaded && OWN_PROGRAMS.has(basename(one.program)))
 }
 
 export async function maskedUnitsFor(
