@@ -12,15 +12,17 @@ import {
 } from '../shared/cluster/load-configuration.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
 import { repeatCommand } from '../shared/cluster/repeat-command.ts'
-import { compare } from './journal-compare.ts'
-import { ls } from './journal-ls.ts'
-import { recover } from './journal-recover.ts'
-import { logInToJournal, type JournalOptions } from './journal-run.ts'
-import { tail } from './journal-tail.ts'
+import type { JournalOptions } from './journal-run.ts'
 import { verify } from './journal-verify.ts'
 
-const SUBCOMMANDS = { ls, verify, compare, tail, recover }
-export type SubcommandName = keyof typeof SUBCOMMANDS
+/** These subcommands ask the JournalNodes. `verify` reads only files, and need not load their code. */
+const REMOTE_SUBCOMMANDS = {
+  ls: async () => (await import('./journal-ls.ts')).ls,
+  compare: async () => (await import('./journal-compare.ts')).compare,
+  tail: async () => (await import('./journal-tail.ts')).tail,
+  recover: async () => (await import('./journal-recover.ts')).recover,
+}
+export type SubcommandName = 'verify' | keyof typeof REMOTE_SUBCOMMANDS
 
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
 
@@ -37,7 +39,9 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       const run = { io, conf, options, runtime }
       if (name === 'verify') return await verify(run)
       const command = `journal ${repeatCommand(name, undefined, options)}`
-      return await SUBCOMMANDS[name](await logInToJournal(run, command))
+      const { logInToJournal } = await import('./journal-run.ts')
+      const subcommand = await REMOTE_SUBCOMMANDS[name]()
+      return await subcommand(await logInToJournal(run, command))
     } catch (error) {
       const isConfigurationError =
         error instanceof ConfigurationError || error instanceof InputError
