@@ -36,6 +36,12 @@ test.each([
   expect(secrets.clean('INFO 日本語のログです, déjà vu?')).toBe('INFO 日本語のログです, déjà vu?')
 })
 
+test('a secret with many accents is removed from a log that repeats its beginning', () => {
+  const value = `${'éa'.repeat(30)}PLANTED`
+  const secrets = new Secrets([{ name: 'ssl.keyStore.password', value }])
+  expect(secrets.clean(`${'éa'.repeat(70)} ${value}`)).not.toContain('PLANTED')
+})
+
 const OF_METHOD = { nameserviceId: 'c', target: 'nn1' }
 const EVENT = { namenodeId: 'nn2', target: { namenodeId: 'nn1', address: 'nn1:8020' } }
 const ATTEMPT = { method: 'shell(/opt/off)', ok: false, cause: 'exit code 1', output: 'PLANTED' }

@@ -37,6 +37,8 @@ const DISTINCT_LENGTH_MIN = 6
 /** A longer value is searched for in pieces, to keep the regular expression within its limits. */
 const PIECE = /.{3,1000}/g
 const BEYOND_ASCII = /[^\0-\x7f]+/g
+/** Each run outside ASCII multiplies the ways in which a garbled piece can match. */
+const FEW_RUNS = /(?:[\0-\x7f]*[^\0-\x7f]{1,16}){1,2}[\0-\x7f]*/g
 const LINE_LENGTH_MAX = 100_000
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*-----|$)/g
 
@@ -238,7 +240,8 @@ function compileGarbled(values: ReadonlySet<string>): readonly RegExp[] {
     `(?:[${highBytes}][0-~]?|\\?){${Array.from(run).length},${3 * run.length}}`
   return [...values]
     .flatMap(value => value.match(PIECE) ?? [])
-    .filter(piece => piece.search(BEYOND_ASCII) >= 0)
+    .flatMap(piece => piece.match(FEW_RUNS) ?? [])
+    .filter(piece => piece.length >= 3)
     .map(piece => new RegExp(`(${escapePattern(piece).replace(BEYOND_ASCII, garbled)})`, 'dg'))
 }
 
