@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { JournalNode, QuorumJournal } from '@baton/journal'
@@ -71,6 +71,16 @@ describe.concurrent('baton journal compare', () => {
   const nameOf = (at: number): string =>
     formatAddress(nodes[at]?.rpcAddress ?? { host: '', port: 0 })
 
+  test('the simultaneous downloads of many segments cause no warning of Node', async () => {
+    const segments = [1, 2, 3, 4, 5, 6, 7, 8].map(txid => `${txid}-${txid}` as Segment)
+    const { id } = await journalWith([segments, segments, segments])
+    const warnings: Error[] = []
+    const onWarning = (warning: Error) => warnings.push(warning)
+    process.on('warning', onWarning)
+    const { rc } = await compare(uriOf(id)).finally(() => process.off('warning', onWarning))
+    expect([rc, warnings]).toEqual([0, []])
+  })
+
   test.each<readonly [what: string, third: readonly Segment[], problem: RegExp]>([
     ['a missing segment', ['1-4'], /segment 5-7 is missing\n {2}wait two minutes and compare/],
     ['a journal without any segments', [], /segment 1-4 is missing\n[^]*segment 5-7 is missing\n/],
@@ -132,7 +142,8 @@ describe.concurrent('baton journal compare', () => {
     writers.forEach(writer => writer.close())
     const current = join(directory, 'jn2', id, 'current')
     for (const name of readdirSync(current)) {
-      if (/^edits_0+5-0+7$/.test(name)) rmSync(join(current, name))
+      // The JournalNode would notice a deleted file within a second, and stop listing it.
+      if (/^edits_0+5-0+7$/.test(name)) truncateSync(join(current, name))
     }
     const { rc, stdout } = await compare(uriOf(id))
     expect(rc).toBe(1)

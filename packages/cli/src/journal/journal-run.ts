@@ -1,6 +1,7 @@
 /**
  * Shared code of the `baton journal` commands: selects the journal and queries its JournalNodes.
  */
+import { setMaxListeners } from 'node:events'
 import { adviceOnRights } from '@baton/diagnosis/status'
 import {
   commandCompleter,
@@ -134,6 +135,8 @@ export async function withTools<T>(
   const client = (await ipcClients(run.io, run.conf, run.login))()
   try {
     const { signal } = new AbortController()
+    // Each running download listens to the signal, and Node 20 warns of a leak above ten listeners.
+    setMaxListeners(0, signal)
     return await task({ client, fetch, signal })
   } finally {
     client.close()
