@@ -5,9 +5,14 @@ import { setFlagsFromString } from 'node:v8'
  * full collection after every 10 MB of buffers, which costs as much as the work with the edits.
  */
 export function collectBuffersEarly(): void {
+  for (const flag of bufferFlags(process.versions.node)) setFlagsFromString(flag)
+}
+
+/** Returns the flags for a release of Node. V8 prints an error for a flag that it does not know. */
+export function bufferFlags(nodeVersion: string): readonly string[] {
   // The buffers count toward the limit at which a full collection begins. V8 itself chooses up to 300.
-  setFlagsFromString('--heap-growing-percent=200')
-  // Buffers cause a minor collection at twice this size. Node 20 has a fixed size, and no such flag.
-  if (Number.parseInt(process.versions.node, 10) < 24) return
-  setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
+  const growth = '--heap-growing-percent=200'
+  // Buffers cause a minor collection at twice this size. Node 20 and Node 26 have no such flag.
+  const capacity = '--scavenger-max-new-space-capacity-mb=4'
+  return nodeVersion.startsWith('24.') ? [growth, capacity] : [growth]
 }
