@@ -202,6 +202,24 @@ const PARSERS = [
   'packages/zkfc/src/process/thread-waits.ts',
 ]
 
+/**
+ * These files name commands in text that is the same for every reader: help, the demo, descriptions of
+ * keys and metrics, generated files, Hadoop's own messages, and answers that no program renders.
+ */
+const FIXED_TEXTS = [
+  'packages/cli/src/**/command.ts',
+  'packages/cli/src/{program,fence/test-command,shared/command-line/when-to-use}.ts',
+  'packages/client-agent/src/node/socket-table.ts',
+  'packages/console/src/web/status-metrics.ts',
+  'packages/demo/src/{demo-tour,node/playground}.ts',
+  'packages/diagnosis/src/client-config/{client-settings,fast-variant}.ts',
+  'packages/hadoop/src/conf/hadoop-settings.ts',
+  'packages/journal/src/journal-node/journal-readiness.ts',
+  'packages/reference-namenode/src/core/name-node-state.ts',
+  'packages/server/src/core/membership/list-advice.ts',
+  'packages/zkfc/src/{fencing/fence-method,web/controller-metrics}.ts',
+]
+
 const config = {
   jsPlugins: ['./test/support/config/lint-folders.mjs'],
   plugins: ['typescript', 'unicorn', 'oxc', 'import'],
@@ -266,6 +284,11 @@ const config = {
       files: ['packages/*/src/**', 'packages/console/page/**'],
       excludeFiles: TESTS,
       rules: { 'baton/no-spread-arguments': 'error' },
+    },
+    {
+      files: ['packages/*/src/**', 'packages/console/page/**'],
+      excludeFiles: [...TESTS, ...FIXED_TEXTS],
+      rules: { 'baton/no-plain-cluster-commands': 'error' },
     },
     {
       // The reports on failovers decide nothing, but they keep the same rules.

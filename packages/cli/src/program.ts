@@ -1,5 +1,5 @@
 /** Declares `baton` itself, and runs a command line. */
-import { BUILD, cmd, nearest, unmarked } from '@baton/runtime'
+import { batonCmdOnOne, BUILD, nearest, unmarked } from '@baton/runtime'
 import { UsageError } from '@baton/runtime/command-errors'
 import { DEPLOY_DIRECTORY, versionText } from './shared/about.ts'
 import { BatonCommand, type Context } from './shared/command-line/baton-command.ts'
@@ -27,7 +27,7 @@ const VERSION_FLAGS: ReadonlySet<string> = new Set(['--version', '-v'])
 
 /** Advice for words that people try as a command, although no command has a similar name. */
 const NOT_COMMANDS: ReadonlyMap<string, string> = new Map([
-  ['failover', `use ${cmd`baton switchover`} [<namenode>]`],
+  ['failover', `use ${batonCmdOnOne('switchover')} [<namenode>]`],
 ])
 
 /** Declares `baton` with the named commands, by default with all of them. */

@@ -1,6 +1,6 @@
 /** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
-import { cmd, durationText, maxOf } from '@baton/runtime'
+import { batonCmdAt, durationText, maxOf } from '@baton/runtime'
 import { withCode } from './advice.ts'
 import { drawing, element, type Child } from './dom.ts'
 import { capital, countText, dayOf, sentence, timeOfDay, unbroken } from './words.ts'
@@ -166,7 +166,7 @@ function steps({ nameservice, steps: all, omittedCount }: Failover): Element {
             'li',
             {},
             withCode(
-              `… ${omittedCount} more, which ${cmd`baton explain -ns ${nameservice} --json`} shows …`,
+              `… ${omittedCount} more, which ${batonCmdAt(nameservice, 'explain', '--json')} shows …`,
             ),
           )
         : undefined,

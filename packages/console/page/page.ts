@@ -1,7 +1,7 @@
 /** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
-import { ageText, cmd, unmarked, visibleText } from '@baton/runtime'
+import { ageText, batonCmd, unmarked, visibleText } from '@baton/runtime'
 import { actions, stalls } from './actions.ts'
 import { withCode } from './advice.ts'
 import { Connection, type Trouble } from './connection.ts'
@@ -161,7 +161,7 @@ function show(): void {
 const TROUBLES: Readonly<Record<Trouble, { readonly news: string; readonly advice: string }>> = {
   lost: {
     news: 'The console does not answer.',
-    advice: ` This page keeps trying. Meanwhile, run ${cmd`baton status`} on the host of a NameNode.`,
+    advice: ` This page keeps trying. Meanwhile, run ${batonCmd('status')} on the host of a NameNode.`,
   },
   refused: {
     news: 'The console refuses your login.',

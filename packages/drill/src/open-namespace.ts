@@ -6,7 +6,7 @@ import {
   webUrl,
   type WebEndpoint,
 } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { hdfsCmd } from '@baton/runtime'
 import type { DrillTools } from './drill-tools.ts'
 import { standInNamespace } from './stand-in-namespace.ts'
 import { Refusal } from './core/refusal.ts'
@@ -46,7 +46,7 @@ export async function openNamespace(
       if (await hdfs.remove(id, parent)) return
       warn(
         completeCommands(
-          `${parent} could not be removed. Remove it with: ${cmd`hdfs dfs -rm -r ${parent}`}`,
+          `${parent} could not be removed. Remove it with: ${hdfsCmd('dfs', `-rm -r ${parent}`)}`,
         ),
       )
     }

@@ -3,13 +3,29 @@
  * as code. A mark is a backtick beside a Unicode noncharacter, so the backticks in users' text and in
  * logs mark nothing. Text that a daemon stores or sends has no marks, because any release may read it.
  */
-const [START, END] = ['\ufdd0`', '`\ufdd1']
-const MARK = new RegExp(`${START}|${END}`, 'g')
-const MARKED = new RegExp(`${START}(.*?)${END}`, 'g')
+import { assert } from './assert.ts'
 
-/** Marks a command, as in: `run ${cmd`baton status`} there`. */
+const [OPEN, END] = ['\ufdd0', '`\ufdd1']
+/** The first mark may hold a description: fixed words or numbers, each followed by a tilde. */
+const DESCRIPTION = '(?:[a-z\\d -]*~)*'
+const MARK = new RegExp(`${OPEN}${DESCRIPTION}\`|${END}`, 'g')
+const MARKED = new RegExp(`${OPEN}${DESCRIPTION}\`(.*?)${END}`, 'g')
+const DESCRIBED = new RegExp(`${OPEN}(${DESCRIPTION})\`(.*?)${END}`, 'g')
+
+export function markCommand(command: string, description: readonly string[] = []): string {
+  assert(
+    description.every(word => /^[a-z\d -]*$/.test(word)),
+    'the description of a command has only fixed words and numbers',
+  )
+  return `${OPEN}${description.map(word => `${word}~`).join('')}\`${unmarked(command)}${END}`
+}
+
+/**
+ * Marks a command that is the same for every reader, as in: `run ${cmd`kinit`} there`. A command that
+ * acts on a cluster is built with `cluster-commands.ts`.
+ */
 export function cmd(words: TemplateStringsArray, ...values: readonly unknown[]): string {
-  return START + unmarked(words.reduce((all, next, at) => `${all}${values[at - 1]}${next}`)) + END
+  return markCommand(words.reduce((all, next, at) => `${all}${values[at - 1]}${next}`))
 }
 
 /** Marks the commands of a fixed sentence whose backticks also appear in pipes, logs and JSON. */
@@ -27,12 +43,17 @@ export function splitAtCommands(text: string): readonly string[] {
   return text.split(MARKED).map(unmarked)
 }
 
-/** Changes each marked command, and leaves the prose alone. */
-export function mapCommands(text: string, change: (command: string) => string): string {
-  return text.replaceAll(MARKED, (_, command: string) => cmd`${change(command)}`)
+/** Replaces each marked command together with its marks, and leaves the prose alone. */
+export function mapCommands(
+  text: string,
+  change: (command: string, description: readonly string[]) => string,
+): string {
+  return text.replaceAll(DESCRIBED, (_, description: string, command: string) =>
+    change(command, description.split('~')),
+  )
 }
 
 /** Drops the backticks that `markQuoted` has kept, for a terminal or a page. */
 export function unquoted(text: string): string {
-  return mapCommands(text, command => command.replace(/^`([^`]+)`$/, '$1'))
+  return mapCommands(text, command => markCommand(command.replace(/^`([^`]+)`$/, '$1')))
 }

@@ -4,6 +4,7 @@
  * From outside a command's folder, only its entry files can be imported.
  */
 import { dirname, resolve } from 'node:path'
+import { noPlainClusterCommands } from './lint-commands.mjs'
 import { noSentenceMatching } from './lint-sentences.mjs'
 import { noSpreadArguments } from './lint-spread.mjs'
 
@@ -71,6 +72,7 @@ export default {
   meta: { name: 'baton' },
   rules: {
     'imports-point-down': importsPointDown,
+    'no-plain-cluster-commands': noPlainClusterCommands,
     'no-sentence-matching': noSentenceMatching,
     'no-spread-arguments': noSpreadArguments,
   },

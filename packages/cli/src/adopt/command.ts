@@ -1,5 +1,5 @@
 import { Option } from 'commander'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, secondsParser } from '../shared/command-line/common-options.ts'
 import type { FailureFields } from '../shared/command-line/json-failure.ts'
@@ -31,7 +31,7 @@ export function adoptCommand(): BatonCommand {
       ['sudo baton adopt', "lists this host's daemons, and names the next step"],
       [
         'sudo baton adopt all',
-        `on each host; on the active NameNode's host after ${cmd`baton switchover`}`,
+        `on each host; on the active NameNode's host after ${batonCmdOnOne('switchover')}`,
       ],
       ['sudo baton adopt namenode zkfc --dry-run', 'the plan for replacing only the controller'],
       ['sudo baton adopt all --undo', 'goes back to Java'],

@@ -5,7 +5,13 @@
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { readElectionConfig, type NameserviceWatch } from '@baton/diagnosis/status'
 import { isKerberosOn, requireOffered } from '@baton/hadoop'
-import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
+import {
+  batonCmd,
+  formatAddress,
+  parentDirectory,
+  type Address,
+  type Runtime,
+} from '@baton/runtime'
 import { withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import { LogQuoter } from '@baton/host/logs/log-quoter'
@@ -49,7 +55,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
           isKerberosOn(conf) ? withTicketLogin(config, credential) : config,
         ),
     ])
-  const answers = await withWatches(io, conf, undefined, ask, { command: 'check' })
+  const answers = await withWatches(io, conf, undefined, ask, { command: batonCmd('check') })
   const [statuses, running, clocks, nameservices] = answers
   const lines = running.flat().flatMap(({ values }) => [...values].map(line => line.join('=')))
   const hosts = lines.map(line => parseServerLine(line).host).filter(host => host !== '')

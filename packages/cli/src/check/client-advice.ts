@@ -3,7 +3,7 @@
  * clients would wait for a dead host is only advice, because a long wait is the safe choice.
  */
 import { ConfigurationError, getNameNodeIds } from '@baton/hadoop'
-import { cmd, durationText } from '@baton/runtime'
+import { batonCmdOnOne, cmd, durationText } from '@baton/runtime'
 import {
   applyRules,
   CLIENT_RULES,
@@ -29,7 +29,7 @@ export type ClientAdvice =
       readonly mayBeRouters?: true
     }
 
-const START_AGENT = `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${cmd`baton client-config --fast`} for older kernels`
+const START_AGENT = `run ${cmd`baton client-agent`} on the hosts of applications (this check does not see whether it runs), or see ${batonCmdOnOne('client-config', '--fast')} for older kernels`
 const BEHIND_ROUTERS = `its servers are Routers, so the connection that waits for a lost NameNode host is a Router's. Run ${cmd`baton client-agent`} on the Routers' hosts, because an agent beside these clients does not help them. No agent shortens the wait for a lost Router's host`
 const UNIDENTIFIED = `none of its servers has said whether it is a Router. If they are Routers, run ${cmd`baton client-agent`} on their hosts, and otherwise beside the clients`
 

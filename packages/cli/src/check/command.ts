@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
@@ -39,7 +39,7 @@ To copy the files here:
   for h in nn1 nn2 jn1; do rsync -r $h:/etc/hadoop/conf/ conf/$h/; done
 If you name copies, this host's files are read only from --conf DIR, HADOOP_CONF_DIR or /etc/hadoop/conf.
 
-The command changes nothing. Run it as the daemons' user (${cmd`sudo -u hdfs baton check`}), so that it also checks
+The command changes nothing. Run it as the daemons' user (${withSudo('hdfs', batonCmd('check'))}), so that it also checks
 who may read their keys. Its advice on how long clients would wait does not change the exit code.
 It also says whether each daemon of this host would start at the next boot. As root, it sees more of that.
 See "Check the configuration" in deploy/operation.md.`)

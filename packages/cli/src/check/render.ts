@@ -11,7 +11,7 @@ import {
   type Finding,
   type Severity,
 } from '@baton/diagnosis/check'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { renderLogs } from '../shared/reports/render-logs.ts'
 import { describeFacts } from '../shared/reports/render-status.ts'
 import { locateManual } from '../shared/about.ts'
@@ -95,6 +95,6 @@ function countBySeverity(findings: readonly Finding[]): string {
     return count === 0 ? [] : [`${count} ${grade}${count === 1 ? '' : 's'}`]
   })
   return counts.length === 0
-    ? `nothing is wrong in what was checked. ${cmd`baton status`} says whether HDFS serves clients`
+    ? `nothing is wrong in what was checked. ${batonCmd('status')} says whether HDFS serves clients`
     : counts.join(', ')
 }

@@ -2,7 +2,7 @@
 import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
 import { requireOffered, type Configuration } from '@baton/hadoop'
-import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
+import { batonCmd, formatAddress, NetworkError, parseAddress } from '@baton/runtime'
 import type { NameserviceWatch } from '@baton/diagnosis/status'
 import { HistoryReader } from '@baton/console/node/history-reader'
 import { UsageError } from '@baton/runtime/command-errors'
@@ -34,6 +34,7 @@ export async function runConsole({ io, options, ...generic }: Invocation<Flags>)
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
     const remedy = 'Choose another address with --http HOST:PORT or --https HOST:PORT'
+    // oxlint-disable-next-line baton/no-plain-cluster-commands -- It is the subject of the sentence.
     io.stderr(`baton console cannot listen: ${error.message}\n${remedy}\n`)
     return EXIT.problem
   }
@@ -132,7 +133,7 @@ async function openCluster(
   const found = await identify()
   const conf = requireNameNodes(site, found, nameservice)
   const routers = new RouterWatch(runtime.clock, site, found, identify)
-  const options = { reusesBeans: true, isForOthers: true, login, command: 'console' }
+  const options = { reusesBeans: true, isForOthers: true, login, command: batonCmd('console') }
   return new Promise((resolve, reject) => {
     const keepOpen = async (watches: readonly NameserviceWatch[]): Promise<void> => {
       const history = await HistoryReader.create({ conf, runtime, watches, nameservice })

@@ -1,12 +1,12 @@
 import type { ConsoleHistory, ConsoleSource } from '@baton/console/web'
 import { atMostEvery, type NameserviceStatus } from '@baton/diagnosis/status'
 import type { Configuration } from '@baton/hadoop'
-import { cmd, type Clock } from '@baton/runtime'
+import { batonCmd, type Clock } from '@baton/runtime'
 
 const READ_EVERY_MS = 3_000
 
 /** The page does not quote the error, because a parser may quote a secret from the files. */
-const UNUSABLE = `the site files cannot be read or used any more, so the console keeps the last good ones. ${cmd`baton status`} on its host says why`
+const UNUSABLE = `the site files cannot be read or used any more, so the console keeps the last good ones. ${batonCmd('status')} on its host says why`
 
 /** The cluster that one version of the site files describes. */
 export interface OpenCluster extends ConsoleSource {

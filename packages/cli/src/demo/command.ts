@@ -1,5 +1,5 @@
 import { Option } from 'commander'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption } from '../shared/command-line/common-options.ts'
 
@@ -21,7 +21,7 @@ export function demoCommand(): BatonCommand {
 The NameNodes are stand-ins that write a real edit log, but store no blocks. The controllers have their
 default timeouts, except that they kill a suspended NameNode sooner.
 
-With --playground or --keep, ${cmd`baton status`} and the other commands find this cluster, unless the machine has
+With --playground or --keep, ${batonCmd('status')} and the other commands find this cluster, unless the machine has
 the configuration of another one. Advice with systemctl does not apply to it.`)
     .exitCodes(
       '0 all guarantees held; 1 one was violated; 130 interrupted, also in the playground.',

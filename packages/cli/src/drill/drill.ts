@@ -2,12 +2,12 @@
 import type { DrillKind } from '@baton/drill'
 import { requestDrill, DEMO_DRILLS } from '@baton/demo'
 import { connectToDemo, demoOf, type DemoConnection } from '@baton/demo/running'
-import { cmd, shellWord } from '@baton/runtime'
+import { batonCmd, clusterCmd, cmd, shellWord } from '@baton/runtime'
 import { CommandFailure, InputError } from '@baton/runtime/command-errors'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { runDemo } from '../demo/demo.ts'
-import { repeatCommand } from '../shared/cluster/repeat-command.ts'
+import { repeatArguments } from '../shared/cluster/repeat-command.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { formatDrillResult } from './card.ts'
@@ -42,12 +42,13 @@ async function drillRunning(
   if (kind === 'power-off') {
     throw new InputError(
       'power-off works only on the demo cluster, without -ns.',
-      `On a real cluster, use isolate, or switch the host off yourself and look at ${cmd`baton status --watch`}`,
+      `On a real cluster, use isolate, or switch the host off yourself and look at ${batonCmd('status', '--watch')}`,
     )
   }
   const { runOnCluster } = await import('./run-on-cluster.ts')
   const { withTools } = await import('../shared/switchover/tools.ts')
-  const command = `${repeatCommand('drill', kind, options)} -ns ${ns}`
+  const args = `${repeatArguments(kind, options)} -ns ${ns}`
+  const command = clusterCmd({ program: 'baton', subcommand: 'drill', selection: 'none', args })
   return withTools(io, generic, { ns, reason: 'drill', command }, tools =>
     runOnCluster(tools, kind, options),
   )

@@ -2,7 +2,7 @@
 import { drillCluster, Refusal, type DrillTools } from '@baton/drill/cluster'
 import type { ClusterDrillKind } from '@baton/drill'
 import { confirm } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { printResult } from '../shared/reports/demo-report.ts'
 import { unlessInterrupted, userName } from '../shared/io/cli-io.ts'
@@ -28,7 +28,7 @@ export async function runOnCluster(
   } catch (error) {
     if (!(error instanceof CommandFailure) || error.code !== 'failed') throw error
     const start = error instanceof Refusal ? 'Nothing was done: ' : ''
-    const see = `See ${cmd`baton status`}`
+    const see = `See ${batonCmd('status')}`
     throw new CommandFailure(
       tools.completeCommands(start + error.problem + (error.remedy ? '' : '.')),
       tools.completeCommands(error.remedy ? `${error.remedy}. ${see}` : see),

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import {
   countParser,
@@ -12,7 +12,7 @@ export function explainCommand(): BatonCommand {
     .description('describe a failover step by step, or why there is none now')
     .argument(
       '[number]',
-      `the number of a change in ${cmd`baton history`} (default: 1, the newest)`,
+      `the number of a change in ${batonCmd('history')} (default: 1, the newest)`,
       countParser('the number of a change'),
     )
     .addOption(nameserviceOption('only this nameservice'))
@@ -21,7 +21,7 @@ export function explainCommand(): BatonCommand {
     .addOption(jsonOption())
     .examples(
       ['baton explain', 'the last change of the active NameNode'],
-      ['baton explain 3', `the change that ${cmd`baton history`} lists as number 3`],
+      ['baton explain 3', `the change that ${batonCmd('history')} lists as number 3`],
       ['baton explain --why-not', 'why there is no failover now, and what to do'],
     )
     .notes(`

@@ -5,7 +5,7 @@
 import { judgeTestFence, type FenceScope, type FenceVerdict } from '@baton/diagnosis/spare'
 import { needsHost } from '@baton/zkfc'
 import { confirm, requireOffered } from '@baton/hadoop'
-import { cmd, formatAddress, NetworkError, sleep } from '@baton/runtime'
+import { batonCmd, formatAddress, NetworkError, sleep } from '@baton/runtime'
 import { viewCluster } from '../shared/cluster/view-cluster.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { unlessInterrupted } from '../shared/io/cli-io.ts'
@@ -34,7 +34,7 @@ export async function fenceStandby(
     return report.conclude(EXIT.problem, 'Nothing was fenced: you did not agree.')
   }
   const exitCode = await unlessInterrupted(io, signal => runMethods(site, subject, report, signal))
-  const text = `Interrupted: ${subject.target.namenodeId} may have been fenced. See ${cmd`baton status`}.`
+  const text = `Interrupted: ${subject.target.namenodeId} may have been fenced. See ${batonCmd('status')}.`
   return exitCode ?? report.conclude(EXIT.interrupted, text)
 }
 
@@ -82,16 +82,16 @@ async function runMethods(
     return doubt === undefined
       ? report.conclude(
           0,
-          `${trial.method} has fenced ${subject.target.namenodeId}. Start it again: ${cmd`baton status`} says how.${scope}`,
+          `${trial.method} has fenced ${subject.target.namenodeId}. Start it again: ${batonCmd('status')} says how.${scope}`,
         )
       : report.conclude(
           EXIT.problem,
-          `${trial.method} reported success, but ${doubt}. Check what it has done, and see ${cmd`baton status`}.`,
+          `${trial.method} reported success, but ${doubt}. Check what it has done, and see ${batonCmd('status')}.`,
         )
   }
   return report.conclude(
     EXIT.problem,
-    `No method has succeeded. ${cmd`baton status`} shows whether the standby still runs.`,
+    `No method has succeeded. ${batonCmd('status')} shows whether the standby still runs.`,
   )
 }
 

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne, withSudo } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 
@@ -19,7 +19,7 @@ export function fenceTestCommand(): BatonCommand {
       ],
     )
     .notes(`
-Run the command as the controller's user on each NameNode's host: ${cmd`sudo -u hdfs baton fence test`}. The methods
+Run the command as the controller's user on each NameNode's host: ${withSudo('hdfs', batonCmdOnOne('fence test'))}. The methods
 and checks get the environment variables of this host's controller, if it runs. The restrictions of its
 systemd unit and its -D options do not apply. "Rehearsals" in deploy/fencing.md explains the results.
 

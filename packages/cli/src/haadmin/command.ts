@@ -1,4 +1,4 @@
-import { cmd, markQuoted } from '@baton/runtime'
+import { batonCmdOnOne, cmd, markQuoted } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { COMMANDS } from './haadmin-usage.ts'
 
@@ -13,7 +13,7 @@ export function haadminCommand(): BatonCommand {
       ['baton haadmin -help', 'all commands; -help <command> for one of them'],
     )
     .notes(`
-For a manual failover, use ${cmd`baton switchover`}, which first checks that it can work.
+For a manual failover, use ${batonCmdOnOne('switchover')}, which first checks that it can work.
 
 --json works with every command that prints a state.
 

@@ -1,7 +1,7 @@
 /** The context of a haadmin invocation, and the steps that several commands share. */
 import { commandCompleter, getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
-import { cmd, type Runtime } from '@baton/runtime'
+import { batonCmdAt, batonCmdOnOne, type Runtime } from '@baton/runtime'
 import { END_STATE, type HaCalls, type Transition } from '@baton/zkfc/manual-failover/ha-calls'
 import { resolveTarget, targetText } from '@baton/zkfc/manual-failover/ha-target'
 import { CommandFailure } from '@baton/runtime/command-errors'
@@ -88,9 +88,12 @@ function suggestFailover(
   const [to = ''] = args
   const ids = getNameNodeIds(conf, target.nameserviceId)
   if (command !== '-transitionToActive' || ids.length < 2 || !ids.includes(to)) return ''
-  const ns = nameserviceId === undefined ? '' : `-ns ${nameserviceId} `
+  const switchover =
+    nameserviceId === undefined
+      ? batonCmdOnOne('switchover', to)
+      : batonCmdAt(nameserviceId, 'switchover', to)
   const complete = commandCompleter(conf, target.nameserviceId)
-  return complete(`To fail over, run: ${cmd`baton switchover ${ns}${to}`}\n`)
+  return complete(`To fail over, run: ${switchover}\n`)
 }
 
 /**

@@ -1,6 +1,6 @@
 /** What is left for the operator to do after the automatic actions of a change. */
 import type { AutomaticAction, ControllerEvent, RoleChange } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 
 const NEVER_CONTINUE = `Never continue it by hand (${cmd`kill -CONT`})`
 
@@ -19,7 +19,7 @@ export function adviseAfter(
       const correct = wasFrozen ? 'Check the network and the load of its host' : 'Correct the cause'
       return [
         `${id} has not answered its controller since it was killed, and its own log has no trace of the kill. ` +
-          `${correct}, and start ${id} unless that happens by itself: ${cmd`baton status`} says how.`,
+          `${correct}, and start ${id} unless that happens by itself: ${batonCmd('status')} says how.`,
       ]
     }
     const isOutdated = events.some(

@@ -12,6 +12,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { openReadingLogin, type Login } from '../shared/cluster/command-login.ts'
@@ -58,7 +59,7 @@ export async function askControllers(
       const remedy = commandCompleter(
         conf,
         nameservice,
-      )(adviceOnRights(conf, login.caller, 'history'))
+      )(adviceOnRights(conf, login.caller, batonCmd('history')))
       const asked = controllers.map(async ({ address, ...ids }) => ({
         ...ids,
         ...(await fetchEvents(control, address, remedy, wantsScriptOutput(io), own)),

@@ -3,7 +3,7 @@ import { commandCompleter, getNameServiceIds, completeFields } from '@baton/hado
 import type { Configuration } from '@baton/hadoop'
 import { actionIn, listStalls, roleChanges, type AutomaticAction } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
-import { markQuoted } from '@baton/runtime'
+import { batonCmd, inBackticks } from '@baton/runtime'
 import { printWarnings, type CliIo } from '../shared/io/cli-io.ts'
 import { GIVE_CONF, missingConfigurationHint } from '../shared/cluster/load-configuration.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
@@ -201,7 +201,7 @@ async function explain(
   const changes = numbered(collected)
   const found = changes[number - 1]
   if (found === undefined) {
-    const command = commandCompleter(conf, given.ns)(markQuoted('`baton history`'))
+    const command = commandCompleter(conf, given.ns)(inBackticks(batonCmd('history')))
     io.stderr(`there is no change ${number}: ${command} lists only ${changes.length}\n`)
     return EXIT.problem
   }
@@ -215,7 +215,7 @@ async function explain(
   const unanswered = asked.flatMap(({ namenodeId, gap }) => (gap === undefined ? [] : namenodeId))
   const complete = commandCompleter(conf, change.nameserviceId)
   const advice = adviseAfter(change, collected.events, unanswered).map(complete)
-  const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run ${markQuoted('`baton explain`')} on their hosts`
+  const alone = `these are only the events of the controller of ${change.events[0]?.namenodeId}. For those of the others, run ${inBackticks(batonCmd('explain'))} on their hosts`
   const gaps = unanswered.length === 0 && controllerIds.size === 1 ? [alone] : describeGaps(asked)
   const page = detectPage(io)
   const isBrief = page.columns !== undefined && !given.isVerbose

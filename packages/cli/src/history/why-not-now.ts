@@ -6,7 +6,6 @@ import { commandCompleter, completeFields } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { whyNot, type RoleExplanation } from '@baton/zkfc'
 import { stoppedControllers, type Collected } from '@baton/diagnosis/history/collect-events'
-import { markQuoted } from '@baton/runtime'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../shared/cluster/query-once.ts'
@@ -54,7 +53,6 @@ export async function explainWhyNot(
     'java'
   const findings = whyNot(events, nodes, stopped, new Set(silent))
     .map(one => (isHadoops(one) ? { ...one, ...OF_HADOOP } : one))
-    .map(one => (one.advice ? { ...one, advice: markQuoted(one.advice) } : one))
     .map(one =>
       completeFields(commandCompleter(conf, one.nameserviceId), one, ['reason', 'advice']),
     )

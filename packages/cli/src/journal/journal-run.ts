@@ -14,7 +14,7 @@ import {
 import type { Configuration, LogIn } from '@baton/hadoop'
 import { httpFetch, resolveJournalNodes, peersOf, withNameService } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, type BuiltCommand } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { IdleConnections } from '@baton/runtime/http-client'
 import { askAll } from '@baton/journal/inspection/ask-all'
@@ -95,7 +95,7 @@ async function resolved(
  * Chooses the login for the JournalNodes, which usually admit only the principal of a NameNode.
  * If they deny that login, the user is told what helps.
  */
-export async function logInToJournal(run: LocalRun, command: string): Promise<JournalRun> {
+export async function logInToJournal(run: LocalRun, command: BuiltCommand): Promise<JournalRun> {
   const { io, conf, options } = run
   const mayDeny = isKerberosOn(conf) || conf.getBoolean('hadoop.security.authorization', false)
   if (!mayDeny) return { ...run, login: await openLogin(io, conf) }

@@ -1,7 +1,7 @@
 /** `baton journal`: inspects the edit log of a nameservice without changing it. */
 import { ConfigurationError } from '@baton/hadoop'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
-import { DiskError } from '@baton/runtime'
+import { batonCmd, DiskError } from '@baton/runtime'
 import { InputError, UnusableArgument } from '@baton/runtime/command-errors'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Handler } from '../shared/command-line/invocation.ts'
@@ -11,7 +11,7 @@ import {
   missingConfigurationHint,
 } from '../shared/cluster/load-configuration.ts'
 import { problemOfNameservice } from '../shared/cluster/named-nameservice.ts'
-import { repeatCommand } from '../shared/cluster/repeat-command.ts'
+import { repeatArguments } from '../shared/cluster/repeat-command.ts'
 import type { JournalOptions } from './journal-run.ts'
 import { verify } from './journal-verify.ts'
 
@@ -38,7 +38,7 @@ export function journalHandler(name: SubcommandName): Handler<JournalOptions> {
       }
       const run = { io, conf, options, runtime }
       if (name === 'verify') return await verify(run)
-      const command = `journal ${repeatCommand(name, undefined, options)}`
+      const command = batonCmd(`journal ${name}`, repeatArguments(undefined, options))
       const { logInToJournal } = await import('./journal-run.ts')
       const subcommand = await REMOTE_SUBCOMMANDS[name]()
       return await subcommand(await logInToJournal(run, command))

@@ -1,7 +1,7 @@
 /** Judges whether the Routers' clients can do without this host. */
 import type { Obstacle, StopVerdict } from '@baton/diagnosis/spare'
 import { hasLocalAddress, type Configuration } from '@baton/hadoop'
-import { cmd, NetworkError, parseAddress } from '@baton/runtime'
+import { batonCmd, cmd, NetworkError, parseAddress } from '@baton/runtime'
 import { identifyNameservices, isSilent, routersAmong } from '../shared/cluster/routers.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 
@@ -28,7 +28,7 @@ export async function judgeRouters(
       remaining.push(`${nameservice}: no Router answers, on this host or on another one.`)
     } else {
       const text = 'This host has the only Router that answers, so its clients would lose HDFS.'
-      const remedy = `Start a Router on another host first. ${cmd`baton status`} lists the Routers.`
+      const remedy = `Start a Router on another host first. ${batonCmd('status')} lists the Routers.`
       obstacles.push({ nameservice, text, remedy })
     }
   }

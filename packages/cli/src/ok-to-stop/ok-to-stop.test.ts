@@ -1,6 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { NamespaceProtocol } from '@baton/reference-namenode'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { beforeAll, expect, test } from 'vitest'
 import { ThreeHosts } from '../../../../test/simulated/worlds/spare/three-hosts.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
@@ -16,7 +16,7 @@ test('a waiting ok-to-stop gives a complete command for the active role, and no 
   const conf = Configuration.fromEntries([['dfs.nameservices', 'a,b']])
   const active = {
     text: 'nn1 is active.',
-    remedy: `First run ${cmd`baton switchover`}`,
+    remedy: `First run ${batonCmdOnOne('switchover')}`,
     nameservice: 'b',
   }
   expect(asPiped(describeWait(conf, { ...active, kind: 'active' }))).toMatch(

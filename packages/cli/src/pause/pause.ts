@@ -1,7 +1,14 @@
 /** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { adviceOnRights } from '@baton/diagnosis/status'
 import { commandCompleter, isDenial, requireOffered } from '@baton/hadoop'
-import { markQuoted, minuteText, sleep, type Address } from '@baton/runtime'
+import {
+  batonCmd,
+  batonCmdOnOne,
+  inBackticks,
+  minuteText,
+  sleep,
+  type Address,
+} from '@baton/runtime'
 import {
   causeOfPause,
   PAUSE_MS_MAX,
@@ -16,7 +23,7 @@ import type { Handler, Invocation } from '../shared/command-line/invocation.ts'
 import { loadNearest } from '../shared/cluster/load-nearest.ts'
 import { skipRouters } from '../shared/cluster/routers.ts'
 import { parseDuration, parseUpcomingTime } from '../shared/command-line/moments.ts'
-import { repeatCommand } from '../shared/cluster/repeat-command.ts'
+import { repeatArguments } from '../shared/cluster/repeat-command.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import { linesText, printJson } from '../shared/io/print.ts'
 import { queryStatusOnce } from '../shared/cluster/query-once.ts'
@@ -67,7 +74,8 @@ async function carryOut(
     const code = await ACTS[act](io, controllers, { ...options, namenodeId, untilMs })
     if (controllers.isDenied) {
       const { caller, nameservice } = controllers
-      const advice = adviceOnRights(conf, caller, repeatCommand(act, namenodeId, options))
+      const command = batonCmdOnOne(act, repeatArguments(namenodeId, options))
+      const advice = adviceOnRights(conf, caller, command)
       io.stderr(`${caller.name} was denied; ${commandCompleter(conf, nameservice)(advice)}\n`)
     }
     return code
@@ -118,9 +126,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
     : `${whom} is NOT paused: no controller accepted the request`
   const foot = knows
     ? [
-        markQuoted(
-          'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
-        ),
+        `Until then there is no failover, even if the active NameNode dies. ${inBackticks(batonCmdOnOne('resume'))} ends the pause`,
         ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
       ].map(commandCompleter(controllers.conf, controllers.nameservice))
     : []
@@ -129,7 +135,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
 
 const NONE_ACTIVE =
   'BUT NO NAMENODE IS ACTIVE NOW. A failover that has begun continues, unless it needs fencing. ' +
-  markQuoted('Check `baton status`. If nothing changes, run `baton resume`')
+  `Check ${inBackticks(batonCmd('status'))}. If nothing changes, run ${inBackticks(batonCmdOnOne('resume'))}`
 
 /** Returns true only if every controller has answered that its NameNode is not active. */
 function isNoneActive(answered: readonly Answered[]): boolean {

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 
@@ -19,8 +19,8 @@ export function resumeCommand(): BatonCommand {
     .notes(`
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 
-While safe mode protects blocks, the controllers may pause failovers by themselves. ${cmd`baton status`} says
-when that pause ends. ${cmd`baton resume`} ends it only with --force.`)
+While safe mode protects blocks, the controllers may pause failovers by themselves. ${batonCmd('status')} says
+when that pause ends. ${batonCmdOnOne('resume')} ends it only with --force.`)
     .exitCodes(
       '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
     )

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
@@ -23,7 +23,7 @@ export function statusCommand(): BatonCommand {
 ${WHEN_TO_USE}
 
 The command changes nothing. It usually takes seconds, but up to 30 s if it has to watch a stall without
-Baton's controller. Run it on the host of a NameNode as the NameNode's user (${cmd`sudo -u hdfs baton status`}).
+Baton's controller. Run it on the host of a NameNode as the NameNode's user (${withSudo('hdfs', batonCmd('status'))}).
 NO_COLOR turns the colors off. See "Status" in deploy/operation.md.`)
     .exitCodes(`
 0 a failover would work, even if there are warnings; 1 a NameNode is active, but it cannot serve or a

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, withSudo } from '@baton/runtime'
 import { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { jsonOption, nameserviceOption } from '../shared/command-line/common-options.ts'
 import { WHEN_TO_USE } from '../shared/command-line/when-to-use.ts'
@@ -12,7 +12,7 @@ export function switchoverCommand(): BatonCommand {
     )
     .addOption(nameserviceOption())
     .option('--to <namenode>', 'the same as the argument')
-    .option('--reason <text>', `the reason, which ${cmd`baton history`} shows`)
+    .option('--reason <text>', `the reason, which ${batonCmd('history')} shows`)
     .option('--dry-run', 'only check, and change nothing')
     .option(
       '--catch-up',
@@ -39,7 +39,7 @@ export function switchoverCommand(): BatonCommand {
       ['baton switchover', 'to the standby that is most up to date'],
       [
         'baton switchover nn2 --reason "new disks in nn1"',
-        `${cmd`baton history`} shows the reason`,
+        `${batonCmd('history')} shows the reason`,
       ],
       ['baton switchover --at 03:00', 'waits until that time (or "2026-12-21 03:00", in UTC)'],
     )
@@ -48,7 +48,7 @@ ${WHEN_TO_USE}
 
 The command checks the target, the controllers, the fencing, the JournalNodes and the coordination servers,
 and estimates the outage. If it finds a problem, it changes nothing and says what to do. Run it on the host
-of a NameNode as the NameNode's user (${cmd`sudo -u hdfs baton switchover`}).
+of a NameNode as the NameNode's user (${withSudo('hdfs', batonCmdOnOne('switchover'))}).
 See "Switch over" in deploy/operation.md.`)
     .exitCodes(`
 0 the other NameNode is active (with --dry-run: it could become active); 1 it is not, or the

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastActivationMs, type NameserviceStatus } from '@baton/diagnosis/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
-import { cmd, durationText, minuteText } from '@baton/runtime'
+import { batonCmd, batonCmdAt, batonCmdOnOne, durationText, minuteText } from '@baton/runtime'
 import { warnOfLongReason, describeFencing, roleChanges } from '@baton/zkfc'
 import {
   isLagRefused,
@@ -22,7 +22,7 @@ import {
 import { listCauses } from '@baton/diagnosis/findings'
 import { UsageError } from '@baton/runtime/command-errors'
 import { INTERRUPTS, unlessInterrupted } from '../shared/io/cli-io.ts'
-import { repeatCommand } from '../shared/cluster/repeat-command.ts'
+import { repeatArguments } from '../shared/cluster/repeat-command.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { parseUpcomingTime } from '../shared/command-line/moments.ts'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
@@ -65,7 +65,7 @@ export async function runSwitchover({
   const options = named === undefined ? flags : { ...flags, to: named }
   const atMs = parseStartTime(options, runtime.clock.wallTime())
   printWarnings(io, warnOfLongReason(options.reason))
-  const command = repeatCommand('switchover', named, flags)
+  const command = batonCmdOnOne('switchover', repeatArguments(named, flags))
   return withTools(io, generic, { ...options, command }, tools => {
     const ids = getNameNodeIds(tools.conf, tools.nameservice)
     if (options.to !== undefined && !ids.includes(options.to)) {
@@ -181,7 +181,7 @@ class Switchover {
       (this.#options.allowDifferences || !plan.to.differences?.some(isSerious))
     const remedy = isReady
       ? this.#tools.completeCommands(
-          `To fail over manually, run: ${cmd`baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`}`,
+          `To fail over manually, run: ${batonCmdAt(nameservice, 'haadmin', `-failover ${plan.from.id} ${plan.to.id}`)}`,
         )
       : listCauses(status.findings)[0]?.remedy
     io.stderr(isReady ? `${remedy}\n` : linesText(render([status], detectPage(io))), { remedy })
@@ -274,7 +274,7 @@ class Switchover {
     const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
     if (interrupt.signal.aborted) {
-      const remedy = this.#tools.completeCommands(`See ${cmd`baton status`}`)
+      const remedy = this.#tools.completeCommands(`See ${batonCmd('status')}`)
       io.stderr(`Interrupted: the controller of ${to.id} continues by itself. ${remedy}\n`, {
         remedy,
       })

@@ -2,7 +2,7 @@ import type { SharedEventReader } from '@baton/notifications'
 import { atMostEvery, type NameserviceWatch } from '@baton/diagnosis/status'
 import { REDIS_URL } from '@baton/notifications/settings'
 import { isAutomaticFailoverEnabled, type Configuration } from '@baton/hadoop'
-import { cmd, type Runtime } from '@baton/runtime'
+import { batonCmd, type Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '@baton/diagnosis/history/collect-events'
 import { EventTail } from '../web/event-tail.ts'
@@ -46,7 +46,7 @@ function describeGap({ nameservice, id, tail: { lack } }: Controller): readonly 
   const text =
     lack === 'newest'
       ? `the controller of ${id} has not returned its events, so a failover, its length or its reason may be missing. Hadoop's own controller keeps none`
-      : `the oldest events of the controller of ${id} are left out. ${cmd`baton history`} reads all`
+      : `the oldest events of the controller of ${id} are left out. ${batonCmd('history')} reads all`
   return [{ nameservice, text }]
 }
 

@@ -1,5 +1,10 @@
-import { unmarked, type HttpReader } from '@baton/runtime'
+import { mapCommands, markCommand, unmarked, type HttpReader } from '@baton/runtime'
 import type { Message, Viewer } from './console-feed.ts'
+
+/** Keeps the marks, but not the descriptions in them, which a page of 0.11 would show. */
+function inShortForm(text: string): string {
+  return mapCommands(text, command => markCommand(command))
+}
 
 /**
  * Sends server-sent events to one browser. If the browser reads slowly, it gets only the newest
@@ -13,7 +18,7 @@ export class EventStream implements Viewer {
 
   /** Only Baton's own page asks for the marks of commands. */
   constructor(reader: HttpReader, keepsMarks = false) {
-    this.#format = keepsMarks ? String : unmarked
+    this.#format = keepsMarks ? inShortForm : unmarked
     this.#reader = reader
     reader.onDrain = () => this.#onDrain()
     reader.write('retry: 1000\n\n')

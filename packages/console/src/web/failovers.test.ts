@@ -1,5 +1,5 @@
 import { Configuration } from '@baton/hadoop'
-import { cmd, unmarked } from '@baton/runtime'
+import { batonCmdOnOne, inBackticks, unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { buildConsoleHistory, withCompleteCommands } from './failovers.ts'
 
@@ -127,8 +127,10 @@ test('the advice on a stall and on another cluster names its nameservice', () =>
   const history = {
     failovers: [],
     gaps: [],
-    stalls: [{ nameserviceId: 'b', advice: cmd`baton switchover` }],
-    heard: [{ nameservice: 'far', nameNodes: [{ advice: 'run `baton retry`' }] }],
+    stalls: [{ nameserviceId: 'b', advice: batonCmdOnOne('switchover') }],
+    heard: [
+      { nameservice: 'far', nameNodes: [{ advice: `run ${inBackticks(batonCmdOnOne('retry'))}` }] },
+    ],
   }
   const conf = Configuration.fromEntries([['dfs.nameservices', 'a,b']])
   const { stalls, heard } = withCompleteCommands(history, conf)

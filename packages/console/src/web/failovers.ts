@@ -1,6 +1,6 @@
 /** Turns the controllers' events into the page's list of failovers and their phases. */
 import { commandCompleter, completeFields, Configuration } from '@baton/hadoop'
-import { cmd, durationText, markQuoted } from '@baton/runtime'
+import { batonCmd, durationText } from '@baton/runtime'
 import {
   describeChange,
   describeClientWait,
@@ -159,7 +159,7 @@ export function buildConsoleHistory(
   const allStalls = listStalls(events)
   const stalls = allStalls.slice(-STALLS_MAX).toReversed()
   const omit = (nameservice: string, what: string): Gap => {
-    return { nameservice, text: `${what}. ${cmd`baton history`} lists the older ones` }
+    return { nameservice, text: `${what}. ${batonCmd('history')} lists the older ones` }
   }
   const withOlderStalls = new Set(allStalls.slice(0, -STALLS_MAX).map(one => one.nameserviceId))
   const omissions = [
@@ -194,7 +194,7 @@ export function withCompleteCommands(history: ConsoleHistory, conf: Configuratio
   const heard = history.heard.map(one => {
     const complete = commandCompleter(Configuration.fromEntries([]), one.nameservice)
     const nameNodes = one.nameNodes.map(({ advice, ...node }) => {
-      return { ...node, advice: advice && complete(markQuoted(advice)) }
+      return { ...node, advice: advice && complete(advice) }
     })
     return { ...one, nameNodes }
   })

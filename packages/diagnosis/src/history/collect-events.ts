@@ -1,6 +1,13 @@
 import { REDIS_URL } from '@baton/notifications/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
-import { DiskError, markQuoted, NetworkError, parseAddress, type Runtime } from '@baton/runtime'
+import {
+  DiskError,
+  hdfsAccountCmd,
+  inBackticks,
+  NetworkError,
+  parseAddress,
+  type Runtime,
+} from '@baton/runtime'
 import { eventWithoutOutput, mergeEvents, readEventFiles, stateDirectories } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 
@@ -47,7 +54,7 @@ export async function collectEvents(
       if (!(error instanceof DiskError)) throw error
       const advice =
         error.code === 'EACCES'
-          ? markQuoted(': run this as the user of the controller: `sudo -u hdfs baton …`')
+          ? `: run this as the user of the controller: ${inBackticks(hdfsAccountCmd('baton …'))}`
           : ''
       problems.push(
         `the events of the controller in ${directory} cannot be read (${error.code})${advice}`,

@@ -1,4 +1,5 @@
 import { Configuration } from '@baton/hadoop'
+import { batonCmd } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { asPiped } from '../../../runtime/test/as-piped.ts'
@@ -13,7 +14,7 @@ test('a user who lacks permissions is advised to use sudo, and also kinit if Ker
     'sudo -u hdfs',
   )
   const secured = conf.with([['hadoop.security.authentication', 'kerberos']])
-  const told = asPiped(adviceOnRights(secured, { name: 'alice@EXAMPLE.COM' }, 'check'))
+  const told = asPiped(adviceOnRights(secured, { name: 'alice@EXAMPLE.COM' }, batonCmd('check')))
   expect(told).toContain('kinit -k -t /etc/nn.keytab nn/$(hostname -f)@EXAMPLE.COM')
   expect(told).toContain('sudo -u hdfs baton check')
 })

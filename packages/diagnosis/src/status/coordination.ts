@@ -2,7 +2,14 @@
 import { parseConnectString, saslServerPrincipal, withTls, type ServiceNames } from '@baton/client'
 import { ConfigurationError } from '@baton/hadoop'
 import type { Configuration, InitiatorCredential, LogIn } from '@baton/hadoop'
-import { cmd, formatAddress, type Address, type Runtime, type TlsSource } from '@baton/runtime'
+import {
+  cmd,
+  formatAddress,
+  zkfcCmd,
+  type Address,
+  type Runtime,
+  type TlsSource,
+} from '@baton/runtime'
 import { withTicketLogin, type HaServiceTarget } from '@baton/zkfc'
 import { chooseConfig } from '../core/status/evidence/leader-list.ts'
 import { isServing, valueOf } from '../core/status/facts/answers.ts'
@@ -93,7 +100,7 @@ export async function openCoordination(
       ...quorum,
       names,
       deleteBreadcrumbCommand: isSecured
-        ? cmd`baton zkfc -formatZK -force`
+        ? zkfcCmd('baton', '-formatZK -force')
         : cmd`baton zkcli -server ${config.quorum.replaceAll(/\s/g, '')} delete ${config.parentPath}/ActiveBreadCrumb`,
       tls: config.tls,
       findPrincipals,

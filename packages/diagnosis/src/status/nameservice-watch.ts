@@ -23,7 +23,14 @@ import {
   type WebEndpoint,
 } from '@baton/hadoop'
 import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
-import { assert, formatAddress, isIpLiteral, NetworkError, parseAddress } from '@baton/runtime'
+import {
+  assert,
+  formatAddress,
+  isIpLiteral,
+  NetworkError,
+  parseAddress,
+  type BuiltCommand,
+} from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime } from '@baton/runtime'
 import {
   ControlClient,
@@ -110,7 +117,7 @@ export interface NameserviceWatchOptions {
   readonly credential?: InitiatorCredential
   readonly caller?: Caller
   /** The command that a denied caller is advised to repeat. The default is `status`. */
-  readonly command?: string | undefined
+  readonly command?: BuiltCommand | undefined
   /** Until this time, the watch may wait for the user's Kerberos tickets before it is ready. */
   readonly ticketsUntilMs?: number | undefined
   /** The environment variables with which the fencing methods run. */

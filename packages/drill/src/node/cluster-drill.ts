@@ -13,7 +13,7 @@ import {
   zkfcAddress,
 } from '@baton/hadoop'
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { Preflight } from '@baton/diagnosis/switchover'
 import { signalProcess } from '@baton/runtime/node/own-processes'
 import { CommandFailure } from '@baton/runtime/command-errors'
@@ -160,7 +160,7 @@ async function measure(
     if (result !== undefined) return result
     tools.warn(
       tools.completeCommands(
-        `Interrupted: all frozen processes have been resumed. See ${cmd`baton status`}`,
+        `Interrupted: all frozen processes have been resumed. See ${batonCmd('status')}`,
       ),
     )
     return undefined
@@ -206,7 +206,7 @@ async function prepareFault(
       if (watch.stateOf(from) !== 'down') return
       say(
         tools.completeCommands(
-          `\n${from} is down. Start it again, unless that happens by itself: ${cmd`baton status`} says how`,
+          `\n${from} is down. Start it again, unless that happens by itself: ${batonCmd('status')} says how`,
         ),
       )
     },

@@ -1,5 +1,21 @@
 import { expect, test } from 'vitest'
-import { cmd, splitAtCommands, unquoted } from '@baton/runtime'
+import {
+  batonCmd,
+  batonCmdAt,
+  batonCmdOnOne,
+  clusterCmd,
+  cmd,
+  hdfsAccountCmd,
+  hdfsCmd,
+  hdfsCmdAt,
+  inBackticks,
+  launchedBy,
+  splitAtCommands,
+  unmarked,
+  unquoted,
+  withSudo,
+  zkfcCmd,
+} from '@baton/runtime'
 import { commandCompleter } from './advised-commands.ts'
 import { Configuration } from './configuration.ts'
 
@@ -20,41 +36,99 @@ const SITES = {
   '--conf DIR': site('b', 'hdfs://b', { directory: '/my conf' }),
   '--conf FILE': site('a,b', 'hdfs://a', { file: '/b.xml' }),
   HADOOP_CONF_DIR: inherited,
+  'another account': site('b', 'hdfs://b', { directory: '/conf', account: 'hadoop' }),
   'a log': inherited.forOtherShells(),
 }
 
-test.each([
-  ['one nameservice', 'baton resume, hdfs dfsadmin -rollEdits'],
-  ['a federation', '`baton resume --force`', '`baton resume -ns b --force`'],
+const RESUME = batonCmdOnOne('resume')
+const ROLL = hdfsCmd('dfsadmin', '-rollEdits')
+
+test.each(
   [
-    'a federation',
-    'baton retry or baton journal ls.',
-    'baton retry -ns b or baton journal ls -ns b.',
-  ],
-  ['a federation', 'baton haadmin -failover n1 n2', 'baton haadmin -ns b -failover n1 n2'],
-  ['a federation', 'baton zkfc -formatZK', 'baton zkfc -D dfs.nameservice.id=b -formatZK'],
-  ['a federation', 'hdfs dfsadmin -rollEdits', 'hdfs dfsadmin -fs hdfs://b -rollEdits'],
-  ['a federation', 'hdfs dfsadmin -fs hdfs://host:8020 -saveNamespace'],
-  ['a federation', 'shell(baton fence agent), /opt/baton check, baton checks'],
-  ['another default', 'baton retry; hdfs dfs -rm /x', 'baton retry; hdfs dfs -fs hdfs://b -rm /x'],
-  ['a federation', 'baton journal tail --follow', 'baton journal tail -ns b --follow'],
-  ['--conf FILE', 'baton drill kill -ns b', 'baton --conf /b.xml drill kill -ns b'],
-  ['--conf FILE', 'baton ok-to-stop', 'baton --conf /b.xml ok-to-stop'],
-  ['-D', 'baton resume', 'baton resume -ns b'],
-  ['--conf DIR', 'baton resume', "baton --conf '/my conf' resume"],
-  ['--conf DIR', 'hdfs dfsadmin -rollEdits', "hdfs --config '/my conf' dfsadmin -rollEdits"],
-  ['--conf DIR', 'hdfs --daemon start zkfc, or baton zkfc'],
-  ['--conf FILE', 'baton resume', 'baton --conf /b.xml resume -ns b'],
-  ['--conf FILE', 'hdfs dfsadmin -report', 'hdfs dfsadmin -conf /b.xml -fs hdfs://b -report'],
-  ['HADOOP_CONF_DIR', 'baton resume'],
-  ['HADOOP_CONF_DIR', 'sudo -u hdfs baton status', 'sudo -u hdfs baton --conf /conf status'],
-  ['a log', 'baton resume', 'baton --conf /conf resume'],
-])(
-  'with %s, the advice "%s" gets the options that it needs, once',
-  (name, text, expected = text) => {
+    ['one nameservice', RESUME, 'baton resume'],
+    ['one nameservice', ROLL, 'hdfs dfsadmin -rollEdits'],
+    [
+      'a federation',
+      inBackticks(batonCmdOnOne('resume', '--force')),
+      '`baton resume -ns b --force`',
+    ],
+    ['a federation', batonCmdOnOne('retry'), 'baton retry -ns b'],
+    ['a federation', batonCmd('journal ls'), 'baton journal ls -ns b'],
+    [
+      'a federation',
+      batonCmdOnOne('haadmin', '-failover n1 n2'),
+      'baton haadmin -ns b -failover n1 n2',
+    ],
+    ['a federation', zkfcCmd('baton', '-formatZK'), 'baton zkfc -D dfs.nameservice.id=b -formatZK'],
+    ['a federation', ROLL, 'hdfs dfsadmin -fs hdfs://b -rollEdits'],
+    [
+      'a federation',
+      hdfsCmdAt('host:8020', 'dfsadmin', '-saveNamespace'),
+      'hdfs dfsadmin -fs hdfs://host:8020 -saveNamespace',
+    ],
+    [
+      'a federation',
+      cmd`shell(baton fence agent), /opt/baton check`,
+      'shell(baton fence agent), /opt/baton check',
+    ],
+    [
+      'a federation',
+      launchedBy('kubectl exec nn-0 --', batonCmd('status')),
+      'kubectl exec nn-0 -- baton status -ns b',
+    ],
+    ['another default', batonCmdOnOne('retry'), 'baton retry'],
+    ['another default', hdfsCmd('dfs', '-rm /x'), 'hdfs dfs -fs hdfs://b -rm /x'],
+    ['a federation', batonCmd('journal tail', '--follow'), 'baton journal tail -ns b --follow'],
+    [
+      '--conf FILE',
+      batonCmdAt('b', 'explain', '--json'),
+      'baton --conf /b.xml explain -ns b --json',
+    ],
+    [
+      '--conf FILE',
+      clusterCmd({ program: 'baton', subcommand: 'drill', selection: 'none', args: 'kill -ns b' }),
+      'baton --conf /b.xml drill kill -ns b',
+    ],
+    [
+      '--conf FILE',
+      clusterCmd({ program: 'baton', subcommand: 'ok-to-stop', selection: 'none' }),
+      'baton --conf /b.xml ok-to-stop',
+    ],
+    ['-D', RESUME, 'baton resume -ns b'],
+    ['--conf DIR', RESUME, "baton --conf '/my conf' resume"],
+    ['--conf DIR', ROLL, "hdfs --config '/my conf' dfsadmin -rollEdits"],
+    ['--conf DIR', cmd`hdfs --daemon start zkfc`, 'hdfs --daemon start zkfc'],
+    ['--conf FILE', RESUME, 'baton --conf /b.xml resume -ns b'],
+    [
+      '--conf FILE',
+      hdfsCmd('dfsadmin', '-report'),
+      'hdfs dfsadmin -conf /b.xml -fs hdfs://b -report',
+    ],
+    ['HADOOP_CONF_DIR', RESUME, 'baton resume'],
+    [
+      'HADOOP_CONF_DIR',
+      withSudo('hdfs', batonCmd('status')),
+      'sudo -u hdfs baton --conf /conf status',
+    ],
+    ['a log', RESUME, 'baton --conf /conf resume'],
+    [
+      'another account',
+      withSudo('hdfs', batonCmd('status')),
+      'sudo -u hadoop baton --conf /conf status',
+    ],
+    [
+      'another account',
+      withSudo('user', batonCmd('status')),
+      'sudo -u USER baton --conf /conf status',
+    ],
+    ['another account', hdfsAccountCmd('kinit -k'), 'sudo -u hadoop kinit -k'],
+  ].map(([name, built, expected]) => ({ name, built, expected })),
+)(
+  'with $name, the advice reads $expected, and gets its options once',
+  ({ name, built, expected }) => {
     const complete = commandCompleter(SITES[name], 'b')
-    expect(complete(cmd`${text}`)).toBe(cmd`${expected}`)
-    expect(complete(cmd`${expected}`)).toBe(cmd`${expected}`)
+    expect(complete(built)).toBe(cmd`${expected}`)
+    expect(complete(complete(built))).toBe(cmd`${expected}`)
   },
 )
 
@@ -63,7 +137,25 @@ test.each([
   ['one nameservice', 'baton status, baton switchover'],
 ])('with %s, advice about no known nameservice reads "%s"', (name, expected) => {
   const complete = commandCompleter(SITES[name], undefined)
-  expect(complete(cmd`baton status, baton switchover`)).toBe(cmd`${expected}`)
+  expect(unmarked(complete(`${batonCmd('status')}, ${batonCmdOnOne('switchover')}`))).toBe(expected)
+})
+
+test("a user's words among the arguments of a command stay as they are", () => {
+  const reason = "--reason 'until sudo -u hdfs baton check passes'"
+  const complete = commandCompleter(SITES['another account'], 'b')
+  expect(complete(batonCmdOnOne('pause', reason))).toBe(cmd`baton --conf /conf pause ${reason}`)
+})
+
+test('a command that nobody renders reads as its short form, also in JSON', () => {
+  const text = `run ${inBackticks(withSudo('hdfs', batonCmd('journal ls', '"x"')))} now`
+  expect(JSON.parse(unmarked(JSON.stringify(text)))).toBe(
+    'run `sudo -u hdfs baton journal ls "x"` now',
+  )
+  expect(splitAtCommands(unquoted(text))).toEqual([
+    'run ',
+    'sudo -u hdfs baton journal ls "x"',
+    ' now',
+  ])
 })
 
 test("commands in users' text and in quoted logs stay as they are", () => {

@@ -1,36 +1,22 @@
 /**
  * Makes the commands in advice act on the cluster that the advice is about.
  *
- * Rules and daemons write a command in its short form, such as `baton resume`, because they do not
- * know how the reader finds the cluster. The program that shows the advice adds the nameservice,
- * the configuration and the account. Users' text and quoted logs have no marks, and stay as they are.
+ * The program that shows the advice renders each built command with the nameservice, the configuration
+ * and the account. Users' text and quoted logs have no built commands, and stay as they are.
  */
-import { mapCommands, shellWord } from '@baton/runtime'
+import { renderCommands, shellWord, type ClusterCommand, type ReaderOptions } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
 import { markSentAdvice } from './sent-advice.ts'
 
-/** Adds the necessary options to each marked command. A second call changes nothing. */
+/** Renders each built command with the options that it needs. A second call changes nothing. */
 export type CompleteCommands = (text: string) => string
 
-/**
- * The commands that act on a cluster, by the option that selects a nameservice. Commands that start
- * a daemon or change its directories are not listed: they must use the files of the daemon's host.
- */
-const COMMANDS = {
-  '-ns ':
-    'status|check|switchover|pause|resume|retry|history|explain|haadmin|client-config|console|fence test|journal (?:ls|verify|compare|tail|recover)',
-  // An advised drill names its nameservice itself, and ok-to-stop judges all of them.
-  '': 'drill|ok-to-stop',
-  '-D dfs.nameservice.id=': 'zkfc(?= (?:-D \\S+ )?-formatZK)',
-  '-fs hdfs://': 'dfsadmin|dfs(?= -)|fsck(?= (?:-conf \\S+ )?(?:-fs \\S+ )?/)',
+const SELECTING_FLAGS = {
+  ns: '-ns ',
+  'required-ns': '-ns ',
+  property: '-D dfs.nameservice.id=',
+  uri: '-fs hdfs://',
 }
-const PATTERNS = Object.entries(COMMANDS).map(([option, names]) => ({
-  option,
-  pattern: new RegExp(`(sudo -u \\S+ )?(?<![\\w/-])(baton|hdfs) (${names})(?![\\w-])`, 'g'),
-}))
-
-/** These commands refuse to run in a federation unless they know their nameservice. */
-const NEEDS_ONE = /^(?:switchover|pause|resume|retry|haadmin|client-config|fence test)$/
 
 /**
  * `nameservice` is undefined if the advice is about all nameservices, or about an unknown one. A
@@ -40,27 +26,40 @@ export function commandCompleter(
   conf: Configuration,
   nameservice: string | undefined,
 ): CompleteCommands {
-  const { directory, file, isFromEnvironment, account = 'hdfs' } = conf.origin
-  const complete = (text: string, { option, pattern }: (typeof PATTERNS)[number]): string =>
-    text.replace(pattern, (all, sudo: string | undefined, program, command, at: number) => {
-      // sudo removes HADOOP_CONF_DIR from the environment.
-      const isInherited = isFromEnvironment && sudo === undefined
-      const named = isInherited ? undefined : directory
-      const rest = text.slice(at + all.length)
-      const add = (flag: string, value: string | undefined): string =>
-        value === undefined || rest.startsWith(` ${flag}`) ? '' : ` ${flag}${shellWord(value)}`
-      const chosen = nameservice ?? (NEEDS_ONE.test(command) ? placeholderIn(conf) : undefined)
-      const selection =
-        option === '' || isImplied(conf, nameservice, program) ? '' : add(option, chosen)
-      if (program === 'baton')
-        return `${sudo ?? ''}baton${add('--conf ', file ?? named)} ${command}${selection}`
-      if (rest.startsWith(' -conf ')) return all
-      return `${sudo ?? ''}hdfs${add('--config ', named)} ${command}${add('-conf ', file)}${selection}`
-    })
-  return text =>
-    mapCommands(markSentAdvice(text), command =>
-      PATTERNS.reduce(complete, command.replaceAll('sudo -u hdfs ', `sudo -u ${account} `)),
-    )
+  return text => renderCommands(markSentAdvice(text), one => optionsFor(one, conf, nameservice))
+}
+
+function optionsFor(
+  command: ClusterCommand,
+  conf: Configuration,
+  nameservice: string | undefined,
+): ReaderOptions {
+  const { directory, file, isFromEnvironment, account: hdfsAccount = 'hdfs' } = conf.origin
+  if (command.program === 'other') return { hdfsAccount }
+  // sudo removes HADOOP_CONF_DIR from the environment.
+  const changesUser = command.account === 'hdfs' || command.account === 'user'
+  const named = isFromEnvironment && !changesUser ? undefined : directory
+  const selecting = selectNameservice(command, conf, nameservice)
+  if (command.program === 'baton') {
+    const beforeSubcommand = option('--conf ', file ?? named)
+    return { hdfsAccount, beforeSubcommand, afterSubcommand: selecting }
+  }
+  const afterSubcommand = [...option('-conf ', file), ...selecting]
+  return { hdfsAccount, beforeSubcommand: option('--config ', named), afterSubcommand }
+}
+
+function selectNameservice(
+  { program, selection }: ClusterCommand,
+  conf: Configuration,
+  nameservice: string | undefined,
+): readonly string[] {
+  if (selection === 'none' || isImplied(conf, nameservice, program)) return []
+  const placeholder = selection === 'required-ns' ? placeholderIn(conf) : undefined
+  return option(SELECTING_FLAGS[selection], nameservice ?? placeholder)
+}
+
+function option(flag: string, value: string | undefined): readonly string[] {
+  return value === undefined ? [] : [flag + shellWord(value)]
 }
 
 function placeholderIn(conf: Configuration): string | undefined {

@@ -1,5 +1,5 @@
 /** Reads JMX beans from `/jmx` on the web port of a Hadoop server (Java `JMXJsonServlet`). */
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { askHttp, HttpError } from '@baton/runtime/http-client'
 import type { HttpAccess } from '@baton/runtime'
 
@@ -143,7 +143,7 @@ export function nameNodeAttribute(
   return { name: `Hadoop:service=NameNode,name=${bean}`, attribute }
 }
 
-const RESTART = `Then restart the NameNodes one at a time, the active one after ${cmd`baton switchover`}`
+const RESTART = `Then restart the NameNodes one at a time, the active one after ${batonCmdOnOne('switchover')}`
 
 /** Without Kerberos, every reader is the user `dr.who` (Hadoop 3.5 `StaticUserWebFilter`). */
 export const WEB_REFUSAL_ADVICE: Readonly<Record<WebRefusal, string>> = {

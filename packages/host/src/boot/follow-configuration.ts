@@ -9,7 +9,7 @@ import {
   hadoopDefault,
   type Identity,
 } from '@baton/hadoop'
-import { cmd, DiskError, type Disk } from '@baton/runtime'
+import { batonCmd, DiskError, type Disk } from '@baton/runtime'
 import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../configuration/installed-configuration.ts'
 import { CannotFollow } from '../units/unit-files.ts'
@@ -46,7 +46,7 @@ export async function followConfiguration(
     if (!isKnown) throw error
     // The daemon may have further settings, so only its own start could prove a mistake.
     throw new CannotFollow(
-      `its configuration has a problem, which ${cmd`baton check ${path}`} shows`,
+      `its configuration has a problem, which ${batonCmd('check', path)} shows`,
     )
   }
 }

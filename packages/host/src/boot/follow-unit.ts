@@ -1,6 +1,6 @@
 /** Follows a unit to its account, its variables and its command, as systemd does at a start. */
 import { basename, resolve } from 'node:path'
-import { cmd } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/runtime'
 import { findLogin } from '../access/accounts.ts'
 import type { HostReader } from '../access/host-reader.ts'
 import { CannotFollow } from '../units/unit-files.ts'
@@ -94,7 +94,7 @@ async function readVariables(
     const need = { use: 'read', path, what: 'the file of variables', isOfSystemd: true } as const
     if (path === line) await trial.require(need)
     trial.unknowns.push(
-      `this user cannot read the unit's variables in ${path}; ${cmd`sudo baton check`} can`,
+      `this user cannot read the unit's variables in ${path}; ${withSudo('root', batonCmd('check'))} can`,
     )
   }
   return { env, isComplete }

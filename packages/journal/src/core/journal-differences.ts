@@ -2,7 +2,7 @@
  * Compares the segment lists of JournalNodes: finds the ranges of edits to compare, and the
  * segments that are missing. This module does no I/O.
  */
-import { cmd, formatAddress, maxOf, minOf } from '@baton/runtime'
+import { batonCmd, cmd, formatAddress, hdfsCmd, hdfsCmdAt, maxOf, minOf } from '@baton/runtime'
 import type { PeerJournal, SilentPeer } from '../journal-node/sync/journal-peers.ts'
 import { majorityOf } from './writer/quorum-call.ts'
 
@@ -70,23 +70,23 @@ const IS_BLANK =
   `(see its log). A Hadoop 3.4 JournalNode does not: replace it with ${cmd`baton journalnode`}`
 const ALL_ARE_BLANK =
   'all are blank, as in a new journal. If they held edits before, check that their disks are mounted. ' +
-  `Otherwise ${cmd`baton status`} names the next step`
+  `Otherwise ${batonCmd('status')} names the next step`
 const NONE_HAS_EDITS =
   'first start the JournalNodes that are down: all others are blank, so only they can have the edits'
 const LACKS_FINALIZED =
   'wait two minutes and compare again: the JournalNode fetches missed segments every ' +
   'dfs.journalnode.sync.interval (120 s); if the problem remains, check its log'
-const LACKS_BEGUN = `the JournalNode rejoins with the next segment; ${cmd`hdfs dfsadmin -rollEdits`} starts one`
+const LACKS_BEGUN = `the JournalNode rejoins with the next segment; ${hdfsCmd('dfsadmin', '-rollEdits')} starts one`
 const NOT_READ = 'its edits may be intact: compare again; if the problem remains, check its log'
 const IS_OUTVOTED =
   'stop this JournalNode, move the file of this segment out of its directory, and start it again: ' +
   'it then fetches the segment from the others'
-const IS_OUTVOTED_IN_PROGRESS = `finalize this segment with ${cmd`hdfs dfsadmin -rollEdits`}, then compare again`
+const IS_OUTVOTED_IN_PROGRESS = `finalize this segment with ${hdfsCmd('dfsadmin', '-rollEdits')}, then compare again`
 const ON_NONE =
   'start any JournalNode that is down, since it may have the edits, or copy the finalized file ' +
   'from a NameNode or a backup into the directory current of each JournalNode. Otherwise do not stop any ' +
   'NameNode, because a running one has applied them. Save them in its image: run ' +
-  `${cmd`hdfs dfsadmin -fs hdfs://ITS-HOST:PORT`} with -safemode enter, then with -saveNamespace, then with -safemode leave. ` +
+  `${hdfsCmdAt('ITS-HOST:PORT', 'dfsadmin')} with -safemode enter, then with -saveNamespace, then with -safemode leave. ` +
   `Then rebuild the other with ${cmd`hdfs namenode -bootstrapStandby`}`
 const NO_MAJORITY =
   'keep all copies: no majority of all JournalNodes agrees, so the correct copy is unknown; ' +

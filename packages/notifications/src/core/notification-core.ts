@@ -4,7 +4,7 @@
  * in the failover controller's process, but has no influence on its decisions.
  */
 import { describeStall } from '@baton/hadoop'
-import { Effects, markQuoted, type Core } from '@baton/runtime'
+import { Effects, type Core } from '@baton/runtime'
 import { FAILURE_ADVICE, ControllerStory, describeChange, stallIn } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 import { withoutChatMarkup } from './chat-markup.ts'
@@ -124,7 +124,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     if (failure === undefined || wasFailing) return
     const output =
       failure.output && ". The output of the fencing methods is in that controller's log"
-    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}${output}. Do this: ${markQuoted(FAILURE_ADVICE[failure.kind])}`
+    const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}${output}. Do this: ${FAILURE_ADVICE[failure.kind]}`
     this.#send('failoverFailed', event, text)
   }
 

@@ -3,7 +3,7 @@
  * a step. If the new daemon fails, the step starts the previous one again. The record is written first
  * and removed last, so the same command can continue after a kill or a power loss.
  */
-import { cmd, messageOf } from '@baton/runtime'
+import { batonCmd, cmd, messageOf } from '@baton/runtime'
 import { findDaemons, processesOf, type Daemon, type Recognized } from '@baton/host/daemons/daemons'
 import { allFlags, ATTACH_FLAG } from '@baton/host/daemons/flags'
 import { CommandFailure } from '@baton/runtime/command-errors'
@@ -288,7 +288,7 @@ async function requireSafeToStop(
   failure: string,
 ): Promise<void> {
   if (!mayBeNeeded(part, await cluster.view(await identityForQueries(host, identity)))) return
-  const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see ${cmd`baton status`}.`
+  const text = `That ${NOUNS[part]} runs now, and stays because the cluster may need it: see ${batonCmd('status')}.`
   throw new CommandFailure(`${failure} ${text} ${ADVICE_TO_CONTINUE}`)
 }
 

@@ -1,5 +1,5 @@
 /** Names the cluster's next step of an adoption or of the way back. */
-import { cmd, shellWord } from '@baton/runtime'
+import { batonCmd, cmd, shellWord } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import { BY_HAND, sectionForSeveral } from './by-hand.ts'
 import type { QuorumGroup, Member, View } from './cluster.ts'
@@ -147,5 +147,5 @@ function describeEnd(view: View, { isUndo }: Progress): string {
     return `Baton's remaining daemons were not adopted. ${BY_HAND}`
   return seesHdfs
     ? `Nothing is left to undo: all ${parts} that answer are Java's.`
-    : `No coordination server that answers is Baton's. For HDFS, run ${cmd`baton status`} on the host of a NameNode.`
+    : `No coordination server that answers is Baton's. For HDFS, run ${batonCmd('status')} on the host of a NameNode.`
 }

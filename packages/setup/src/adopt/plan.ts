@@ -1,6 +1,6 @@
 /** Turns a survey into the steps of an adoption or of the way back, or into the reasons against it. */
 import { UPGRADING } from '@baton/diagnosis/spare'
-import { cmd, restartsAfterFailure } from '@baton/runtime'
+import { batonCmd, cmd, restartsAfterFailure } from '@baton/runtime'
 import type { Daemon } from '@baton/host/daemons/daemons'
 import type { SideEffect } from '@baton/host/daemons/side-effects'
 import { describeStart, type StartRecord } from '../operations/start-record.ts'
@@ -287,7 +287,7 @@ function findDaemonRefusals({ part, trial }: PartFacts, proposal: Proposal): rea
         ? `The NameNode's directories were not compared with its files: ${problem}`
         : {
             text: `Baton's ${noun} cannot use this configuration: ${problem}`,
-            remedy: `Correct that. To test it, run ${cmd`baton check`} as ${adoption.identity.user}.`,
+            remedy: `Correct that. To test it, run ${batonCmd('check')} as ${adoption.identity.user}.`,
           },
     ),
     ...proposal.missingDirectories.map(path => ({

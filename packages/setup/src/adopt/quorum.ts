@@ -1,7 +1,7 @@
 /** Asks whether the cluster can do without a daemon for a moment, and decides when it is ready again. */
 import { findObstacles, listAssumptions, type ClusterView } from '@baton/diagnosis/spare'
 import { commandCompleter, Configuration } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { Failed, QuorumGroup, Member, NameNodeView, View } from './cluster.ts'
 import { NOUNS, type Part, type Refusal } from './parts.ts'
 
@@ -24,7 +24,7 @@ export function reasonsNotToStop(
     return [
       {
         text,
-        remedy: `Run ${cmd`baton check`} as its account, and correct the addresses.`,
+        remedy: `Run ${batonCmd('check')} as its account, and correct the addresses.`,
         kind: 'unseen',
       },
     ]

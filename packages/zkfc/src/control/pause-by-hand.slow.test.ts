@@ -111,7 +111,7 @@ test('pausing automatic failover stops the retries of failed fencing, and the fa
   const { value } = await ask(sim, c => c.getControllerStatus({ host: 'nn2', port: 8019 }), 'hdfs')
   expect(value.why).toMatchObject({
     reason: expect.stringMatching(/Held back by a pause: nn1 may still be active/),
-    advice: expect.stringMatching(/baton resume/),
+    advice: '`baton resume` ends the pause, and the failover continues with fencing',
   })
   // After its host is back, the restarted nn1 reports that it is not active.
   world.controllers.get('nn1').process.kill()

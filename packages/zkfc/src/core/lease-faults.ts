@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 
 /** The causes for which the lease can be off although the NameNode could be frozen, with remedies. */
 export type LeaseFault = keyof typeof LEASE_ADVICE
@@ -15,7 +15,7 @@ export const LEASE_ADVICE = {
   unknownProcess: 'wait for the next search, which begins within 30 s',
   unconfirmedLease:
     'let the controller reach a majority of the coordination servers. If you have changed the roles' +
-    ` by hand during a pause, end it with ${cmd`baton resume`}`,
+    ` by hand during a pause, end it with ${batonCmdOnOne('resume')}`,
 } as const
 
 /** Why an attempt to offer or to keep the lease has failed. `remedy` consists of sentences. */

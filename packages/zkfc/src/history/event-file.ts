@@ -1,4 +1,4 @@
-import { markQuoted, messageOf, withFile } from '@baton/runtime'
+import { batonCmd, inBackticks, messageOf, withFile } from '@baton/runtime'
 import type { DiskFile, Runtime } from '@baton/runtime'
 import { decodeJson } from '../storage/stored-json.ts'
 import type { ControllerEvent, EventListener } from '../core/events.ts'
@@ -111,7 +111,7 @@ export class EventFile {
     this.#runtime.logger.warn(
       { path: this.path },
       `events cannot be written to ${this.path} (${reason}): the last ${QUEUE_LENGTH_MAX} are ` +
-        `kept in memory and retried. Failover still works, but ${markQuoted('`baton explain`')} may miss events`,
+        `kept in memory and retried. Failover still works, but ${inBackticks(batonCmd('explain'))} may miss events`,
     )
   }
 }

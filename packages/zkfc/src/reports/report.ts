@@ -1,5 +1,5 @@
 import type { Identity, ServiceReport, WebRefusal } from '@baton/hadoop'
-import { formatAddress, type Address } from '@baton/runtime'
+import { formatAddress, unmarked, type Address } from '@baton/runtime'
 import type { LeaseFault, LeaseProblem } from '../core/lease-faults.ts'
 import type { Pause } from '../core/pause-requests.ts'
 import { toPause } from '../core/election/pauses.ts'
@@ -301,7 +301,7 @@ export class Reporter {
     const now = this.#sources.now()
     const otherHolder = role === 'standby' ? this.#view?.holder : undefined
     const finding = this.#view && explainRole(this.#view)
-    const { since, ...why } = finding ?? {
+    const { since, reason, advice } = finding ?? {
       since: this.#startedAtMs,
       reason: 'its controller starts',
     }
@@ -323,7 +323,7 @@ export class Reporter {
       sessionSinceMs: Math.round(wallTime() - this.#followSession()),
       sessionTimeoutMs: session.timeoutMs,
       lockHolder: election.isActive ? namenodeId : (otherHolder ?? null),
-      why: { sinceMs: since, ...why },
+      why: { sinceMs: since, reason, ...(advice !== undefined && { advice: unmarked(advice) }) },
       ...(breadcrumb && { breadcrumb }),
       pauses: core.pauses.holding.map(toPause),
       retryAtMs: WAITS.has(task) ? (this.#view?.failure?.nextTryAt ?? null) : null,

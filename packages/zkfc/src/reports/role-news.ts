@@ -1,4 +1,4 @@
-import { durationText, Effects, markQuoted, type Core } from '@baton/runtime'
+import { durationText, Effects, type Core } from '@baton/runtime'
 import type { Pause } from '../core/pause-requests.ts'
 import { describePause } from '../core/events.ts'
 import type { ControllerEvent } from '../core/events.ts'
@@ -76,7 +76,7 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
     this.#failureDueMs = now + REPEAT_MS
     const forMs = now - (this.#failingSinceMs ?? now)
     const howLong = forMs === 0 ? '' : ` for ${durationText(forMs)}`
-    const text = `no NameNode is active${howLong}: ${failure.reason}. Do this: ${markQuoted(FAILURE_ADVICE[failure.kind])}`
+    const text = `no NameNode is active${howLong}: ${failure.reason}. Do this: ${FAILURE_ADVICE[failure.kind]}`
     this.#effects.emit({ level: 'error', text })
   }
 }

@@ -1,3 +1,4 @@
+import { batonCmd, batonCmdOnOne, inBackticks, markQuoted, zkfcCmd } from '@baton/runtime'
 import { describeWithoutId, describePause, describeSilence, timeOfDay } from '../core/events.ts'
 import type { ControllerEvent, FailureKind } from '../core/events.ts'
 import { describeStep } from '../core/fencing/fence-results.ts'
@@ -12,7 +13,7 @@ export interface RoleExplanation {
   /** The wall-clock time since which `reason` has applied. */
   readonly since: number
   readonly reason: string
-  /** What the operator can do, if anything. */
+  /** What the operator can do, if anything. Its commands are marked. */
   readonly advice?: string
 }
 
@@ -56,7 +57,9 @@ const ROWS: readonly Row[] = [
       reason:
         'its controller cannot reach the coordination service. Without it there is no failover, ' +
         'and the active NameNode stays active',
-      advice: '`baton zkcli -server HOST:2181,… ls /` shows what is wrong with each server',
+      advice: markQuoted(
+        '`baton zkcli -server HOST:2181,… ls /` shows what is wrong with each server',
+      ),
     },
   ({ missing }) =>
     missing !== undefined && {
@@ -64,27 +67,26 @@ const ROWS: readonly Row[] = [
       reason:
         `the coordination service has lost ${missing.path}, the znode of the election. Without it ` +
         'there is no failover, and the active NameNode stays active',
-      advice:
-        '`baton zkfc -formatZK` on its host creates it again, and the controllers continue by themselves',
+      advice: `${inBackticks(zkfcCmd('baton', '-formatZK'))} on its host creates it again, and the controllers continue by themselves`,
     },
   ({ health, namenodeId }) =>
     health !== undefined &&
     health.to !== 'healthy' && {
       since: health.at,
       reason: `the NameNode is not healthy, so it cannot be active: ${health.cause ?? ''}`,
-      advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
+      advice: `read its log, or run ${inBackticks(batonCmdOnOne('haadmin', `-checkHealth ${namenodeId}`))}`,
     },
   ({ observerAt, namenodeId }) =>
     observerAt !== undefined && {
       since: observerAt,
       reason: 'it is an observer, and an observer never takes over',
-      advice: `if it should, run \`baton haadmin -transitionToStandby --forcemanual ${namenodeId}\``,
+      advice: `if it should, run ${inBackticks(batonCmdOnOne('haadmin', `-transitionToStandby --forcemanual ${namenodeId}`))}`,
     },
   ({ refusal }) =>
     refusal !== undefined && {
       since: refusal.at,
       reason: `its controller stays out of the election, because ${refusal.text}`,
-      advice: 'run `baton status`',
+      advice: `run ${inBackticks(batonCmd('status'))}`,
     },
   ({ fencing }) => {
     if (fencing?.step === undefined) return undefined
@@ -144,12 +146,11 @@ export const FAILURE_ADVICE: Readonly<Record<FailureKind, string>> = {
     'failover continues by itself. Otherwise see "When every method fails" in deploy/fencing.md',
   oldAddress:
     'the breadcrumb has an old address of that NameNode. Make sure that it no longer runs there, ' +
-    'and delete the breadcrumb: `baton status` prints the command',
-  unusableBreadcrumb: 'run `baton status`, which compares the breadcrumb with the configuration',
-  notActivated:
-    'read the log of that NameNode, and run `baton journal ls` to check that enough JournalNodes are running',
-  paused: '`baton resume` ends the pause, and the failover continues with fencing',
-  other: 'read the log of that controller. After you have corrected the cause, run `baton retry`',
+    `and delete the breadcrumb: ${inBackticks(batonCmd('status'))} prints the command`,
+  unusableBreadcrumb: `run ${inBackticks(batonCmd('status'))}, which compares the breadcrumb with the configuration`,
+  notActivated: `read the log of that NameNode, and run ${inBackticks(batonCmd('journal ls'))} to check that enough JournalNodes are running`,
+  paused: `${inBackticks(batonCmdOnOne('resume'))} ends the pause, and the failover continues with fencing`,
+  other: `read the log of that controller. After you have corrected the cause, run ${inBackticks(batonCmdOnOne('retry'))}`,
 }
 
 /**

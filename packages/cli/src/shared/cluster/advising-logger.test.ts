@@ -1,6 +1,6 @@
 import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
-import { cmd, unmarked } from '@baton/runtime'
+import { batonCmdOnOne, unmarked } from '@baton/runtime'
 import { advisingLogger } from './advising-logger.ts'
 import { nameserviceOfJournal } from './journal-nameservice.ts'
 
@@ -14,6 +14,6 @@ test("a JournalNode's advice names the nameservice of the journal, and never gue
   const sink = { warn: (_, message) => lines.push(unmarked(message)), child: () => sink }
   const logger = advisingLogger(sink, conf, ({ journal }) => nameserviceOfJournal(conf, journal))
   for (const journal of ['second', 'third'])
-    logger.child({ journal }).warn({}, `run ${cmd`baton switchover`}`)
+    logger.child({ journal }).warn({}, `run ${batonCmdOnOne('switchover')}`)
   expect(lines).toEqual(['run baton switchover -ns b', 'run baton switchover -ns NAMESERVICE'])
 })

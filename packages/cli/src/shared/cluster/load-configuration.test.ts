@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { commandCompleter } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne, cmd } from '@baton/runtime'
 import type { CliIo } from '../../index.ts'
 import { run } from '../../../test/test-io.ts'
 import { FOR_OTHER_SHELLS, loadConfiguration } from './load-configuration.ts'
@@ -32,7 +32,7 @@ test('advice that a notification passes on names the directory of HADOOP_CONF_DI
   const env = { HADOOP_CONF_DIR: directory, [FOR_OTHER_SHELLS]: '1' }
   const io = { env, runtime: async () => createNodeRuntime() }
   const complete = commandCompleter(await loadConfiguration(io, { overrides: [] }), undefined)
-  expect(complete(cmd`baton resume`)).toBe(cmd`baton --conf ${directory} resume`)
+  expect(complete(batonCmdOnOne('resume'))).toBe(cmd`baton --conf ${directory} resume`)
 })
 
 test('haadmin adds a hint to its error if no configuration was found', async () => {

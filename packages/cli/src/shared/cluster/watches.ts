@@ -17,7 +17,7 @@ import {
   type Configuration,
 } from '@baton/hadoop'
 import { findPortOwners } from '@baton/host/daemons/port-owners'
-import { limitLookups } from '@baton/runtime'
+import { limitLookups, type BuiltCommand } from '@baton/runtime'
 import { startInDemo } from '@baton/demo/running'
 import { userName, type CliIo } from '../io/cli-io.ts'
 import { LOOKUPS_MS, openReadingLogin, type Login } from './command-login.ts'
@@ -32,7 +32,7 @@ interface WatchOptions {
   /** True if other people get the results, which then never quote the output of scripts. */
   readonly isForOthers?: boolean
   /** The command that a denied caller is advised to repeat. The default is `status`. */
-  readonly command?: string
+  readonly command?: BuiltCommand
   /** The default is the login for commands that only read. */
   readonly login?: Login | undefined
 }

@@ -1,6 +1,6 @@
 /** Formats the lines that a finding quotes from logs. */
 import type { DaemonLog, Found, LogQuote } from '@baton/diagnosis/findings'
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 import { wrap, type Page } from '../io/text-page.ts'
 
 const LEVEL_WORDS = { error: 'ERROR', warning: 'WARN' } as const
@@ -10,9 +10,9 @@ export function renderLogs({ logs = [], logHosts = [] }: Found, page: Page): rea
   const lines = logs.flatMap(log => renderLog(log, page))
   const needsRoot = logs.some(({ unread }) => unread.some(({ isForbidden }) => isForbidden))
   const advice = [
-    needsRoot ? `for the logs that this user may not read, run ${cmd`baton status`} as root` : [],
+    needsRoot ? `for the logs that this user may not read, run ${batonCmd('status')} as root` : [],
     logHosts.length > 0
-      ? `for the logs on ${logHosts.join(', ')}, run ${cmd`baton status`} there`
+      ? `for the logs on ${logHosts.join(', ')}, run ${batonCmd('status')} there`
       : [],
   ]
   return [...lines, ...advice.flat().flatMap(line => wrap(`  ${line}`, page, '     '))]

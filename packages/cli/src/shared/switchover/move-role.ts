@@ -1,7 +1,7 @@
 /** Asks the controllers for a failover, and waits until they have finished. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, isDenial, zkfcAddress } from '@baton/hadoop'
-import { cmd, durationText, sleep } from '@baton/runtime'
+import { batonCmd, durationText, sleep } from '@baton/runtime'
 import { ControlClient } from '@baton/zkfc'
 import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 import { ASIDE } from '../io/cli-io.ts'
@@ -114,7 +114,7 @@ async function untilSettled(
     if (isSettled || signal?.aborted) return status
     if (work !== undefined && work !== printed) {
       io.stderr(
-        completeCommands(`Waiting: ${work}. ${cmd`baton status`} shows the progress\n`),
+        completeCommands(`Waiting: ${work}. ${batonCmd('status')} shows the progress\n`),
         ASIDE,
       )
       printed = work

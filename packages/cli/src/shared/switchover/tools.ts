@@ -12,7 +12,7 @@ import {
   type Configuration,
   type IpcClient,
 } from '@baton/hadoop'
-import { assert, type Runtime } from '@baton/runtime'
+import { assert, type BuiltCommand, type Runtime } from '@baton/runtime'
 import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents } from '@baton/diagnosis/history/collect-events'
 import type { CliIo } from '../io/cli-io.ts'
@@ -52,7 +52,7 @@ export async function withTools<T>(
     ns,
     reason,
     command,
-  }: { readonly ns?: string; readonly reason?: string; readonly command: string },
+  }: { readonly ns?: string; readonly reason?: string; readonly command: BuiltCommand },
   task: (tools: Tools) => Promise<T>,
 ): Promise<T> {
   const conf = await skipRouters(io, await loadNearest(io, generic), { ns })

@@ -1,6 +1,6 @@
 /** Finds the settings with which a client cannot follow a failover (Hadoop 3.4 `NameNodeProxiesClient`). */
 import { getNameNodeIds, getNameServiceIds, suffixed, type Configuration } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import type { Found } from './findings.ts'
 import { about, findFilesThatSet, nameservicesOf } from './name-nodes.ts'
 
@@ -11,7 +11,7 @@ const USUAL_PORT = '8020'
 const USUAL_PROVIDER = 'org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider'
 /** Other providers may find the NameNodes in other ways. */
 const TRIES_LISTED = /\.(?:ConfiguredFailover|RequestHedging|ObserverRead)ProxyProvider$/
-const REMEDY = `${cmd`baton client-config`} on the host of a NameNode prints the right keys`
+const REMEDY = `${batonCmdOnOne('client-config')} on the host of a NameNode prints the right keys`
 
 interface Authority {
   readonly host: string

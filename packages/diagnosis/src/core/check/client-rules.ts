@@ -3,7 +3,7 @@
  * deploy/manual/clients.md explains how a repeated call is confirmed too early.
  */
 import type { Configuration } from '@baton/hadoop'
-import { cmd, durationText } from '@baton/runtime'
+import { batonCmdOnOne, cmd, durationText } from '@baton/runtime'
 import {
   callLimits,
   retransmissionsMs,
@@ -58,7 +58,7 @@ export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
         const why = `${repeats}. ${DANGER}. Long calls never finish, and calls to an address such as hdfs://host:8020 fail`
         const keys = SHORT_TIMEOUT_KEYS.filter(each => isSet(conf, each)).join(', ')
         const remedy =
-          `remove ${keys}. Add the present output of ${cmd`baton client-config`}, which has ` +
+          `remove ${keys}. Add the present output of ${batonCmdOnOne('client-config')}, which has ` +
           'ipc.client.ping=true and ipc.ping.interval=60000, and restart the applications'
         return [about(conf, key, why, remedy)]
       }
@@ -82,7 +82,7 @@ export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
         `${durationText(ms)} without a network, but by this host's files a NameNode waits ` +
         `${durationText(writeTimeoutMs)} for the JournalNodes. ${DANGER}`
       const remedy =
-        `run ${cmd`sysctl net.ipv4.tcp_retries2=${TCP_RETRIES_DEFAULT}`}. Or read ${cmd`baton client-config --fast`}, ` +
+        `run ${cmd`sysctl net.ipv4.tcp_retries2=${TCP_RETRIES_DEFAULT}`}. Or read ${batonCmdOnOne('client-config', '--fast')}, ` +
         `and set ${WRITE_TIMEOUT.key}=${safeWriteTimeoutMs(tcpRetries)} on the NameNodes first, and then on this host`
       return [about(conf, WRITE_TIMEOUT.key, why, remedy)]
     },
@@ -104,7 +104,7 @@ export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
           conf,
           key,
           why,
-          `replace the retry settings with those of ${cmd`baton client-config`}`,
+          `replace the retry settings with those of ${batonCmdOnOne('client-config')}`,
         ),
       ]
     },

@@ -1,5 +1,5 @@
 import { Configuration } from '@baton/hadoop'
-import { cmd, unmarked } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, unmarked } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { completeAdvice } from '../advice.ts'
 import { named } from '../subjects.ts'
@@ -22,7 +22,7 @@ test('equal faults of two NameNodes stay apart, and that of a shared server appe
   const findings = subjects.map(one => ({
     ...named([one]),
     why: one.id,
-    remedy: cmd`baton status`,
+    remedy: batonCmd('status'),
   }))
   expect(show(findings)).toEqual([
     'nameservice a, on h1: nn1 -> baton status -ns a',
@@ -38,6 +38,6 @@ test.each([
     'nameservices a and b, on h1: why -> baton switchover -ns NAMESERVICE',
   ],
 ])("advice on this host's NameNode ignores the -ns of the caller: %#", (own, expected) => {
-  const found = { rule: 'namenode-not-supervised', remedy: cmd`baton switchover` }
+  const found = { rule: 'namenode-not-supervised', remedy: batonCmdOnOne('switchover') }
   expect(show([found], own, 'b')).toEqual([expected])
 })

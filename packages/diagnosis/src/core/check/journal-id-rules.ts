@@ -1,7 +1,7 @@
 /** Compares the journal id in this host's files with what the running JournalNodes have. */
 import { effectiveKey } from '@baton/hadoop'
 import { majorityOf } from '@baton/journal'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { NameserviceStatus } from '../status/verdict/status.ts'
 import { named } from '../subjects.ts'
 import type { Running } from './facts.ts'
@@ -19,7 +19,7 @@ export const JOURNAL_ID_RULES: readonly Rule<Running>[] = [
         .filter(one => lacksJournal(one) && wasEverActive(one))
         .map(status => ({
           ...describeJournal(site, status),
-          remedy: `write the id that the directory in dfs.journalnode.edits.dir has on the JournalNodes. If the id is right, ${cmd`baton status`} says how to get their data back`,
+          remedy: `write the id that the directory in dfs.journalnode.edits.dir has on the JournalNodes. If the id is right, ${batonCmd('status')} says how to get their data back`,
           never: 'format a NameNode or the JournalNodes: this nameservice has been in use',
         })),
   },

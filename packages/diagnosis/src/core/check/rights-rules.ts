@@ -1,6 +1,6 @@
 /** Checks the permissions of the keys, passwords and controller state on this host. */
 import { FENCING_METHODS_KEY } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne, cmd } from '@baton/runtime'
 import type { SensitiveFile } from './facts.ts'
 import type { Rule } from './findings.ts'
 import { takesFile } from './password-rules.ts'
@@ -42,7 +42,7 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
         .map(({ key, source, path }) => {
           const why = `${path} holds a public key, but sshfence needs the private key to log in`
           const usual = path.endsWith('.pub') ? `, which is usually ${path.slice(0, -4)}` : ''
-          const remedy = `name the file of the private key${usual}. Then run ${cmd`baton fence test`}`
+          const remedy = `name the file of the private key${usual}. Then run ${batonCmdOnOne('fence test')}`
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
   },

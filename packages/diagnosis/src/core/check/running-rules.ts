@@ -1,6 +1,6 @@
 /** The rules that compare the configuration files with the running daemons. */
 import { effectiveKey, suffixed } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { isSerious } from '../comparison/differences.ts'
 import { explainDifference } from '../comparison/findings.ts'
 import { toCause } from '../findings.ts'
@@ -55,7 +55,7 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
           key: '',
           files: [],
           why,
-          remedy: `run the check on the host of a NameNode, or use --offline. If the cluster should be running, see ${cmd`baton status`}`,
+          remedy: `run the check on the host of a NameNode, or use --offline. If the cluster should be running, see ${batonCmd('status')}`,
         },
       ]
     },
@@ -231,7 +231,7 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
       if (first === undefined || last === undefined) return []
       const apart = last.aheadMs - first.aheadMs
       if (apart <= CLOCK_MS_MAX) return []
-      const why = `the clock of ${last.host} is ${Math.round(apart / 1_000)} s ahead of that of ${first.host}: logs and ${cmd`baton explain`} show events in the wrong order, and Kerberos fails at a difference of 5 min`
+      const why = `the clock of ${last.host} is ${Math.round(apart / 1_000)} s ahead of that of ${first.host}: logs and ${batonCmd('explain')} show events in the wrong order, and Kerberos fails at a difference of 5 min`
       return [{ key: 'clock', files: [], why, remedy: 'run chrony or ntpd on all hosts' }]
     },
   },
@@ -370,7 +370,7 @@ function findSilentDaemons(
       return [{ ...found, ...named([subject]), ...blame }]
     }
     const why = `${what} cannot be reached at ${address}: ${silence}`
-    const remedy = `check this address. If it is right, ${cmd`baton status`} says how to tell a stopped daemon from a firewall`
+    const remedy = `check this address. If it is right, ${batonCmd('status')} says how to tell a stopped daemon from a firewall`
     const found = about(conf, key, why, remedy)
     return [
       {

@@ -23,7 +23,7 @@ import {
   WEB_REFUSAL_ADVICE,
 } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
-import { cmd, formatAddress, nearest, type Address } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, formatAddress, nearest, type Address } from '@baton/runtime'
 import {
   BadFencingConfigurationError,
   FENCING_METHODS_KEY,
@@ -189,7 +189,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         // Without such a method, a lost host is replaced only if the lease works.
         const remedy = methods.every(isIdle)
           ? 'put sshfence on a line before it'
-          : `remove it only when the lease works, or when another method can switch a host off. ${cmd`baton status`} says whether the lease works`
+          : `remove it only when the lease works, or when another method can switch a host off. ${batonCmd('status')} says whether the lease works`
         return { why, remedy }
       }),
   },
@@ -299,7 +299,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
 
 const ONLY_CLIENT_SETTINGS = {
   why: `is not set, and neither is ${SHARED_EDITS}: these files have only the settings of clients, like those that Cloudera Manager writes to /etc/hadoop/conf`,
-  remedy: `give Baton the files of the daemons: see "With Ambari or Cloudera Manager" in deploy/migrate.md. On the host of an application, run ${cmd`baton check --client`}`,
+  remedy: `give Baton the files of the daemons: see "With Ambari or Cloudera Manager" in deploy/migrate.md. On the host of an application, run ${batonCmd('check', '--client')}`,
 }
 
 /** True if the files tell clients how to fail over, and have none of the keys that NameNodes need for it. */
@@ -338,7 +338,7 @@ function findHealthBackoff(conf: Configuration): readonly Found[] {
       "lets an overloaded NameNode reject its health checks. Hadoop's controller then fails over at once, and Baton's if that outlasts its wait for a busy NameNode. Fencing usually kills the NameNode"
     const add =
       own === undefined ? `set ${LIFELINE_ADDRESS}.${nameserviceId}.ID for each NameNode, and ` : ''
-    const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after ${cmd`baton switchover`}, and each controller after its NameNode`
+    const remedy = `${add}turn backoff on only for the clients' port. Then restart the NameNodes one at a time, the active one after ${batonCmdOnOne('switchover')}, and each controller after its NameNode`
     const all = named([{ nameservice: nameserviceId, kind: 'namenode', id: null, host: null }])
     return [{ ...about(conf, key, why, remedy), ...all }]
   })

@@ -1,5 +1,5 @@
 /** The rules of `baton check` that report why a daemon would refuse to start. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, withSudo } from '@baton/runtime'
 import type { Finding, Found, Rule } from './findings.ts'
 
 /** A mistake that the validation of a daemon has found. */
@@ -62,7 +62,7 @@ export const START_RULES: readonly Rule<readonly Refusal[]>[] = [
           key: '',
           files,
           why: `the start of ${daemon} was not checked, because this user cannot read the variables of its unit`,
-          remedy: `run ${cmd`sudo baton check`}`,
+          remedy: `run ${withSudo('root', batonCmd('check'))}`,
         })),
     ],
   },

@@ -3,7 +3,7 @@
  * NameNode may exit or be killed by its failover controller. It must then be restarted, so that the
  * cluster has a standby again.
  */
-import { cmd, restartsAfterFailure } from '@baton/runtime'
+import { batonCmdOnOne, cmd, restartsAfterFailure } from '@baton/runtime'
 import { MOVE_ONE_OF_SEVERAL } from '../status/advice/commands.ts'
 import type { Rule } from './findings.ts'
 
@@ -67,7 +67,7 @@ export const UNIT_RULES: readonly Rule<Supervision>[] = [
             remedy:
               processes.length > 1
                 ? `unless a cluster manager restarts it: ${MOVE_ONE_OF_SEVERAL}`
-                : `unless a cluster manager restarts it: if it is active, ${cmd`baton switchover`} must succeed first. Then ${move}`,
+                : `unless a cluster manager restarts it: if it is active, ${batonCmdOnOne('switchover')} must succeed first. Then ${move}`,
           }
         }),
   },

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, hdfsCmd } from '@baton/runtime'
 import { about, type About } from '../subjects.ts'
 import type { Found } from '../findings.ts'
 import type { Difference } from './differences.ts'
@@ -11,9 +11,9 @@ const REMEDIES: Readonly<Record<Difference['kind'], (id: string, refresh: string
     `give both hosts the same files in dfs.hosts and dfs.hosts.exclude, and run ${refresh}. Remove no DataNode before both NameNodes call it decommissioned`,
   rack: id =>
     `give both hosts the same topology script or table (net.topology.*). A NameNode remembers racks until its restart, so restart ${id} while it is a standby.` +
-    ` If the racks of ${id} are the right ones: ${cmd`baton switchover --to ${id} --allow-differences`}, then restart the other NameNode`,
+    ` If the racks of ${id} are the right ones: ${batonCmdOnOne('switchover', `--to ${id} --allow-differences`)}, then restart the other NameNode`,
   edits: id =>
-    `read the end of the log of ${id}. If it is saving a checkpoint, wait for that. If EditLogTailer reports errors, check that its host can download from the web ports of the JournalNodes, and run ${cmd`baton journal compare`}`,
+    `read the end of the log of ${id}. If it is saving a checkpoint, wait for that. If EditLogTailer reports errors, check that its host can download from the web ports of the JournalNodes, and run ${batonCmd('journal compare')}`,
   other: () =>
     'unless this is intended, make the files of both hosts alike. A NameNode reads them at its start, and its web page /conf shows its keys',
   unread: () => 'compare that by hand',
@@ -26,7 +26,7 @@ const REMEDIES: Readonly<Record<Difference['kind'], (id: string, refresh: string
 export function explainDifference(
   id: string,
   { kind, text, isPending }: Difference,
-  refresh = cmd`hdfs dfsadmin -refreshNodes`,
+  refresh: string = hdfsCmd('dfsadmin', '-refreshNodes'),
 ): Pick<Found, 'why' | 'remedy'> & About {
   const remedy = isPending
     ? `if this lasts, ${REMEDIES.dataNodes(id, refresh)}`

@@ -1,5 +1,5 @@
 /** The sentence and the remedy for each reason against the loss of a host. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, withSudo } from '@baton/runtime'
 import { ABANDONED_JOURNALS } from '../known-keys.ts'
 import type { OtherJournal, QuorumPart } from '../spare/cluster.ts'
 import type { Loss } from '../spare/loss.ts'
@@ -23,16 +23,16 @@ const IF_UNREAD: Readonly<Record<QuorumPart, string>> = {
 }
 const HANDOVERS: Readonly<Record<Exclude<Handover['way'], 'onlyObservers'>, string>> = {
   noOtherHost: 'Add a NameNode on another host, or plan for an outage of HDFS.',
-  noneReady: `No NameNode on another host is seen to be ready. When ${cmd`baton status`} shows one, run ${cmd`baton switchover`}.`,
-  manual: `First make another NameNode active with ${cmd`baton haadmin -failover`}.`,
-  switchover: `First run ${cmd`sudo -u hdfs baton switchover`}.`,
-  switchoverInPod: `First run ${cmd`baton switchover`} in a controller's container.`,
+  noneReady: `No NameNode on another host is seen to be ready. When ${batonCmd('status')} shows one, run ${batonCmdOnOne('switchover')}.`,
+  manual: `First make another NameNode active with ${batonCmdOnOne('haadmin', '-failover')}.`,
+  switchover: `First run ${withSudo('hdfs', batonCmdOnOne('switchover'))}.`,
+  switchoverInPod: `First run ${batonCmdOnOne('switchover')} in a controller's container.`,
 }
 
 const WORDS: { readonly [T in keyof ReasonDetails]: (reason: Reason<T>, loss: Loss) => Words } = {
   noMembers: ({ missing }) => ({
     text: `${QUORUM_KEYS[missing]} is missing or cannot be used, so no ${NOUNS[missing]} was asked.`,
-    remedy: `Use the NameNodes' site files, and run ${cmd`baton check`}.`,
+    remedy: `Use the NameNodes' site files, and run ${batonCmd('check')}.`,
   }),
   noQuorum: (reason, loss) => {
     const words = wordShortfall(reason, loss)
@@ -104,7 +104,7 @@ const WORDS: { readonly [T in keyof ReasonDetails]: (reason: Reason<T>, loss: Lo
   }),
   lastDataNode: (_, { purpose }) => ({
     text: 'The host has the last live DataNode, so no file could be read or written.',
-    remedy: `Start a DataNode on another host, and wait until ${cmd`hdfs fsck /`} shows enough replicas.${VOICES[purpose].toAcceptOutage}`,
+    remedy: `Start a DataNode on another host, and wait until ${hdfsCmd('fsck', '/')} shows enough replicas.${VOICES[purpose].toAcceptOutage}`,
   }),
 
   unnamedHost: () => unnamed('part of HDFS'),

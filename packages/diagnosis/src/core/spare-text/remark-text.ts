@@ -1,5 +1,5 @@
 /** The sentences that say what remains after a "yes", what was not judged, and what was assumed. */
-import { cmd, shellWord } from '@baton/runtime'
+import { cmd, hdfsCmd, hdfsCmdAt, shellWord } from '@baton/runtime'
 import type { ClusterView } from '../spare/cluster.ts'
 import type { Count, Remark, RemarkDetails } from '../spare/reasons.ts'
 import { nameParties, NOUNS } from './words.ts'
@@ -57,8 +57,8 @@ function wordRemark<T extends keyof RemarkDetails>(remark: Remark<T>): string {
 
 /** A DataNode keeps blocks of all nameservices, but `fsck` checks only one. */
 function adviseFsck(nameservices: readonly string[]): string {
-  if (nameservices.length <= 1) return cmd`hdfs fsck /`
-  return nameservices.map(name => cmd`hdfs fsck -fs hdfs://${shellWord(name)} /`).join(' and ')
+  if (nameservices.length <= 1) return hdfsCmd('fsck', '/')
+  return nameservices.map(name => hdfsCmdAt(shellWord(name), 'fsck', '/')).join(' and ')
 }
 
 function wordCount({ part, leftCount, voterCount }: Count): string {

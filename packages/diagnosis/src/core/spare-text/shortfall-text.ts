@@ -1,5 +1,5 @@
 /** Says why one list of members would have no quorum, and what the operator can do. */
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { QuorumPart } from '../spare/cluster.ts'
 import { weightsIn } from '../spare/lists.ts'
 import type { Loss } from '../spare/loss.ts'
@@ -12,7 +12,7 @@ import type { Advice, Words } from './words.ts'
 const SHARED_NODE = 'it is unknown which pods share that node'
 const NEXT_SEGMENT =
   'Wait until the next segment of the edit log begins, normally within two minutes'
-const CHECK_ELSEWHERE = `Check with ${cmd`baton status`} on a NameNode's host that all of them are healthy`
+const CHECK_ELSEWHERE = `Check with ${batonCmd('status')} on a NameNode's host that all of them are healthy`
 const HOW_TO_SHOW: Readonly<Record<QuorumPart, string>> = {
   journalnode: 'let this caller read /jmx of the NameNodes and the JournalNodes',
   server: 'allow srvr in 4lw.commands.whitelist',
@@ -32,11 +32,11 @@ const MISMATCHES: Readonly<Record<NonNullable<Voter['mismatch']>, string>> = {
 const ADVICE: Readonly<Record<Cause, (tally: Tally, loss: Loss) => Advice>> = {
   layout: (tally, loss) => ({ remedy: adviseOnLayout(tally, loss) }),
   joining: (_, { purpose }) => ({
-    remedy: `${NEXT_SEGMENT}${VOICES[purpose].insteadOfWaiting}. If that does not help, see ${cmd`baton status`}.`,
+    remedy: `${NEXT_SEGMENT}${VOICES[purpose].insteadOfWaiting}. If that does not help, see ${batonCmd('status')}.`,
     remedyInStatus: `${NEXT_SEGMENT}.`,
   }),
   cutOff: () => ({
-    remedy: `Run ${cmd`baton status`} on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there.`,
+    remedy: `Run ${batonCmd('status')} on the active NameNode's host, and repair what it reports. If the list of JournalNodes has changed, restart the controller there.`,
     remedyInStatus:
       "Let the active NameNode's host reach every JournalNode. If their list has changed, restart the controller there.",
   }),

@@ -1,5 +1,5 @@
 /** The names and the pieces of advice that several sentences share. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, clusterCmd, cmd } from '@baton/runtime'
 import type { MemberList, ObserverView, Part } from '../spare/cluster.ts'
 import type { Purpose } from '../spare/loss.ts'
 
@@ -25,10 +25,10 @@ export const NOUNS: Readonly<Record<Part, string>> = {
   zkfc: 'controller',
 }
 
-export const SEE_STATUS = `Repair what ${cmd`baton status`} reports, and run this command again.`
+export const SEE_STATUS = `Repair what ${batonCmd('status')} reports, and run this command again.`
 
 export const COMPLETE_CHANGE: Advice = {
-  remedy: `Complete the change of the list: ${cmd`baton status`} names the daemons to restart.`,
+  remedy: `Complete the change of the list: ${batonCmd('status')} names the daemons to restart.`,
   remedyInStatus: '',
 }
 
@@ -59,13 +59,13 @@ const PLAIN: Voice = {
 
 const ADOPT: Voice = {
   ...PLAIN,
-  onActive: `Do the other hosts first. Then run ${cmd`baton switchover`} as the NameNode's account.`,
+  onActive: `Do the other hosts first. Then run ${batonCmdOnOne('switchover')} as the NameNode's account.`,
 }
 
 export const VOICES: Readonly<Record<Purpose, Voice>> = {
   stop: {
     ...PLAIN,
-    onRights: `Use the account of this host's NameNode or JournalNode: ${cmd`sudo -u hdfs baton ok-to-stop`}`,
+    onRights: `Use the account of this host's NameNode or JournalNode: ${clusterCmd({ program: 'baton', subcommand: 'ok-to-stop', selection: 'none', account: 'hdfs' })}`,
     insteadOfWaiting: ', or add --wait 300',
     toAcceptOutage: ' To accept that outage, name the other parts of this host instead.',
     onHidden: noun => `If no ${noun} of this cluster stops, name only the other parts.`,

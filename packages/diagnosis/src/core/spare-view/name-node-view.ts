@@ -1,6 +1,6 @@
 /** Reduces the status of a NameNode to what the loss of a host depends on. */
 import { describeStall } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { NameNodeFacts } from '../status/facts/facts.ts'
 import type { ControllerStatus, NameNodeStatus } from '../status/verdict/status.ts'
 import type { NameNodeView } from '../spare/cluster.ts'
@@ -41,7 +41,7 @@ function findFault({ node, state }: NameNodeReading): string | undefined {
   if (state === undefined) return `does not report its state (${node.silence})`
   if (node.isInSafeMode) return 'is in safe mode, until the DataNodes have reported their blocks'
   const isUnready = state === 'initializing' || (state === 'standby' && node.isReady === false)
-  return isUnready ? `is not ready to take over; ${cmd`baton status`} says why` : undefined
+  return isUnready ? `is not ready to take over; ${batonCmd('status')} says why` : undefined
 }
 
 function findWhyNotServing({ node, health }: NameNodeReading): string | undefined {

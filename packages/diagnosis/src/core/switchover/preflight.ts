@@ -1,5 +1,5 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
 import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
@@ -127,7 +127,7 @@ function checkPause(pauses: readonly Pause[], endsPause: boolean): Check {
     ? 'It ends with the protection of safe mode'
     : causeOfPause(pause) === 'safeMode'
       ? `Start the controller of ${pause.namenodeId} to end it`
-      : `End it with ${cmd`baton resume`}`
+      : `End it with ${batonCmdOnOne('resume')}`
   return { name: 'pause', value: `by ${pause.owner}: ${pause.reason}. ${end}`, isOk: false }
 }
 
@@ -241,7 +241,7 @@ function explainRisk(
   { id, safeModeRisk }: NameNodeStatus,
 ): readonly Finding[] {
   if (!safeModeRisk) return []
-  const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${cmd`baton switchover ${id} --force`}`
+  const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${batonCmdOnOne('switchover', `${id} --force`)}`
   return [
     {
       rule: 'ends-safe-mode',

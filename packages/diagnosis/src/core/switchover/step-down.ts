@@ -1,6 +1,6 @@
 /** Decides whether the active NameNode could step down, or would be fenced. */
 import { describeStall, type StallCause } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne } from '@baton/runtime'
 import { about } from '../subjects.ts'
 import { locate } from '../status/evidence/daemons.ts'
 import type { Finding, NameNodeStatus } from '../../status/index.ts'
@@ -41,7 +41,7 @@ export function withStepDownCheck(plan: Preflight, facts: StepDownFacts): Prefli
     severity: 'error',
     ...locate({ nameservice: plan.nameservice, nameNodes: [from] }, about('namenode', from.id)),
     why: `it cannot step down now, and ${harm}: ${obstacle.text}`,
-    remedy: `run ${cmd`baton switchover`} again in a minute. If nothing has changed, ${cmd`baton status`} says whether it works or hangs. To move the role anyway, and let fencing kill ${from.id}: ${cmd`baton switchover ${to.id} --allow-fencing`}`,
+    remedy: `run ${batonCmdOnOne('switchover')} again in a minute. If nothing has changed, ${batonCmd('status')} says whether it works or hangs. To move the role anyway, and let fencing kill ${from.id}: ${batonCmdOnOne('switchover', `${to.id} --allow-fencing`)}`,
   }
   const refused = add({ value: obstacle.value, isOk: false })
   return { ...refused, findings: [finding, ...plan.findings], isReady: false }

@@ -4,7 +4,7 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
-import { atMost, cmd, silentLogger, unlessMissing } from '@baton/runtime'
+import { atMost, batonCmd, silentLogger, unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {
@@ -184,7 +184,7 @@ class Verifier {
       if (before !== undefined && firstTxid > before.lastTxid + 1) {
         const gap = `${before.lastTxid + 1}-${firstTxid - 1}`
         this.#problems.push(
-          `txids ${gap} are missing between ${before.name} and ${name}. A JournalNode can fetch missed segments from the others: run ${cmd`baton journal compare`}`,
+          `txids ${gap} are missing between ${before.name} and ${name}. A JournalNode can fetch missed segments from the others: run ${batonCmd('journal compare')}`,
         )
       } else if (isBeside || (before?.isInProgress === false && firstTxid <= before.lastTxid)) {
         const next = isBeside ? `${PEER_SETTLES} If this problem stays, move` : 'Move'
@@ -206,7 +206,7 @@ class Verifier {
     if (lastTxid >= committedTxid) return
     const missing = `txids ${lastTxid + 1}-${committedTxid} are committed but missing at the end`
     const advice = 'they are fetched after the next segment starts, if another JournalNode has them'
-    this.#problems.push(`${missing}: ${advice}; check that with ${cmd`baton journal compare`}`)
+    this.#problems.push(`${missing}: ${advice}; check that with ${batonCmd('journal compare')}`)
   }
 
   async #readDecisions(): Promise<void> {

@@ -1,6 +1,6 @@
 /** The clusters that `baton init` does not set up, and what to do about each. */
 import { addressOf, type Configuration } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import type { Layout } from './layout.ts'
 import { ownValue, type Keys, type Site } from './site.ts'
 import { isSameHost } from './survey.ts'
@@ -29,7 +29,7 @@ const REFUSALS: readonly Refusal[] = [
   },
   {
     key: /^dfs\.(?:ha\.namenodes\.|ha\.namenode\.id$|namenode\.shared\.edits\.dir)/,
-    why: `these files are already set up for high availability. ${cmd`baton status`} names the next step, and deploy/migrate.md says how to switch to Baton's daemons`,
+    why: `these files are already set up for high availability. ${batonCmd('status')} names the next step, and deploy/migrate.md says how to switch to Baton's daemons`,
   },
   {
     key: /^fs\.defaultFS$/,

@@ -1,6 +1,6 @@
 /** Asks and tells the cluster's daemons, with the commands that an operator would use. */
 import type { NameserviceStatus } from '@baton/diagnosis/status'
-import { cmd, parseAddress } from '@baton/runtime'
+import { batonCmd, cmd, parseAddress } from '@baton/runtime'
 import { processesOf } from '@baton/host/daemons/daemons'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import type { Variables } from '../plan/machine.ts'
@@ -218,7 +218,7 @@ export async function awaitEqualStandby(step: Step): Promise<void> {
     await host.sleep(Math.max(0, running.process.startedAtMs + COMPARABLE_AFTER_MS - host.now()))
   const { findings = [], differences } = await step.until(
     60,
-    `nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See ${cmd`baton status`}, and ${LOG}. To do without the comparison, run: ${cmd`systemctl start baton-zkfc`}`,
+    `nn2 could not be compared with nn1, or does not hear all DataNodes yet, so its controller was not started. See ${batonCmd('status')}, and ${LOG}. To do without the comparison, run: ${cmd`systemctl start baton-zkfc`}`,
     async () => {
       const status = await readStatus(step)
       const found = status?.nameNodes.find(({ id }) => id === 'nn2')?.differences
@@ -254,7 +254,7 @@ export async function awaitBlocks(
 }
 
 export async function awaitService(step: Step): Promise<void> {
-  await step.until(300, `nn1 does not become active. ${cmd`baton status`} says why.`, () =>
+  await step.until(300, `nn1 does not become active. ${batonCmd('status')} says why.`, () =>
     isNn1Active(step),
   )
   await awaitBlocks(step, `${step.plan.host1}:${step.plan.rpcPort}`)

@@ -1,5 +1,5 @@
 /** Turns the single NameNode into nn1. Until the JournalNodes have its edits, a failure undoes that. */
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { checkHost, checkOtherDaemons } from './checks.ts'
 import { awaitBlocks, awaitService, checkpoint, createZnode } from './cluster.ts'
@@ -76,7 +76,7 @@ async function wasContinuedByHand(step: Step): Promise<boolean> {
   const wasActive = await hasBeenActive(step)
   if (wasActive !== undefined) return wasActive
   throw new CommandFailure(
-    `No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "${cmd`baton journal ls`}" reports.`,
+    `No majority of the JournalNodes has reported its epoch, so this step cannot see whether nn1 has been active. Repair what "${batonCmd('journal ls')}" reports.`,
   )
 }
 

@@ -1,7 +1,7 @@
 /** The steps towards two NameNodes, apart from `convert.ts`. None formats a NameNode or deletes data. */
 import { maskedUnit } from '@baton/host/units/masked-unit'
 import { maskedUnitsFor, unitsFor } from '@baton/host/daemons/starter'
-import { cmd } from '@baton/runtime'
+import { batonCmd, hdfsCmdAt } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { launcherOf } from '../../operations/hadoop-script.ts'
 import { UNIT_PATH } from '../plan/environment.ts'
@@ -94,7 +94,7 @@ export async function standby(step: Step): Promise<void> {
     step.onFailure = abandonCopy
     await step.mark('bootstrapping')
     const ran = await nameNodeTool(step, ['-bootstrapStandby', '-nonInteractive'])
-    const remedy = `The JournalNodes have not delivered all edits since nn1's last checkpoint. Write a new one with "${cmd`hdfs dfsadmin -fs hdfs://${host1}:${step.plan.rpcPort}`}" and -safemode enter, -saveNamespace and -safemode leave.`
+    const remedy = `The JournalNodes have not delivered all edits since nn1's last checkpoint. Write a new one with "${hdfsCmdAt(`${host1}:${step.plan.rpcPort}`, 'dfsadmin')}" and -safemode enter, -saveNamespace and -safemode leave.`
     await step.require(ran, ran.code === LOGS_UNAVAILABLE ? remedy : '')
   })
   step.onFailure = undefined
@@ -112,7 +112,7 @@ export async function standby(step: Step): Promise<void> {
   await step.say('Waiting until a failover would work')
   await step.until(
     180,
-    `Both NameNodes run, but a failover would not work. ${cmd`baton status`} says why.`,
+    `Both NameNodes run, but a failover would not work. ${batonCmd('status')} says why.`,
     async () => (await baton(step, ['status'])).code === 0,
   )
 }

@@ -4,7 +4,7 @@ import { findLogin } from '@baton/host/access/accounts'
 import { must } from '@baton/host/access/commands'
 import type { NamedUnit } from '@baton/host/daemons/side-effects'
 import { unitOf } from '@baton/host/units/systemd'
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { createDirectoryFor, creatorOf, directoryObstacle } from '../../operations/account-files.ts'
 import { writeProblem } from '../../operations/account-files.ts'
@@ -89,7 +89,7 @@ export async function installAll(step: Step): Promise<void> {
   await step.systemctl('daemon-reload')
   await step.say('Checking the configuration')
   const { code, text } = await step.asAccount(['baton', 'check', '--offline'])
-  if (code !== 0 && code !== 1) throw new CommandFailure(`${cmd`baton check`} says:\n${text}`)
+  if (code !== 0 && code !== 1) throw new CommandFailure(`${batonCmd('check')} says:\n${text}`)
   if (plan.hasServer) await startUnit(step, 'baton-server', CLIENT_PORT)
   if (plan.hasJournal) await startUnit(step, 'baton-journalnode', plan.journalPort)
 }

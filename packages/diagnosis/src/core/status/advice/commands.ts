@@ -2,11 +2,11 @@
  * Chooses the commands in the advice, so that they fit the software that runs, Hadoop's or Baton's,
  * and the way in which it is run: by systemd, by Hadoop's scripts, or in pods.
  */
-import { cmd, shellWord } from '@baton/runtime'
+import { batonCmd, cmd, hdfsCmdAt, launchedBy, shellWord } from '@baton/runtime'
 import { hostOf } from '../facts/answers.ts'
 import type { Daemon, NameNodeFacts, NameserviceFacts, Unit } from '../facts/facts.ts'
 import { podOf } from '../evidence/pod-names.ts'
-import { describePod, killInPod, logOfPod, restartPod, runInPod } from './pods.ts'
+import { describePod, killInPod, logOfPod, podLauncher, restartPod } from './pods.ts'
 
 export type Setup = Pick<NameserviceFacts, 'setup' | 'kubernetes' | 'hosts' | 'portOwners'> &
   Partial<
@@ -190,12 +190,12 @@ export function stopCommands(view: Setup, nodes: readonly NameNode[]): string {
 export function adviseStatusOn(view: Setup, host: string): string | undefined {
   if (view.hosts?.some(({ names, isLocal }) => isLocal && names.includes(host))) return undefined
   const pod = podOf(view, host)
-  return `run ${pod === undefined ? `${cmd`baton status`} on ${host}` : runInPod(pod, 'baton status')}`
+  return `run ${pod === undefined ? `${batonCmd('status')} on ${host}` : launchedBy(podLauncher(pod), batonCmd('status'))}`
 }
 
 /** Without `-fs`, such a command goes to all NameNodes in turn, and stops at the first that is down. */
 export function dfsadminOn({ address }: Pick<NameNodeFacts, 'address'>, options: string): string {
-  return cmd`hdfs dfsadmin -fs hdfs://${address} ${options}`
+  return hdfsCmdAt(address, 'dfsadmin', options)
 }
 
 /** Names what may block a connection to `host`. */

@@ -1,5 +1,5 @@
 /** The commands that make an observer a standby, and a standby an observer. */
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 
 /** With automatic failover, Hadoop refuses both without --forcemanual. Neither moves the active role. */
 export function transitionCommand(
@@ -7,5 +7,5 @@ export function transitionCommand(
   id: string,
   isAutomatic: boolean,
 ): string {
-  return cmd`baton haadmin -transitionTo${to}${isAutomatic ? ' --forcemanual' : ''} ${id}`
+  return batonCmdOnOne('haadmin', `-transitionTo${to}${isAutomatic ? ' --forcemanual' : ''} ${id}`)
 }

@@ -5,7 +5,7 @@
  * liveness probes restart Baton's daemons if they hang. A controller cannot be restarted without
  * its NameNode, so no advice deletes a pod because a controller is silent.
  */
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, cmd } from '@baton/runtime'
 import { isRefused } from '../facts/answers.ts'
 import type { Answer, Daemon } from '../facts/facts.ts'
 import type { Pod } from '../evidence/pod-names.ts'
@@ -20,14 +20,19 @@ const CONTAINERS: Readonly<Record<Daemon, string>> = {
 
 export const ADVICE_ON_SILENT_PODS =
   `${cmd`kubectl get pods -o wide`} shows whether the other pods run, and on which nodes. If they run, check` +
-  ` the NetworkPolicies and the DNS, and run ${cmd`baton status`} in the controller of another pod`
+  ` the NetworkPolicies and the DNS, and run ${batonCmd('status')} in the controller of another pod`
 
-function kubectl({ namespace }: Pod, args: string): string {
-  return cmd`kubectl ${namespace === undefined ? '' : `-n ${namespace} `}${args}`
+function kubectlWords({ namespace }: Pod, args: string): string {
+  return `kubectl ${namespace === undefined ? '' : `-n ${namespace} `}${args}`
 }
 
-export function runInPod(pod: Pod, command: string): string {
-  return kubectl(pod, `exec ${pod.name} -c ${CONTAINERS.zkfc} -- ${command}`)
+function kubectl(pod: Pod, args: string): string {
+  return cmd`${kubectlWords(pod, args)}`
+}
+
+/** Returns the words that run a command in the container of the pod's controller. */
+export function podLauncher(pod: Pod): string {
+  return kubectlWords(pod, `exec ${pod.name} -c ${CONTAINERS.zkfc} --`)
 }
 
 export function logOfPod(pod: Pod, daemon: Daemon, option = '--tail=50'): string {
@@ -42,7 +47,7 @@ export function describePod(pod: Pod): string {
 export function restartPod(pod: Pod, daemon: Daemon): string {
   const command = kubectl(pod, `delete pod ${pod.name}`)
   return daemon === 'zkfc' || daemon === 'namenode'
-    ? `${command} (this restarts the NameNode and its controller: if that NameNode is active, ${cmd`baton switchover`} must succeed first)`
+    ? `${command} (this restarts the NameNode and its controller: if that NameNode is active, ${batonCmdOnOne('switchover')} must succeed first)`
     : command
 }
 
@@ -53,7 +58,7 @@ export function restartPod(pod: Pod, daemon: Daemon): string {
 export function killInPod(pod: Pod, pid?: number): string {
   return pid === undefined
     ? kubectl(pod, `delete pod ${pod.name} --now`)
-    : runInPod(pod, `sh -c 'kill -9 ${pid}'`)
+    : cmd`${podLauncher(pod)} sh -c 'kill -9 ${pid}'`
 }
 
 /** A refusal does not show that the pod runs, because a Service without a pod refuses too. */

@@ -1,5 +1,5 @@
 /** The advice for a daemon that does not answer. It goes only as far as `evidence.ts` can conclude. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd, withSudo } from '@baton/runtime'
 import type { Found } from '../../findings.ts'
 import { evidenceOf, hostOf, isDown, isRefused, isUnresolved, portOf } from '../facts/answers.ts'
 import { commandForLog, commandOn, logCommand, type Setup } from './commands.ts'
@@ -48,8 +48,8 @@ export function adviseBeforeStart(view: Setup, answers: readonly Answer<unknown>
     doubts.filter(({ isLocal }) => !isLocal).map(({ address }) => hostOf(address)),
   )
   const run = doubts.every(({ isHostUp }) => isHostUp)
-    ? `run ${cmd`baton status`} on ${others}`
-    : `check that ${others} is up, and run ${cmd`baton status`} there`
+    ? `run ${batonCmd('status')} on ${others}`
+    : `check that ${others} is up, and run ${batonCmd('status')} there`
   return `${run}. If the daemon answers there, check the firewall and the network. Otherwise, `
 }
 
@@ -143,7 +143,7 @@ function adviseOnUnit(
   if (state === 'starting') {
     return `wait: systemd has started ${name} on ${host}, which does not listen yet. If that lasts: ${log}`
   }
-  const correct = `correct the error in its log, which ${cmd`sudo baton status`} quotes`
+  const correct = `correct the error in its log, which ${withSudo('root', batonCmd('status'))} quotes`
   if (state === 'restarting') {
     return `systemd is restarting ${name} on ${host} by itself. If it keeps exiting, ${correct}`
   }

@@ -1,13 +1,13 @@
 /** The advice for a standby that lags, which depends on the NameNodes' release of Hadoop. */
 import { FREQUENT_ROLLS, IN_PROGRESS_TAILING, isInProgressTailingSafe } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 import { valueOf } from '../facts/answers.ts'
 import { startCommandFor } from './commands.ts'
 import type { NameNodeFacts } from '../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import type { View } from '../view/view.ts'
 
-const RESTART_JOURNAL_NODES = `restart the JournalNodes one at a time. After each one, wait until ${cmd`baton journal ls`} exits with 0, or the active NameNode shuts down`
+const RESTART_JOURNAL_NODES = `restart the JournalNodes one at a time. After each one, wait until ${batonCmd('journal ls')} exits with 0, or the active NameNode shuts down`
 
 export function adviseTailing(view: View, node: NameNodeFacts): string {
   const versions = view.nameNodes.flatMap(({ software }) => software?.version ?? [])

@@ -3,7 +3,7 @@
  * as consequences. Each rule sees only its own components, and would advise restarting daemons that
  * cannot be reached, or that are working.
  */
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import { causeOf, hostOf, isLate, isRefused } from '../facts/answers.ts'
 import { withCause } from './consequences.ts'
@@ -60,7 +60,7 @@ function explainCutOff(
     why: `it is probably cut off from the network${silent.length === 1 ? ', or the other host is down' : ''}: nothing answers on ${names}`,
     remedy: runsInPods(view)
       ? ADVICE_ON_SILENT_PODS
-      : `run ${cmd`baton status`} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
+      : `run ${batonCmd('status')} on another host, and check the network of this one. If you cannot log in to ${names} from elsewhere either, check the power and the network there`,
     never:
       'kill or restart anything on another host because of this report: it may be serving clients',
     ...explainUnresolved(
@@ -70,7 +70,7 @@ function explainCutOff(
   }
   const isSafe = (finding: Finding): boolean =>
     finding.rule === 'frozen' || advisesRestart(finding, local)
-  const remedy = `first run ${cmd`baton status`} ${runsInPods(view) ? 'in another pod' : 'on another host'}`
+  const remedy = `first run ${batonCmd('status')} ${runsInPods(view) ? 'in another pod' : 'on another host'}`
   return [
     cutOff,
     ...findings.map(one => {
@@ -151,7 +151,7 @@ function describeSilence(
   }
   const check = pod
     ? adviseOnUnreachedPod(pod)
-    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run ${cmd`baton status`} there`
+    : `check the power and the network of ${name}. If both work, check that its name resolves here, and run ${batonCmd('status')} there`
   return { state: `that ${pod ? 'pod' : 'host'} is down, or cut off from this one`, check }
 }
 

@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../facts/answers.ts'
 import { locate } from '../evidence/daemons.ts'
@@ -21,7 +21,7 @@ export function findUnidentified(view: View): FindingOf<'unidentified-servers'> 
     why: `none of its servers answers this host (${addresses}), so its clients may not reach HDFS. The files give it no journal, so these may be Routers, or belong to another cluster`,
     remedy:
       `if they are Routers, run ${cmd`hdfs --daemon status dfsrouter`} on their hosts.` +
-      ` If they are NameNodes, run ${cmd`baton status`} on one of their hosts.` +
+      ` If they are NameNodes, run ${batonCmd('status')} on one of their hosts.` +
       " To settle the question, list only the nameservices of this cluster's NameNodes in dfs.internal.nameservices",
     gist: 'it is unknown whether they are NameNodes or Routers',
   }

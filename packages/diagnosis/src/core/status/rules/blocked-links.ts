@@ -1,5 +1,5 @@
 /** The rule for a JournalNode or a coordination server that this host reaches, but a standby's does not. */
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { NOUNS } from '../../spare-text/words.ts'
 import { about } from '../../subjects.ts'
 import { findBlockedLinks } from '../evidence/blocked-links.ts'
@@ -28,7 +28,7 @@ export const BLOCKED_LINK_RULES = defineRules([
         return {
           ...about('namenode', id),
           why: `its controller does not reach ${names.join(' or ')}, which ${answer} this host. A takeover by ${id} cannot count on ${them}`,
-          remedy: `let ${host} connect to ${them}: check ${firewallOf(view, host)}, and the one at the other end. ${cmd`baton status`} on ${host} shows the error`,
+          remedy: `let ${host} connect to ${them}: check ${firewallOf(view, host)}, and the one at the other end. ${batonCmd('status')} on ${host} shows the error`,
         }
       }),
   },

@@ -1,6 +1,6 @@
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { NO_ATTACH_SOCKET } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne, cmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   describeAbsence,
@@ -162,7 +162,7 @@ export const CONTROLLER_RULES = defineRules([
         .map(({ id, host, status }) => ({
           ...about('namenode', id),
           why: `no systemd unit would restart ${id}, as after a start by Hadoop's scripts. It may exit or be killed in a failover, and then it stays down`,
-          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${cmd`baton switchover`}, and then ` : ''}on ${host}: ${hasRival(view, 'namenode', host) ? MOVE_ONE_OF_SEVERAL : cmd`sudo baton adopt namenode`}`,
+          remedy: `unless a cluster manager restarts it: ${valueOf(status)?.state === 'active' ? `run ${batonCmdOnOne('switchover')}, and then ` : ''}on ${host}: ${hasRival(view, 'namenode', host) ? MOVE_ONE_OF_SEVERAL : cmd`sudo baton adopt namenode`}`,
         })),
   },
   {

@@ -1,6 +1,6 @@
 /** Rules for the coordination service. */
 import { majorityOf } from '@baton/journal'
-import { cmd, durationText } from '@baton/runtime'
+import { cmd, durationText, zkfcCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import {
   hasDiskFault,
@@ -265,11 +265,11 @@ export const LOST_COORDINATION_RULES = defineRules([
       const elsewhere = nameFormatHosts(view)
       if (isParentAwaited(view)) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
-        const remedy = `${cmd`baton zkfc -formatZK`}${elsewhere ?? ' on one host'}: the controllers continue by themselves`
+        const remedy = `${zkfcCmd('baton', '-formatZK')}${elsewhere ?? ' on one host'}: the controllers continue by themselves`
         return [{ ...about('server'), why, remedy, gist }]
       }
       const isBaton = view.nameNodes.some(({ controller }) => reportOf(controller))
-      const format = `${cmd`baton zkfc -formatZK`}${isBaton ? '' : ` (Hadoop's own: ${cmd`hdfs zkfc -formatZK`})`}`
+      const format = `${zkfcCmd('baton', '-formatZK')}${isBaton ? '' : ` (Hadoop's own: ${zkfcCmd('hdfs', '-formatZK')})`}`
       const why = `it has no znode for the controllers of ${nameservice}`
       const remedy =
         `if the nameservice is new: ${format}${elsewhere ?? ''}. Otherwise compare its name, ha.zookeeper.quorum and` +

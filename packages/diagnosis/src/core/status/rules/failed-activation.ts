@@ -1,5 +1,5 @@
 /** Advice for a controller that has won the lock, but cannot make its NameNode active. */
-import { cmd, durationText, markQuoted } from '@baton/runtime'
+import { batonCmdOnOne, durationText } from '@baton/runtime'
 import { FAILURE_ADVICE, needsHost } from '@baton/zkfc'
 import type { FailureKind, FailureReport } from '@baton/zkfc'
 import { joinIds, reportOf, valueOf } from '../facts/answers.ts'
@@ -48,18 +48,18 @@ const ADVISERS: Readonly<Partial<Record<FailureKind, Advise>>> = {
 export function adviseOnFailure(view: View, failing: Failing): string {
   const { node, failure } = failing
   const lead = failure.unfenced === null ? `${node.id} cannot become active: ` : ''
-  return ADVISERS[failure.kind]?.(view, failing) ?? lead + markQuoted(FAILURE_ADVICE[failure.kind])
+  return ADVISERS[failure.kind]?.(view, failing) ?? lead + FAILURE_ADVICE[failure.kind]
 }
 
 /** A NameNode that answers the waiting controller steps down, and then needs no fencing. */
 function adviseOnFailedFence(view: View, { node, failure }: Failing): string {
   const old = view.nameNodes.find(({ id }) => id === failure.unfenced)
-  if (old === undefined) return markQuoted(FAILURE_ADVICE.unfenced)
+  if (old === undefined) return FAILURE_ADVICE.unfenced
   const { id, address, status } = old
   if (status.kind !== 'silent') {
-    return `${id} answers this host, so try again: ${cmd`baton retry`}. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
+    return `${id} answers this host, so try again: ${batonCmdOnOne('retry')}. If that fails too, let ${node.host} connect to ${address}: check ${firewallOf(view, old.host)}`
   }
-  const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with ${cmd`baton retry`}`
+  const recover = `${adviseOnSilence(view, old)}. When ${id} answers, the failover continues by itself, or at once with ${batonCmdOnOne('retry')}`
   if (answersItsController(old)) return recover
   return `${recover}. If that host is gone for good, ${adviseDeletion(view, node, [])}`
 }

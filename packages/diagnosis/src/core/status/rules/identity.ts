@@ -1,5 +1,5 @@
 /** The rules for daemons that are not who the configuration says. They replace their symptoms. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import { hostOf, reportOf, valueOf } from '../facts/answers.ts'
 import { adviseStatusOn } from '../advice/commands.ts'
@@ -49,7 +49,7 @@ export const IDENTITY_RULES = defineRules([
           return [{ ...copied, ...(gist && { gist }) }]
         if (gist === undefined) return []
         const why = `the controller at ${node.controller?.address} should be that of ${node.id}, but says that it acts for ${role}`
-        const remedy = `stop that controller, and run ${cmd`baton check`} on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
+        const remedy = `stop that controller, and run ${batonCmd('check')} on ${node.host}. Correct ${NAME_NODE_ID_KEY} there, or that address in the files of this host`
         return [{ ...about('namenode', node.id), why, remedy, gist }]
       })
     },

@@ -1,5 +1,5 @@
 /** Rules for the JournalNodes. `journal-faults.ts` decides which of them count for a majority. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, cmd, hdfsCmd } from '@baton/runtime'
 import { about, isAbout } from '../../subjects.ts'
 import {
   causeOf,
@@ -27,7 +27,7 @@ import {
 
 const NEVER_DELETE_EDITS =
   'delete files of the journal by hand: a NameNode may still need those edits'
-const ROLL = cmd`hdfs dfsadmin -rollEdits`
+const ROLL = hdfsCmd('dfsadmin', '-rollEdits')
 
 /** `baton check` has a rule of its own for JournalNodes that do not answer. */
 const showJournalFault: ChooseInCheck = (finding, status) =>
@@ -257,7 +257,7 @@ function adviseNewSegment(view: View): Pick<Found, 'remedy' | 'never'> {
 function adviseOnBlankNode(view: View, host: string): string {
   return runsJava(view, 'journalnode', host)
     ? `do not format it. On ${host}: check that the disk of dfs.journalnode.edits.dir is mounted. If that disk is new, stop the JournalNode, ${COPY_JOURNAL}. Then start it again. Or run ${cmd`sudo baton adopt journalnode`} there, because Baton's JournalNode fetches the edits itself`
-    : `do not format it: it copies everything from the others. ${cmd`baton journal ls`} says what it waits for`
+    : `do not format it: it copies everything from the others. ${batonCmd('journal ls')} says what it waits for`
 }
 
 /** Returns the JournalNodes whose first fault is `fault`. Other faults wait until it is corrected. */
@@ -371,7 +371,7 @@ function adviseNewWriter(view: View, active: NameNodeFacts): string {
   }
   const how =
     election === undefined
-      ? cmd`baton haadmin -failover ${active.id} ${next.id}`
+      ? batonCmdOnOne('haadmin', `-failover ${active.id} ${next.id}`)
       : `end ${active.id} on ${active.host}: ${adviseKill(view, active)}`
   return `let ${next.id} take over from ${active.id} and begin a new segment: ${how}`
 }

@@ -1,5 +1,5 @@
 /** Rules for running daemons whose lists of members differ, as in the middle of a change. */
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import type { MemberList } from '../../spare/cluster.ts'
 import { groupLists } from '../../spare/lists.ts'
@@ -53,7 +53,7 @@ export const LIST_RULES = defineRules([
           ? 'the running daemons have different lists'
           : 'the running daemons have another list than the files'
       const why = `${gist ?? lead}: ${describeGroups(groups)}`
-      const remedy = `write the wanted list into dfs.namenode.shared.edits.dir on every host. Then restart ${nameOutdated(groups, journalNodes)}. Restart the active NameNode only after ${cmd`baton switchover`}`
+      const remedy = `write the wanted list into dfs.namenode.shared.edits.dir on every host. Then restart ${nameOutdated(groups, journalNodes)}. Restart the active NameNode only after ${batonCmdOnOne('switchover')}`
       return [{ ...about('journalLists'), why, remedy, ...(gist && { gist }) }]
     },
   },

@@ -1,5 +1,5 @@
 /** Advice for JournalNodes and coordination servers that do not answer. */
-import { cmd } from '@baton/runtime'
+import { batonCmd, hdfsCmd, withSudo } from '@baton/runtime'
 import { causeOf, hostOf, whyNot } from '../facts/answers.ts'
 import { commandOn, commandTo, commandToRestart, runsJava } from '../advice/commands.ts'
 import type { Member } from '../evidence/evidence.ts'
@@ -9,7 +9,7 @@ import { adviseBeforeStart, adviseInsteadOfStart, verbFor } from '../advice/sile
 import type { View } from '../view/view.ts'
 
 /** Hadoop's JournalNode cannot fill an empty journal. A copy that lags could outvote an acknowledged edit. */
-export const COPY_JOURNAL = `run ${cmd`hdfs dfsadmin -rollEdits`}, and copy the directory of the journal, with its owner, from a JournalNode that ${cmd`baton status`} shows with the newest txid`
+export const COPY_JOURNAL = `run ${hdfsCmd('dfsadmin', '-rollEdits')}, and copy the directory of the journal, with its owner, from a JournalNode that ${batonCmd('status')} shows with the newest txid`
 
 /** Says how a JournalNode gets a new journal in place of one that cannot be used. */
 export function adviseNewJournal(view: View, host: string): string {
@@ -25,7 +25,7 @@ function adviseOtherwise(view: View, daemon: Daemon, member: Member): string | u
   const cause = causeOf(member.answer)
   if (cause === 'diskFull') return `on ${host}: free some space on its disk`
   if (cause === 'rejectsTicket')
-    return `on ${host}: run ${cmd`sudo baton check`}, which tests its keytab. Also compare the clocks of both hosts`
+    return `on ${host}: run ${withSudo('root', batonCmd('check'))}, which tests its keytab. Also compare the clocks of both hosts`
   if (cause === 'outOfService') return adviseOnUnusableJournal(view, member)
   return adviseInsteadOfStart(view, daemon, host, member.answer)
 }

@@ -1,5 +1,5 @@
 /** Rules that explain why no NameNode is serving clients. */
-import { ageText, cmd, maxOf } from '@baton/runtime'
+import { ageText, batonCmdOnOne, cmd, maxOf } from '@baton/runtime'
 import { describeStep, isFault, type FencingReport, type TransitionReport } from '@baton/zkfc'
 import { about, isAbout, aboutFencing } from '../../subjects.ts'
 import { findOwnAction } from '../evidence/actions.ts'
@@ -347,7 +347,7 @@ function inTransition(view: View, { node, transition }: Transition): Found {
   }
   const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`
   const next = view.candidates[0]?.id ?? 'OTHER'
-  const remedy = `wait. ${limit}. To fence it now, which may kill it: ${cmd`baton haadmin -failover ${id} ${next}`}`
+  const remedy = `wait. ${limit}. To fence it now, which may kill it: ${batonCmdOnOne('haadmin', `-failover ${id} ${next}`)}`
   return { ...about('namenode', id), why, remedy, never: FORCED, gist: `${id} is stepping down` }
 }
 
@@ -452,7 +452,7 @@ function describeEndOfWait(view: View, node: NameNodeFacts): string {
     return `${id} has been silent for ${ageText(view.healthTimeoutMs)} and has been fenced`
   const heldLeftMs = report.silence?.heldLeftMs
   if (heldLeftMs !== undefined && !report.silence?.isKillOff) {
-    return `${id} has hung for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: ${cmd`baton pause --reason dump`}`
+    return `${id} has hung for another ${ageText(heldLeftMs)}. Then ${id} is killed. To let a dump or a snapshot finish instead: ${batonCmdOnOne('pause', '--reason dump')}`
   }
   const { leftMs } = report.health
   if (leftMs === null) return `the controller of ${id} has given it up`
@@ -497,7 +497,7 @@ function adviseOnOutage(view: View): string | undefined {
     const silent = nameNodes.find(({ id, status }) => id === asked?.breadcrumb && isLate(status))
     const wait = silent ? waitForDump(silent) : ''
     const first = isThere ? wait : 'start a NameNode as described below. Then '
-    const end = `end the pause, so that a NameNode becomes active: ${cmd`baton resume`}`
+    const end = `end the pause, so that a NameNode becomes active: ${batonCmdOnOne('resume')}`
     return first + (adviseOnSafeModePause(view)?.remedy ?? end)
   }
   const firstStart = adviseFirstStart(view)
@@ -565,6 +565,6 @@ function describeExpiry({ sessionTimeoutMs }: View, { id }: NameNodeFacts): stri
 function adviseManualFailover({ nameNodes }: View, { id }: NameNodeFacts): string {
   const silent = nameNodes.find(({ status }) => status.kind !== 'answered')
   return silent === undefined
-    ? cmd`baton haadmin -transitionToActive ${id}`
-    : `${cmd`baton haadmin -failover ${silent.id} ${id}`}, which fences ${silent.id} first`
+    ? batonCmdOnOne('haadmin', `-transitionToActive ${id}`)
+    : `${batonCmdOnOne('haadmin', `-failover ${silent.id} ${id}`)}, which fences ${silent.id} first`
 }

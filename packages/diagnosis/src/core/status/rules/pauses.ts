@@ -1,5 +1,5 @@
 import { pausedUntil } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../facts/answers.ts'
 import { isPlainOutage } from './outage.ts'
@@ -23,7 +23,7 @@ export const PAUSE_RULES = defineRules([
           // The finding about such an outage says when to end the pause.
           remedy: isPlainOutage(view)
             ? 'follow the advice above. No failover happens before this pause ends'
-            : `once the work is done: ${cmd`baton resume`}`,
+            : `once the work is done: ${batonCmdOnOne('resume')}`,
         }),
         gist:
           pause.namenodeId === undefined ? 'failovers are paused' : `${pause.namenodeId} is paused`,
@@ -48,7 +48,7 @@ export const PAUSE_RULES = defineRules([
             const isAutomatic = pauses.every(({ hasFutureBlocks }) => hasFutureBlocks)
             const tell = isAutomatic
               ? 'check that it reaches the coordination service'
-              : `repeat ${cmd`baton pause`}`
+              : `repeat ${batonCmdOnOne('pause')}`
             const remedy = `${condition}${tell}. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ ...about('zkfc', id), why, remedy }]
           }),

@@ -2,7 +2,7 @@
 import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
 import type { Obstacle } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { isBusy, reportOf, valueOf } from '../facts/answers.ts'
 import { firewallOf, commandToBootstrap, commandToRestart } from '../advice/commands.ts'
@@ -151,7 +151,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
           return {
             ...about('namenode', node.id),
             why: 'each of its live DataNodes is marked for decommission or maintenance, so no file can be stored',
-            remedy: `unless that is intended, correct the files of dfs.hosts.exclude and dfs.hosts on the hosts of all NameNodes, and run ${cmd`hdfs dfsadmin -fs hdfs://${view.nameservice} -refreshNodes`}. Also start any DataNodes that are down`,
+            remedy: `unless that is intended, correct the files of dfs.hosts.exclude and dfs.hosts on the hosts of all NameNodes, and run ${hdfsCmdAt(view.nameservice, 'dfsadmin', '-refreshNodes')}. Also start any DataNodes that are down`,
           }
         }
         // The stand-in NameNode of the demo needs no DataNodes.
@@ -188,12 +188,12 @@ const EXPLANATIONS: Readonly<Partial<Record<Obstacle['kind'], Explain>>> = {
   // The rule `other-namespace` replaces this finding if this command can read the namespaces too.
   namespace: (_, { id, host }, { text }) => ({
     why: `${text}, so it would exit in a failover`,
-    remedy: `on ${host}: stop ${id}, and run ${cmd`baton status`} as its user, which then compares its files`,
+    remedy: `on ${host}: stop ${id}, and run ${batonCmd('status')} as its user, which then compares its files`,
     never: NEVER_FORMAT,
   }),
   rights: (_, { address, host }, { text }) => ({
     why: `${text}. So it could not be made active`,
-    remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run ${cmd`hdfs dfsadmin -fs hdfs://${address} -refreshServiceAcl`}`,
+    remedy: `on ${host}: add the controller's user to security.ha.service.protocol.acl in hadoop-policy.xml, and run ${hdfsCmdAt(address, 'dfsadmin', '-refreshServiceAcl')}`,
   }),
   disk: (_, { host }, { text }) => ({
     why: `${text}. If the NameNode uses that disk too, it cannot become active`,
@@ -341,10 +341,11 @@ function adviseHandover(view: View, { from, to, isPartial }: DueHandover): strin
 }
 
 function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string {
-  if (view.election === undefined) return cmd`baton haadmin -failover ${from.id} ${to.id}`
-  const command = cmd`baton switchover --to ${to.id}`
+  if (view.election === undefined) return batonCmdOnOne('haadmin', `-failover ${from.id} ${to.id}`)
+  const command = batonCmdOnOne('switchover', `--to ${to.id}`)
   if (view.pauses.length > 0) {
-    const end = adviseOnSafeModePause(view)?.remedy ?? `end the pause with ${cmd`baton resume`}`
+    const end =
+      adviseOnSafeModePause(view)?.remedy ?? `end the pause with ${batonCmdOnOne('resume')}`
     return `${end}, then run ${command}`
   }
   if (reportOf(from.controller) === undefined || valueOf(from.safeMode) !== '') return command
@@ -354,8 +355,8 @@ function adviseMove(view: View, from: NameNodeFacts, to: NameNodeFacts): string 
 function adviseCatchUp({ election }: View, { id }: NameNodeFacts): string {
   const now =
     election === undefined
-      ? `before a failover: ${cmd`hdfs dfsadmin -rollEdits`}, then wait for one dfs.ha.tail-edits.period`
-      : `to move the role when it has loaded them: ${cmd`baton switchover ${id} --catch-up`}`
+      ? `before a failover: ${hdfsCmd('dfsadmin', '-rollEdits')}, then wait for one dfs.ha.tail-edits.period`
+      : `to move the role when it has loaded them: ${batonCmdOnOne('switchover', `${id} --catch-up`)}`
   return `${now}. For a lasting remedy, `
 }
 

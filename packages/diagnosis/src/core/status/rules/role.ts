@@ -1,5 +1,5 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
-import { cmd, maxOf } from '@baton/runtime'
+import { batonCmdOnOne, maxOf } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { joinIds, reportOf, valueOf } from '../facts/answers.ts'
 import { commandForLog, stopCommands } from '../advice/commands.ts'
@@ -129,7 +129,7 @@ export const ROLE_RULES = defineRules([
       const what = named === undefined ? 'nobody' : named
       const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
       const hasObstacle = view.candidates.length === 0 || (valueOf(active.safeMode) ?? '') !== ''
-      const remedy = `${delayMove(view, hasObstacle)}make the other NameNode active once, which corrects the znode: ${cmd`baton switchover`}`
+      const remedy = `${delayMove(view, hasObstacle)}make the other NameNode active once, which corrects the znode: ${batonCmdOnOne('switchover')}`
       const never = 'restart a working controller before the znode is corrected'
       const gist = `${what} would be fenced in place of ${active.id}`
       return [{ ...about('namenode', active.id), why, remedy, never, gist }]

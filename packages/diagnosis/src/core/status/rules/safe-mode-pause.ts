@@ -1,4 +1,4 @@
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne } from '@baton/runtime'
 import { causeOfPause, type Pause } from '@baton/zkfc'
 import { adviseStart } from '../advice/silent-daemons.ts'
 import type { View } from '../view/view.ts'
@@ -17,7 +17,7 @@ export function adviseOnSafeModePause(
   if (pause.hasFutureBlocks) {
     return {
       remedy: `follow the advice on the safe mode of ${id}. The pause ends by itself when that safe mode no longer protects the blocks`,
-      never: `end this pause with ${cmd`baton resume --force`}: a failover would then delete those blocks`,
+      never: `end this pause with ${batonCmdOnOne('resume', '--force')}: a failover would then delete those blocks`,
     }
   }
   const start =
@@ -26,7 +26,7 @@ export function adviseOnSafeModePause(
       : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 6 s later`
   return {
     remedy: start,
-    never: `end this pause with ${cmd`baton resume --force`}: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
+    never: `end this pause with ${batonCmdOnOne('resume', '--force')}: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
   }
 }
 
@@ -34,10 +34,10 @@ export function adviseOnSafeModePause(
 function adviseAfterProtector({ active }: View, { hasFutureBlocks }: Pause): string {
   const [successor] = active
   if (successor !== undefined)
-    return `wait: the controllers end the pause by themselves, because ${successor.id} is active. If it lasts for a minute: ${cmd`baton resume --force`}`
+    return `wait: the controllers end the pause by themselves, because ${successor.id} is active. If it lasts for a minute: ${batonCmdOnOne('resume', '--force')}`
   const guide = 'follow "Start from an old image" in deploy/backup.md'
   const end = 'the pause ends by itself only when all NameNodes run and know all reported blocks'
   return hasFutureBlocks
-    ? `${end}. To keep the newer blocks, ${guide}, with the newest image and edits. Only to give them up for good: ${cmd`baton resume --force`}`
-    : `${end}. If the NameNodes were started from an old image, ${guide}. Otherwise, if safe mode is no longer needed: ${cmd`baton resume --force`}`
+    ? `${end}. To keep the newer blocks, ${guide}, with the newest image and edits. Only to give them up for good: ${batonCmdOnOne('resume', '--force')}`
+    : `${end}. If the NameNodes were started from an old image, ${guide}. Otherwise, if safe mode is no longer needed: ${batonCmdOnOne('resume', '--force')}`
 }

@@ -3,7 +3,7 @@
  * extension is still to come. Hadoop 3.4 `getSafeModeTip` has the messages.
  */
 import { classifySafeMode, findSafeModeNeed, hasUnreachableThreshold } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd, cmd, hdfsCmd } from '@baton/runtime'
 import { hostOf, valueOf } from '../facts/answers.ts'
 import { dfsadminOn, firewallOf } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../facts/facts.ts'
@@ -123,11 +123,11 @@ function adviseOnMissingBlocks({ active }: View, node: NameNodeFacts): Advice {
       ? 'wait only while the number of reported blocks grows. Otherwise blocks are missing'
       : `blocks are missing on the ${dataNodesText(names.length)} that it hears`
   // Only an active NameNode answers fsck.
-  const files = active.length > 0 ? ` ${cmd`hdfs fsck /`} lists the affected files.` : ''
+  const files = active.length > 0 ? ` ${hdfsCmd('fsck', '/')} lists the affected files.` : ''
   return {
     remedy:
       `${seen}, and ${LASTS} unless further DataNodes or disks report them. Start the DataNodes that are absent, and check that their disks are mounted.` +
-      ` A changed key can hide their directories, which ${cmd`baton check`} on their hosts finds.${files}` +
+      ` A changed key can hide their directories, which ${batonCmd('check')} on their hosts finds.${files}` +
       ` Only if the blocks are lost, or HDFS must run without them: ${leave(node)}. The affected files stay unreadable until their blocks return`,
     never: `run ${cmd`hdfs fsck -delete`} while a DataNode or a disk may return. Never ${NEVER_WITH_OLD_IMAGE}`,
   }
@@ -159,7 +159,7 @@ function findUnheardWorker({ nameNodes }: View, { dataNodes }: NameNodeFacts): s
 export function adviseConnection(view: View, node: NameNodeFacts): string {
   const { address, host } = node
   const worker = findUnheardWorker(view, node) ?? 'a worker'
-  const quoted = runsInPods(view) ? '' : `. On ${worker}, ${cmd`baton status`} quotes that log`
+  const quoted = runsInPods(view) ? '' : `. On ${worker}, ${batonCmd('status')} quotes that log`
   return (
     `let the DataNodes connect to ${address}. The log of a DataNode tells the causes apart: for failed connections, check ${firewallOf(view, host)};` +
     ' for a refused registration, dfs.hosts and the cluster id; and if it never tries, the NameNode addresses in its hdfs-site.xml' +

@@ -1,12 +1,12 @@
 import { describeStall, HEAP_ADVICE, type StallCause } from '@baton/hadoop'
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { reportOf } from '../facts/answers.ts'
 import type { NameNodeFacts } from '../facts/facts.ts'
 import type { View } from '../view/view.ts'
 import { defineRules } from './rule.ts'
 
-export const ADVICE_TO_DUMP = `run ${cmd`baton status --thread-dump`}, which names the place where the calls wait, and halts the NameNode for a moment`
+export const ADVICE_TO_DUMP = `run ${batonCmd('status', '--thread-dump')}, which names the place where the calls wait, and halts the NameNode for a moment`
 /** Without a dump, these causes say only that calls wait, and not for what. */
 const SHALLOW_CAUSES: ReadonlySet<StallCause> = new Set(['unknown', 'namespaceLock', 'editLogSync'])
 

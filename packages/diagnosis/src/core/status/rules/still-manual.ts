@@ -3,7 +3,7 @@
  * through the change with one move of the role: the active NameNode's controller takes the lock, the
  * standbys are restarted, and the restart of the active NameNode is an ordinary failover.
  */
-import { cmd } from '@baton/runtime'
+import { batonCmd } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { valueOf } from '../facts/answers.ts'
 import { commandOn } from '../advice/commands.ts'
@@ -94,7 +94,7 @@ function adviseOnActive(view: View, node: NameNodeFacts): string {
   const [next] = view.candidates
   const isInSafeMode = (valueOf(node.safeMode) ?? '') !== ''
   if (next === undefined || delayMove(view, isInSafeMode) !== '') {
-    return `leave it running until the other problems are corrected, and then run ${cmd`baton status`} again`
+    return `leave it running until the other problems are corrected, and then run ${batonCmd('status')} again`
   }
   return `${adviseRestart(view, node)}. ${next.id} takes over when ${id} has exited`
 }

@@ -1,5 +1,5 @@
 /** The rules for the images and edits that the NameNodes store. */
-import { cmd, durationText } from '@baton/runtime'
+import { durationText, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
 import { isCheckpointOverdue } from '@baton/zkfc'
 import { about } from '../../subjects.ts'
 import { valueOf } from '../facts/answers.ts'
@@ -14,7 +14,7 @@ import { defineRules } from './rule.ts'
 function adviseSave({ address, safeMode }: NameNodeFacts): string {
   if (valueOf(safeMode) !== '') return ''
   const steps = '-safemode enter, then with -saveNamespace, then with -safemode leave'
-  return `. To make one now, while clients cannot write, run ${cmd`hdfs dfsadmin -fs hdfs://${address}`} with ${steps}`
+  return `. To make one now, while clients cannot write, run ${hdfsCmdAt(address, 'dfsadmin')} with ${steps}`
 }
 
 export const STORAGE_RULES = defineRules([
@@ -44,7 +44,7 @@ export const STORAGE_RULES = defineRules([
           : {
               ...about('namenode', id),
               why: `a rolling upgrade began ${durationText(Math.max(0, atMs - upgradeSinceMs))} ago. Until it is finalized, the DataNodes keep deleted blocks on their disks`,
-              remedy: `only when all daemons are upgraded, and you will not go back: ${cmd`hdfs dfsadmin -rollingUpgrade finalize`}`,
+              remedy: `only when all daemons are upgraded, and you will not go back: ${hdfsCmd('dfsadmin', '-rollingUpgrade finalize')}`,
             },
       ),
   },

@@ -1,7 +1,7 @@
 /** Status rules that report which information could not be obtained, and rules that only inform. */
 import { isWebRefusal, WEB_REFUSAL_ADVICE } from '@baton/hadoop'
 import { needsHost } from '@baton/zkfc'
-import { cmd } from '@baton/runtime'
+import { batonCmdOnOne, withSudo } from '@baton/runtime'
 import { aboutFencing, about } from '../../subjects.ts'
 import { listDaemons } from '../evidence/daemons.ts'
 import { causeOf, collectProofs, isBusy, valueOf, whyNot } from '../facts/answers.ts'
@@ -164,14 +164,14 @@ export const NOTICE_RULES = defineRules([
         const lacksRight = nameNodes.some(({ health }) => isDenied(view, health))
         if (isTried || lacksRight || mistakes.length > 0) return []
         const why = `the fencing methods have not been tested: ${failures.why}`
-        const sudo = view.caller?.isOtherAccount ? 'sudo -u hdfs ' : ''
+        const test = batonCmdOnOne('fence test')
         const there = other && adviseStatusOn(view, other.host)
         const place = other && there === undefined ? 'this host' : 'the host of the standby'
         const remedy = !isSuperuser(nameNodes)
           ? `on ${place}: ${adviceOnRights}`
           : causeOf(failures) === 'wrongHost' && there !== undefined
             ? `${there}, which tests them from there`
-            : `run ${cmd`${sudo}baton fence test`} on ${place}: deploy/fencing.md`
+            : `run ${view.caller?.isOtherAccount ? withSudo('hdfs', test) : test} on ${place}: deploy/fencing.md`
         return [{ ...aboutFencing(id), why, remedy }]
       }),
   },
@@ -226,7 +226,7 @@ export const NOTICE_RULES = defineRules([
             {
               ...about('nameservice', nameservice),
               why: 'there is no automatic failover: dfs.ha.automatic-failover.enabled is not true',
-              remedy: `for a manual failover, ${cmd`baton switchover`} makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md`,
+              remedy: `for a manual failover, ${batonCmdOnOne('switchover')} makes the checks and prints the command. To set up controllers: "First start" in deploy/install.md`,
             },
           ],
   },
