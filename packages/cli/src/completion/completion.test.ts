@@ -30,3 +30,9 @@ test('the manual page covers every command and contains no path of the build mac
   expect(page).toContain('baton\\-ha/deploy')
   expect(page).not.toContain(process.cwd().replaceAll('-', '\\-'))
 })
+
+test('the manual page shows the commands in its sentences without their marks', async () => {
+  const { stdout: page } = await run(['completion', 'man'])
+  expect(page).toContain("as the NameNode's user (sudo \\-u hdfs baton switchover).")
+  expect(page).not.toMatch(/[\ufdd0\ufdd1]|ufdd[01]/)
+})

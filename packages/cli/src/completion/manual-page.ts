@@ -1,5 +1,5 @@
 /** Generates the page for `man baton` in man(7) format, from the declarations of the commands. */
-import { BUILD } from '@baton/runtime'
+import { BUILD, unmarked } from '@baton/runtime'
 import { DEPLOY_DIRECTORY } from '../shared/about.ts'
 import type { BatonCommand } from '../shared/command-line/baton-command.ts'
 import { optionTerm, visibleOptions } from '../shared/command-line/help-format.ts'
@@ -85,7 +85,8 @@ function lines(text: string): readonly string[] {
  * starts with a dot or a quote as a formatting command.
  */
 function escape(line: string): string {
-  return line
+  // A mark whose description has been escaped could not be removed any more.
+  return unmarked(line)
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
     .replace(/^(?=[.'])/, '\\&')
