@@ -84,6 +84,15 @@ describe('txnlog', () => {
     expect(await zxids('--from 0x6 --to 0x7')).toEqual(['0x7', '0x7'])
   })
 
+  test('txnlog show refuses a range that ends before it begins', async () => {
+    const { rc, stderr } = await run(['txnlog', 'show', directory, '--from', '0x5', '--to', '0x4'])
+    expect(rc).toBe(2)
+    expect(stderr).toContain('--from 0x5 is after --to 0x4')
+    expect(
+      objects(await baton(`txnlog show --json ${directory} --from 0x5 --to 0x5`)),
+    ).toHaveLength(1)
+  })
+
   test('txnlog cut does not overwrite a file that has the name of its temporary file', async () => {
     const saved = `${directory}/cut.tmp`
     await writeFile(saved, 'saved')

@@ -4,7 +4,7 @@ import { gapBefore, readTxns, type BadPart } from '@baton/server/inspection/logg
 import { LogCursor, compareLogs } from '@baton/server/inspection/compare-logs'
 import { findEndOffset, copyTo } from '@baton/server/inspection/cut-log'
 import { cmd } from '@baton/runtime'
-import { UnusableArgument } from '@baton/runtime/command-errors'
+import { UnusableArgument, UsageError } from '@baton/runtime/command-errors'
 import { EXIT } from '../shared/command-line/exit-codes.ts'
 import type { Invocation } from '../shared/command-line/invocation.ts'
 import { printJson } from '../shared/io/print.ts'
@@ -62,6 +62,9 @@ async function findLogs(
 export async function runShow(run: Invocation<ShowOptions>): Promise<number> {
   const { io, runtime, args, options } = run
   const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options
+  if (from > to) {
+    throw new UsageError(`--from ${formatZxid(from)} is after --to ${formatZxid(to)}: swap them`)
+  }
   let isDamaged = false
   const onBad = ({ text, isDamage }: BadPart): void => {
     isDamaged ||= isDamage
