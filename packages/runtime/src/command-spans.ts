@@ -10,7 +10,8 @@ const [OPEN, END] = ['\ufdd0', '`\ufdd1']
 const DESCRIPTION = '(?:[a-z\\d -]*~)*'
 const MARK = new RegExp(`${OPEN}${DESCRIPTION}\`|${END}`, 'g')
 const MARKED = new RegExp(`${OPEN}${DESCRIPTION}\`(.*?)${END}`, 'g')
-const DESCRIBED = new RegExp(`${OPEN}(${DESCRIPTION})\`(.*?)${END}`, 'g')
+/** A quoted argument, such as a user's reason, may have several lines. */
+const DESCRIBED = new RegExp(`${OPEN}(${DESCRIPTION})\`(.*?)${END}`, 'gs')
 
 export function markCommand(command: string, description: readonly string[] = []): string {
   assert(

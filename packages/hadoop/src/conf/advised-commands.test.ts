@@ -110,6 +110,7 @@ test.each(
       withSudo('hdfs', batonCmd('status')),
       'sudo -u hdfs baton --conf /conf status',
     ],
+    ['HADOOP_CONF_DIR', withSudo('root', batonCmd('check')), 'sudo baton --conf /conf check'],
     ['a log', RESUME, 'baton --conf /conf resume'],
     [
       'another account',
@@ -144,6 +145,14 @@ test("a user's words among the arguments of a command stay as they are", () => {
   const reason = "--reason 'until sudo -u hdfs baton check passes'"
   const complete = commandCompleter(SITES['another account'], 'b')
   expect(complete(batonCmdOnOne('pause', reason))).toBe(cmd`baton --conf /conf pause ${reason}`)
+})
+
+test('a command keeps its account and its options if an argument has several lines', () => {
+  const reason = "--reason 'new disks\nticket 7'"
+  const complete = commandCompleter(SITES['another account'], 'b')
+  expect(unmarked(complete(withSudo('hdfs', batonCmdOnOne('pause', reason))))).toBe(
+    `sudo -u hadoop baton --conf /conf pause ${reason}`,
+  )
 })
 
 test('a command that nobody renders reads as its short form, also in JSON', () => {

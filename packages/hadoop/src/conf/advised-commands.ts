@@ -37,7 +37,7 @@ function optionsFor(
   const { directory, file, isFromEnvironment, account: hdfsAccount = 'hdfs' } = conf.origin
   if (command.program === 'other') return { hdfsAccount }
   // sudo removes HADOOP_CONF_DIR from the environment.
-  const changesUser = command.account === 'hdfs' || command.account === 'user'
+  const changesUser = (command.account ?? 'reader') !== 'reader'
   const named = isFromEnvironment && !changesUser ? undefined : directory
   const selecting = selectNameservice(command, conf, nameservice)
   if (command.program === 'baton') {
