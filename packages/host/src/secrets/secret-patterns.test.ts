@@ -42,6 +42,12 @@ test('a secret with many accents is removed from a log that repeats its beginnin
   expect(secrets.clean(`${'éa'.repeat(70)} ${value}`)).not.toContain('PLANTED')
 })
 
+test('the search for a long secret outside ASCII ends in a log that is full of garbled text', () => {
+  const secrets = new Secrets([{ name: 'ssl.keyStore.password', value: 'оченьдлинныйключ7' }])
+  const log = 'é?'.repeat(40)
+  expect(secrets.clean(log)).toBe(log)
+})
+
 const OF_METHOD = { nameserviceId: 'c', target: 'nn1' }
 const EVENT = { namenodeId: 'nn2', target: { namenodeId: 'nn1', address: 'nn1:8020' } }
 const ATTEMPT = { method: 'shell(/opt/off)', ok: false, cause: 'exit code 1', output: 'PLANTED' }

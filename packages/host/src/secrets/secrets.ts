@@ -236,8 +236,9 @@ function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp
 function compileGarbled(values: ReadonlySet<string>): readonly RegExp[] {
   const highBytes = readAsLatin1(Buffer.from(Array.from({ length: 0x80 }, (_, at) => 0x80 + at)))
   // A character has up to three such bytes, and ASCII may follow each. Java writes `?` if it has none.
+  // No encoding has `?` inside a character, and two ways to match it would take exponential time.
   const garbled = (run: string): string =>
-    `(?:[${highBytes}][0-~]?|\\?){${Array.from(run).length},${3 * run.length}}`
+    `(?:[${highBytes}][0->@-~]?|\\?){${Array.from(run).length},${3 * run.length}}`
   return [...values]
     .flatMap(value => value.match(PIECE) ?? [])
     .flatMap(piece => piece.match(FEW_RUNS) ?? [])
