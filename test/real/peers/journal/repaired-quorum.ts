@@ -37,7 +37,8 @@ const encode = (txid, step) => editOp(txid, Uint8Array.of(step))
 
 function decode(bytes, at = 0) {
   const edits = []
-  for (let op; (op = readOp(bytes, at)).kind === 'op'; at = op.end)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  for (let op; (op = readOp(view, at)).kind === 'op'; at = op.end)
     edits.push({ txid: op.txid, step: op.end - at > 17 ? bytes[at + 13] : undefined })
   return edits
 }
