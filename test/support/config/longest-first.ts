@@ -6,8 +6,6 @@ const FIRST = [
   'worlds/simulation.slow.test',
   'package-systemd',
   'package-install',
-  // The table keeps the processors busy, so the files that run beside it have no tight time limits.
-  'failure-table',
   'peers/hadoop/',
   'journal-upgrade',
   'kerberos-haadmin',

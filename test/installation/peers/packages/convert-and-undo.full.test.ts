@@ -1,4 +1,4 @@
-/** The one real conversion that CI runs. `init.full.test.ts` has the other layouts and the mistakes. */
+/** One real conversion and its undo. `init.full.test.ts` has the other layouts and the mistakes. */
 import { expect, test } from 'vitest'
 import { canBoot } from '../../systemd/host.ts'
 import { startFromUnits } from './single-namenode.ts'
