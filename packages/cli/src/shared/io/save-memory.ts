@@ -13,7 +13,7 @@ const SMALL_YOUNG_GENERATION = [
 const FOR_COMMANDS = [
   ...SMALL_YOUNG_GENERATION,
   // The old generation would grow to four times its live objects before it is collected.
-  '--heap-growing-percent=30',
+  '--heap-growing-percent=10',
 ]
 const FOR_DAEMONS = [
   ...SMALL_YOUNG_GENERATION,
