@@ -41,6 +41,12 @@ async function measure(feature: Feature, size: number, runs: number): Promise<Co
   const teardown = new Teardown()
   const { path: directory, remove } = temporaryDirectory('bench-growth')
   teardown.add(remove)
+  // A KDC sets variables, which must not reach the daemons of the next feature.
+  const environment = { ...process.env }
+  teardown.add(() => {
+    for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name)
+    Object.assign(process.env, environment)
+  })
   try {
     const sides = await feature.prepare(size, { directory, teardown })
     const costs: Costs = { baton: [], baseline: [] }
