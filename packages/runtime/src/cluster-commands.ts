@@ -16,7 +16,7 @@ const PROGRAMS = ['baton', 'hdfs', 'other'] as const
  */
 const SELECTIONS = ['none', 'ns', 'required-ns', 'property', 'uri'] as const
 
-/** Who runs a command: the reader, root, the HDFS account, or a user whom the reader fills in. */
+/** A command runs as the reader, as root, as the HDFS account, or as a user whom the reader names. */
 const ACCOUNTS = ['reader', 'root', 'hdfs', 'user'] as const
 
 export interface ClusterCommand {

@@ -146,7 +146,7 @@ export async function readLog(path: string): Promise<string> {
   return lastLines(await readEnd(path, constants.O_NOFOLLOW))
 }
 
-/** Of a file above the limit, returns the first `MARK_BYTES` followed by the end. */
+/** Reads a file. If it is above the limit, the result is its first `MARK_BYTES` and then its end. */
 async function readEnd(path: string, flags: number): Promise<Buffer> {
   // Without O_NONBLOCK, opening a named pipe would wait for a writer.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | flags)
