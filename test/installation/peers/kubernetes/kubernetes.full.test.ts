@@ -471,6 +471,23 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     await expectNothingLost()
   })
 
+  test('a NameNode survives a controller that hangs and is killed, and no watchdog is left over', async () => {
+    const { active, standby } = await hdfs.roles()
+    const host = cluster.host(await hdfs.nodeOf(active))
+    const watchdog = Number(await host.run(`pgrep -f 'watchdog[.]js'`))
+    const controller = Number(await host.run(`ps -o ppid= -p ${watchdog}`))
+    const crashes = await hdfs.crashesDuring(async () => {
+      await host.run(`kill -STOP ${controller}`)
+      await untilActive(standby)
+      await host.run(`kill -KILL ${controller}`)
+      await hdfs.settle()
+    })
+    await expectNothingLost()
+    expect(crashes).toEqual([expect.stringContaining(`${active}/controller exited with 137`)])
+    // This list includes zombies.
+    expect((await host.run('ps -e -o pid=')).split('\n').map(Number)).not.toContain(watchdog)
+  })
+
   test('the standby takes over from a node that is cut off', async () => {
     const { active, standby } = await hdfs.roles()
     const node = await hdfs.nodeOf(active)
