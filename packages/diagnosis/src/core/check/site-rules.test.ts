@@ -69,6 +69,19 @@ test.each([
   },
 )
 
+test('servers that may be Routers get no ports of NameNodes from a general automatic failover', () => {
+  const keys = {
+    ...OWN_HTTP,
+    'dfs.ha.automatic-failover.enabled': 'true',
+    'dfs.nameservices': 'sales,logs,fed',
+    'dfs.ha.namenodes.fed': 'r1,r2',
+    'dfs.namenode.rpc-address.fed.r1': 'sales1:8888',
+    'dfs.namenode.rpc-address.fed.r2': 'logs1:8888',
+  }
+  expect(find('port-twice', keys)).toEqual([])
+  expect(find('port-twice', { ...keys, 'dfs.internal.nameservices': 'sales,fed' })).toHaveLength(2)
+})
+
 test('a second name for the same NameNodes causes no clash of ports', () => {
   const alias = {
     'dfs.namenode.rpc-address.logs.nn1': 'sales1:8020',

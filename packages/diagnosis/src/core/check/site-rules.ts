@@ -12,6 +12,7 @@ import {
   CONTROLLER_KEYS,
   isKerberosOn,
   isLoopbackOrAny,
+  mayBeRouters,
   misspeltNameService,
   openWebAddresses,
   ProblemCollector,
@@ -488,6 +489,7 @@ function listListeners(conf: Configuration): readonly Listener[] {
     const isAutomatic = isAutomaticFailoverEnabled(conf, nameserviceId)
     // These may be Routers, which have other web ports and no controllers.
     if (!isAutomatic && !hasNameNodeKeys(conf, nameserviceId)) return own
+    if (mayBeRouters(conf, nameserviceId)) return own
     const web = openWebAddresses(conf, { nameserviceId, namenodeId }).map(
       ({ scheme, address }) => ({
         key: keyOf(`dfs.namenode.${scheme}-address`),
