@@ -1,4 +1,5 @@
 /** The cases of `baton adopt` are in `setup/src/adopt/quorum.test.ts`. */
+import { renderCommands } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { hostOf } from '../status/facts/answers.ts'
 import { REFUSED } from '../status/facts/facts.ts'
@@ -266,6 +267,15 @@ test('the only NameNode of a nameservice must stay, but the other parts of its h
   expect(ask()).toMatchObject([{ nameservice: 'solo' }])
   expect(ask('journalnode', 'server', 'zkfc')).toEqual([])
   expect(judgeTestFence(view, { nameserviceId: 'a', namenodeId: 'nn2' }).reason).toMatch(/^solo/)
+})
+
+test("a denied test fence advises the site's own account", () => {
+  const { reason } = judgeTestFence(cluster({ nn: NOT_TOLD }), {
+    nameserviceId: 'a',
+    namenodeId: 'nn2',
+  })
+  const shown = asPiped(renderCommands(reason, () => ({ hdfsAccount: 'hadoop' })))
+  expect(shown).toContain('put sudo -u hadoop before this command')
 })
 
 test('a permitted test fence names its assumptions', () => {

@@ -1,5 +1,5 @@
 /** The names and the pieces of advice that several sentences share. */
-import { batonCmd, batonCmdOnOne, clusterCmd, cmd } from '@baton/runtime'
+import { batonCmd, batonCmdOnOne, clusterCmd, hdfsAccountCmd } from '@baton/runtime'
 import type { MemberList, ObserverView, Part } from '../spare/cluster.ts'
 import type { Purpose } from '../spare/loss.ts'
 
@@ -74,7 +74,7 @@ export const VOICES: Readonly<Record<Purpose, Voice>> = {
     ...PLAIN,
     pointer: 'that',
     sameHost: 'the same host',
-    onRights: `Use the NameNode's account: put ${cmd`sudo -u hdfs`} before this command.`,
+    onRights: `Use the NameNode's account: put ${hdfsAccountCmd('')} before this command.`,
     insteadOfWaiting: ', and run this command again while a client writes',
   },
   restart: ADOPT,
