@@ -23,6 +23,7 @@ test.each([
   ['GBK', '密码Geheim42', 'c3dcc2eb47656865696d3432'],
   ['Shift_JIS', 'パスワード', '83708358838f815b8368'],
   ['KOI8-R', 'пароль-7', 'd0c1d2cfccd82d37'],
+  ['KOI8-R, with a short end', 'да1да2я', 'c4c131c4c132d1'],
   ['GB18030', 'Köln55', '4b81308b326c6e3535'],
   ['EUC-KR', '비밀ü99', 'baf1b9d03f3939'],
 ])('a known secret is removed from a log in %s', (_, value, hex) => {

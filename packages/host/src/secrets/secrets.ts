@@ -37,8 +37,11 @@ const DISTINCT_LENGTH_MIN = 6
 /** A longer value is searched for in pieces, to keep the regular expression within its limits. */
 const PIECE = /.{3,1000}/g
 const BEYOND_ASCII = /[^\0-\x7f]+/g
-/** Each run outside ASCII multiplies the ways in which a garbled piece can match. */
-const FEW_RUNS = /(?:[\0-\x7f]*[^\0-\x7f]{1,16}){1,2}[\0-\x7f]*/g
+/**
+ * Each run outside ASCII multiplies the ways in which a garbled piece can match. A rest that is too
+ * short for a piece of its own joins the last piece.
+ */
+const FEW_RUNS = /(?:[\0-\x7f]*[^\0-\x7f]{1,16}){1,2}[\0-\x7f]*(?:.{1,2}$)?/g
 const LINE_LENGTH_MAX = 100_000
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*-----|$)/g
 
