@@ -44,6 +44,7 @@ export async function checkBootedHost({
   processes = [],
   hidden = [],
   shown = /boot|profile/,
+  io = {},
 }) {
   const { path: root, remove } = temporaryDirectory('boot')
   onTestFinished(() => void remove())
@@ -86,7 +87,7 @@ export async function checkBootedHost({
           ),
   }
   const argv = ['check', '--offline', '--json', '--conf', join(root, 'conf')]
-  const { stdout } = await run(argv, { io: { host: async () => host } })
+  const { stdout } = await run(argv, { io: { ...io, host: async () => host } })
   const { boot, findings } = JSON.parse(stdout.replaceAll(root, 'ROOT'))
   return {
     boot,

@@ -112,8 +112,11 @@ export async function runCheck({
   const identity = thisHost ? applyRules(IDENTITY_RULES, thisHost) : []
   // A daemon with the id of another host would only advise a way to start under that id.
   const meant = identity.some(({ rule }) => rule === 'id-of-other-host') ? withoutId(files) : files
+  const journalNode = atBoot.find(({ journalNodeStart }) => journalNodeStart)?.journalNodeStart
   // The daemons come first, because their validation adds its warnings to `files.problems`.
-  const tried = client ? await tryClientAgent(io, files) : await tryDaemons(io, meant, overrides)
+  const tried = client
+    ? await tryClientAgent(io, files)
+    : await tryDaemons(io, meant, overrides, journalNode)
   const found = client
     ? files.problems.map(toUnreadable)
     : [...identity, ...(await checkFiles(io, files, tried))]

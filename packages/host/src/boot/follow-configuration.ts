@@ -92,6 +92,9 @@ async function readAsServer({ trial, launch, disk }: Trail, path: string): Promi
 async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettings): Promise<void> {
   const { trial, launch } = trail
   const directory = settings.path
+  if (kind === 'journalnode') {
+    trial.journalNodeStart = { account: trial.account.name, overrides: definitions(launch.args) }
+  }
   if (directory.endsWith('.xml') || launch.args.includes('-conf')) {
     throw new CannotFollow('the unit names a single file of settings')
   }

@@ -281,3 +281,35 @@ test.each([
     expect(boot).toMatchObject([{ starts, why: expect.stringContaining(why) }])
   },
 )
+
+const journalNode = (directory, options = '') => ({
+  'etc/systemd/system/baton-journalnode.service': unit(
+    `ExecStart=/usr/bin/env baton --conf ROOT/conf ${options} journalnode`,
+  ),
+  'var/lib/baton-adopt/journalnode.json': '',
+  'conf/hdfs-site.xml': siteXml({ 'dfs.journalnode.edits.dir': directory }),
+})
+
+test.each([
+  ['-D base=ROOT/data', []],
+  ['-D dfs.journalnode.edits.dir=ROOT/data', []],
+  ['', ['refused']],
+])("a JournalNode is tried with its unit's options '%s'", async (options, expected) => {
+  const files = journalNode('${base}/journal', options)
+  const { rules } = await checkBootedHost({ files, shown: /^refused$/ })
+  expect(rules).toEqual(expected)
+})
+
+test.each([
+  [ACCOUNT.username, 'refused'],
+  ['hdfs', 'not-readable'],
+])(
+  "a JournalNode's closed directory is an error only for its unit's account: %s gets %s",
+  async (processUser, rule) => {
+    // Not even root may create a file there.
+    const files = journalNode('/proc/sys/journal')
+    const shown = /^(?:refused|not-readable)$/
+    const { rules } = await checkBootedHost({ files, shown, io: { processUser } })
+    expect(rules).toEqual([rule])
+  },
+)

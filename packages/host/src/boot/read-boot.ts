@@ -149,6 +149,7 @@ async function examineUnit(
     failures,
     unknowns,
     serverStart,
+    journalNodeStart,
     conf = daemon?.conf,
   } = await tryStart(site, unit, { kind, daemon })
   return {
@@ -157,6 +158,7 @@ async function examineUnit(
     notStarted: 'obstacle' in enablement ? enablement.obstacle : undefined,
     failures,
     serverStart,
+    journalNodeStart,
     unknowns: enablement.is === 'unknown' ? [enablement.why, ...unknowns] : unknowns,
     lostProfile: conf ? await findLostProfile(site, kind, conf) : undefined,
   }
@@ -167,7 +169,9 @@ async function tryStart(
   unit: UnitFiles,
   { kind, daemon }: { readonly kind: BootDaemon; readonly daemon: Daemon | undefined },
 ): Promise<
-  Pick<BootFacts, 'failures' | 'unknowns' | 'serverStart'> & { readonly conf?: string | undefined }
+  Pick<BootFacts, 'failures' | 'unknowns' | 'serverStart' | 'journalNodeStart'> & {
+    readonly conf?: string | undefined
+  }
 > {
   const trial = new StartTrial(site, unit)
   let conf: string | undefined
@@ -188,6 +192,7 @@ async function tryStart(
     failures: trial.failures,
     unknowns: trial.unknowns,
     serverStart: trial.serverStart,
+    journalNodeStart: trial.journalNodeStart,
     conf,
   }
 }

@@ -1,5 +1,5 @@
 /** Tries, as a unit's account and without a change, the files and directories that its start needs. */
-import type { BootObstacle, ServerStart } from '@baton/diagnosis/check'
+import type { BootObstacle, JournalNodeStart, ServerStart } from '@baton/diagnosis/check'
 import { cmd } from '@baton/runtime'
 import type { HostReader } from '../access/host-reader.ts'
 import type { UnitFiles } from '../units/unit-files.ts'
@@ -73,6 +73,7 @@ export class StartTrial {
   /** systemd begins as root, and then changes to the account of the unit. */
   account: Account = { name: 'root', uid: 0, gid: 0 }
   serverStart: ServerStart | undefined
+  journalNodeStart: JournalNodeStart | undefined
 
   constructor(site: TrialSite, unit: UnitFiles) {
     this.site = site

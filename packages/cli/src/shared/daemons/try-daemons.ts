@@ -4,7 +4,7 @@
  * the part that needs only the site files. This file must not judge any setting itself.
  */
 import { findFilesThatSet, nameNodesOf, toFound } from '@baton/diagnosis/check'
-import type { Files, Refusal, Server, Site } from '@baton/diagnosis/check'
+import type { Files, JournalNodeStart, Refusal, Server, Site } from '@baton/diagnosis/check'
 import { CLIENT_AGENT_KEYS } from '@baton/diagnosis/settings'
 import { ConfigurationError, isAutomaticFailoverEnabled, isKerberosOn } from '@baton/hadoop'
 import { getNameNodeIds, getNameServiceIds } from '@baton/hadoop'
@@ -56,15 +56,17 @@ interface Trial {
   readonly run: () => unknown
 }
 
+/** `journalNode` says how a unit of this host starts the JournalNode, if that is known. */
 export async function tryDaemons(
   io: CliIo,
   { sites, servers }: Files,
   overrides: GenericOptions['overrides'],
+  journalNode?: JournalNodeStart,
 ): Promise<Tried> {
   const runtime = await io.runtime()
   const ofSites = sites.map(async site => [
     ...(await controllerTrials(io, runtime, site)),
-    ...(await journalNodeTrials(io, runtime, site)),
+    ...(await journalNodeTrials(io, runtime, site, site.isHere ? journalNode : undefined)),
   ])
   const own = servers.filter(({ isHere }) => isHere)
   return runTrials(io, [
@@ -129,9 +131,19 @@ async function tryOwnController(
   })
 }
 
-async function journalNodeTrials(io: CliIo, runtime: Runtime, site: Site): Promise<Trial[]> {
-  const { conf } = site
-  const common = { daemon: JOURNAL_NODE, filesOf: filesIn(site) }
+async function journalNodeTrials(
+  io: CliIo,
+  runtime: Runtime,
+  site: Site,
+  start: JournalNodeStart | undefined,
+): Promise<Trial[]> {
+  // `baton adopt` hides a value that may be secret in a variable, which this user does not have.
+  const ofUnit = (start?.overrides ?? []).filter(
+    ([key, value]) => site.conf.sourceOf(key) !== '-D' && !value.includes('${env.'),
+  )
+  const conf = site.conf.with(ofUnit)
+  const daemon = start ? { ...JOURNAL_NODE, accounts: [start.account] } : JOURNAL_NODE
+  const common = { daemon, filesOf: filesIn(site) }
   try {
     const hosts = peersOf(conf, () => {}).flatMap(({ all }) => all.map(({ host }) => host))
     // The files of a host that runs only a JournalNode need not name any quorum.

@@ -1,6 +1,6 @@
 /** Reports what would keep a daemon of this host from starting at the next boot. */
 import { cmd, shellWord } from '@baton/runtime'
-import type { ServerStart } from './facts.ts'
+import type { JournalNodeStart, ServerStart } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 
 const DAEMON_NAMES = {
@@ -26,6 +26,8 @@ export interface BootFacts {
   readonly unknowns: readonly string[]
   /** Present if the unit runs Baton's server with a `zoo.cfg` that this user can read. */
   readonly serverStart?: ServerStart | undefined
+  /** Present if the unit was followed as far as the command line of a JournalNode. */
+  readonly journalNodeStart?: JournalNodeStart | undefined
   /** Present if Hadoop's scripts no longer find the file that makes them act on the unit. */
   readonly lostProfile?: { readonly path: string; readonly original: string } | undefined
 }

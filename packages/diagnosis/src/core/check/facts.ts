@@ -27,6 +27,12 @@ export interface ServerStart {
   readonly lacksVariables: boolean
 }
 
+/** The account with which a unit starts a JournalNode, and the keys that it sets with `-D`. */
+export interface JournalNodeStart {
+  readonly account: string
+  readonly overrides: ServerStart['overrides']
+}
+
 /** The `zoo.cfg` of one coordination server. */
 export interface Server {
   readonly name: string
