@@ -12,11 +12,15 @@ const JAVA_HELP = { 'baton haadmin': '-help', 'baton zkcli': 'help' }
 /** The head of the page describes these options once for all commands. */
 const COMMON_OPTIONS =
   /^ {2}(--json +print the result as JSON|-ns <nameserviceId> +(the nameservice, if there are several|only this nameservice))\n/gm
+/** Matches an option whose description has a single line. */
+const SHORT_OPTION = /^ {2}--[\w-]+ .*\n(?! {3})/gm
 const HADOOP_GENERIC_OPTIONS = /\nGeneric options supported are:.*/s
 const PAGE_COLUMNS = 104
 
 /** The help of these commands summarizes their subcommands, which have sections of their own. */
 const GROUPS = ['baton fence', 'baton ensemble', 'baton txnlog', 'baton snapshot']
+/** The examples of these commands repeat other sections, or the command's own list of subcommands. */
+const WITH_REPEATED_EXAMPLES = ['baton', 'baton journal']
 
 /** Returns the first words of the help's paragraphs that the page has in another place. */
 function repeatedParagraphs({ fullName, commands }) {
@@ -25,6 +29,8 @@ function repeatedParagraphs({ fullName, commands }) {
     ...(fullName === 'baton status' ? [] : ['When to use which command:']),
     ...(commands.some(one => one.hasOwnHelp) ? ['Commands:'] : []),
     ...(GROUPS.includes(fullName) ? ['Examples:', 'Exit code:'] : []),
+    ...(WITH_REPEATED_EXAMPLES.includes(fullName) ? ['Examples:'] : []),
+    'baton ensemble --help says',
   ]
 }
 
@@ -41,9 +47,20 @@ async function printed(line, omitted) {
       .join('\n\n')
       .replace(DEPLOY_DIRECTORY, '/usr/share/doc/baton-ha/manual')
       .replace(HADOOP_GENERIC_OPTIONS, '')
-      .replaceAll(COMMON_OPTIONS, '')
-      .replace('Options:\n\n', ''),
+      .replaceAll(COMMON_OPTIONS, ''),
   )
+}
+
+/** Leaves out each option that an earlier one of `sections` describes in the same words. */
+function withoutRepeatedOptions(sections) {
+  const described = new Set()
+  const once = line => {
+    const words = line.replaceAll(/ +/g, ' ')
+    if (described.has(words)) return ''
+    described.add(words)
+    return line
+  }
+  return sections.map(one => one.replaceAll(SHORT_OPTION, once).replace('Options:\n\n', ''))
 }
 
 async function sectionsOf(command, depth) {
@@ -53,7 +70,9 @@ async function sectionsOf(command, depth) {
   const own = await Promise.all(words.map(word => printed(`${fullName} ${word}`, omitted)))
   const below = commands.filter(one => one.hasOwnHelp).map(one => sectionsOf(one, depth + 1))
   const heading = `${'#'.repeat(Math.max(depth, 2))} ${fullName}`
-  return [heading, ...own, ...(await Promise.all(below)).flat()]
+  const sections = [heading, ...own, ...(await Promise.all(below)).flat()]
+  const isCommand = depth === 2
+  return isCommand ? withoutRepeatedOptions(sections) : sections
 }
 
 /** Returns a list with links to all commands, under the headings of `baton --help`. */

@@ -22,7 +22,7 @@ export function explainCommand(): BatonCommand {
     .examples(
       ['baton explain', 'the last change of the active NameNode'],
       ['baton explain 3', `the change that ${batonCmd('history')} lists as number 3`],
-      ['baton explain --why-not', 'why there is no failover now, and what to do'],
+      ['baton explain --why-not'],
     )
     .notes(`
 ${WHEN_TO_USE}

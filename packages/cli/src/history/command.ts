@@ -18,7 +18,7 @@ export function historyCommand(): BatonCommand {
       ['baton history', 'the last 20 changes, the newest first'],
       ['baton history --since 2d --limit 100', 'the changes of the last two days (s, m, h, d)'],
       ['baton history --since "2026-12-21 03:00"', 'since that time, in UTC like all times here'],
-      ['baton history --json', 'as JSON'],
+      ['baton history --json'],
     )
     .notes(`
 See "History" in deploy/operation.md.`)

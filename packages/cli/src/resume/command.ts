@@ -12,10 +12,7 @@ export function resumeCommand(): BatonCommand {
     )
     .addOption(nameserviceOption())
     .addOption(jsonOption('print the answer of each controller as JSON'))
-    .examples(
-      ['baton resume', 'ends every pause of the nameservice'],
-      ['baton resume nn2', 'ends only the pause of nn2'],
-    )
+    .examples(['baton resume', 'ends every pause of the nameservice'], ['baton resume nn2'])
     .notes(`
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 

@@ -7,10 +7,7 @@ export function retryCommand(): BatonCommand {
     .argument('[namenode]', 'ask only the controller of this NameNode')
     .addOption(nameserviceOption())
     .addOption(jsonOption('print the answer of each controller as JSON'))
-    .examples(
-      ['baton retry', 'after you have corrected the cause'],
-      ['baton retry nn2', 'only the controller of nn2'],
-    )
+    .examples(['baton retry', 'after you have corrected the cause'], ['baton retry nn2'])
     .notes(`
 A controller that could not fence the old NameNode, or could not make its own one active, waits longer
 after each failure. This command ends the wait, and reports the result.`)

@@ -62,10 +62,6 @@ export function serverCommand(): BatonCommand {
         'baton server --ensemble 3 --dir ./trial',
         'three servers for tests on this machine, with the ports 2181 to 2183 for clients',
       ],
-      [
-        'baton server backup --help',
-        'writes the data of a server into a file; there are also restore and check',
-      ],
     )
     .notes(`
 With --ensemble, a server that ends is not started again; ${cmd`baton server <dir>/server1/zoo.cfg`} starts the

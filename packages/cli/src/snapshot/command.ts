@@ -39,14 +39,8 @@ function showCommand(): BatonCommand {
     .examples(
       ['baton snapshot show /backup/zk/snapshot.500000123.gz'],
       ['baton snapshot show /etc/zookeeper/zoo.cfg --path /kafka/controller --data'],
-      [
-        'baton snapshot show zoo.cfg --at "2026-12-21 14:05"',
-        'the state at that time (UTC), if the txn logs still cover it',
-      ],
-      [
-        'baton snapshot show --json zoo.cfg | jq \'select(.kind == "ephemeral")\'',
-        'one JSON object per line',
-      ],
+      ['baton snapshot show zoo.cfg --at "2026-12-21 14:05"'],
+      ['baton snapshot show --json zoo.cfg | jq \'select(.kind == "ephemeral")\''],
     )
     .exitCodes(
       '0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.',

@@ -16,7 +16,7 @@ export function statusCommand(): BatonCommand {
     .examples(
       ['baton status', 'all nameservices of the configuration'],
       ['baton status -ns mycluster'],
-      ['baton status --watch', 'repeats this until Ctrl-C'],
+      ['baton status --watch'],
       ["baton status --json | jq '.nameservices[].verdict'"],
     )
     .notes(`

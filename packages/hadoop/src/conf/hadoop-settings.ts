@@ -80,9 +80,7 @@ export const CONTROLLER_KEYS = {
   /** How long to wait for the NameNode's response to each of the two health check calls. */
   healthTimeoutMs: noted(
     hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
-    'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails).' +
-      " A NameNode whose web port is silent too gets this time plus `dfs.ha.zkfc.nn.http.timeout.ms`, because Hadoop's" +
-      ' controller waits that long for a thread dump',
+    'A hung NameNode is replaced sooner, and a busy one [later](failover.md#when-the-active-namenode-fails)',
   ),
   connectTimeoutMs: hadoop('ipc.client.connect.timeout', ms(1)),
   newActiveTimeoutMs: noted(

@@ -144,7 +144,7 @@ export const SERVER_KEYS = {
   /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: noted(
     row('digest.enabled', booleanProperty, true),
-    "Followers compare their tree with the leader's every minute. If it differs, they keep a copy of their files, and fetch the leader's",
+    "Followers [compare their tree with the leader's](zookeeper.md#when-the-servers-data-differs)",
   ),
   auditEnabled: row('audit.enable', booleanProperty, false),
   auditLogFile: row('baton.server.auditLogFile', text, '', {

@@ -37,7 +37,7 @@ export const ZKFC_KEYS = {
   handoverAfterMs: row('baton.zkfc.handover.after.ms', ms(), 60_000, {
     reason:
       'An active NameNode that no DataNode reaches this long hands over to a standby that' +
-      ' hears them. Not in safe mode, and at most every ten minutes. 0: never. The controller notices the loss within half this time. With over 200' +
+      ' hears them. 0: never. The controller notices the loss within half this time. With over 200' +
       " DataNodes, the controller uses the NameNode's own count of stale ones, which can be five minutes late",
   }),
   rollsEdits: row('baton.zkfc.roll-edits', flag, true, {

@@ -21,10 +21,7 @@ server may be running, and it may be ZooKeeper's own. Its files are only read.`)
     .addOption(jsonOption())
     .examples(
       ['baton server backup /etc/zookeeper/zoo.cfg /backup/zk'],
-      [
-        'baton server backup zoo.cfg /backup/zk --at "2026-12-21 14:05"',
-        'the state at that time (UTC), if the txn logs still cover it',
-      ],
+      ['baton server backup zoo.cfg /backup/zk --at "2026-12-21 14:05"'],
       ['baton server backup zoo.cfg /backup/zk --at 0x500000123'],
       [
         'baton server backup /var/lib/zookeeper /backup/zk',
