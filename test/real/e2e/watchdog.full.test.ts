@@ -1,6 +1,6 @@
 /* The watchdog's real process. `test/real/peers/controller/watchdog.full.test.ts` cuts real hosts off. */
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { createProcLocalProcesses, createWatchdogStarter } from '@baton/zkfc/node'
@@ -58,6 +58,15 @@ describe('alone', () => {
     nameNode.child.kill('SIGKILL')
     await until('the watchdog ends', () => news.length === 3)
     expect(news.map(({ kind }) => kind)).toEqual(['received', 'frozen', 'has exited with 0'])
+  })
+
+  test("it keeps no descriptor of the controller's start script, which may be a lock", async () => {
+    const script = 'exec "$@" 200</dev/null'
+    const child = execa('bash', ['-c', script, '-', process.execPath, PROGRAM], { reject: false })
+    onTestFinished(() => void child.kill('SIGKILL'))
+    child.stdin.write('{"journalNodes":[],"nameNodes":[],"controller":[]}\n')
+    await once(child.stdout, 'data')
+    expect([0, 200].map(fd => existsSync(`/proc/${child.pid}/fd/${fd}`))).toEqual([true, false])
   })
 
   test('the cause of a failed start is reported', async () => {

@@ -2,9 +2,12 @@
 import { nodeClock, NodeNetwork } from '@baton/runtime/node'
 import type { WatchdogOrder } from '../core/lease/watchdog.ts'
 import { runWatchdog } from '../lease/run-watchdog.ts'
+import { closeInheritedDescriptors } from './inherited-descriptors.ts'
 import { createProcLocalProcesses } from './proc-local-processes.ts'
 import { readMessages, writeMessage } from './watchdog-messages.ts'
 
+// The watchdog outlives a killed controller, and must hold no lock that the next one needs.
+closeInheritedDescriptors()
 const watchdog = runWatchdog({
   clock: nodeClock,
   network: new NodeNetwork(),
