@@ -199,7 +199,7 @@ const PARSERS = [
   'packages/zkfc/src/reports/older-formats.ts',
   'packages/zkfc/src/fencing/ssh-fence-by-tcp-port.ts',
   'packages/zkfc/src/name-node/ha-service-client.ts',
-  'packages/zkfc/src/process/thread-waits.ts',
+  'packages/zkfc/src/process/{standby-thread,thread-waits}.ts',
 ]
 
 /**

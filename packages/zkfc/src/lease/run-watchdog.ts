@@ -12,7 +12,7 @@ export type WatchdogReport =
 export interface WatchdogIo {
   readonly clock: Clock
   readonly network: Pick<Network, 'connect'>
-  readonly processes: Pick<LocalProcesses, 'signal' | 'isStopped'>
+  readonly processes: Pick<LocalProcesses, 'signal' | 'isStopped' | 'isStandby'>
   readonly report: (report: WatchdogReport) => void
   readonly exit: () => void
 }
@@ -45,6 +45,7 @@ export function runWatchdog(io: WatchdogIo): RunningWatchdog {
         if (processes.signal(effect.identity, 'probe') !== 'gone') return
         return runner.step({ kind: 'nameNodeGone' })
       case 'freeze':
+        if (effect.sparesStandby && processes.isStandby?.(effect.freeze.identity)) return
         return freezeNameNode(effect.freeze)
       case 'exit':
         runner.close()

@@ -32,6 +32,7 @@ interface WatchdogLinkOptions {
 const CHECK_MS = 5000
 /** A watchdog that has answered none of this many checks is replaced. */
 const UNANSWERED_CHECKS_MAX = 3
+const DUTY_FIELDS = ['identity', 'dueMs', 'wasActive'] as const
 
 /**
  * Keeps a watchdog running beside the controller, and passes each new deadline to it. The process
@@ -64,7 +65,7 @@ export class WatchdogLink {
   }
 
   follow(duty: WatchdogDuty | undefined): void {
-    if (duty?.dueMs === this.#duty?.dueMs && duty?.identity === this.#duty?.identity) return
+    if (DUTY_FIELDS.every(field => duty?.[field] === this.#duty?.[field])) return
     this.#duty = duty
     this.#send()
   }

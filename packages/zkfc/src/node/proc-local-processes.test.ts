@@ -37,6 +37,17 @@ test('/proc identifies a real listening process and shows when it is gone', asyn
   expect(await processes.listener([port])).toBeUndefined()
 })
 
+test.each([
+  ['Edit log tailer', true],
+  ['java', false],
+])('a process with a thread named "%s" counts as a standby: %s', async (name, isStandby) => {
+  const processes = createProcLocalProcesses()
+  const script = `process.title = '${name}'; ${LISTENER}`
+  child = execa(process.execPath, ['-e', script], { ipc: true, reject: false })
+  const identity = await processes.listener([(await child.getOneMessage()).port])
+  expect(processes.isStandby(identity)).toBe(isStandby)
+})
+
 /** Listens, connects to the port in its argument, and then reads nothing, like a frozen NameNode. */
 const FROZEN = `
 const net = require('node:net')

@@ -18,6 +18,7 @@ import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, ifReadable, ifReadableNow, isMissing } from './proc-files.ts'
 import type { ProcessSignal, ProcReader } from './proc-files.ts'
 import { ProcessSampler, type DumpJavaThreads } from './process-sampler.ts'
+import { hasStandbyThread } from './standby-thread.ts'
 import { StopCheck, threadStateNow } from './stop-check.ts'
 import { countJournalConnections, hasAbandonedCalls, readSockets, readTable } from './tcp-table.ts'
 import type { LeaseProblem } from '../core/lease-faults.ts'
@@ -86,6 +87,11 @@ export interface LocalProcesses {
    * several calls to see them all, and the result is false until then.
    */
   isStopped(identity: ProcessIdentity, threadsMax?: number): boolean
+  /**
+   * True if the NameNode's threads show that it is a standby or an Observer. This needs no login.
+   * False proves nothing, because Java 8 may not name its threads.
+   */
+  isStandby?(identity: ProcessIdentity): boolean
   /**
    * Returns a message that says why SIGSTOP or SIGKILL would not work on the process, and how to
    * fix that. Returns undefined if the signals will work.
@@ -235,6 +241,10 @@ export class ProcessScan implements LocalProcesses {
       this.#stopCheck = new StopCheck(this.#proc, identity)
     }
     return ifReadableNow(() => this.#stopCheck?.isStopped(threadsMax)) ?? false
+  }
+
+  isStandby({ pid }: ProcessIdentity): boolean {
+    return hasStandbyThread(this.#proc, pid)
   }
 
   whyCannotFreeze(identity: ProcessIdentity): LeaseProblem | undefined {

@@ -314,6 +314,7 @@ export function localProcesses(cluster, id, by = 'controller') {
       return 'done'
     },
     isStopped: ({ pid }) => running()?.pid === pid && running().frozen,
+    isStandby: () => !cluster.isBlind && cluster.runningNameNodes.get(id)?.state === 'standby',
     whyCannotFreeze: ({ pid }) =>
       running()?.pid === pid ? undefined : { cause: 'the process has ended', remedy: 'Start it' },
     // The simulated network has no kernel that goes on sending for a frozen process.

@@ -109,8 +109,16 @@ describe.each(Object.entries(FAULTS))('if the controller %s', (_, strike) => {
     expect([nameNode.alive, told.includes('nn1 thawed')]).toEqual([false, false])
   })
 
-  test('it continues a NameNode that was frozen after it had stepped down', async () => {
-    const { sim, nameNode } = await start()
+  test('a NameNode that has stepped down since is not frozen', async () => {
+    await start()
+    strike()
+    await untilActive('nn2')
+    await cutOffFor(3000)
+    expect(counts).not.toContain('frozen by the watchdog')
+  })
+
+  test('it continues a NameNode whose step-down the watchdog could not see', async () => {
+    const { sim, nameNode } = await start({ isBlind: true })
     const repair = strike()
     await untilActive('nn2')
     await cutOffFor(3000)
@@ -131,7 +139,7 @@ test("the controller's history says that the watchdog has frozen the NameNode", 
 })
 
 test('a standby is continued if the old watchdog has frozen it while the new controller failed to start', async () => {
-  const { sim, nameNode } = await start()
+  const { sim, nameNode } = await start({ isBlind: true })
   controller().process.kill()
   await untilActive('nn2')
   sim.network.cut('nn1', 'zk')

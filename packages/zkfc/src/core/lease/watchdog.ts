@@ -16,6 +16,9 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
  * accepted nor refused a connection for `SILENT_ROUNDS` rounds. Rounds are counted instead of time,
  * so that a stall of the watchdog itself does not look like silence.
  *
+ * A NameNode that has visibly stepped down is spared. No successor relies on its freeze, and clients
+ * that try it first would wait for it until its controller runs again.
+ *
  * The watchdog never continues or kills a NameNode. The package's README lists its assumptions.
  */
 
@@ -23,6 +26,8 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
 export interface WatchdogDuty {
   readonly identity: ProcessIdentity
   readonly dueMs: number
+  /** True if the controller saw it active. Otherwise a standby may be about to become active. */
+  readonly wasActive: boolean
 }
 
 /** The numeric addresses of one daemon's host. The list is empty if its name has never resolved. */
@@ -56,7 +61,7 @@ export type WatchdogInput =
 export type WatchdogEffect =
   | { readonly kind: 'connect'; readonly target: Target; readonly address: Address }
   | { readonly kind: 'checkNameNode'; readonly identity: ProcessIdentity }
-  | { readonly kind: 'freeze'; readonly freeze: WatchdogFreeze }
+  | { readonly kind: 'freeze'; readonly freeze: WatchdogFreeze; readonly sparesStandby: boolean }
   | { readonly kind: 'exit' }
 
 export const WATCHDOG_ROUND_MS = 250
@@ -130,7 +135,8 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
     if (now > this.#lastRoundMs + ROUND_GAP_MS_MAX) this.#unansweredRounds = []
     this.#lastRoundMs = now
     if (this.#isSilentFor(SILENT_ROUNDS)) {
-      effects.push({ kind: 'freeze', freeze: { identity, connectedMs: this.#connectedMs } })
+      const freeze = { identity, connectedMs: this.#connectedMs }
+      effects.push({ kind: 'freeze', freeze, sparesStandby: duty.wasActive })
     }
     if (this.#unansweredRounds.length > 0 && !this.#isSilentFor(1)) this.#connectedMs = now
     if (now >= this.#watchFromMs) {
