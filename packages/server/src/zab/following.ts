@@ -38,7 +38,11 @@ import { decodeTxn } from '../core/tree/txn.ts'
 import { JAVA_LEADER } from '../core/zab/follower-state.ts'
 import { Follower } from '../core/zab/follower.ts'
 import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
-import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from '../core/zab/inputs-and-effects.ts'
+import {
+  DIFFERING_TREE_ZXID,
+  HUNG_DISK_ZXID,
+  SAME_TREE_ZXID,
+} from '../core/zab/inputs-and-effects.ts'
 import type {
   FollowerEffect,
   FollowerInput,
@@ -119,6 +123,7 @@ export class Following implements PeerRole {
   #appendedBytes = 0
   #needsSnapshot = false
   #hasFoundDifference = false
+  #hasSameTree = false
   #replacing = false
   #receiver: SnapshotReceiver | undefined
   #cnxn: LearnerCnxn | undefined
@@ -393,6 +398,9 @@ export class Following implements PeerRole {
     const { comparison, repair, serving, log } = this.#context
     const differs = comparison.compare(digest)
     serving.metrics.digestMismatchCount = comparison.mismatchCount
+    if (differs === undefined) return
+    // Only a Baton leader sends a digest in its PING, and has a use for the result.
+    this.#hasSameTree = !differs && digest !== null
     if (!differs || this.#hasFoundDifference) return
     this.#hasFoundDifference = true
     const isJavaLeader = this.#core.state.leaderHistoryEpoch === JAVA_LEADER
@@ -594,14 +602,15 @@ export class Following implements PeerRole {
   #pong(zxid: number): void {
     this.#lastPongMs = this.#context.runtime.clock.now()
     const touched = encode(TouchedSessions, this.#context.serving.takeTouched())
-    this.#cnxn?.send(PacketType.ping, this.#faultZxid ?? zxid, touched)
+    this.#cnxn?.send(PacketType.ping, this.#reportZxid ?? zxid, touched)
   }
 
-  /** The zxid with which an answer to PING tells the leader of this server's fault, if it has one. */
-  get #faultZxid(): number | undefined {
+  /** The zxid with which an answer to PING tells the leader about this server's disk or tree, if any. */
+  get #reportZxid(): number | undefined {
     const { diskWatch, repair } = this.#context
     if (diskWatch.isHung) return HUNG_DISK_ZXID
-    return repair.wantedEpoch === this.epoch ? DIFFERING_TREE_ZXID : undefined
+    if (repair.wantedEpoch === this.epoch) return DIFFERING_TREE_ZXID
+    return this.#hasSameTree ? SAME_TREE_ZXID : undefined
   }
 
   #onRevalidated(data: Buffer): void {

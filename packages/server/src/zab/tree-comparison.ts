@@ -79,8 +79,8 @@ export class TreeComparison {
     return encode(TreeAt, { zxid: tree.lastProcessedZxid, digest })
   }
 
-  /** Compares this server's tree with the payload of a PING. Returns true if they differ. */
-  compare(data: Uint8Array | null): boolean {
+  /** Returns whether this server's tree differs from a PING's digest, or undefined if it cannot tell. */
+  compare(data: Uint8Array | null): boolean | undefined {
     const nowMs = this.#options.clock.now()
     if (data !== null) this.#lastDigestMs = nowMs
     // If no PING has carried a digest for a while, assume that the leader is a Java server, which
@@ -88,10 +88,10 @@ export class TreeComparison {
     const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
     const tree =
       data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
-    if (tree === undefined) return false
+    if (tree === undefined) return undefined
     const { lastProcessedZxid: zxid } = tree
     const reported = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
-    if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return false
+    if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return undefined
     const differs = reported.digest.treeDigest !== tree.digest.toBigInt()
     if (differs) this.mismatchCount++
     if (differs === this.#differs) return differs

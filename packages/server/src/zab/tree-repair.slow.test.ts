@@ -112,7 +112,7 @@ test('a follower with another tree stays until the ensemble has a majority witho
     expect([new Set(trees).size, await epochOf(world)]).toEqual([1, epoch])
   }))
 
-test('if the leader differs from all, its followers keep their files, and fetch its tree in turn', () =>
+test('if the leader differs from all, its followers keep their tree, and it is repaired once it follows', () =>
   withEnsemble(async world => {
     await begin(world)
     for (const sid of world.sids) world.kill(sid)
@@ -120,11 +120,14 @@ test('if the leader differs from all, its followers keep their files, and fetch 
     world.startAll()
     expect(await world.leader()).toBe(3)
     const epoch = await epochOf(world)
-    await world.sleep(10_000)
-    for (const sid of [1, 2]) {
-      expect([await read(world, sid), await readKept(world, sid)]).toEqual(['odd', ''])
-    }
+    await world.sleep(65_000)
+    expect([await read(world, 1), await read(world, 2)]).toEqual(['', ''])
     expect(await epochOf(world)).toBe(epoch)
+    world.kill(3)
+    await epochOf(world)
+    world.start(3)
+    await world.sleep(5_000)
+    expect([await read(world, 3), await readKept(world, 3)]).toEqual(['', 'odd'])
   }))
 
 test('a server tries one repair under each leader, and none once it has three copies', () =>

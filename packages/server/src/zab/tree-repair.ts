@@ -3,12 +3,12 @@
  *
  * 1. The learner keeps a copy of its files, which may be the last copy of confirmed writes.
  * 2. It answers each PING with `DIFFERING_TREE_ZXID`, and goes on as before.
- * 3. The leader disconnects it as soon as a quorum remains without it. Only the leader knows that,
- *    and it decides for one learner at a time, also if all of them differ.
+ * 3. The leader disconnects it as soon as a quorum has answered with `SAME_TREE_ZXID`. That quorum
+ *    keeps serving, and it shows that the leader is not the only damaged server.
  * 4. The learner joins again, and asks for a snapshot. That snapshot has every txn that was committed
  *    with this learner's ACK, because a leader applies its waiting commits when a server joins.
  *
- * The repair assumes that the leader is right. If it is not, only the copies have the good data, so
+ * The repair assumes that this quorum is right. If it is not, only the copies have the good data, so
  * no copy is ever deleted. A copy also records the attempt, so a difference that persists, or a
  * crash during the transfer, causes no loop: there is one attempt in an epoch, and none while
  * `COPIES_MAX` copies exist.
@@ -84,6 +84,6 @@ export class TreeRepair {
 }
 
 const WILL_FETCH =
-  "this server fetches the leader's tree as soon as the ensemble has a majority without it. Its " +
-  'own files are kept in the directories listed in the field `kept`. Compare them with the ' +
-  'current data, and remove them if nothing is missing'
+  "this server fetches the leader's tree as soon as a majority has confirmed that tree. If all " +
+  'followers differ, restart the leader. The files of this server are kept in the directories in ' +
+  'the field `kept`. Compare them with the current data, and remove them if nothing is missing'

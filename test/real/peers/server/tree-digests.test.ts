@@ -69,7 +69,8 @@ test("a follower whose tree differs logs that under a Java leader, and fetches a
   await java.stop()
   odd.start()
   await ensemble.serving([odd, even])
-  java.start()
+  // A Java follower cannot confirm the leader's tree.
+  java.start('baton')
   const reader = new ZooKeeper({
     runtime: createNodeRuntime(),
     ...options,

@@ -158,3 +158,6 @@ export const HUNG_DISK_ZXID = -1
 
 /** With this zxid in its answer to PING, a learner asks to be disconnected (`zab/tree-repair.ts`). */
 export const DIFFERING_TREE_ZXID = -2
+
+/** With this zxid in its answer to PING, a learner says that it has the leader's tree. */
+export const SAME_TREE_ZXID = -3

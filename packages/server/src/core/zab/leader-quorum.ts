@@ -81,16 +81,11 @@ export function isQuorum(options: LeaderOptions, state: LeaderState, when: Condi
   return isEnoughForEach(options, state, when, (list, sids) => list.containsQuorum(sids))
 }
 
-/** True if the leader keeps a quorum without `leaving`, of learners that are seen to work. */
-export function hasQuorumWithout(
-  options: LeaderOptions,
-  state: LeaderState,
-  leaving: LearnerState,
-  now: number,
-): boolean {
-  const works: Condition = ({ phase, isDiskHung, heardAt }) =>
-    phase === 'upToDate' && !isDiskHung && now - heardAt <= options.tickMs
-  return isQuorum(options, state, learner => learner !== leaving && works(learner))
+/** True if the leader has a quorum of learners that are seen to work, and that have its tree. */
+export function isBackedByQuorum(options: LeaderOptions, state: LeaderState, now: number): boolean {
+  const agrees: Condition = ({ phase, hasSameTree, heardAt }) =>
+    phase === 'upToDate' && hasSameTree && now - heardAt <= options.tickMs
+  return isQuorum(options, state, agrees)
 }
 
 /**

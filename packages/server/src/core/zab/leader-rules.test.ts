@@ -5,7 +5,7 @@ import { DrivenLeader, LAST } from '../../../test/zab/driven-leader.ts'
 import { ack, ackEpoch, ensemble, hello, packet } from '../../../test/zab/packets.ts'
 import { majority } from '../membership/quorum-verifier.ts'
 import { EPOCH_MAX, zxidOf } from '../tree/zxid.ts'
-import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from './inputs-and-effects.ts'
+import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID, SAME_TREE_ZXID } from './inputs-and-effects.ts'
 
 const leaderIn = (phase, options) => new DrivenLeader(options).until(phase)
 const starting = text => expect.stringMatching(`^${text}`)
@@ -153,9 +153,10 @@ test.each([
 })
 
 test.each([
-  ['works', 0, 0, true],
+  ["has the leader's tree", SAME_TREE_ZXID, 0, true],
+  ['has not compared its tree', 0, 0, false],
   ['has a hung disk', HUNG_DISK_ZXID, 0, false],
-  ['has been silent for over a tick', 0, 101, false],
+  ['has been silent for over a tick', SAME_TREE_ZXID, 101, false],
 ])(
   'if the other follower %s, the leader decides whether one with another tree may leave',
   (_, pingZxid, silentMs, mayLeave) => {

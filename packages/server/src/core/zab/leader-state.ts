@@ -104,6 +104,8 @@ export interface LearnerState {
   readonly due: DueTxn
   /** True if the learner's last PING said that its disk hangs. */
   isDiskHung: boolean
+  /** True if the learner's last PING said that it has the leader's tree. */
+  hasSameTree: boolean
   syncBeganAt: number
   heardAt: number
 }
@@ -237,6 +239,7 @@ export function newLearner(now: number): LearnerState {
     joinedZxid: 0,
     due: { zxid: 0, since: now },
     isDiskHung: false,
+    hasSameTree: false,
     syncBeganAt: now,
     heardAt: now,
   }

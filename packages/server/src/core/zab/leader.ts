@@ -32,7 +32,7 @@ import {
 import type { QuorumPacket } from '@baton/jute'
 import { Effects, unreachable, enterPhase } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID } from './inputs-and-effects.ts'
+import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID, SAME_TREE_ZXID } from './inputs-and-effects.ts'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
   currentMembership,
@@ -48,7 +48,7 @@ import {
 } from './leader-state.ts'
 import {
   countedMemberships,
-  hasQuorumWithout,
+  isBackedByQuorum,
   isCountedQuorum,
   isQuorum,
   mayCount,
@@ -149,7 +149,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (learner === undefined) return
     learner.heardAt = this.#now
     if (learner.phase === 'unidentified') return this.#onLearnerInfo(id, learner, packet)
-    if (packet.type === PacketType.ping) learner.isDiskHung = packet.zxid === HUNG_DISK_ZXID
+    if (packet.type === PacketType.ping) {
+      learner.isDiskHung = packet.zxid === HUNG_DISK_ZXID
+      learner.hasSameTree = packet.zxid === SAME_TREE_ZXID
+    }
     switch (packet.type) {
       case PacketType.ack:
         return this.#onAck(id, learner, packet.zxid)
@@ -171,7 +174,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   }
 
   #onDifferingTree(id: number, learner: LearnerState): void {
-    if (!hasQuorumWithout(this.#options, this.state, learner, this.#now)) return
+    if (!isBackedByQuorum(this.#options, this.state, this.#now)) return
     this.#close(id, `the tree of server ${learner.sid} differs, so that server fetches a snapshot`)
   }
 
