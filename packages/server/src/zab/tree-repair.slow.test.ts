@@ -153,13 +153,18 @@ test('a server tries one repair under each leader, and none once it has three co
     expect(await spoil()).toEqual(['odd', 3])
   }))
 
-test('a server that cannot copy its files keeps them, and keeps following', () =>
+test.each([
+  ['has a full disk', ({ path }) => (path.includes('/kept.') ? 'ENOSPC' : undefined)],
+  ['has no hard links', ({ kind }) => (kind === 'link' ? 'EPERM' : undefined)],
+])('a server that %s copies no data, and keeps following', (_, fault) =>
   withEnsemble(async world => {
     const [, odd] = await begin(world)
     const { disk } = world.sim.host(`s${odd}`)
-    disk.onOperation = ({ path }) => (path.includes('/kept.') ? 'ENOSPC' : undefined)
+    disk.onOperation = fault
     await restartOdd(world, odd)
     await world.sleep(65_000)
     expect([await world.mode(odd), await read(world, odd)]).toEqual(['follower', 'odd'])
     expect(await world.word(odd, 'srvr')).toContain('Tree: differs\n')
-  }))
+    expect(disk.paths().join()).not.toMatch(/kept[^,]*(log|snapshot)\./)
+  }),
+)

@@ -65,12 +65,12 @@ export class TreeRepair {
         return this.#leaveToOperator('it has already tried that under this leader')
       if (copies.length >= COPIES_MAX)
         return this.#leaveToOperator(`${dataDir} already has ${copies.length} copies of its files`)
-      const kept = await keepAside(disk, { dataDir, dataLogDir, lastZxid, suffix })
+      const kept = await keepAside(disk, { dataDir, dataLogDir, lastZxid, suffix, onlyLinks: true })
       this.#wantedEpoch = epoch
       logger.warn({ kept }, WILL_FETCH)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#leaveToOperator(`its files could not be copied (${error.message})`)
+      this.#leaveToOperator(`its files could not be kept as hard links (${error.message})`)
     }
   }
 

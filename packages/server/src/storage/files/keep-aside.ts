@@ -26,6 +26,8 @@ export interface KeepAsideOptions {
   readonly lastZxid: number
   /** Is appended to the name of the directories. */
   readonly suffix?: string
+  /** If true, a log or snapshot that cannot be linked is an error, because a copy may fill the disk. */
+  readonly onlyLinks?: boolean
 }
 
 /**
@@ -34,7 +36,7 @@ export interface KeepAsideOptions {
  */
 export async function keepAside(
   disk: Disk,
-  { dataDir, dataLogDir, lastZxid, suffix = '' }: KeepAsideOptions,
+  { dataDir, dataLogDir, lastZxid, suffix = '', onlyLinks = false }: KeepAsideOptions,
 ): Promise<readonly string[]> {
   const directories = [...new Set([dataDir, dataLogDir])]
   const name = await freeName(disk, directories, `kept.${lastZxid.toString(16)}${suffix}`)
@@ -47,7 +49,9 @@ export async function keepAside(
     for (const file of await disk.list(from)) {
       if (file.startsWith(ASIDE_PREFIX) || UNFINISHED.test(file)) continue
       const path = `${from}/${file}`
-      if (!(await isLinked(disk, path, `${to}/${file}`))) {
+      if (onlyLinks && history.has(path)) {
+        await disk.link(path, `${to}/${file}`).catch(unlessMissing)
+      } else if (!(await isLinked(disk, path, `${to}/${file}`))) {
         // Skip a missing file, because another program may have deleted it since it was listed.
         await copy(disk, path, `${to}/${file}`).catch(
           history.has(path) ? unlessMissing : unlessForeign,
