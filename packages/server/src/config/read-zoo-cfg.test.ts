@@ -83,6 +83,7 @@ test.each([
   ['little-endian UTF-16', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
   ['big-endian UTF-16', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
   ['Latin-1', Buffer.from(TEXT, 'latin1')],
+  ['Latin-1 after the mark of UTF-8', Buffer.from(`\xef\xbb\xbf${TEXT}`, 'latin1')],
   ['the Windows format with CRLF line ends', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
 ])('a zoo.cfg in %s is read correctly', async (_, bytes) => {
   await write('zoo.cfg', bytes)

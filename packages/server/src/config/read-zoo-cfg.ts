@@ -10,7 +10,7 @@ import {
   type Disk,
   type Exec,
 } from '@baton/runtime'
-import { decodeText, EncodingError, utf8OrLatin1 } from '@baton/security'
+import { decodeText, utf8OrLatin1 } from '@baton/security'
 import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
 import { DEBIAN_FILE, FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
@@ -40,6 +40,7 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
 }
 
 const FILE_BYTES_MAX = 1_048_576
+const UTF8_MARK = Buffer.from('\ufeff')
 /**
  * Recognizes the file `environment` of Debian's ZooKeeper package by its content. Other programs,
  * such as systemd, have files of the same name, which must be ignored.
@@ -147,10 +148,8 @@ async function readServerList(
 /** Returns the text of a file, or undefined if the file does not exist. */
 async function readText(disk: Disk, path: string): Promise<string | undefined> {
   const bytes = await readFile(disk, path, FILE_BYTES_MAX)
-  try {
-    return bytes && decodeText(bytes, utf8OrLatin1(bytes))
-  } catch (error) {
-    if (!(error instanceof EncodingError)) throw error
-    throw new ConfigError(path, [`line ${error.line}: ${error.message}`])
-  }
+  if (bytes === undefined) return undefined
+  // An editor that saves Latin-1 leaves the mark of UTF-8 in place, and ZooKeeper reads such a file.
+  const content = UTF8_MARK.equals(bytes.subarray(0, 3)) ? bytes.subarray(3) : bytes
+  return decodeText(content, utf8OrLatin1(content), { isLossy: true })
 }
