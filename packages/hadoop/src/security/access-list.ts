@@ -1,7 +1,7 @@
 import { commaList } from '@baton/runtime'
 import { splitAccessList } from '../conf/group-mapping.ts'
 import type { CallContext } from '../ipc/call.ts'
-import type { UserGroups } from './user-groups.ts'
+import type { MembershipOptions, UserGroups } from './user-groups.ts'
 
 /**
  * A list of users and groups in the form `user1,user2 group1,group2`, or `*` for everybody (Java
@@ -26,10 +26,10 @@ export class AccessList {
    * Returns whether the list includes the user, by short name or through a group, or undefined if the
    * user's groups are not known. Only the wildcard `*` includes an empty user name.
    */
-  async has(user: string): Promise<boolean | undefined> {
+  async has(user: string, options?: MembershipOptions): Promise<boolean | undefined> {
     if (this.#isForAll) return true
     if (user === '') return false
-    return this.#users.has(user) || this.#userGroups.isInAny(user, this.#groups)
+    return this.#users.has(user) || this.#userGroups.isInAny(user, this.#groups, options)
   }
 }
 

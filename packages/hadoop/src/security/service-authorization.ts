@@ -184,7 +184,7 @@ async function judgeUser(
   options: Options,
 ): Promise<'admitted' | 'denied' | 'mayBeBlocked'> {
   const user = listedName(caller.user, caller)
-  if ((await rule.users.has(user)) !== true) return 'denied'
+  if ((await rule.users.has(user, { rechecksNo: true })) !== true) return 'denied'
   const asked = rule.blockedUsers.has(user)
   const isUnknown = (await within(options.runtime.clock, DAEMON_WAIT_MS, asked)) === undefined
   if (isUnknown && (await isDaemon(rule, caller, options))) return 'admitted'

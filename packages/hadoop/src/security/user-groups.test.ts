@@ -36,8 +36,8 @@ function start(entries = {}) {
   const groups = new UserGroups({ conf, runtime: { clock, exec: { run }, logger }, env: {} })
   const pass = seconds => vi.advanceTimersByTimeAsync(seconds * 1000)
   /** Resolves to 'waits' if the answer takes longer than `seconds`. */
-  const ask = async (seconds = 1) => {
-    const asked = groups.isInAny('ann', ['ops'])
+  const ask = async (seconds = 1, options = {}) => {
+    const asked = groups.isInAny('ann', ['ops'], options)
     await pass(seconds)
     return Promise.race([asked, 'waits'])
   }
@@ -94,6 +94,18 @@ test('an incomplete answer in an outage during which nobody called is not used l
   expect(directory.lookups).toBe(2)
   directory.result = MEMBER
   expect(await ask()).toBe(true)
+})
+
+test.each([
+  ['gave an incomplete answer', REMOVED],
+  ['knew no such user', UNKNOWN],
+])('a refusal ends with the outage in which the directory %s', async (_how, result) => {
+  const { directory, ask } = start()
+  const admit = () => ask(0, { rechecksNo: true })
+  directory.result = result
+  expect(await admit()).toBe(false)
+  directory.result = MEMBER
+  expect([await admit(), await admit(), directory.lookups]).toEqual([true, true, 2])
 })
 
 test('a first lookup may be slow, and a later slow one still takes effect', async () => {

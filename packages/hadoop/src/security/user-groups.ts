@@ -31,6 +31,14 @@ export interface GroupSource {
   readonly env: Readonly<Record<string, string | undefined>>
 }
 
+export interface MembershipOptions {
+  /**
+   * If true, the user is looked up again unless the remembered answer makes them a member. Set it if
+   * a no refuses a call, because an answer from a short outage of the directory can lack groups.
+   */
+  readonly rechecksNo?: boolean
+}
+
 interface Entry {
   /** The last answer that had a group. */
   answer?: { readonly groups: ReadonlySet<string>; readonly atMs: number }
@@ -60,21 +68,31 @@ export class UserGroups {
    * Returns whether the user is in one of `wanted`, or undefined if that is not known. It is not
    * known if the lookup has failed, or if the site's mapping may know more members than this host.
    */
-  async isInAny(user: string, wanted: readonly string[]): Promise<boolean | undefined> {
+  async isInAny(
+    user: string,
+    wanted: readonly string[],
+    { rechecksNo = false }: MembershipOptions = {},
+  ): Promise<boolean | undefined> {
     if (wanted.length === 0) return false
     const fixed = this.#staticGroups.get(user)
     if (fixed !== undefined) return wanted.some(group => fixed.has(group))
-    const groups = await this.#groupsOf(user)
+    const entry = this.#entryOf(user)
+    if (rechecksNo && !this.#hasAny(this.#remembered(entry) ?? [], wanted))
+      entry.quietUntilMs = -Infinity
+    const groups = await this.#groupsOf(user, entry)
     if (groups === undefined) return undefined
-    const { conf } = this.#source
-    const names = [...groups].flatMap(name => (splitsGroupNames(conf) ? name.split(' ') : name))
-    if (names.some(name => wanted.includes(name))) return true
-    return wanted.some(group => hasHiddenMembers(conf, group)) ? undefined : false
+    if (this.#hasAny(groups, wanted)) return true
+    return wanted.some(group => hasHiddenMembers(this.#source.conf, group)) ? undefined : false
   }
 
-  async #groupsOf(user: string): Promise<ReadonlySet<string> | undefined> {
+  #hasAny(groups: Iterable<string>, wanted: readonly string[]): boolean {
+    const { conf } = this.#source
+    const names = [...groups].flatMap(name => (splitsGroupNames(conf) ? name.split(' ') : name))
+    return names.some(name => wanted.includes(name))
+  }
+
+  async #groupsOf(user: string, entry: Entry): Promise<ReadonlySet<string> | undefined> {
     const { clock } = this.#source.runtime
-    const entry = this.#entryOf(user)
     if (clock.now() >= entry.quietUntilMs) {
       const { startedMs, ended } = entry.running ?? this.#start(user, entry)
       const requested = ended.then(() => this.#stayQuiet(entry))

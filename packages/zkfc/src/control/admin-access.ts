@@ -39,7 +39,7 @@ export class AdminAccess {
   async check(caller: CallContext): Promise<void> {
     const user = listedName(caller.user, caller)
     const who = `RPC access from ${callerName(caller)} at ${caller.remote.host}`
-    if (await this.#isAdministrator(caller)) {
+    if (await this.#isAdministrator(caller, { rechecksNo: true })) {
       return this.#logger.info({ user }, `Allowed ${who}`)
     }
     const message = `Disallowed ${who}. Not listed in dfs.cluster.administrators`
@@ -64,9 +64,9 @@ export class AdminAccess {
     }
   }
 
-  async #isAdministrator(caller: CallContext): Promise<boolean> {
+  async #isAdministrator(caller: CallContext, { rechecksNo = false } = {}): Promise<boolean> {
     const user = listedName(caller.user, caller)
     const isOwn = user !== '' && user === listedName(this.#ownUser, caller)
-    return isOwn || (await this.#administrators.has(user)) === true
+    return isOwn || (await this.#administrators.has(user, { rechecksNo })) === true
   }
 }
