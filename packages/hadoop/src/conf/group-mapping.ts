@@ -50,8 +50,11 @@ export function hasHiddenMembers(conf: Configuration, group: string): boolean {
   return !isUnixGroup(conf, group) && conf.getTrimmed(GROUP_MAPPING) !== NULL_MAPPING
 }
 
-/** True if the site's mapping splits the output of `id` at spaces, so `domain admins` is two groups. */
-export function splitsGroupNames(conf: Configuration): boolean {
+/**
+ * True if the site has chosen the mapping that runs `id`. Only that one has a timeout, and it splits
+ * the output at spaces, so `domain admins` is two groups.
+ */
+export function isShellMapping(conf: Configuration): boolean {
   return (
     conf.getTrimmed(GROUP_MAPPING)?.startsWith('org.apache.hadoop.security.ShellBased') === true
   )

@@ -143,6 +143,18 @@ test.each([
   expect(await ask()).toBe(expected)
 })
 
+test.each([
+  ['JniBasedUnixGroupsMappingWithFallback', true],
+  ['ShellBasedUnixGroupsMapping', undefined],
+])('with %s, a lookup beyond the timeout gives %s', async (mapping, expected) => {
+  const { directory, ask } = start({
+    'hadoop.security.group.mapping': `org.apache.hadoop.security.${mapping}`,
+    'hadoop.security.groups.shell.command.timeout': '5',
+  })
+  directory.result = { ...MEMBER, tookMs: 20 }
+  expect(await ask()).toBe(expected)
+})
+
 test('a static mapping that Hadoop refuses is refused', () => {
   const key = 'hadoop.user.group.static.mapping.overrides'
   expect(() => start({ [key]: 'ann=ops,bob=ops' })).toThrow(/overrides.*expected entries/)

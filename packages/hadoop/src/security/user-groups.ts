@@ -9,7 +9,7 @@
 import { within, type Cancel, type Clock, type Exec, type Logger } from '@baton/runtime'
 import type { ValuesOf } from '@baton/runtime/settings'
 import type { Configuration } from '../conf/index.ts'
-import { hasHiddenMembers, readStaticGroups, splitsGroupNames } from '../conf/group-mapping.ts'
+import { hasHiddenMembers, isShellMapping, readStaticGroups } from '../conf/group-mapping.ts'
 import { GROUP_KEYS } from '../conf/hadoop-settings.ts'
 import { lookUpUnixGroups, type UnixGroups } from './unix-groups.ts'
 
@@ -19,6 +19,8 @@ const FRESH_ANSWER_MS = 1_000
 /** The limit of a lookup if the site sets none. A hung `id` would prevent all later lookups. */
 const LOOKUP_MS_MAX = 60_000
 const RENEW_EVERY_MS_MAX = 60_000
+
+const { timeoutMs: TIMEOUT_KEY, ...CACHE_KEYS } = GROUP_KEYS
 
 export interface GroupSource {
   readonly conf: Configuration
@@ -51,7 +53,8 @@ interface Entry {
 
 export class UserGroups {
   readonly #source: GroupSource
-  readonly #keys: ValuesOf<typeof GROUP_KEYS>
+  readonly #keys: ValuesOf<typeof CACHE_KEYS>
+  readonly #timeoutMs: number
   readonly #staticGroups: ReadonlyMap<string, ReadonlySet<string>>
   readonly #entries = new Map<string, Entry>()
   #stopRenewing: Cancel | undefined
@@ -60,7 +63,8 @@ export class UserGroups {
   /** Throws `ConfigurationError` if a setting is invalid. */
   constructor(source: GroupSource) {
     this.#source = source
-    this.#keys = source.conf.readAll(GROUP_KEYS)
+    this.#keys = source.conf.readAll(CACHE_KEYS)
+    this.#timeoutMs = isShellMapping(source.conf) ? source.conf.read(TIMEOUT_KEY) : 0
     this.#staticGroups = readStaticGroups(source.conf)
   }
 
@@ -87,7 +91,7 @@ export class UserGroups {
 
   #hasAny(groups: Iterable<string>, wanted: readonly string[]): boolean {
     const { conf } = this.#source
-    const names = [...groups].flatMap(name => (splitsGroupNames(conf) ? name.split(' ') : name))
+    const names = [...groups].flatMap(name => (isShellMapping(conf) ? name.split(' ') : name))
     return names.some(name => wanted.includes(name))
   }
 
@@ -129,7 +133,7 @@ export class UserGroups {
     const { runtime, env } = this.#source
     const { clock, exec } = runtime
     const startedMs = clock.now()
-    const timeoutMs = this.#keys.timeoutMs > 0 ? this.#keys.timeoutMs : LOOKUP_MS_MAX
+    const timeoutMs = this.#timeoutMs > 0 ? this.#timeoutMs : LOOKUP_MS_MAX
     const ended = lookUpUnixGroups(user, { exec, path: env['PATH'], timeoutMs }).then(result => {
       entry.running = undefined
       if (result.kind === 'found') entry.answer = { groups: result.groups, atMs: clock.now() }
