@@ -171,7 +171,7 @@ export const GROUP_KEYS = {
   ),
   timeoutMs: noted(
     hadoop('hadoop.security.groups.shell.command.timeout', { unit: 'ms', read: parseDurationMs }),
-    '0: 60 s',
+    'Only for the shell mapping. 0: 60 s',
   ),
   overrides: hadoop('hadoop.user.group.static.mapping.overrides', text),
 }
