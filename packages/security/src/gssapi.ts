@@ -80,12 +80,6 @@ export interface SentTicket {
   replace(rejection: Rejection): Promise<boolean>
 }
 
-/** The content of a token, and whether the token was encrypted or only signed. */
-export interface Unwrapped {
-  readonly bytes: Uint8Array
-  readonly encrypted: boolean
-}
-
 /** The client's or the server's side of one GSSAPI security context. */
 export interface SecurityContext {
   /**
@@ -109,13 +103,7 @@ export interface SecurityContext {
    * Verifies or decrypts a token from the peer and returns its content. Throws `GssError` if the
    * token was modified, replayed or received out of order.
    */
-  unwrap(token: Uint8Array): Unwrapped
-  /**
-   * Like `wrap` and `unwrap`, but for large messages: these methods do not block the event loop.
-   * Until the promise has settled, only `release` may be called, and the bytes must not change.
-   */
-  wrapOnThread(bytes: Uint8Array, options: { readonly encrypted: boolean }): Promise<Uint8Array>
-  unwrapOnThread(token: Uint8Array): Promise<Unwrapped>
+  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly encrypted: boolean }
   /** Frees the keys. The context must not be used afterwards. */
   release(): void
 }

@@ -13,7 +13,6 @@ import type {
   SentTicket,
   ServiceNames,
   TicketForm,
-  Unwrapped,
 } from './gssapi.ts'
 import { KeytabTickets } from './keytab-tickets.ts'
 import { Lane } from './lanes.ts'
@@ -32,7 +31,6 @@ import {
 } from './libgssapi-calls.ts'
 import { loadLibrary } from './libgssapi-functions.ts'
 import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
-import { unwrapCall, wrapCall, type MessageCall } from './libgssapi-messages.ts'
 import { clientKeytab, keytabPrincipals, keytabProblem } from './node/keytab-problem.ts'
 import { hurryLookups } from './node/libkrb5.ts'
 import { TicketReplacements } from './node/ticket-replacements.ts'
@@ -57,8 +55,6 @@ export class LibGssapi implements Gssapi {
   readonly #kdcLane = new Lane(KDC_THREADS)
   readonly #kdcCalls: Calls
   readonly #localCalls: Calls
-  /** Large messages have a lane of their own, so that no login waits behind them. */
-  readonly #messageCalls: Calls
   readonly #user: Client
   readonly #keytabClients = new Map<string, Required<Client>>()
   #defaultRealm: string | undefined
@@ -68,7 +64,6 @@ export class LibGssapi implements Gssapi {
     this.#user = { replacements: new TicketReplacements(this.#kdcCalls) }
     const localLane = new Lane(1)
     this.#localCalls = new Calls(native, localLane)
-    this.#messageCalls = new Calls(native, new Lane(1))
     // A local call reaches a KDC too if its ticket expires at that moment.
     native.exitDespite([this.#kdcLane, localLane])
   }
@@ -96,7 +91,6 @@ export class LibGssapi implements Gssapi {
     const lanes = { local: this.#localCalls, kdc: this.#kdcCalls }
     return new LibContext(
       this.#localCalls,
-      this.#messageCalls,
       new Initiating(lanes, () => [service].flat().map(name => this.principal(name)), client),
     )
   }
@@ -104,7 +98,6 @@ export class LibGssapi implements Gssapi {
   accept(keytab?: string, principal?: string, form?: TicketForm): SecurityContext {
     return new LibContext(
       this.#localCalls,
-      this.#messageCalls,
       new Accepting(this.#localCalls, { keytab, principal, form }),
     )
   }
@@ -204,16 +197,14 @@ interface Side {
 
 class LibContext implements SecurityContext {
   readonly #calls: Calls
-  readonly #messageCalls: Calls
   readonly #side: Side
   /** The context handle, which the library updates in place. */
   readonly #context: [Pointer] = [null]
   #isEstablished = false
-  #isOnThread = false
+  #isStepping = false
   #isReleased = false
 
-  constructor(calls: Calls, messageCalls: Calls, side: Side) {
-    this.#messageCalls = messageCalls
+  constructor(calls: Calls, side: Side) {
     this.#calls = calls
     this.#side = side
   }
@@ -234,54 +225,43 @@ class LibContext implements SecurityContext {
     return this.#side.initiator(this.#handle())
   }
 
-  step(token?: Uint8Array): Promise<Uint8Array> {
-    return this.#keepDuring(async () => {
+  async step(token?: Uint8Array): Promise<Uint8Array> {
+    this.#isStepping = true
+    try {
       const [isDone, answer] = await this.#side.step(this.#context, token)
       this.#isEstablished = isDone
       return answer
-    })
+    } finally {
+      this.#isStepping = false
+      if (this.#isReleased) this.#free()
+    }
   }
 
   wrap(bytes: Uint8Array, { encrypted }: { readonly encrypted: boolean }): Uint8Array {
-    return this.#run(wrapCall(this.#calls, this.#handle(), bytes, encrypted))
+    const { native } = this.#calls
+    const wrapped: GssBuffer = {}
+    const isEncrypted = [0]
+    const context = this.#handle()
+    this.#calls.run(
+      native.wrap,
+      context,
+      Number(encrypted),
+      0,
+      toGssBuffer(bytes),
+      isEncrypted,
+      wrapped,
+    )
+    const token = this.#calls.take(wrapped)
+    if (encrypted && isEncrypted[0] === 0) throw new GssError('this context cannot encrypt', false)
+    return token
   }
 
-  unwrap(token: Uint8Array): Unwrapped {
-    return this.#run(unwrapCall(this.#calls, this.#handle(), token))
-  }
-
-  async wrapOnThread(
-    bytes: Uint8Array,
-    { encrypted }: { readonly encrypted: boolean },
-  ): Promise<Uint8Array> {
-    return this.#runOnThread(wrapCall(this.#calls, this.#handle(), bytes, encrypted))
-  }
-
-  async unwrapOnThread(token: Uint8Array): Promise<Unwrapped> {
-    return this.#runOnThread(unwrapCall(this.#calls, this.#handle(), token))
-  }
-
-  #run<Result>({ start, takeResult }: MessageCall<Result>): Result {
-    start(this.#calls.run.bind(this.#calls))
-    return takeResult()
-  }
-
-  #runOnThread<Result>({ start, takeResult }: MessageCall<Result>): Promise<Result> {
-    return this.#keepDuring(async () => {
-      await start(this.#messageCalls.runOnThread.bind(this.#messageCalls))
-      return takeResult()
-    })
-  }
-
-  /** Keeps the context's memory while `work` uses it on another thread, even if it is released. */
-  async #keepDuring<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.#isOnThread = true
-    try {
-      return await work()
-    } finally {
-      this.#isOnThread = false
-      if (this.#isReleased) this.#free()
-    }
+  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly encrypted: boolean } {
+    const { native } = this.#calls
+    const plain: GssBuffer = {}
+    const isEncrypted = [0]
+    this.#calls.run(native.unwrap, this.#handle(), toGssBuffer(token), plain, isEncrypted, null)
+    return { bytes: this.#calls.take(plain), encrypted: isEncrypted[0] !== 0 }
   }
 
   /**
@@ -294,13 +274,13 @@ class LibContext implements SecurityContext {
   }
 
   /**
-   * Releases the context. If a call is running on another thread, the memory is freed
-   * when that call has finished.
+   * Releases the context. If a handshake step is running on another thread, the memory is freed
+   * when that step has finished.
    */
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    if (this.#isOnThread) this.#side.giveUp?.()
+    if (this.#isStepping) this.#side.giveUp?.()
     else this.#free()
   }
 

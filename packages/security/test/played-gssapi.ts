@@ -89,12 +89,6 @@ class PlayedContext implements SecurityContext {
     if (how !== SIGNED && how !== ENCRYPTED) throw new GssError('the signature is wrong', false)
     return { bytes: wrapped.slice(1), encrypted: how === ENCRYPTED }
   }
-  async wrapOnThread(bytes: Uint8Array, options: { readonly encrypted: boolean }) {
-    return this.wrap(bytes, options)
-  }
-  async unwrapOnThread(wrapped: Uint8Array) {
-    return this.unwrap(wrapped)
-  }
   release(): void {
     this.isReleased = true
   }

@@ -83,12 +83,11 @@ export function encodeConnectionHeader(auth = AUTH_NONE): Uint8Array {
 
 export type SaslMessage = MessageInitShape<typeof RpcSaslSchema>
 
-const SASL_IDENTITY = { callId: CALL_SASL, clientId: new Uint8Array(0), retryCount: RETRY_INVALID }
-
-/** Encodes a client's SASL frame with a step of the login. */
+/** Encodes a client's SASL frame, which carries either a login step or signed or encrypted data. */
 export function encodeSaslMessage(message: SaslMessage, callerContext?: string): Uint8Array {
+  const call = { callId: CALL_SASL, clientId: new Uint8Array(0), retryCount: RETRY_INVALID }
   return encodeFrame(
-    requestHeader({ ...SASL_IDENTITY, callerContext }),
+    requestHeader({ ...call, callerContext }),
     encodeMessage(RpcSaslSchema, message),
   )
 }
@@ -234,41 +233,17 @@ export function encodeSaslSuccess(): Uint8Array {
 }
 
 export function encodeSaslAnswer(message: SaslMessage): Uint8Array {
-  return encodeSuccess(SASL_IDENTITY, encodeMessage(RpcSaslSchema, message))
+  const identity = { callId: CALL_SASL, clientId: new Uint8Array(0), retryCount: RETRY_INVALID }
+  return encodeSuccess(identity, encodeMessage(RpcSaslSchema, message))
 }
 
-const SASL_STATE = tagOf(RpcSaslSchema.field.state, WireType.Varint)
-const SASL_TOKEN = tagOf(RpcSaslSchema.field.token, WireType.LengthDelimited)
-let wrappedCallHeader: Uint8Array | undefined
-let wrappedAnswerHeader: Uint8Array | undefined
-
-/** Encodes the beginning of a signed or encrypted call. The token itself completes the frame. */
-export function encodeWrappedCallHead(tokenBytes: number): Uint8Array {
-  wrappedCallHeader ??= requestHeader({ ...SASL_IDENTITY, callerContext: undefined })
-  return encodeWrappedHead(wrappedCallHeader, tokenBytes)
-}
-
-/** Like `encodeWrappedCallHead` for a response, with the same short header that Java uses. */
-export function encodeWrappedAnswerHead(tokenBytes: number): Uint8Array {
+/** Encodes a signed or encrypted response, with the same short header that Java uses. */
+export function encodeWrappedAnswer(token: Uint8Array): Uint8Array {
   const header = { callId: CALL_SASL >>> 0, status: STATUS_SUCCESS }
-  wrappedAnswerHeader ??= encodeMessage(RpcResponseHeaderSchema, header)
-  return encodeWrappedHead(wrappedAnswerHeader, tokenBytes)
-}
-
-/** The head is written directly, because the protobuf library would copy a large token twice. */
-function encodeWrappedHead(header: Uint8Array, tokenBytes: number): Uint8Array {
-  const messageBytes = 3 + varintBytes(tokenBytes) + tokenBytes
-  const bodyBytes =
-    varintBytes(header.length) + header.length + varintBytes(messageBytes) + messageBytes
-  const head = Buffer.allocUnsafe(LENGTH_BYTES + bodyBytes - tokenBytes)
-  let at = putVarint(head, head.writeUInt32BE(bodyBytes), header.length)
-  head.set(header, at)
-  at = putVarint(head, at + header.length, messageBytes)
-  head[at++] = SASL_STATE
-  head[at++] = SASL_WRAP
-  head[at++] = SASL_TOKEN
-  putVarint(head, at, tokenBytes)
-  return head
+  return encodeFrame(
+    encodeMessage(RpcResponseHeaderSchema, header),
+    encodeMessage(RpcSaslSchema, { state: SASL_WRAP, token }),
+  )
 }
 
 /** Decodes a client's SASL frame. Returns undefined if the frame is another kind of request. */

@@ -88,25 +88,6 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     },
   )
 
-  test('large messages are protected on a thread, also if the context is released meanwhile', async () => {
-    const client = gssapi.initiate(service, 'ticketCache')
-    const server = gssapi.accept(keytabs.service)
-    await client.step(await server.step(await client.step()))
-    const secret = Buffer.alloc(3_000_000, 'what nobody else may read')
-    const token = await client.wrapOnThread(secret, { encrypted: true })
-    expect(Buffer.from(token).includes('nobody else')).toBe(false)
-    const { bytes, encrypted } = await server.unwrapOnThread(token)
-    expect([secret.equals(bytes), encrypted]).toEqual([true, true])
-    await expect(server.unwrapOnThread(token)).rejects.toThrow(/replayed/)
-    const wrapping = client.wrapOnThread(secret, { encrypted: true })
-    client.release()
-    const changed = await wrapping
-    changed[1_000_000] ^= 1
-    await expect(server.unwrapOnThread(changed)).rejects.toThrow(/integrity/i)
-    await expect(client.wrapOnThread(secret, { encrypted: true })).rejects.toThrow(/has ended/)
-    server.release()
-  })
-
   test("Baton's web console requires a Kerberos ticket when it listens on a public address", async () => {
     const keytab = kdc.keytab('HTTP/localhost')
     const conf = Configuration.fromEntries([
