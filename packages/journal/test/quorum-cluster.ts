@@ -26,6 +26,8 @@ export class QuorumCluster {
   readonly nodes = new Map<string, { process: SimProcess; node: JournalNode }>()
   /** The size of each JournalNode's edits cache. */
   readonly cacheBytesMax: number
+  /** Replaces parts of the configuration of the JournalNodes that start afterwards. */
+  configChanges: Partial<JournalNodeConfig> = {}
   /** True if the JournalNodes copy segments from each other, and restore a lost journal. */
   readonly #isSynced: boolean
   #writerCount = 0
@@ -76,7 +78,7 @@ export class QuorumCluster {
       ],
       ...cache,
     ])
-    return readJournalNodeConfig(conf)
+    return { ...readJournalNodeConfig(conf), ...this.configChanges }
   }
 
   /** Waits until every started JournalNode is serving. */

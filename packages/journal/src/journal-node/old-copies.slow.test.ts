@@ -253,6 +253,7 @@ test.each([false, true])('abandoned edits are no conflict (with a restart: %s)',
 test.each([
   ['has no room for a second copy', { code: 'ENOSPC', kinds: ['append'], pathPart: '.part' }],
   ['has no hard links', { code: 'ENOTSUP', kinds: ['link'] }],
+  ['has a policy that forbids hard links', { code: 'EACCES', kinds: ['link'] }],
 ])('a JournalNode keeps the edits and catches up if its disk %s', async (_, fault) => {
   const { cluster, sim, has } = await loseEdits()
   sim.host('jn1').disk.fail(fault)
@@ -270,4 +271,16 @@ test('a copy that fails leaves the segment as it was, and takes no space', async
   await sim.runFor(1_000)
   expect(cluster.files('jn1').filter(name => name.startsWith('edits'))).toEqual([OPEN])
   expect(has('jn1', OPEN, 8)).toBe(true)
+})
+
+test('a journal is restored after a reboot has emptied the default directory', async () => {
+  const { cluster, sim, writer } = await start()
+  cluster.configChanges = { whyNotCreated: 'the key is not set', majorityWaitMsMax: 0 }
+  sim.host('jn1').disk.wipe()
+  await cluster.restart('jn1')
+  await sim.runFor(5_000)
+  await writer.run(journal => journal.finalizeLogSegment(1, 3))
+  await writer.segment(4, 5)
+  await sim.runFor(10_000)
+  expect(cluster.segments('jn1')).toContain(finalizedName(1, 3))
 })

@@ -15,8 +15,8 @@ import {
 import { decodeVersion } from './version-file.ts'
 
 const COPY_BYTES = 1024 * 1024
-/** The file is another user's and not writable, or the file system has no hard links. */
-const NO_LINK: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'ENOSYS'])
+/** The file is another user's, a security policy forbids hard links, or the file system has none. */
+const NO_LINK: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS'])
 const SMALL_FILE_BYTES_MAX = 64 * 1024
 const ABSENT_FILE = '.baton-never-creates-this-file'
 

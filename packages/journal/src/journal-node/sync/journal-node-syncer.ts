@@ -105,8 +105,7 @@ export class JournalNodeSyncer {
   async #restore(): Promise<void> {
     const { journal, peers, others, logger, clock, config } = this.#options
     const { isRestored, majorityWaitMsMax } = config
-    const why = journal.storage.whyNotCreated ?? (isRestored ? undefined : STAYS_BLANK)
-    if (why !== undefined) return this.#waits(why)
+    if (!isRestored) return this.#waits(STAYS_BLANK)
     const tools = { ...this.#tools, logger, clock, majorityWaitMsMax }
     const restoration = await restore(tools, journal, peers, others, this.#memory)
     const waiting = restoration.kind === 'waiting' ? restoration : undefined
