@@ -24,6 +24,7 @@ import type { JNStorage } from './storage/jn-storage.ts'
 import type { JournalMetrics } from './journal-metrics.ts'
 import type { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
 import { RecoveryGate } from './recovery-gate.ts'
+import { RecoverySource } from './recovery-source.ts'
 import { RestorationProgress } from './sync/restoration-progress.ts'
 import type { RestorationView } from './sync/restoration-progress.ts'
 
@@ -48,6 +49,7 @@ export interface JournalParts {
 }
 
 interface Waiting {
+  readonly call: JournalCall
   resolve(response: object): void
   reject(error: Error): void
 }
@@ -83,6 +85,7 @@ export class JournalDriver {
   readonly restoration: RestorationProgress
   readonly directoryWatch: DirectoryWatch
   readonly recoveryGate: RecoveryGate
+  readonly recoverySource = new RecoverySource()
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
     this.#opened = opened
@@ -186,7 +189,7 @@ export class JournalDriver {
     }
     const ticket = this.#ticket++
     const response = new Promise<object>((resolve, reject) => {
-      this.#waiting.set(ticket, { resolve, reject })
+      this.#waiting.set(ticket, { call, resolve, reject })
       this.#run.step({ kind: 'call', ticket, client, call })
     })
     this.recoveryGate.onCall(call, response)
@@ -279,7 +282,7 @@ export class JournalDriver {
       case 'storage':
         return void this.#perform(effect.operation)
       case 'answer':
-        return this.#take(effect.ticket)?.resolve(effect.response)
+        return this.#answer(effect.ticket, effect.response)
       case 'refuse':
         return this.#take(effect.ticket)?.reject(effect.error)
       case 'saveCommitted':
@@ -297,6 +300,13 @@ export class JournalDriver {
       default:
         return unreachable(effect)
     }
+  }
+
+  #answer(ticket: number, response: object): void {
+    const waiting = this.#take(ticket)
+    if (waiting === undefined) return
+    this.recoverySource.onAnswered(waiting.call)
+    waiting.resolve(response)
   }
 
   #take(ticket: number): Waiting | undefined {

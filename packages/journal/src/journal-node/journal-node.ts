@@ -12,7 +12,6 @@ import { JournalReadiness } from './journal-readiness.ts'
 import { registerJournalProtocols } from './journal-rpc.ts'
 import { Journals } from './journals.ts'
 import type { JournalsOptions } from './journals.ts'
-import { fetchAfterLogin } from './sync/fetch-after-login.ts'
 import { JournalSyncers } from './sync/journal-syncers.ts'
 import { JournalHttp } from './web/journal-http.ts'
 import type { ProcessFigures } from './web/journal-node-view.ts'
@@ -58,7 +57,7 @@ export class JournalNode {
   readonly startedMs: number
 
   constructor(options: JournalNodeOptions) {
-    const { runtime, config, user, kerberos, authorize } = options
+    const { runtime, config, fetch, user, kerberos, authorize } = options
     const { rpcAddress: address, requestBytesMax } = config
     this.options = options
     this.startedMs = runtime.clock.wallTime()
@@ -69,9 +68,8 @@ export class JournalNode {
       ...(authorize && { authorize }),
     })
     registerJournalProtocols(this.rpc, this)
+    this.#journals = new Journals(options)
     this.#client = new IpcClient(runtime, { user, ...(kerberos && { logIn: kerberos.logIn }) })
-    const fetch = kerberos ? fetchAfterLogin(options.fetch, this.#client, config) : options.fetch
-    this.#journals = new Journals({ ...options, fetch })
     const parts = {
       runtime,
       config,

@@ -1,7 +1,7 @@
 import { Configuration } from '@baton/hadoop'
 import { NetworkError, silentLogger } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { DaemonHosts } from './daemon-hosts.ts'
 
 const OWN_IP = '10.0.0.11'
@@ -27,19 +27,18 @@ function create({ isDown = false, members = ['jn1', 'jn2'] } = {}) {
     reverse: async ip => (!dns.isDown && dns.names[ip]) || ip,
   }
   const conf = Configuration.fromEntries(Object.entries(KEYS))
-  const warn = vi.spyOn(conf, 'warn')
   const all = members.map((host, at) => ({ host, port: 8485 + at }))
   const hosts = new DaemonHosts({
     conf,
     runtime: { clock: createNodeRuntime().clock, network, logger: silentLogger },
-    peers: all.length === 0 ? [] : [{ journalId: 'c', all }],
+    peers: [{ journalId: 'c', all }],
     ownUser: 'hdfs',
     localAddresses: ['127.0.0.1', OWN_IP],
   })
   const admits = async ip => (await hosts.whyRefused(ip)) === undefined
   const logIn = (principal, host, user = 'hdfs') =>
     hosts.onLogin({ principal, user, remote: { host } })
-  return { dns, hosts, admits, logIn, warn }
+  return { dns, hosts, admits, logIn }
 }
 
 test('a stranger is refused with the key that opens the port', async () => {
@@ -111,11 +110,4 @@ test("the JournalNode's own host counts only if another daemon runs there", asyn
   expect(await withPeer.admits(OWN_IP)).toBe(false)
   withPeer.logIn('nn/nn1@R', '10.0.0.1')
   expect(await withPeer.admits(OWN_IP)).toBe(true)
-})
-
-test('a JournalNode that knows no peers warns at its start', () => {
-  expect(create().warn).not.toHaveBeenCalled()
-  expect(create({ members: [] }).warn.mock.calls).toEqual([
-    ['dfs.namenode.shared.edits.dir', expect.stringContaining('trust-user-name=true')],
-  ])
 })

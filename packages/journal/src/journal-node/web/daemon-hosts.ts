@@ -7,7 +7,7 @@
  *   standby, and a host behind NAT.
  * - It has the name in such a daemon's principal. Hadoop binds its RPC connections to the address of
  *   that name, but not its downloads, which may therefore come from another address.
- * - The configuration names it. In a recovery, a JournalNode downloads from a peer without any RPC.
+ * - The configuration names it.
  *
  * The JournalNode never downloads from itself, and other users may work on its host. So its own
  * addresses count only if another daemon there is known to run.
@@ -30,11 +30,6 @@ const LOOKUPS_WITHIN_MS = 12_000
 const REVERSING_MAX = 2
 /** Only one refusal is logged in this time. */
 const QUIET_MS = 60_000
-
-const WITHOUT_PEERS =
-  'this JournalNode has no HTTP/ principal and does not know its peers. It refuses downloads by ' +
-  "JournalNodes of Hadoop or of Baton 0.11, so a NameNode's recovery can fail. Set this key as on " +
-  `the NameNodes, or set ${TRUSTS_USER_NAME.key}=true`
 
 export interface DaemonHostsOptions {
   readonly conf: Configuration
@@ -72,7 +67,6 @@ export class DaemonHosts {
     this.#services = new Set(valuesOf(DAEMON_PRINCIPAL).map(serviceOf))
     this.#ownIps = new Set(localAddresses.map(normalIp))
     this.#names = new Set(hosts.filter(host => host !== '').map(host => host.toLowerCase()))
-    if (peers.length === 0) conf.warn('dfs.namenode.shared.edits.dir', WITHOUT_PEERS)
     // The addresses must be known before the DNS fails.
     for (const name of this.#names) void this.#lookUp(name)
   }

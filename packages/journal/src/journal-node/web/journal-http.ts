@@ -45,7 +45,7 @@ export class JournalHttp {
       case '/health/ready':
         return this.#readiness()
       case '/getJournal':
-        return (await this.#refuseIfUnauthorized(caller)) ?? this.#getJournal(searchParams)
+        return (await this.#refusal(caller, searchParams)) ?? this.#getJournal(searchParams)
       case '/jmx':
         return this.#jmx(searchParams)
       case '/prom':
@@ -88,7 +88,7 @@ export class JournalHttp {
   /**
    * Returns an error if the caller may not fetch edits (`GetJournalEditServlet.isValidRequestor`).
    */
-  async #refuseIfUnauthorized(caller: HttpCaller | undefined): Promise<HttpAnswer | undefined> {
+  async #refusal(caller: HttpCaller | undefined, query: Query): Promise<HttpAnswer | undefined> {
     const { mayFetch, whyUntrusted } = this.#node.options
     if (mayFetch === undefined) return undefined
     if (caller === undefined) {
@@ -97,9 +97,14 @@ export class JournalHttp {
     if (!mayFetch(caller)) {
       return failure(403, 'Only Namenode and another JournalNode may access this servlet')
     }
-    const why =
-      caller.claimedFrom === undefined ? undefined : await whyUntrusted?.(caller.claimedFrom)
+    if (caller.claimedFrom === undefined || this.#isBeingRecovered(query)) return undefined
+    const why = await whyUntrusted?.(caller.claimedFrom)
     return why === undefined ? undefined : failure(403, why)
+  }
+
+  #isBeingRecovered(query: Query): boolean {
+    const journal = this.#node.journals.get(query.get('jid') ?? '')
+    return journal?.recoverySource.offers(Number(query.get('segmentTxId'))) === true
   }
 
   async #getJournal(query: Query): Promise<HttpAnswer> {
