@@ -168,7 +168,7 @@ export class Following implements PeerRole {
           return hasOlderThan(context.serving.tree, atMs)
         },
       },
-      snapshotRequestEpoch: begin.snapshotRequestEpoch ?? context.repair.wantedEpoch,
+      snapshotRequestEpoch: begin.snapshotRequestEpoch,
       leader: leader.sid,
       leaderMembership: leader.list,
     }
@@ -350,7 +350,7 @@ export class Following implements PeerRole {
       case 'syncDone':
         return this.#commits.run(() => this.#onSyncDone())
       case 'pong':
-        return this.#pong(effect.zxid)
+        return effect.zxid === DIFFERING_TREE_ZXID ? this.#fetchTree() : this.#pong(effect.zxid)
       case 'hostTimeout':
         return this.#watch.setTimeoutMs(effect.timeoutMs)
       case 'revalidated':
@@ -407,6 +407,11 @@ export class Following implements PeerRole {
     void this.#disk.run(
       repair.begin({ epoch: this.epoch, lastZxid: log.lastLoggedZxid, isJavaLeader }),
     )
+  }
+
+  #fetchTree(): void {
+    this.#needsSnapshot = true
+    this.#onEnd("a majority has confirmed the leader's tree, so this server requests a snapshot")
   }
 
   #onSyncDone(): void {

@@ -120,6 +120,8 @@ test('if the leader differs from all, its followers keep their tree, and it is r
     world.startAll()
     expect(await world.leader()).toBe(3)
     const epoch = await epochOf(world)
+    await world.sleep(5_000)
+    world.sim.network.reset('s1', 's3')
     await world.sleep(65_000)
     expect([await read(world, 1), await read(world, 2)]).toEqual(['', ''])
     expect(await epochOf(world)).toBe(epoch)

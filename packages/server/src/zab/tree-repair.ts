@@ -3,8 +3,9 @@
  *
  * 1. The learner keeps a copy of its files, which may be the last copy of confirmed writes.
  * 2. It answers each PING with `DIFFERING_TREE_ZXID`, and goes on as before.
- * 3. The leader disconnects it as soon as a quorum has answered with `SAME_TREE_ZXID`. That quorum
- *    keeps serving, and it shows that the leader is not the only damaged server.
+ * 3. The leader permits it to leave as soon as a quorum has answered with `SAME_TREE_ZXID`. That
+ *    quorum keeps serving, and it shows that the leader is not the only damaged server. A lost
+ *    connection shows neither, so it is no permission.
  * 4. The learner joins again, and asks for a snapshot. That snapshot has every txn that was committed
  *    with this learner's ACK, because a leader applies its waiting commits when a server joins.
  *
@@ -56,6 +57,7 @@ export class TreeRepair {
 
   /** Begins the repair, or logs why the operator has to do it. */
   async begin({ epoch, lastZxid, isJavaLeader }: Difference): Promise<void> {
+    if (this.#wantedEpoch === epoch) return
     if (isJavaLeader) return this.#leaveToOperator('the leader is an Apache ZooKeeper server')
     const { disk, logger, dataDir, dataLogDir } = this.#options
     const suffix = `${COPY_MARK}${epoch}`

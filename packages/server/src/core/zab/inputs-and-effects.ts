@@ -156,7 +156,10 @@ export interface History {
  */
 export const HUNG_DISK_ZXID = -1
 
-/** With this zxid in its answer to PING, a learner asks to be disconnected (`zab/tree-repair.ts`). */
+/**
+ * With this zxid in its answer to PING, a learner asks whether it may fetch the leader's tree. The
+ * leader permits that with the same zxid in a PING (`zab/tree-repair.ts`).
+ */
 export const DIFFERING_TREE_ZXID = -2
 
 /** With this zxid in its answer to PING, a learner says that it has the leader's tree. */

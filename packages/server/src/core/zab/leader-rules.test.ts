@@ -164,6 +164,6 @@ test.each([
     leader.from(3, packet(PacketType.ping, pingZxid))
     leader.now += silentMs
     const effects = leader.from(2, packet(PacketType.ping, DIFFERING_TREE_ZXID))
-    expect(effects.some(effect => effect.startsWith('close 2'))).toBe(mayLeave)
+    expect(effects.some(effect => effect.startsWith('send 2 ping'))).toBe(mayLeave)
   },
 )

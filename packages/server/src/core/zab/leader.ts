@@ -161,7 +161,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       case PacketType.ping:
         if (learner.phase === 'upToDate') {
           this.#effects.emit({ kind: 'fromLearner', learner: id, packet })
-          if (packet.zxid === DIFFERING_TREE_ZXID) this.#onDifferingTree(id, learner)
+          if (packet.zxid === DIFFERING_TREE_ZXID) this.#onDifferingTree(id)
         } else if (packet.type !== PacketType.ping) {
           this.#close(id, `${packetTypeName(packet.type)} arrived before the learner was in sync`)
         }
@@ -173,9 +173,9 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     }
   }
 
-  #onDifferingTree(id: number, learner: LearnerState): void {
+  #onDifferingTree(id: number): void {
     if (!isBackedByQuorum(this.#options, this.state, this.#now)) return
-    this.#close(id, `the tree of server ${learner.sid} differs, so that server fetches a snapshot`)
+    this.#send([id], { type: PacketType.ping, zxid: DIFFERING_TREE_ZXID, data: null })
   }
 
   #onProgress(id: number): void {
