@@ -1,5 +1,6 @@
+import { HAServiceProtocol } from '@baton/hadoop'
 import { afterEach, expect, test } from 'vitest'
-import { ZKFC_PORT } from './cluster-conf.ts'
+import { RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { TakeoverCluster } from './takeover-cluster.ts'
 import { pausedInTree } from './tree-spy.ts'
 
@@ -91,6 +92,22 @@ test('the pause ends when all NameNodes run again, and know all blocks', async (
   cluster.nameNodes.get('nn1').start()
   await expectNoActive(11_000)
   await until(() => cluster.activeNameNodes().length === 1, 20_000)
+})
+
+test('the pause ends if an operator activates a standby by hand after the loss of the host', async () => {
+  await startProtecting()
+  cluster.sim.host('nn1').crash()
+  await expectNoActive()
+  cluster.oldImage.end()
+  cluster.ask('by hand', async ipc => {
+    const [address, request] = [{ host: 'nn2', port: RPC_PORT }, { source: 'userForced' }]
+    const limits = { rpcTimeoutMs: 5000, connectTimeoutMs: 1000 }
+    await ipc.call(address, HAServiceProtocol.transitionToActive, request, limits)
+    cluster.observe({ kind: 'movedByHand', from: 'nn1', to: 'nn2' })
+  })
+  await untilResumed(20_000)
+  await until(() => cluster.activeControllers().includes('nn2'), 20_000)
+  expect(cluster.activeNameNodes()).toEqual(['nn2'])
 })
 
 test('a manual safe mode pauses nothing, unless it hides newer blocks', async () => {

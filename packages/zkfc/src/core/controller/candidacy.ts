@@ -170,7 +170,12 @@ export class Candidacy {
       return nameNode.expect('observer')
     }
     if (expected === 'observer') nameNode.expect('initializing')
-    if (expected === 'observer' || expected === 'initializing') return this.joinIfEligible()
+    if (expected === 'observer' || expected === 'initializing') {
+      this.joinIfEligible()
+      // The controller may have left the lock to a paused NameNode, which an operator has replaced.
+      if (state === 'active' && pauses.isAnyHolding) election.onActivatedByHand()
+      return
+    }
     if (state !== expected) return this.#onMismatch(state)
     nameNode.forgetMismatches()
     if (state !== 'active') return
