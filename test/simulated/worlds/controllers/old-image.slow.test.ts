@@ -72,14 +72,14 @@ test.each([
   await until(() => cluster.activeNameNodes().length === 1, 15_000)
 })
 
-test('the pause ends with the protection, also after a restart of its controller', async () => {
+test('the pause ends a second after the protection, also after a restart of its controller', async () => {
   await startProtecting()
   kill('controllers', 'nn1')
   cluster.controllers.get('nn1').start()
-  await cluster.sim.runFor(15_000)
+  await cluster.sim.runFor(17_000)
   expect(pausedInTree()).toEqual(['nn1'])
   cluster.oldImage.end()
-  await untilResumed(6000)
+  await untilResumed(1200)
   kill('nameNodes', 'nn1')
   await untilActive('nn2', 5000)
 })
