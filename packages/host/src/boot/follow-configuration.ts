@@ -13,7 +13,7 @@ import { batonCmd, DiskError, type Disk } from '@baton/runtime'
 import { ConfigError, readZooCfg, type ServerConfig } from '@baton/server'
 import { SITE_FILES } from '../configuration/installed-configuration.ts'
 import { CannotFollow } from '../units/unit-files.ts'
-import { toVariable } from '../units/unit-syntax.ts'
+import { hasUnknownVariable, toVariable } from '../units/unit-syntax.ts'
 import type { DaemonSettings } from './follow-program.ts'
 import type { Launch } from './follow-unit.ts'
 import type { Need, StartTrial } from './start-trial.ts'
@@ -93,7 +93,10 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   const { trial, launch } = trail
   const directory = settings.path
   if (kind === 'journalnode') {
-    trial.journalNodeStart = { account: trial.account.name, overrides: definitions(launch.args) }
+    // Such a variable may come from systemd itself, or from a file that this user cannot read.
+    const hasGap = trial.unit.words('ExecStart').some(word => hasUnknownVariable(word, launch.env))
+    const overrides = hasGap ? [] : definitions(launch.args)
+    trial.journalNodeStart = { account: trial.account.name, overrides }
   }
   if (directory.endsWith('.xml') || launch.args.includes('-conf')) {
     throw new CannotFollow('the unit names a single file of settings')

@@ -300,6 +300,12 @@ test.each([
   expect(rules).toEqual(expected)
 })
 
+test('a JournalNode is not tried with an option whose variable is unknown', async () => {
+  const files = journalNode('ROOT/data', '-D dfs.journalnode.edits.dir=${STATE_DIRECTORY}')
+  const { rules } = await checkBootedHost({ files, shown: /^refused$/ })
+  expect(rules).toEqual([])
+})
+
 test.each([
   [ACCOUNT.username, 'refused'],
   ['hdfs', 'not-readable'],

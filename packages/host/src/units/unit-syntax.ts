@@ -5,6 +5,7 @@ export type Settings = ReadonlyMap<string, readonly string[]>
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', s: ' ' }
 const WORD = /(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\\.|[^\s\\])+/g
 const WORD_PART = /"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|((?:\\.|[^\\])[^"'\\]*)/g
+const VARIABLE = /\$\$|\$\{(\w+)\}/g
 const QUOTED = String.raw`"(?:[^"\\]|\\[^])*"|'[^']*'`
 const ASSIGNMENT = new RegExp(
   String.raw`^[ \t]*([A-Za-z_]\w*)[ \t]*=[ \t]*((?:${QUOTED})*)((?:\\[^]|[^\r\n\\])*)`,
@@ -46,7 +47,12 @@ export function expandVariables(
 ): readonly string[] {
   const [, alone] = /^\$(\w+)$/.exec(word) ?? []
   if (alone !== undefined) return wordsOf(env[alone] ?? '')
-  return [word.replaceAll(/\$\$|\$\{(\w+)\}/g, (_, name) => (name ? (env[name] ?? '') : '$'))]
+  return [word.replaceAll(VARIABLE, (_, name) => (name ? (env[name] ?? '') : '$'))]
+}
+
+/** True if a word of a command contains a `${NAME}` that `env` lacks. */
+export function hasUnknownVariable(word: string, env: Readonly<Record<string, string>>): boolean {
+  return [...word.matchAll(VARIABLE)].some(([, name]) => name !== undefined && !(name in env))
 }
 
 /** Parses a file that `EnvironmentFile=` names. */
