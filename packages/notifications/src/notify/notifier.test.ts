@@ -243,6 +243,7 @@ test('a webhook gets a User-Agent, and an error in the body of its answer is a f
     '{"success":false}',
     '{"status":"error"}',
     '{"error":"secret"}',
+    '{"error":{"code":7}}',
     '{"errors":["secret"]}',
     'Webhook message delivery failed with error: secret',
   ]
@@ -254,7 +255,10 @@ test('a webhook gets a User-Agent, and an error in the body of its answer is a f
     '1',
     'null',
     '{"errcode":0,"errmsg":"ok"}',
+    '{"errcode":200}',
+    '{"error":{"code":0}}',
     '{"code":200,"msg":"sent"}',
+    '{"code":10000,"msg":"成功"}',
     '{"code":20000,"msg":"success"}',
     '{"ok":true,"error":null,"errors":[]}',
     'x'.repeat(100_000),

@@ -3,13 +3,13 @@
 /** The fields of a JSON answer, and the values with which they report an error. */
 const IS_ERROR: Readonly<Record<string, (value: unknown, answer: Answer) => boolean>> = {
   // WeCom and DingTalk
-  errcode: value => Boolean(value) && value !== '0',
-  // Feishu. Other services report a success with 0, 1, 200 or 20000 here.
+  errcode: value => isErrorCode(Number(value)),
+  // Feishu
   code: (value, { msg }) =>
     typeof msg === 'string' &&
     !/^(?:ok|succe)/i.test(msg) &&
     typeof value === 'number' &&
-    (value < 0 || value >= 400),
+    isErrorCode(value),
   // Slack's API and Telegram
   ok: value => value === false,
   // Rocket.Chat
@@ -49,11 +49,20 @@ function parseObject(body: string): Answer {
   }
 }
 
+/** Services report a success with codes such as 0, 1, 200, 10000 or 20000. */
+function isErrorCode(code: number): boolean {
+  return code < 0 || (code >= 400 && code !== 10_000 && code !== 20_000)
+}
+
 function isErrorWord(value: unknown): boolean {
   return typeof value === 'string' && /^(?:error|fail|failed|failure)$/i.test(value)
 }
 
 function hasContent(value: unknown): boolean {
-  if (typeof value === 'object') return Object.keys(value ?? {}).length > 0
-  return Boolean(value) && !/^(?:0|ok|none|false|success)$/i.test(String(value))
+  const parts = typeof value === 'object' ? Object.values(value ?? {}) : [value]
+  return parts.some(part => Boolean(part) && !isSuccessWord(part))
+}
+
+function isSuccessWord(value: unknown): boolean {
+  return typeof value === 'string' && /^(?:0|ok|none|false|success)$/i.test(value)
 }
