@@ -85,7 +85,7 @@ export class JournalDriver {
   readonly restoration: RestorationProgress
   readonly directoryWatch: DirectoryWatch
   readonly recoveryGate: RecoveryGate
-  readonly recoverySource = new RecoverySource()
+  readonly recoverySource: RecoverySource
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
     this.#opened = opened
@@ -95,6 +95,7 @@ export class JournalDriver {
     this.restoration = new RestorationProgress(parts.clock)
     this.directoryWatch = new DirectoryWatch(this, parts.logger)
     this.recoveryGate = new RecoveryGate(parts.clock)
+    this.recoverySource = new RecoverySource(parts.clock)
     this.#scheduleCheck()
   }
 
