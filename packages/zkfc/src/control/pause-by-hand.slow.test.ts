@@ -6,6 +6,12 @@ import { World } from '../../test/support/world.ts'
 const FORCED = { source: 'userForced' }
 const LIMITS = { rpcTimeoutMs: 5000, connectTimeoutMs: 1000 }
 
+/** Sends the RPC of `haadmin -transitionToStandby` or `-transitionToActive` with --forcemanual. */
+function tellByHand(sim, host, call) {
+  const send = (_, ipc) => ipc.call({ host, port: 8020 }, HAServiceProtocol[call], FORCED, LIMITS)
+  return ask(sim, send, 'hdfs')
+}
+
 /** Starts a cluster in which nn1 is active, runs `before`, and then pauses the nameservice. */
 async function paused(forMs = 3_600_000, options = {}, before = async () => {}) {
   const world = new World(options)
@@ -17,16 +23,7 @@ async function paused(forMs = 3_600_000, options = {}, before = async () => {}) 
   for (const id of world.nodes) {
     await ask(sim, control => control.pause(at(id), { reason: 'disks', untilMs }), 'hdfs')
   }
-  /**
-   * Sends the same RPC as `haadmin -transitionToStandby` or `-transitionToActive` with
-   * --forcemanual.
-   */
-  const tell = (id, call) =>
-    ask(
-      sim,
-      (_, ipc) => ipc.call({ host: id, port: 8020 }, HAServiceProtocol[call], FORCED, LIMITS),
-      'hdfs',
-    )
+  const tell = (id, call) => tellByHand(sim, id, call)
   const stop = id => world.controllers.get(id).process.kill()
   const resume = id => ask(sim, control => control.resume(at(id)), 'hdfs')
   return { world, tell, stop, resume }
@@ -145,3 +142,22 @@ test('a NameNode that an operator activated by hand after fencing failed stays a
   expect(world.events.slice(end).map(({ kind }) => kind)).not.toContain('standbyStarted')
   expect(world.fenced.at(-1)).toBe('nn1')
 })
+
+test.each([0, 500])(
+  "a manual failover holds if the standby's controller has left the lock to the paused NameNode (after %i ms)",
+  async delayMs => {
+    const world = new World()
+    await world.startAll('nn1')
+    const { sim } = world
+    const untilMs = sim.wallTimeAtStartMs + Math.floor(sim.now) + 3_600_000
+    const pause = { namenodeId: 'nn1', reason: 'disks', untilMs }
+    for (const host of world.nodes)
+      await ask(sim, control => control.pause({ host, port: 8019 }, pause), 'hdfs')
+    world.controllers.get('nn1').process.kill()
+    await sim.runFor(25_000)
+    world.startController('nn1')
+    await sim.runFor(15_000 + delayMs)
+    await moveByHand({ world, tell: (id, call) => tellByHand(sim, id, call) })
+    expect(world.nodes.filter(id => world.isActive(id))).toEqual(['nn2'])
+  },
+)

@@ -170,12 +170,10 @@ export class Candidacy {
       return nameNode.expect('observer')
     }
     if (expected === 'observer') nameNode.expect('initializing')
-    if (expected === 'observer' || expected === 'initializing') {
-      this.joinIfEligible()
-      // The controller may have left the lock to a paused NameNode, which an operator has replaced.
-      if (state === 'active' && pauses.isAnyHolding) election.onActivatedByHand()
-      return
-    }
+    // An operator has replaced the paused NameNode, whose controller needs time to release the lock.
+    if (state === 'active' && election.isHeldBack && pauses.isAnyHolding)
+      return this.#onMismatch(state)
+    if (expected === 'observer' || expected === 'initializing') return this.joinIfEligible()
     if (state !== expected) return this.#onMismatch(state)
     nameNode.forgetMismatches()
     if (state !== 'active') return

@@ -153,6 +153,11 @@ export class Election {
     return this.elector.role === 'active'
   }
 
+  /** True if the controller neither holds the lock nor waits for it, as during a pause. */
+  get isHeldBack(): boolean {
+    return this.elector.isHeldBack
+  }
+
   /** True if `isActive`, and the controller only watches the lock, so that nothing will change. */
   get onlyWatchesLock(): boolean {
     return this.isActive && this.#isQuiet
