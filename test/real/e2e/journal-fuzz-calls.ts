@@ -110,7 +110,6 @@ const OTHER: Readonly<Record<string, Fields>> = {
   getEditLogManifestFromJournal: { sinceTxId: number, inProgressOk: fc.boolean() },
   getJournaledEdits: { sinceTxId: number, maxTxns: fc.integer() },
   getStorageInfo: {},
-  getStorageInfoFromJournal: {},
 }
 
 function segment(): Fields {
