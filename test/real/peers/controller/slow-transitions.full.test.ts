@@ -20,7 +20,12 @@ beforeAll(async () => {
     teardown,
     nameNodeProgram: join(ROOT, 'test/real/peers/java/SlowNameNode.java'),
     journalNodes: ['baton', 'baton', 'baton'],
-    hdfs: { 'dfs.ha.tail-edits.period': '3600s', 'dfs.ha.tail-edits.in-progress': 'false' },
+    hdfs: {
+      'dfs.ha.tail-edits.period': '3600s',
+      'dfs.ha.tail-edits.in-progress': 'false',
+      // This scan would queue for the write lock behind a save, and so block every other request.
+      'dfs.namenode.path.based.cache.refresh.interval.ms': '3600000',
+    },
   })
   await cluster.startControllers({ nn1: 'baton', nn2: 'baton' })
 })
