@@ -61,6 +61,9 @@ const expectAlert = (prometheus, name, options) =>
     options,
   )
 
+const expectNoAlert = prometheus =>
+  expect.poll(() => prometheus.alerts(), { timeout: 300_000, interval: 250 }).toEqual([])
+
 /** Waits until each dashboard query that matches `kind` has a result. */
 async function askAll(prometheus, kind) {
   for (const query of QUERIES.filter(one => kind.test(one))) {
@@ -94,7 +97,7 @@ test('each Prometheus alert about controllers fires when the fault that it descr
   })
   const targets = { 'baton-zkfc': [first, second], 'baton-console': [page] }
   const prometheus = await Prometheus.start(directory, teardown, targets)
-  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await expectNoAlert(prometheus)
 
   const script = join(rig.directory, 'fence.sh')
   chmodSync(script, 0o644)
@@ -154,7 +157,7 @@ test('each Prometheus alert about the lease fires when the fault that it describ
   rig.startController('nn2', serve(second))
   await rig.untilHeard('nn2', 'lockHeldByOther')
   const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [first, second] })
-  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await expectNoAlert(prometheus)
 
   for (const part of [rig.server, rig.journalNode]) part.signal('SIGSTOP')
   await expectAlert(prometheus, 'BatonNameNodeFrozen')
@@ -199,7 +202,7 @@ test('each Prometheus alert about a coordination server fires when the fault tha
     'NODE_OPTIONS=--max-old-space-size=256 --max-semi-space-size=1',
   ])
   const prometheus = await Prometheus.start(directory, teardown, { 'baton-server': [metrics] })
-  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await expectNoAlert(prometheus)
   await askAll(prometheus, /baton_server|baton-server/)
   const link = new RawConnection({ host: '127.0.0.1', port: client }, { sessionTimeoutMs: 20_000 })
   teardown.add(() => link.destroy())
@@ -256,7 +259,7 @@ test('each Prometheus alert about JournalNodes fires when the fault that it desc
   const prometheus = await Prometheus.start(directory, teardown, {
     'baton-journalnode': nodes.map(({ http }) => http.port),
   })
-  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await expectNoAlert(prometheus)
   await askAll(prometheus, /journal_node/)
 
   const [, , last] = nodes
@@ -366,7 +369,7 @@ test("no alert fires while the active NameNode has Hadoop's controller, until HD
   const prometheus = await Prometheus.start(directory, teardown, { 'baton-zkfc': [port] })
   const isSteady = 'sum_over_time(baton_zkfc_can_take_over[1m]) >= 5'
   await until('the rules have seen the standby', () => prometheus.answers(isSteady))
-  await until('all is well', async () => (await prometheus.alerts()).length === 0)
+  await expectNoAlert(prometheus)
   await cluster.nameNodes.get('nn2').kill()
   await expectAlert(prometheus, 'BatonNameNodeNotWell')
   expect(await prometheus.answers('count_over_time(ALERTS{severity="critical"}[5m])')).toBe(false)
