@@ -354,7 +354,7 @@ test('an alert, status and switchover report a standby that cannot load a segmen
 })
 
 test("no alert fires while the active NameNode has Hadoop's controller, until HDFS is down", async () => {
-  const hdfs = { 'dfs.ha.fencing.methods': 'shell(/bin/echo fenced)' }
+  const hdfs = { 'dfs.ha.fencing.methods': `shell(touch ${join(directory, 'fenced')})` }
   const cluster = await HadoopCluster.start({
     teardown,
     journalNodes: ['baton', 'baton', 'baton'],
