@@ -60,7 +60,10 @@ test.runIf(canBoot)(
     for (const host of routerHosts)
       await host.mustRun('systemctl daemon-reload; systemctl start hadoop-hdfs-dfsrouter')
     await Promise.all(routerHosts.map(host => untilPort(host, 8888)))
-    await vi.waitFor(() => pair.as(fourth, 'hdfs dfs -mkdir -p hdfs://fed/served'), PATIENTLY)
+    for (const at of ROUTER_HOSTS) {
+      const write = `hdfs dfs -mkdir -p hdfs://${NAMES[at]}:8888/served`
+      await vi.waitFor(() => pair.as(fourth, write), PATIENTLY)
+    }
     const applications = await Promise.all(
       ROUTER_HOSTS.map(at => startApplication(pair, teardown, made.path, at)),
     )
