@@ -243,6 +243,7 @@ test('a webhook gets a User-Agent, and an error in the body of its answer is a f
     '{"success":false}',
     '{"status":"error"}',
     '{"error":"secret"}',
+    '{"errcode":88}',
     '{"error":{"code":7}}',
     '{"errors":["secret"]}',
     'Webhook message delivery failed with error: secret',

@@ -3,7 +3,7 @@
 /** The fields of a JSON answer, and the values with which they report an error. */
 const IS_ERROR: Readonly<Record<string, (value: unknown, answer: Answer) => boolean>> = {
   // WeCom and DingTalk
-  errcode: value => isErrorCode(Number(value)),
+  errcode: value => Boolean(value) && !['0', '200'].includes(String(value)),
   // Feishu
   code: (value, { msg }) =>
     typeof msg === 'string' &&
