@@ -1,9 +1,13 @@
 /** Recognizes the services that refuse a notification with the HTTP status 200. */
 
+/** Services report a success with these codes. */
+const SUCCESS_CODES: ReadonlySet<number> = new Set([0, 200, 10_000, 20_000])
+
 /** The fields of a JSON answer, and the values with which they report an error. */
 const IS_ERROR: Readonly<Record<string, (value: unknown, answer: Answer) => boolean>> = {
   // WeCom and DingTalk
-  errcode: value => Boolean(value) && !['0', '200'].includes(String(value)),
+  errcode: value =>
+    hasContent(value) && (typeof value === 'object' || !SUCCESS_CODES.has(Number(value))),
   // Feishu
   code: (value, { msg }) =>
     typeof msg === 'string' &&
@@ -49,9 +53,9 @@ function parseObject(body: string): Answer {
   }
 }
 
-/** Services report a success with codes such as 0, 1, 200, 10000 or 20000. */
+/** In the field `code`, other small numbers, such as 1, can also mean a success. */
 function isErrorCode(code: number): boolean {
-  return code < 0 || (code >= 400 && code !== 10_000 && code !== 20_000)
+  return code < 0 || (code >= 400 && !SUCCESS_CODES.has(code))
 }
 
 function isErrorWord(value: unknown): boolean {
