@@ -93,8 +93,9 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   const { trial, launch } = trail
   const directory = settings.path
   if (kind === 'journalnode') {
-    // Such a variable may come from systemd itself, or from a file that this user cannot read.
-    const hasGap = trial.unit.words('ExecStart').some(word => hasUnknownVariable(word, launch.env))
+    // systemd itself may set a variable, and a file that this user cannot read may replace any.
+    const known = launch.isComplete ? launch.env : {}
+    const hasGap = trial.unit.words('ExecStart').some(word => hasUnknownVariable(word, known))
     const overrides = hasGap ? [] : definitions(launch.args)
     trial.journalNodeStart = { account: trial.account.name, overrides }
   }

@@ -282,9 +282,10 @@ test.each([
   },
 )
 
-const journalNode = (directory, options = '') => ({
+const journalNode = (directory, options = '', ...lines) => ({
   'etc/systemd/system/baton-journalnode.service': unit(
     `ExecStart=/usr/bin/env baton --conf ROOT/conf ${options} journalnode`,
+    ...lines,
   ),
   'var/lib/baton-adopt/journalnode.json': '',
   'conf/hdfs-site.xml': siteXml({ 'dfs.journalnode.edits.dir': directory }),
@@ -305,6 +306,22 @@ test('a JournalNode is not tried with an option whose variable is unknown', asyn
   const { rules } = await checkBootedHost({ files, shown: /^refused$/ })
   expect(rules).toEqual([])
 })
+
+test.each([
+  [[], ['refused']],
+  [['/etc/default/journal'], []],
+])(
+  "a unit's variable counts only if no hidden file may replace it: %j",
+  async (hidden, expected) => {
+    const lines = ['Environment=EDITS=relative', 'EnvironmentFile=/etc/default/journal']
+    const files = {
+      ...journalNode('ROOT/data', '-D dfs.journalnode.edits.dir=${EDITS}', ...lines),
+      'etc/default/journal': '',
+    }
+    const { rules } = await checkBootedHost({ files, hidden, shown: /^refused$/ })
+    expect(rules).toEqual(expected)
+  },
+)
 
 test.each([
   [ACCOUNT.username, 'refused'],
