@@ -43,20 +43,23 @@ test('an unknown host may download only the segment that is being recovered', as
     await call('prepareRecovery', 2, { segmentTxId: 1 })
     await expect(call('finalizeLogSegment', 1, end)).rejects.toThrow('epoch')
     const [during, other] = [await get(1), await get(2)]
-    await sleep(runtime.clock, 300_000)
+    await sleep(runtime.clock, 240_000)
+    const late = await get(1)
+    await sleep(runtime.clock, 60_000)
     const abandoned = await get(1)
     await call('newEpoch', 3, {})
     await call('prepareRecovery', 3, { segmentTxId: 1 })
     const again = await get(1)
     await call('acceptRecovery', 3, { stateToAccept: end, fromURL: '' })
     await call('finalizeLogSegment', 3, end)
-    statuses = { before, during, other, abandoned, again, after: await get(1) }
+    statuses = { before, during, other, late, abandoned, again, after: await get(1) }
   })
   await sim.runUntil(() => statuses !== undefined)
   expect(statuses).toEqual({
     before: 403,
     during: 200,
     other: 403,
+    late: 200,
     abandoned: 403,
     again: 200,
     after: 403,
