@@ -143,21 +143,61 @@ test('a NameNode that an operator activated by hand after fencing failed stays a
   expect(world.fenced.at(-1)).toBe('nn1')
 })
 
+/** Pauses only nn1, and restarts its controller after that of nn2 has left the lock to it. */
+async function leftToPaused(delayMs = 0) {
+  const world = new World()
+  await world.startAll('nn1')
+  const { sim } = world
+  const untilMs = sim.wallTimeAtStartMs + Math.floor(sim.now) + 120_000
+  const pause = { namenodeId: 'nn1', reason: 'disks', untilMs }
+  for (const host of world.nodes)
+    await ask(sim, control => control.pause({ host, port: 8019 }, pause), 'hdfs')
+  world.controllers.get('nn1').process.kill()
+  await sim.runFor(25_000)
+  world.startController('nn1')
+  await sim.runFor(15_000 + delayMs)
+  return { world, untilMs, tell: (id, call) => tellByHand(sim, id, call) }
+}
+
+const statesOf = world => world.nodes.map(id => world.nameNodes.get(id).node.state)
+
 test.each([0, 500])(
   "a manual failover holds if the standby's controller has left the lock to the paused NameNode (after %i ms)",
   async delayMs => {
-    const world = new World()
-    await world.startAll('nn1')
-    const { sim } = world
-    const untilMs = sim.wallTimeAtStartMs + Math.floor(sim.now) + 3_600_000
-    const pause = { namenodeId: 'nn1', reason: 'disks', untilMs }
-    for (const host of world.nodes)
-      await ask(sim, control => control.pause({ host, port: 8019 }, pause), 'hdfs')
-    world.controllers.get('nn1').process.kill()
-    await sim.runFor(25_000)
-    world.startController('nn1')
-    await sim.runFor(15_000 + delayMs)
-    await moveByHand({ world, tell: (id, call) => tellByHand(sim, id, call) })
+    const { world, tell } = await leftToPaused(delayMs)
+    await moveByHand({ world, tell })
     expect(world.nodes.filter(id => world.isActive(id))).toEqual(['nn2'])
+  },
+)
+
+test.each([
+  ['was killed', world => world.controllers.get('nn1').process.kill()],
+  ['is cut off from ZooKeeper', world => world.sim.network.cut('nn1', 'zk')],
+])(
+  "such a failover holds until the lock is free, if the paused NameNode's controller %s",
+  async (_, fail) => {
+    const { world, tell } = await leftToPaused()
+    fail(world)
+    await moveByHand({ world, tell })
+    expect(statesOf(world)).toEqual(['standby', 'active'])
+    expect(world.isActive('nn2')).toBe(true)
+  },
+)
+
+test.each([
+  ['is connected to', () => {}],
+  ['has just lost', world => world.sim.network.cut('nn2', 'zk')],
+])(
+  'a NameNode that has not got the lock steps down when the pause ends, if its controller %s ZooKeeper',
+  async (_, fail) => {
+    const { world, tell, untilMs } = await leftToPaused()
+    const { sim } = world
+    await sim.runFor(untilMs - sim.wallTimeAtStartMs - sim.now - 4000)
+    fail(world)
+    await tell('nn2', 'transitionToActive')
+    await sim.runFor(5000)
+    sim.network.healAll()
+    await sim.runFor(30_000)
+    expect(statesOf(world)).toEqual(['active', 'standby'])
   },
 )

@@ -170,10 +170,11 @@ export class Candidacy {
       return nameNode.expect('observer')
     }
     if (expected === 'observer') nameNode.expect('initializing')
-    // An operator has replaced the paused NameNode, whose controller needs time to release the lock.
-    if (state === 'active' && election.isHeldBack && pauses.isAnyHolding)
-      return this.#onMismatch(state)
-    if (expected === 'observer' || expected === 'initializing') return this.joinIfEligible()
+    if (expected === 'observer' || expected === 'initializing') {
+      this.joinIfEligible()
+      if (state === 'active' && pauses.isAnyHolding) election.onPausedReplacedByHand()
+      return
+    }
     if (state !== expected) return this.#onMismatch(state)
     nameNode.forgetMismatches()
     if (state !== 'active') return

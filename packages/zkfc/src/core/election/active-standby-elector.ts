@@ -226,6 +226,15 @@ export class ActiveStandbyElector implements SessionUser {
     return delayMs === 0 && this.#session.isReady ? VACANT : undefined
   }
 
+  /**
+   * Ends the phase `heldBack` now. If another controller holds the lock, the elector only watches
+   * it, and returns no outcome until the lock is released or `forgetHolder` is called.
+   */
+  contendOrWatch(): Outcome | undefined {
+    this.state.role = 'standby'
+    return this.contendAfter(0)
+  }
+
   createLock(): undefined {
     this.#ask('createLock', { op: 'create', path: 'lock', data: this.#session.ownData })
   }

@@ -153,11 +153,6 @@ export class Election {
     return this.elector.role === 'active'
   }
 
-  /** True if the controller neither holds the lock nor waits for it, as during a pause. */
-  get isHeldBack(): boolean {
-    return this.elector.isHeldBack
-  }
-
   /** True if `isActive`, and the controller only watches the lock, so that nothing will change. */
   get onlyWatchesLock(): boolean {
     return this.isActive && this.#isQuiet
@@ -312,6 +307,15 @@ export class Election {
     if (this.elector.isHeldBack) this.#act(this.elector.contendAfter(0))
   }
 
+  /**
+   * Called when our NameNode was activated by hand while only another one is paused. If this
+   * controller has left the lock to that NameNode, it takes the lock as soon as it is free. The old
+   * holder may be slow or gone, and sending our NameNode to standby would leave none active.
+   */
+  onPausedReplacedByHand(): void {
+    if (this.elector.isHeldBack) this.#act(this.elector.contendOrWatch())
+  }
+
   /** Called when a pause has interrupted a switchover after our NameNode stepped down. */
   onSwitchoverInterrupted(): void {
     this.paused.onFailoverFailed()
@@ -320,6 +324,8 @@ export class Election {
   /** Does what was not allowed during the pause of our NameNode, which has just ended. */
   onPauseEnded(): void {
     const { nameNode } = this.#parts
+    // An active NameNode must now step down if another controller turns out to hold the lock.
+    if (nameNode.isActive) this.elector.forgetHolder()
     if (this.isActive) {
       // The activation fences the other NameNodes in the breadcrumb, and makes ours active.
       const isDone = nameNode.isActive && this.sharedBreadcrumb === undefined
