@@ -10,6 +10,7 @@ import { about } from './name-nodes.ts'
 const ZOOKEEPER_AUTH = /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/
 const INDIRECT_KEYS = [NOTIFY.key, REDIS_URL.key, SHELL_CHECKS.key]
 const PASSWORD_KEY = /(?<!truststore\.)password$|secret$/i
+const CHANGE_PASSWORD = 'Then change the password, as "Passwords" in deploy/security.md describes'
 
 /** Matches the start of a value that is written out, and does not come from a variable or a file. */
 const LITERAL = /["']?[^\s"'$`/)-]/.source
@@ -39,7 +40,7 @@ export const PASSWORD_RULES: readonly Rule<Site>[] = [
         'its value contains a password, and the NameNodes show it at /conf to everybody who reaches their web port'
       return [...conf.keys()]
         .filter(key => holdsPassword(conf, key) && isInSiteFile(conf, key) && !isHidden(key))
-        .map(key => about(conf, key, why, `${adviseMove(key)}. Then change the password`))
+        .map(key => about(conf, key, why, `${adviseMove(key)}. ${CHANGE_PASSWORD}`))
     },
   },
 ]
