@@ -143,20 +143,35 @@ test('a NameNode that an operator activated by hand after fencing failed stays a
   expect(world.fenced.at(-1)).toBe('nn1')
 })
 
+/** Pauses one NameNode at every controller. */
+async function pauseOne(world, namenodeId, untilMs) {
+  const pause = { namenodeId, reason: 'disks', untilMs }
+  for (const host of world.nodes)
+    await ask(world.sim, control => control.pause({ host, port: 8019 }, pause), 'hdfs')
+}
+
+/** Kills the controller of nn1, and starts it again after its session has expired. */
+async function restartLate(world) {
+  world.controllers.get('nn1').process.kill()
+  await world.sim.runFor(25_000)
+  world.startController('nn1')
+  await world.sim.runFor(15_000)
+}
+
 /** Pauses only nn1, and restarts its controller after that of nn2 has left the lock to it. */
-async function leftToPaused(delayMs = 0) {
-  const world = new World()
+async function leftToPaused(options = {}) {
+  const world = new World(options)
   await world.startAll('nn1')
   const { sim } = world
   const untilMs = sim.wallTimeAtStartMs + Math.floor(sim.now) + 120_000
-  const pause = { namenodeId: 'nn1', reason: 'disks', untilMs }
-  for (const host of world.nodes)
-    await ask(sim, control => control.pause({ host, port: 8019 }, pause), 'hdfs')
-  world.controllers.get('nn1').process.kill()
-  await sim.runFor(25_000)
-  world.startController('nn1')
-  await sim.runFor(15_000 + delayMs)
-  return { world, untilMs, tell: (id, call) => tellByHand(sim, id, call) }
+  await pauseOne(world, 'nn1', untilMs)
+  await restartLate(world)
+  return {
+    world,
+    untilMs,
+    tell: (id, call) => tellByHand(sim, id, call),
+    runToEnd: offsetMs => sim.runFor(untilMs + offsetMs - sim.wallTimeAtStartMs - sim.now),
+  }
 }
 
 const statesOf = world => world.nodes.map(id => world.nameNodes.get(id).node.state)
@@ -164,7 +179,8 @@ const statesOf = world => world.nodes.map(id => world.nameNodes.get(id).node.sta
 test.each([0, 500])(
   "a manual failover holds if the standby's controller has left the lock to the paused NameNode (after %i ms)",
   async delayMs => {
-    const { world, tell } = await leftToPaused(delayMs)
+    const { world, tell } = await leftToPaused()
+    await world.sim.runFor(delayMs)
     await moveByHand({ world, tell })
     expect(world.nodes.filter(id => world.isActive(id))).toEqual(['nn2'])
   },
@@ -190,9 +206,9 @@ test.each([
 ])(
   'a NameNode that has not got the lock steps down when the pause ends, if its controller %s ZooKeeper',
   async (_, fail) => {
-    const { world, tell, untilMs } = await leftToPaused()
+    const { world, tell, runToEnd } = await leftToPaused()
     const { sim } = world
-    await sim.runFor(untilMs - sim.wallTimeAtStartMs - sim.now - 4000)
+    await runToEnd(-4000)
     fail(world)
     await tell('nn2', 'transitionToActive')
     await sim.runFor(5000)
@@ -201,3 +217,25 @@ test.each([
     expect(statesOf(world)).toEqual(['active', 'standby'])
   },
 )
+
+test('after the pause, an activation by hand is undone, also if the operator has taken one back during the pause', async () => {
+  const { world, tell, runToEnd } = await leftToPaused()
+  await tell('nn2', 'transitionToActive')
+  await world.sim.runFor(3000)
+  await tell('nn2', 'transitionToStandby')
+  await world.sim.runFor(3000)
+  await restartLate(world)
+  await runToEnd(6000)
+  await tell('nn2', 'transitionToActive')
+  await world.sim.runFor(20_000)
+  expect(statesOf(world)).toEqual(['active', 'standby'])
+})
+
+test('the pause of a third NameNode does not keep two others active', async () => {
+  const { world, tell, untilMs, runToEnd } = await leftToPaused({ nodes: ['nn1', 'nn2', 'nn3'] })
+  await pauseOne(world, 'nn3', untilMs + 3_600_000)
+  await runToEnd(100)
+  await tell('nn2', 'transitionToActive')
+  await world.sim.runFor(20_000)
+  expect(statesOf(world)).toEqual(['active', 'standby', 'standby'])
+})

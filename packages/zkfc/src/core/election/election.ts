@@ -313,7 +313,7 @@ export class Election {
    * holder may be slow or gone, and sending our NameNode to standby would leave none active.
    */
   onPausedReplacedByHand(): void {
-    if (this.elector.isHeldBack) this.#act(this.elector.contendOrWatch())
+    if (this.elector.isHeldBack && !this.paused.mayContend) this.#act(this.elector.contendOrWatch())
   }
 
   /** Called when a pause has interrupted a switchover after our NameNode stepped down. */
@@ -324,8 +324,9 @@ export class Election {
   /** Does what was not allowed during the pause of our NameNode, which has just ended. */
   onPauseEnded(): void {
     const { nameNode } = this.#parts
-    // An active NameNode must now step down if another controller turns out to hold the lock.
-    if (nameNode.isActive) this.elector.forgetHolder()
+    // Unless our NameNode is a standby, it must step down if another controller holds the lock.
+    if (this.role === 'standby' && nameNode.reported === 'standby') nameNode.expect('standby')
+    else this.elector.forgetHolder()
     if (this.isActive) {
       // The activation fences the other NameNodes in the breadcrumb, and makes ours active.
       const isDone = nameNode.isActive && this.sharedBreadcrumb === undefined
@@ -333,12 +334,8 @@ export class Election {
     } else if (this.elector.isHeldBack) {
       this.#act(this.elector.contendAfter(nameNode.isActive ? 0 : HEAD_START_MS))
     } else if (this.#isQuiet) {
-      if (this.role === 'standby' && nameNode.reported === 'standby') {
-        return nameNode.expect('standby')
-      }
-      // Read the lock again. If another controller holds it, our NameNode is sent to standby.
-      this.elector.forgetHolder()
-      if (this.#isIdle) this.#onReplyLost()
+      // Read the lock again, if its holder was forgotten.
+      if (this.role !== 'standby' && this.#isIdle) this.#onReplyLost()
     }
   }
 
