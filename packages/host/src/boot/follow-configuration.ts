@@ -94,8 +94,9 @@ async function followSite(trail: Trail, kind: BootDaemon, settings: DaemonSettin
   const directory = settings.path
   if (kind === 'journalnode') {
     // systemd itself may set a variable, and a file that this user cannot read may replace any.
-    const known = launch.isComplete ? launch.env : {}
-    const hasGap = trial.unit.words('ExecStart').some(word => hasUnknownVariable(word, known))
+    const isUnknown = (word: string): boolean =>
+      launch.isComplete ? hasUnknownVariable(word, launch.env) : word.includes('$')
+    const hasGap = trial.unit.words('ExecStart').some(isUnknown)
     const overrides = hasGap ? [] : definitions(launch.args)
     trial.journalNodeStart = { account: trial.account.name, overrides }
   }

@@ -308,14 +308,18 @@ test('a JournalNode is not tried with an option whose variable is unknown', asyn
 })
 
 test.each([
-  [[], ['refused']],
-  [['/etc/default/journal'], []],
+  ['${OPTION}', [], ['refused']],
+  ['${OPTION}', ['/etc/default/journal'], []],
+  ['$OPTION', ['/etc/default/journal'], []],
 ])(
-  "a unit's variable counts only if no hidden file may replace it: %j",
-  async (hidden, expected) => {
-    const lines = ['Environment=EDITS=relative', 'EnvironmentFile=/etc/default/journal']
+  "a unit's variable counts only if no hidden file may replace it: %s, %j",
+  async (variable, hidden, expected) => {
+    const lines = [
+      'Environment=OPTION=dfs.journalnode.edits.dir=relative',
+      'EnvironmentFile=/etc/default/journal',
+    ]
     const files = {
-      ...journalNode('ROOT/data', '-D dfs.journalnode.edits.dir=${EDITS}', ...lines),
+      ...journalNode('ROOT/data', `-D ${variable}`, ...lines),
       'etc/default/journal': '',
     }
     const { rules } = await checkBootedHost({ files, hidden, shown: /^refused$/ })
