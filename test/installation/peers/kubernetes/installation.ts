@@ -2,12 +2,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child, run, until } from '../../../support/child.ts'
 import type { Ended } from '../../../support/child.ts'
+import { ROOT } from '../../../support/paths.ts'
 import type { Cluster } from './cluster.ts'
 
 export const NAMESPACE = 'hdfs'
 export const NAMENODES = ['namenode-0', 'namenode-1'] as const
 /** A rollout of all pods takes minutes on a busy machine. */
 export const PATIENCE = { withinMs: 900_000, everyMs: 3000 }
+const ROLLOUT_POLICY = join(ROOT, 'deploy/container/kubernetes/rollout-policy.yaml')
 
 interface ContainerState {
   readonly running?: { readonly startedAt: string }
@@ -72,6 +74,33 @@ export class Installation {
 
   async apply(): Promise<void> {
     await this.kubectl('apply', '--kustomize', this.folder)
+  }
+
+  /** Applies the manifests to a namespace that refuses pods below the level `restricted`. */
+  async installAndStoreFile(): Promise<void> {
+    const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
+    await this.kubectl('label', 'namespace', NAMESPACE, ...levels)
+    await this.kubectl('apply', '--filename', ROLLOUT_POLICY)
+    await this.kubectl('apply', '--kustomize', this.folder, '--warnings-as-errors')
+    await this.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+    await this.inNameNode('namenode-0', 'hdfs dfs -put /etc/hostname /first-file')
+  }
+
+  /** Runs a shell script in the container of a NameNode. */
+  inNameNode(pod: string, script: string): Promise<string> {
+    return this.kubectl('exec', pod, '--container=namenode', '--', 'sh', '-ec', script)
+  }
+
+  /** Runs a shell script in the volume of a pod, on its node. The pod does not have to exist. */
+  async inVolume(pod: string, script: string): Promise<string> {
+    const name = await this.kubectl(
+      'get',
+      `pvc/data-${pod}`,
+      '--output=jsonpath={.spec.volumeName}',
+    )
+    const place = '--output=jsonpath={.spec.nodeAffinity..values[0]} {.spec.local.path}'
+    const [node = '', path] = (await this.kubectl('get', `pv/${name}`, place)).split(' ')
+    return this.#cluster.host(node).run(`cd ${path}; ${script}`)
   }
 
   /** Runs a command in the container of a NameNode's controller. */

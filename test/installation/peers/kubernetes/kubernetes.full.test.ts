@@ -7,19 +7,19 @@ import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { mustRun, Teardown, until } from '../../../support/child.ts'
-import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
-import { buildDeb, debOfCommit, PREVIOUS_RELEASE } from '../../systemd/packages.ts'
+import { ROOT } from '../../../support/paths.ts'
+import { debOfCommit, PREVIOUS_RELEASE } from '../../systemd/packages.ts'
 import { Client, CLIENT_NAMESPACE } from './client.ts'
-import { Cluster } from './cluster.ts'
-import { pushBaton, pushStandIns } from './images.ts'
-import { Installation, NAMENODES, NAMESPACE, PATIENCE } from './installation.ts'
+import type { Cluster } from './cluster.ts'
+import { pushBaton } from './images.ts'
+import { Installation, NAMENODES, PATIENCE } from './installation.ts'
 import { prepareKerberos } from './kerberos.ts'
 import { enforcePolicies } from './network-policies.ts'
 import { describeSwitches, startSwitches } from './power-switches.ts'
 import { findObstacle } from './programs.ts'
+import { Testbed } from './testbed.ts'
 
 const NODES = ['node1', 'node2', 'node3']
-const ROLLOUT_POLICY = join(ROOT, 'deploy/container/kubernetes/rollout-policy.yaml')
 const LIMIT_MS = 1_800_000
 /** The controllers' sessions expire if the coordination service has no quorum for this long. */
 const SESSION_TIMEOUT_MS = 10_000
@@ -38,10 +38,8 @@ const OWN_PATCHES = `patches:
 
 const obstacle = findObstacle()
 const teardown = new Teardown()
-/** Each run has its own tags, because a node does not pull a tag that it already has. */
-const tag = `run-${Date.now()}`
 const previousTag = `commit-${PREVIOUS_RELEASE}`
-let scratch: string
+let testbed: Testbed
 let cluster: Cluster
 let hdfs: Installation
 let client: Client
@@ -50,40 +48,9 @@ beforeEach(({ skip }) => skip(obstacle !== undefined, obstacle))
 afterAll(() => teardown.run())
 beforeAll(async () => {
   if (obstacle !== undefined) return
-  const { path, remove } = temporaryDirectory('kubernetes')
-  teardown.add(remove)
-  scratch = path
-  const running = process.env['BATON_KUBERNETES']
-  cluster = await Cluster.in(running ?? join(scratch, 'cluster'))
-  if (running !== undefined) return
-  teardown.add(() => cluster.stop())
-  await cluster.start(() => pushStandIns(cluster))
+  testbed = await Testbed.start(teardown)
+  cluster = testbed.cluster
 }, LIMIT_MS)
-
-async function emptyNamespace(): Promise<void> {
-  await cluster.kubectl(['delete', 'namespace', NAMESPACE, CLIENT_NAMESPACE, '--ignore-not-found'])
-  await cluster.kubectl(['create', 'namespace', NAMESPACE])
-}
-
-let isPushed = false
-
-/** Returns a new copy of this checkout's manifests, which names this checkout's image. */
-async function copyManifests(name: string): Promise<Installation> {
-  if (!isPushed) {
-    const packages = join(scratch, 'packages')
-    cpSync(await buildDeb(join(scratch, 'built')), join(packages, 'baton-ha_this_amd64.deb'))
-    await pushBaton(cluster, {
-      dockerfile: join(ROOT, 'deploy/container/Dockerfile'),
-      packages,
-      tag,
-    })
-    isPushed = true
-  }
-  cpSync(join(ROOT, 'deploy'), join(scratch, name), { recursive: true })
-  const copy = new Installation(cluster, join(scratch, name))
-  copy.useImage(tag)
-  return copy
-}
 
 async function inController(pod: string, ...command: string[]): Promise<string> {
   const { exitCode, stdout, text } = await hdfs.exec(pod, ...command)
@@ -124,27 +91,13 @@ test('no host of the cluster has a route to the outside', async () => {
   expect(ports).toMatch(/^(node\d\n)+$/)
 })
 
-/** Runs a command in the container of a NameNode. */
-const inNameNode = (pod: string, line: string) =>
-  hdfs.kubectl('exec', pod, '--container=namenode', '--', 'sh', '-ec', line)
-
 const asClient = (line: string) =>
   cluster.kubectl(['exec', 'client', '--namespace', CLIENT_NAMESPACE, '--', 'sh', '-ec', line])
-
-/** Applies the manifests to a namespace that refuses pods below the level `restricted`. */
-async function installAndStoreFile(): Promise<void> {
-  const levels = ['enforce', 'warn'].map(mode => `pod-security.kubernetes.io/${mode}=restricted`)
-  await hdfs.kubectl('label', 'namespace', NAMESPACE, ...levels)
-  await hdfs.kubectl('apply', '--filename', ROLLOUT_POLICY)
-  await hdfs.kubectl('apply', '--kustomize', hdfs.folder, '--warnings-as-errors')
-  await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
-  await inNameNode('namenode-0', 'hdfs dfs -put /etc/hostname /first-file')
-}
 
 /** Starts the shipped sample on the control host. Returns a function that runs a command in it. */
 async function startSamplePod(): Promise<(line: string) => Promise<string>> {
   const file = 'client/sample-pod.yaml'
-  hdfs.edit(file, ':TAG', `:${tag}`)
+  hdfs.edit(file, ':TAG', `:${testbed.tag}`)
   hdfs.edit(file, /^spec:/m, '$&\n  nodeName: control')
   const kubectl = (...args: string[]) => cluster.kubectl(['--namespace', CLIENT_NAMESPACE, ...args])
   await kubectl('apply', '--filename', join(hdfs.folder, file))
@@ -180,7 +133,7 @@ test(
   'an installation of the previous release is updated with its own patches, and then to the image in which hadoop is user 1001',
   { timeout: LIMIT_MS },
   async () => {
-    const older = join(scratch, 'older')
+    const older = join(testbed.scratch, 'older')
     mkdirSync(older)
     const unpack = `git -C "$0" archive ${PREVIOUS_RELEASE} deploy | tar -xC "$1"`
     await mustRun(['sh', '-ec', unpack, ROOT, older])
@@ -188,13 +141,13 @@ test(
     cpSync(await debOfCommit(PREVIOUS_RELEASE), join(packages, 'baton-ha_previous_amd64.deb'))
     const dockerfile = join(older, 'deploy/container/Dockerfile')
     await pushBaton(cluster, { dockerfile, packages, tag: previousTag })
-    const newer = await copyManifests('updated')
-    await emptyNamespace()
+    const newer = testbed.copyManifests('updated')
+    await testbed.emptyNamespace()
     hdfs = new Installation(cluster, join(older, 'deploy'))
     hdfs.useImage(previousTag)
     hdfs.enable('datanodes')
     hdfs.edit('kustomization.yaml', /$/, OWN_PATCHES)
-    await installAndStoreFile()
+    await hdfs.installAndStoreFile()
     await hdfs.settle()
     client = await Client.start(cluster, join(hdfs.folder, 'client'))
 
@@ -213,8 +166,8 @@ test(
 
     hdfs.useHadoop('3.5.0')
     await expectRoutine(() => hdfs.apply())
-    expect(await inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
-    expect(await inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
+    expect(await hdfs.inNameNode('namenode-0', 'id -un; id -u hadoop')).toBe('ubuntu\n1001\n')
+    expect(await hdfs.inNameNode('namenode-0', 'hdfs dfs -cat /first-file')).toBe('namenode-0\n')
     await expectRoutine(() => inController('namenode-0', 'baton', 'switchover'))
   },
 )
@@ -222,11 +175,11 @@ test(
 describe('a new installation with Kerberos', { timeout: LIMIT_MS }, () => {
   beforeAll(async () => {
     if (obstacle !== undefined) return
-    hdfs = await copyManifests('kerberos')
-    await emptyNamespace()
+    hdfs = testbed.copyManifests('kerberos')
+    await testbed.emptyNamespace()
     hdfs.enable('datanodes', 'monitoring', 'busy')
     const login = await prepareKerberos(cluster, hdfs)
-    await installAndStoreFile()
+    await hdfs.installAndStoreFile()
     await hdfs.settle()
     client = await Client.start(cluster, join(hdfs.folder, 'client'), login)
   }, LIMIT_MS)
@@ -269,13 +222,13 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
 
   beforeAll(async () => {
     if (obstacle !== undefined) return
-    hdfs = await copyManifests('new')
-    await emptyNamespace()
+    hdfs = testbed.copyManifests('new')
+    await testbed.emptyNamespace()
     await hdfs.kubectl('label', 'node', 'node1', 'node2', 'topology.kubernetes.io/zone=a')
     await hdfs.kubectl('label', 'node', 'node3', 'topology.kubernetes.io/zone=b')
     const beganMs = performance.now()
     hdfs.enable('datanodes', 'monitoring')
-    await installAndStoreFile()
+    await hdfs.installAndStoreFile()
     firstFileMs = performance.now() - beganMs
     await hdfs.settle()
     client = await Client.start(cluster, join(hdfs.folder, 'client'))
@@ -366,8 +319,8 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
   test('a new image', () =>
     expectRoutine(async () => {
       const image = 'registry.example.com/baton-ha'
-      await cluster.control.run(`podman push ${image}:${tag} ${image}:${tag}-next`)
-      hdfs.useImage(`${tag}-next`)
+      await cluster.control.run(`podman push ${image}:${testbed.tag} ${image}:${testbed.tag}-next`)
+      hdfs.useImage(`${testbed.tag}-next`)
       await hdfs.apply()
     }))
 
@@ -464,7 +417,7 @@ describe('a new installation without Kerberos', { timeout: LIMIT_MS }, () => {
     const ip = await hdfs.kubectl('get', 'service', name, '--output=jsonpath={.spec.clusterIP}')
     for (const pod of NAMENODES) {
       const isFound = async () =>
-        (await inNameNode(pod, `getent ahosts ${name}`)).startsWith(`${ip} `)
+        (await hdfs.inNameNode(pod, `getent ahosts ${name}`)).startsWith(`${ip} `)
       await until(`${pod} finds ${ip}`, isFound, PATIENCE)
     }
     await hdfs.settle()

@@ -1,0 +1,159 @@
+/*
+ * Kubernetes stops a NameNode even if its switchover is refused. This test checks that the pause for
+ * safe mode then keeps the blocks that are newer than an old image. BATON_KUBERNETES works as in
+ * `kubernetes.full.test.ts`.
+ */
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { Teardown, until } from '../../../support/child.ts'
+import { NAMENODES, PATIENCE } from './installation.ts'
+import type { Installation } from './installation.ts'
+import { findObstacle } from './programs.ts'
+import { Testbed } from './testbed.ts'
+
+const LIMIT_MS = 1_800_000
+const DATANODES = [0, 1, 2].map(number => `datanode-${number}`)
+/** The pods that store the namespace, and its folder in their volumes. */
+const METADATA = [
+  ...NAMENODES.map(pod => [pod, 'name'] as const),
+  ...[0, 1, 2].map(number => [`baton-journalnode-${number}`, 'journal'] as const),
+]
+const OLD_REPLICAS = 3
+const NEWER_REPLICAS = 6
+const SLOWLY = { interval: 3000, timeout: 300_000 }
+/** Step 4 of "Start from an old image". The short extension only saves time. */
+const SETTINGS = `
+  <property><name>dfs.namenode.safemode.min.datanodes</name><value>3</value></property>
+  <property><name>dfs.namenode.safemode.extension</name><value>10000</value></property>`
+
+const obstacle = findObstacle()
+const teardown = new Teardown()
+let hdfs: Installation
+
+beforeEach(({ skip }) => skip(obstacle !== undefined, obstacle))
+afterAll(() => teardown.run())
+beforeAll(async () => {
+  if (obstacle !== undefined) return
+  const testbed = await Testbed.start(teardown)
+  await testbed.emptyNamespace()
+  hdfs = testbed.copyManifests('old-image')
+  hdfs.enable('datanodes')
+  hdfs.edit('hdfs-site.xml', '</configuration>', `${SETTINGS}$&`)
+  await hdfs.installAndStoreFile()
+}, LIMIT_MS)
+
+async function countReplicas(): Promise<number> {
+  const count = `find data -path '*/finalized/*' -name 'blk_*' ! -name '*.meta' | wc -l`
+  const counts = await Promise.all(DATANODES.map(pod => hdfs.inVolume(pod, count)))
+  return counts.reduce((sum, text) => sum + Number(text), 0)
+}
+
+/** A DataNode deletes an unknown block only after a full block report, which is hours away. */
+async function reportAndCountReplicas(): Promise<number> {
+  const report = 'hdfs dfsadmin -triggerBlockReport localhost:9867'.split(' ')
+  await Promise.all(DATANODES.map(pod => hdfs.kubectl('exec', pod, '--', ...report)))
+  return countReplicas()
+}
+
+async function readBean(pod: string, name: string): Promise<Record<string, unknown> | undefined> {
+  const url = `localhost:9870/jmx?qry=Hadoop:service=NameNode,name=${name}`
+  const { exitCode, stdout } = await hdfs.exec(pod, 'curl', '-fs', url)
+  return exitCode === 0 ? JSON.parse(stdout).beans[0] : undefined
+}
+
+const status = async () => (await hdfs.exec('namenode-0', 'baton', 'status')).text
+
+const scale = (name: string, replicas: number) =>
+  hdfs.kubectl('scale', `statefulset/${name}`, `--replicas=${replicas}`)
+
+async function stop(...names: string[]): Promise<void> {
+  for (const name of names) await scale(name, 0)
+  const selector = `--selector=app in (${names.join()})`
+  await until(
+    'the pods are gone',
+    async () => (await hdfs.kubectl('get', 'pods', selector)) === '',
+    {
+      everyMs: 1000,
+    },
+  )
+}
+
+/** Safe mode keeps the edit log from rolling during the copy. */
+async function backUpMetadata(): Promise<void> {
+  await hdfs.inNameNode('namenode-0', 'hdfs dfsadmin -safemode enter')
+  for (const [pod, folder] of METADATA) await hdfs.inVolume(pod, `cp -a ${folder} backup`)
+  await hdfs.inNameNode('namenode-0', 'hdfs dfsadmin -safemode leave')
+}
+
+async function resume(): Promise<void> {
+  const run = () => hdfs.exec('namenode-0', 'baton', 'resume', '--force')
+  await expect.poll(run, SLOWLY).toMatchObject({ exitCode: 0 })
+}
+
+/**
+ * Follows "Start from an old image" in the manual, but starts both NameNodes, as the manifests do.
+ * Returns the pod of the NameNode that protects the newer blocks.
+ */
+async function startFromBackup(): Promise<string> {
+  await stop('datanode', 'namenode')
+  await stop('baton-journalnode')
+  for (const [pod, folder] of METADATA) {
+    await hdfs.inVolume(pod, `rm -r ${folder}; cp -a backup ${folder}`)
+  }
+  await scale('baton-journalnode', 3)
+  await scale('namenode', 2)
+  await resume()
+  const { active } = await hdfs.roles()
+  await scale('datanode', 3)
+  await expect.poll(status, SLOWLY).toContain(`newer than the namespace of ${active}`)
+  await hdfs.kubectl('rollout', 'status', 'statefulset', '--timeout=15m')
+  return active
+}
+
+/**
+ * Checks that no NameNode becomes active after `operation` has replaced the pod `protector`. No
+ * NameNode's pod is ready in that state, so a rollout does not finish.
+ */
+async function expectBlocksKept(
+  protector: string,
+  operation: () => Promise<unknown>,
+): Promise<void> {
+  const readUid = () =>
+    hdfs.kubectl('get', 'pod', protector, '--ignore-not-found', '--output=jsonpath={.metadata.uid}')
+  const oldUid = await readUid()
+  await operation()
+  await until(`${protector} is replaced`, async () => (await readUid()) !== oldUid, PATIENCE)
+  // With these reports, either NameNode would delete the newer blocks if it became active.
+  for (const pod of NAMENODES) {
+    await expect.poll(() => readBean(pod, 'NameNodeInfo'), SLOWLY).toMatchObject({ Safemode: '' })
+    await expect
+      .poll(() => readBean(pod, 'FSNamesystem'), SLOWLY)
+      .toMatchObject({ 'tag.HAState': 'standby', PendingDataNodeMessageCount: NEWER_REPLICAS })
+  }
+  const text = await status()
+  expect(text).toContain(`NO NameNode is active: ${protector} is paused`)
+  expect(text).toContain('baton resume --force')
+  expect(await countReplicas()).toBe(OLD_REPLICAS + NEWER_REPLICAS)
+}
+
+test(
+  'after a start from an old image, the newer blocks survive the deletion of a pod and a rollout, until baton resume --force',
+  { timeout: LIMIT_MS },
+  async () => {
+    await backUpMetadata()
+    await hdfs.inNameNode('namenode-0', 'hdfs dfs -put /etc/passwd /etc/group /')
+    await expect.poll(countReplicas, SLOWLY).toBe(OLD_REPLICAS + NEWER_REPLICAS)
+
+    const deleted = await startFromBackup()
+    await expectBlocksKept(deleted, () => hdfs.kubectl('delete', 'pod', deleted))
+
+    const restarted = await startFromBackup()
+    await expectBlocksKept(restarted, () =>
+      hdfs.kubectl('rollout', 'restart', 'statefulset/namenode'),
+    )
+
+    await resume()
+    await hdfs.settle()
+    await expect.poll(reportAndCountReplicas, SLOWLY).toBe(OLD_REPLICAS)
+    await hdfs.inNameNode('namenode-0', 'hdfs dfs -cp /first-file /second-file')
+  },
+)

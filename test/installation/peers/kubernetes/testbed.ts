@@ -1,0 +1,60 @@
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Teardown } from '../../../support/child.ts'
+import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
+import { buildDeb } from '../../systemd/packages.ts'
+import { CLIENT_NAMESPACE } from './client.ts'
+import { Cluster } from './cluster.ts'
+import { pushBaton, pushStandIns } from './images.ts'
+import { Installation, NAMESPACE } from './installation.ts'
+
+/** The cluster of one test file, with the image of this checkout in its registry. */
+export class Testbed {
+  readonly cluster: Cluster
+  readonly scratch: string
+  /** Each run has its own tag, because a node does not pull a tag that it already has. */
+  readonly tag = `run-${Date.now()}`
+
+  private constructor(cluster: Cluster, scratch: string) {
+    this.cluster = cluster
+    this.scratch = scratch
+  }
+
+  /** Starts a cluster, unless BATON_KUBERNETES names the folder of a running one. */
+  static async start(teardown: Teardown): Promise<Testbed> {
+    const { path: scratch, remove } = temporaryDirectory('kubernetes')
+    teardown.add(remove)
+    const running = process.env['BATON_KUBERNETES']
+    const cluster = await Cluster.in(running ?? join(scratch, 'cluster'))
+    if (running === undefined) {
+      teardown.add(() => cluster.stop())
+      await cluster.start(() => pushStandIns(cluster))
+    }
+    const testbed = new Testbed(cluster, scratch)
+    const packages = join(scratch, 'packages')
+    cpSync(await buildDeb(join(scratch, 'built')), join(packages, 'baton-ha_this_amd64.deb'))
+    const dockerfile = join(ROOT, 'deploy/container/Dockerfile')
+    await pushBaton(cluster, { dockerfile, packages, tag: testbed.tag })
+    return testbed
+  }
+
+  async emptyNamespace(): Promise<void> {
+    const { cluster } = this
+    await cluster.kubectl([
+      'delete',
+      'namespace',
+      NAMESPACE,
+      CLIENT_NAMESPACE,
+      '--ignore-not-found',
+    ])
+    await cluster.kubectl(['create', 'namespace', NAMESPACE])
+  }
+
+  /** Returns a new copy of this checkout's manifests, which names this checkout's image. */
+  copyManifests(name: string): Installation {
+    cpSync(join(ROOT, 'deploy'), join(this.scratch, name), { recursive: true })
+    const copy = new Installation(this.cluster, join(this.scratch, name))
+    copy.useImage(this.tag)
+    return copy
+  }
+}
