@@ -197,6 +197,16 @@ test('after a resume by force, the pause returns a minute later', async () => {
   await until(() => pausedInTree().includes('nn1'), 12_000)
 })
 
+test('a resume by force does not delay the pause for a protection that begins anew', async () => {
+  await startProtecting()
+  await resumeByForce()
+  cluster.oldImage.end()
+  await cluster.sim.runFor(6000)
+  cluster.oldImage.start('nn1')
+  cluster.oldImage.report('nn1')
+  await until(() => pausedInTree().includes('nn1'), 15_000)
+})
+
 test('the pause outlasts its three days while any controller runs', async () => {
   await startProtecting()
   cluster.sim.host('nn1').crash()
