@@ -50,7 +50,8 @@ describe('alone', () => {
     })
     onTestFinished(() => watchdog.kill())
     const duty = { identity, dueMs: performance.now() + 2500 }
-    watchdog.send({ duty, journalNodes: [[journalNode.address]], nameNodes: [], controller: [] })
+    const journalNodes = [[journalNode.address]]
+    watchdog.send({ duty, journalNodes, nameNodes: [], controller: [], takeoverMs: 60_000 })
     watchdog.leave()
     const frozen = await until('the freeze', () => news.find(({ kind }) => kind === 'frozen'))
     expect(frozen.atMs).toBeGreaterThan(duty.dueMs - 5)

@@ -7,8 +7,11 @@ import type { Readable, Writable } from 'node:stream'
 
 const PROCESS_START_MS = Number(process.hrtime.bigint()) / 1e6 - performance.now()
 
+/** The fields that are points in time. A duration must not be shifted. */
+const TIMES = ['dueMs', 'connectedMs']
+
 const shiftTimes = (byMs: number) => (name: string, value: unknown) =>
-  name.endsWith('Ms') && typeof value === 'number' ? value + byMs : value
+  TIMES.includes(name) && typeof value === 'number' ? value + byMs : value
 
 export function writeMessage(output: Writable, message: object): void {
   output.write(`${JSON.stringify(message, shiftTimes(PROCESS_START_MS))}\n`)

@@ -161,6 +161,14 @@ test.each(['keep', 'handOver'])('no watchdog stays after a stop in the mode %s',
   expect(watchdogs()).toEqual([])
 })
 
+test('one takeover after all controllers have died, a cut harms nothing', async () => {
+  const { sim, nameNode } = await start()
+  for (const { process } of cluster.controllers.values()) process.kill()
+  await sim.runFor(21_000)
+  await cutOffFor(3000)
+  expect([watchdogs(), nameNode.frozen]).toEqual([[], false])
+})
+
 test('the watchdog keeps a lease that a stopped controller could not withdraw', async () => {
   const { nameNode } = await start()
   cluster.cutOff(['nn1'])

@@ -4,7 +4,7 @@ import type { Election } from '../election/election.ts'
 import type { Pauses } from '../election/pauses.ts'
 import type { ZkSession } from '../session/zk-session.ts'
 import type { InputBody } from '../inputs-and-effects.ts'
-import { LEASE_MARGIN_MS } from '../lease/lease-expiry.ts'
+import { takeoverMs } from '../lease/lease-expiry.ts'
 import type { LeaseKeeper } from '../lease/lease-keeper.ts'
 import type { OfferedLease } from '../lease/offered-lease.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
@@ -67,13 +67,15 @@ const PHASES: PhaseTable<Phase> = {
 
 const WITHDRAW_MS_MAX = 1000
 const LEASE_LEFT: Readonly<Record<ShutdownMode, string>> = {
-  keep:
-    'the lease could not be withdrawn. Start this controller again soon: until then, nothing ' +
-    'freezes the NameNode if this host is cut off',
+  keep: 'the lease could not be withdrawn. Start this controller again soon',
   handOver:
     'the NameNode did not step down, and no other NameNode has taken over. Stop the NameNode, ' +
     'or start this controller again soon',
 }
+const AFTER_EXIT =
+  'The watchdog stays for the time of one takeover, unless a supervisor ends it. If this host is ' +
+  'cut off in that time, the watchdog may freeze the NameNode until a controller runs. If the host ' +
+  'is cut off later, two NameNodes can be active'
 
 export type ShutdownMode = 'keep' | 'handOver'
 
@@ -111,7 +113,6 @@ export class Shutdown {
     untilMs: Infinity,
   }
   readonly #parts: Parts
-  /** How long a successor needs to ask our NameNode to step down, and to wait out the lease. */
   readonly #takeoverMs: number
 
   constructor(
@@ -119,7 +120,7 @@ export class Shutdown {
     parts: Parts,
   ) {
     this.#parts = parts
-    this.#takeoverMs = settings.gracefulFenceTimeoutMs + settings.leaseMs + LEASE_MARGIN_MS
+    this.#takeoverMs = takeoverMs(settings)
   }
 
   get deadline(): number {
@@ -251,8 +252,10 @@ export class Shutdown {
   #end(): void {
     const { context, lease } = this.#parts
     this.#enter('ended')
-    if (lease.guardsRunningNameNode)
-      context.emit({ kind: 'warn', text: LEASE_LEFT[this.state.mode ?? 'keep'] })
+    if (lease.guardsRunningNameNode) {
+      const text = `${LEASE_LEFT[this.state.mode ?? 'keep']}. ${AFTER_EXIT}`
+      context.emit({ kind: 'warn', text })
+    }
     context.emit({ kind: 'ended', exitCode: 0 })
   }
 

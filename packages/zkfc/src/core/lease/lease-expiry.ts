@@ -24,6 +24,14 @@ import { minOf } from '@baton/runtime'
  */
 export const LEASE_MARGIN_MS = 1000
 
+/** How long a successor needs to ask the old NameNode to step down, and to wait out its lease. */
+export function takeoverMs(times: {
+  readonly gracefulFenceTimeoutMs: number
+  readonly leaseMs: number
+}): number {
+  return times.gracefulFenceTimeoutMs + times.leaseMs + LEASE_MARGIN_MS
+}
+
 export interface LeaseAges {
   readonly leaseMs: number
   /**

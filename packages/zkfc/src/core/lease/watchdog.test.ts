@@ -9,6 +9,7 @@ const ORDER = {
   journalNodes: ['jn1', 'jn2', 'jn3'].map(at),
   nameNodes: ['nn2', 'nn3'].map(at),
   controller: at('controller'),
+  takeoverMs: 8000,
 }
 
 /** A watchdog in a network in which only the hosts in `answering` answer. */
@@ -108,7 +109,7 @@ test('the watchdog outlives its controller, and still freezes at the deadline', 
 test.each([
   ['at once if it has no duty', { ...ORDER, duty: undefined }, {}, 0],
   ['when a new controller listens', ORDER, { controller: 'accepts' }, 0],
-  ['after ten minutes', ORDER, { ...CONNECTED, controller: 'refuses' }, 600_000],
+  ['one takeover after its deadline', ORDER, { ...CONNECTED, controller: 'refuses' }, 18_000],
 ])('the watchdog of a dead controller ends %s', (_, order, answering, endMs) => {
   const driven = drive(order).give({ kind: 'controllerEnded' }).until(700_000, answering)
   expect(driven.times('exit')).toEqual([endMs])

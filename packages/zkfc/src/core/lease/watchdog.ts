@@ -19,6 +19,9 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
  * A NameNode that has visibly stepped down is spared. No successor relies on its freeze, and clients
  * that try it first would wait for it until its controller runs again.
  *
+ * After its controller has ended, the watchdog stays for one takeover. If none has come by then,
+ * probably no controller runs that could take over, or that could undo a freeze.
+ *
  * The watchdog never continues or kills a NameNode. The package's README lists its assumptions.
  */
 
@@ -41,6 +44,8 @@ export interface WatchdogOrder {
   readonly nameNodes: readonly Host[]
   /** The controller's RPC port. It shows when a new controller has replaced one that has died. */
   readonly controller: Host
+  /** How long a successor needs from the deadline until it has replaced the NameNode. */
+  readonly takeoverMs: number
 }
 
 export interface WatchdogFreeze {
@@ -69,11 +74,9 @@ const SILENT_ROUNDS = 4
 export const WATCHDOG_SILENCE_MS = SILENT_ROUNDS * WATCHDOG_ROUND_MS
 /** After a longer gap between rounds, answers may have timed out unread, so the count begins again. */
 const ROUND_GAP_MS_MAX = 3 * WATCHDOG_ROUND_MS
-/** How long the watchdog outlives its controller at most. */
-const ORPHAN_MS_MAX = 600_000
 
 export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
-  #order: WatchdogOrder = { journalNodes: [], nameNodes: [], controller: [] }
+  #order: WatchdogOrder = { journalNodes: [], nameNodes: [], controller: [], takeoverMs: 0 }
   /** For each target, the number of rounds that have begun since its last answer. */
   #unansweredRounds: number[] = []
   #connectedMs: number | undefined
@@ -103,8 +106,9 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
         this.#unansweredRounds[input.target] = 0
         return []
       case 'controllerEnded':
-        this.#endMs = now + ORPHAN_MS_MAX
-        return this.#order.duty === undefined ? [{ kind: 'exit' }] : []
+        if (this.#order.duty === undefined) return [{ kind: 'exit' }]
+        this.#endMs = Math.max(now, this.#order.duty.dueMs) + this.#order.takeoverMs
+        return []
       case 'nameNodeGone':
         this.#follow({ ...this.#order, duty: undefined })
         return this.#endMs === Infinity ? [] : [{ kind: 'exit' }]
