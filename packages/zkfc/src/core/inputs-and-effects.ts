@@ -90,6 +90,8 @@ export type CallOutcome =
       readonly ok: false
       readonly how: 'refused' | 'notConnected' | 'remote' | 'noAnswer'
       readonly text: string
+      /** True if the server has closed or reset the connection, as a process does that exits. */
+      readonly isClosed?: boolean
       /** True if the call failed because Kerberos gave out no ticket. */
       readonly lacksTickets?: boolean
       /** True if the NameNode refused a transition, because automatic failover is off in it. */

@@ -58,7 +58,8 @@ export const ZKFC_KEYS = {
   }),
   processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000, {
     reason:
-      'How long a failover waits for proof that the process is gone, which replaces fencing.' +
+      'How long a failover waits for the exit of a NameNode whose port has closed. A proven exit' +
+      ' replaces fencing.' +
       ' 0: no attempt',
   }),
   fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000, {

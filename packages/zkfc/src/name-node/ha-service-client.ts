@@ -230,7 +230,8 @@ export function classifyCallError(error: unknown): CallOutcome {
   if (!(error instanceof IpcError)) return { ...failed, how: 'remote' }
   const how =
     error.code === 'refused' ? 'refused' : NOT_SENT.has(error.code) ? 'notConnected' : 'noAnswer'
-  return { ...failed, how }
+  const isClosed = error.code === 'closed' || error.code === 'reset'
+  return { ...failed, how, ...(isClosed && { isClosed }) }
 }
 
 /** A server that gets no ticket can only pass on the message of the Kerberos library. */

@@ -228,6 +228,7 @@ function outcome(args: Args): CallOutcome {
   const [how = '', text = ''] = args
   if (how === 'ok' && text === '') return { ok: true }
   if (how === 'ok') return { ok: true, state: text as 'active' }
+  if (how === 'closed') return { ok: false, how: 'noAnswer', isClosed: true, text }
   return { ok: false, how: how as 'refused', text }
 }
 

@@ -107,7 +107,7 @@ export class LeaseWorld {
           return w.isHealthy
         },
       },
-      process: { isProving: false },
+      process: { isProving: false, onStopRequested() {} },
       pauses: {},
       // The NameNode of a hand-over does not step down, which is the case that needs the lease.
       nameNode: { expected: 'active', has: () => false },

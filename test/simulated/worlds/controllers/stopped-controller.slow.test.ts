@@ -1,5 +1,5 @@
 import { HAServiceProtocol } from '@baton/hadoop'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { RPC_PORT } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
 
@@ -114,6 +114,21 @@ test('a NameNode that fails to become standby is killed before another NameNode 
   await handOver('nn1')
   await untilActive('nn2')
   expect(process.alive).toBe(false)
+})
+
+test('a NameNode that exits instead of stepping down is not fenced', async () => {
+  await startWithLease()
+  const observed = vi.spyOn(cluster, 'observe')
+  const isStepDown = ({ kind, call }) => kind === 'transitionSent' && call === 'transitionToStandby'
+  cluster.makeBusy('nn1', 1000, 'lock')
+  cluster.once(
+    isStepDown,
+    () => 50,
+    () => cluster.nameNodes.get('nn1').process.kill(),
+  )
+  await handOver('nn1')
+  await untilActive('nn2')
+  expect(observed.mock.calls.map(([{ kind }]) => kind)).not.toContain('fenceStarted')
 })
 
 test('a controller that has left the election still kills its frozen NameNode once it was replaced', async () => {

@@ -5,7 +5,7 @@ import type { Pauses } from '../election/pauses.ts'
 import type { ZkSession } from '../session/zk-session.ts'
 import type { ActiveProcess } from '../name-node/active-process.ts'
 import type { HealthCause, HealthMonitor } from '../name-node/health-monitor.ts'
-import type { LocalNameNode } from '../name-node/local-name-node.ts'
+import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { Facts } from '../survey/facts.ts'
@@ -207,19 +207,38 @@ export class Candidacy {
    * next active NameNode can take over without fencing.
    */
   onUnhealthy({ how }: HealthCause): void {
+    if (this.#parts.process.isProving) return
+    const mayHaveExited = how === 'refused' || how === 'hung'
+    if (!mayHaveExited || !this.#proveExit(how === 'hung')) this.quit({ reason: 'health' })
+  }
+
+  /**
+   * Leaves the election after a transitionToStandby. A NameNode that is being stopped may have
+   * exited instead of answering, and the controller then leaves when it has checked that.
+   */
+  quitAfterStepDown(quit: Omit<Quit, 'proof'>, { hasSteppedDown, outcome }: EndedCall): void {
+    if (hasSteppedDown) return this.quit({ ...quit, proof: 'standbyConfirmed' })
+    const { process, pauses } = this.#parts
+    const mayHaveExited = !outcome.ok && (outcome.how === 'refused' || outcome.isClosed === true)
+    const awaitsProof =
+      pauses.ours === undefined && (process.isProving || (mayHaveExited && this.#proveExit(false)))
+    if (awaitsProof) this.state.quits.push(quit)
+    else this.quit(quit)
+  }
+
+  /** Starts the check that the NameNode's process is gone. Returns false if it would not help. */
+  #proveExit(wasKilled: boolean): boolean {
     const { session, nameNode, process, election } = this.#parts
-    const isProvable =
-      (how === 'refused' || how === 'hung') &&
-      election.isActive &&
-      session.isConnected &&
-      nameNode.expected === 'active'
-    if (!isProvable || !process.prove(how === 'hung')) this.quit({ reason: 'health' })
+    const holdsRole = election.isActive && session.isConnected && nameNode.expected === 'active'
+    return holdsRole && process.prove(wasKilled)
   }
 
   /** Takes the result of the check for the NameNode's process. Undefined means that it goes on. */
   onProcessChecked(result: 'gone' | 'unproven' | undefined): void {
-    if (result === 'gone') this.quit({ reason: 'health', proof: 'processGone' })
-    if (result === 'unproven') this.quit({ reason: 'health' })
+    if (result === undefined) return
+    this.#parts.process.stopProving()
+    const quit = this.state.quits.pop() ?? { reason: 'health' }
+    this.quit({ ...quit, proof: result === 'gone' ? 'processGone' : undefined })
   }
 
   /**
@@ -228,16 +247,15 @@ export class Candidacy {
    *
    * - `standbyConfirmed`: the NameNode has confirmed that it is standby, and no unanswered
    *   transitionToActive can still take effect.
-   * - `processGone`: the NameNode refused a connection or was killed, and its process no longer
-   *   exists. The breadcrumb must be deleted within the time limit of that check.
+   * - `processGone`: the NameNode refused or closed a connection, or was killed, and its process
+   *   no longer exists.
    *
    * A stop does not cut that check short. The controller leaves the election when the check ends.
    */
   quit(quit: Quit): void {
     const { context, nameNode, process, election } = this.#parts
     if (quit.reason === 'stop' && quit.proof === undefined && process.isProving) return
-    const provenUntilMs = quit.proof === 'processGone' ? process.proofUntilMs : undefined
-    const untilMs = provenUntilMs ?? context.now + this.#settings.crumbDeleteMs
+    const untilMs = context.now + this.#settings.crumbDeleteMs
     this.state.quits.push(quit)
     process.stopProving()
     nameNode.expect(quit.reason === 'observer' ? 'observer' : 'initializing')

@@ -88,7 +88,8 @@ export class CedeRequests {
   }
 
   /** Called when the transitionToStandby of a cedeActive has ended, with or without success. */
-  onSteppedDown({ cede, isForSwitchover, hasSteppedDown, outcome }: EndedCall): void {
+  onSteppedDown(ended: EndedCall): void {
+    const { cede, isForSwitchover, outcome } = ended
     const { context, nameNode, pauses, election, candidacy } = this.#parts
     assert(cede !== undefined, 'a call for cedeActive must name its period')
     // Without the lock, Hadoop's controller would fence our NameNode for this refusal.
@@ -99,9 +100,8 @@ export class CedeRequests {
       if (cede.request !== undefined) context.emit({ kind: 'answer', request: cede.request, error })
       return
     }
-    const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
     candidacy.stayOutFor(cede.periodMs)
-    candidacy.quit({ reason: 'cede', proof, request: cede.request })
+    candidacy.quitAfterStepDown({ reason: 'cede', request: cede.request }, ended)
     // An operator paused automatic failover while our NameNode was stepping down, so the other
     // NameNode will not take over. Our NameNode must become active again.
     if (isForSwitchover === true && pauses.ours !== undefined) election.onSwitchoverInterrupted()

@@ -29,8 +29,8 @@ import type { Candidacy } from './candidacy.ts'
  * during a pause, because the operator wants such maintenance to cause no failover. If a failover
  * would end the protection of safe mode, `survey/stop-guard.ts` has begun a pause by now.
  *
- * If the NameNode has just exited, the controller finishes its proof of that and deletes the
- * breadcrumb before it ends. Kubernetes stops a controller at exactly that moment.
+ * If the NameNode has just exited, or exits instead of stepping down, the controller proves that
+ * and deletes the breadcrumb before it ends. Kubernetes stops both at about the same moment.
  *
  * Only a running controller keeps its lease. So the controller withdraws the lease of a NameNode
  * that stays active. If a successor may already rely on the lease, it waits for that takeover.
@@ -92,7 +92,7 @@ interface Parts {
   readonly context: StepContext
   readonly health: Pick<HealthMonitor, 'isHealthy'>
   readonly session: Pick<ZkSession, 'handle'>
-  readonly process: Pick<ActiveProcess, 'isProving'>
+  readonly process: Pick<ActiveProcess, 'isProving' | 'onStopRequested'>
   readonly pauses: Pick<Pauses, 'ours'>
   readonly election: Pick<
     Election,
@@ -144,6 +144,7 @@ export class Shutdown {
     this.#enter('requested')
     this.state.mode = mode
     this.#parts.candidacy.retire()
+    this.#parts.process.onStopRequested()
   }
 
   /** Takes the steps that have become possible. It is called after every input. */
@@ -216,9 +217,8 @@ export class Shutdown {
   }
 
   /** Called when the transitionToStandby of a hand-over has ended, with or without success. */
-  onSteppedDown({ hasSteppedDown }: EndedCall): void {
-    const proof = hasSteppedDown ? 'standbyConfirmed' : undefined
-    this.#parts.candidacy.quit({ reason: 'stop', proof })
+  onSteppedDown(ended: EndedCall): void {
+    this.#parts.candidacy.quitAfterStepDown({ reason: 'stop' }, ended)
   }
 
   #keepRole(): void {

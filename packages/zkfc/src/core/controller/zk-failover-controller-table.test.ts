@@ -234,7 +234,11 @@ describe('the breadcrumb', () => {
       [...ACTIVE, 'cede 10000', 'called noAnswer "x"'],
       {},
     ],
-    ['the NameNode process is still alive at the time limit', [...REFUSED, '+100'], {}],
+    [
+      'the NameNode process is still alive at the time limit',
+      [...REFUSED, '+100 evidence alive', '+10', 'evidence alive'],
+      {},
+    ],
     ['it is unknown whether the NameNode process is gone', [...REFUSED, 'evidence unknown'], {}],
     [
       'the NameNode process was never recorded',
@@ -248,10 +252,14 @@ describe('the breadcrumb', () => {
       [...gone, 'zk ok data=own version=4', 'zk badVersion'],
       {},
     ],
-    ['ZooKeeper is too slow', [...gone, '+100'], {}],
+    ['ZooKeeper is too slow', [...gone, '+2000'], {}],
     ['the NameNode is only unhealthy', [...ACTIVE, '+900', 'callFailed unhealthy x'], {}],
     ['the NameNode is only silent', [...RECORDED, '+46000'], {}],
-    ['the connection to ZooKeeper is lost', [...REFUSED, 'session disconnected', '+100'], {}],
+    [
+      'the connection to ZooKeeper is lost',
+      [...REFUSED, 'session disconnected', 'evidence gone'],
+      {},
+    ],
   ]
   for (const [name, lines, overrides] of kept) {
     test(`the controller keeps the breadcrumb when ${name}`, () => {

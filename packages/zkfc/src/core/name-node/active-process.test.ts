@@ -26,8 +26,5 @@ test('a check that the process is gone does not spin if a NameNode answers on a 
   process.onEvidence({ id: effects.at(-1).id, verdict: 'alive' })
   process.onConnectionNew()
   context.begin(process.deadline)
-  expect(process.onTick()).toBeUndefined()
-  expect(process.deadline).toBe(SETTINGS.processEvidenceMs)
-  context.begin(process.deadline)
   expect(process.onTick()).toBe('unproven')
 })

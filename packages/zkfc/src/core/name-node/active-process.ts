@@ -22,6 +22,17 @@ import type { StepContext } from '../step-context.ts'
 const QUICK_SEARCHES_MAX = 2
 const SEARCH_AGAIN_MS = 30_000
 const EVIDENCE_PAUSE_MS = 10
+/** A loaded host may run the last check of a proof this much later than it is due. */
+const LATE_CHECK_MS_MAX = 3000
+
+interface Proof {
+  /** The process must be gone by this time. Only a check from then on can show that it is not. */
+  untilMs: number
+  /** The id of the pending check, or 0. */
+  waiting: number
+  askedMs: number
+  retryMs: number
+}
 
 interface ActiveProcessState {
   /** True if the health connection is open and the NameNode has answered on it. */
@@ -34,7 +45,9 @@ interface ActiveProcessState {
   /** The time at which the last search for the NameNode's process began. */
   searchedMs: number
   /** Set while the controller tries to prove that the process is gone. */
-  proof: { readonly untilMs: number; waiting: number; retryMs: number } | null
+  proof: Proof | null
+  /** The least time that a process gets to exit. It is 0 until the controller stops. */
+  patienceMs: number
 }
 
 /** True if a NameNode whose process has exited needs no fencing. */
@@ -50,6 +63,7 @@ export class ActiveProcess {
     searchCount: 0,
     searchedMs: 0,
     proof: null,
+    patienceMs: 0,
   }
   readonly #settings: FailoverSettings
   readonly #context: StepContext
@@ -69,11 +83,6 @@ export class ActiveProcess {
 
   get isProving(): boolean {
     return this.state.proof !== null
-  }
-
-  /** The time limit of the running check that the process is gone. */
-  get proofUntilMs(): number | undefined {
-    return this.state.proof?.untilMs
   }
 
   /**
@@ -128,17 +137,24 @@ export class ActiveProcess {
     const { processEvidenceMs, crumbDeleteMs } = this.#settings
     if (s.identity === null || !provesExit(this.#settings)) return false
     const limitMs = wasKilled ? Math.max(processEvidenceMs, crumbDeleteMs) : processEvidenceMs
-    s.proof = { untilMs: this.#context.now + limitMs, waiting: 0, retryMs: Infinity }
-    this.#ask()
+    const { now } = this.#context
+    const untilMs = now + Math.max(limitMs, s.patienceMs)
+    s.proof = { untilMs, waiting: 0, askedMs: now, retryMs: Infinity }
+    this.#ask(s.proof, s.identity)
     return true
   }
 
-  #ask(): void {
-    const { proof, identity } = this.state
-    if (proof === null) return
+  /** In a planned stop, the NameNode gets as long to exit as it would get to step down. */
+  onStopRequested(): void {
+    const s = this.state
+    s.patienceMs = this.#settings.gracefulFenceTimeoutMs
+    if (s.proof === null) return
+    s.proof.untilMs = Math.max(s.proof.untilMs, this.#context.now + s.patienceMs)
+  }
+
+  #ask(proof: Proof, identity: ProcessIdentity): void {
+    proof.askedMs = this.#context.now
     proof.retryMs = Infinity
-    // A NameNode has answered on a new connection, so the check ends unproven at its time limit.
-    if (identity === null) return
     proof.waiting = this.#context.nextId()
     this.#context.emit({ kind: 'proveGone', id: proof.waiting, identity })
   }
@@ -158,24 +174,25 @@ export class ActiveProcess {
     proof.waiting = 0
     const pid = identity === null ? {} : { pid: identity.pid }
     this.#context.event({ kind: 'processEvidence', verdict: input.verdict, ...pid })
-    if (input.verdict === 'gone' && now < proof.untilMs) return 'gone'
+    if (input.verdict === 'gone') return 'gone'
     // A process that is exiting closes its sockets shortly before the kernel removes it. So if the
     // process still exists, check again after a short delay.
     proof.retryMs = now + EVIDENCE_PAUSE_MS
-    return input.verdict === 'alive' && proof.retryMs < proof.untilMs ? undefined : 'unproven'
+    return input.verdict === 'alive' && proof.askedMs < proof.untilMs ? undefined : 'unproven'
   }
 
   onTick(): 'unproven' | undefined {
-    const { proof } = this.state
+    const { proof, identity } = this.state
     const { now } = this.#context
-    if (proof === null) return undefined
-    if (now >= proof.untilMs) return 'unproven'
-    if (now >= proof.retryMs) this.#ask()
+    if (proof === null || now < this.deadline) return undefined
+    // Without an identity, a NameNode has answered on a new connection.
+    if (identity === null || now >= proof.untilMs + LATE_CHECK_MS_MAX) return 'unproven'
+    this.#ask(proof, identity)
     return undefined
   }
 
   get deadline(): number {
     const { proof } = this.state
-    return proof === null ? Infinity : Math.min(proof.untilMs, proof.retryMs)
+    return proof === null ? Infinity : Math.min(proof.untilMs + LATE_CHECK_MS_MAX, proof.retryMs)
   }
 }
