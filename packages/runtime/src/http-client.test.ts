@@ -24,6 +24,10 @@ const ANSWERS = {
     authorization
       ? response.end(authorization)
       : response.writeHead(401, { 'WWW-Authenticate': 'Negotiate' }).end(),
+  '/named': ({ url }, response) =>
+    url.includes('user.name=')
+      ? response.end(url)
+      : response.writeHead(401, { 'WWW-Authenticate': 'PseudoAuth' }).end(),
   '/hinting': (_, response) => {
     response.writeProcessing()
     response.writeEarlyHints({ link: '</a.css>; rel=preload' })
@@ -107,6 +111,15 @@ test('a request without a ticket is repeated once if the server demands a ticket
   const get = path => askHttp({ ...runtime, ticketFor }, web + path, LIMITS)
   expect([(await get('/none')).status, asked.splice(0)]).toEqual([204, [false]])
   expect([(await get('/guarded')).text, asked]).toEqual(['Negotiate a', [false, true]])
+})
+
+test('a server gets the user name only after it has demanded a simple login', async () => {
+  const access = { ...runtime, simpleLogin: { userName: 'hdfs', demandedBy: new Set() } }
+  const get = path => askHttp(access, web + path, LIMITS)
+  expect((await get('/guarded')).status).toBe(401)
+  expect(JSON.parse((await get('/said')).text).url).toBe('/said')
+  expect((await get('/named')).text).toBe('/named?user.name=hdfs')
+  expect(JSON.parse((await get('/said')).text).url).toBe('/said?user.name=hdfs')
 })
 
 test('the HTTP client reports a timeout, an oversized body and a failed connection with their reasons', async () => {

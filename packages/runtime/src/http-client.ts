@@ -26,8 +26,20 @@ export interface HttpAccess {
    * undefined, a request has credentials only if its URL contains `user:password@`.
    */
   readonly ticketFor?: GetWebTicket | undefined
+  /** If this is set, a server that demands Hadoop's simple login gets it. */
+  readonly simpleLogin?: SimpleLogin | undefined
   /** If this is set, GET requests reuse connections. */
   readonly idleConnections?: IdleConnections | undefined
+}
+
+/**
+ * The name for a web port that admits no anonymous user (Hadoop `PseudoAuthenticationHandler`). Other
+ * ports get no name, because a site may have granted its rights to the anonymous user.
+ */
+export interface SimpleLogin {
+  readonly userName: string
+  /** The origins that have demanded the name. They get it with every further request. */
+  readonly demandedBy: Set<string>
 }
 
 /** The credentials of a request. */
@@ -109,7 +121,7 @@ export async function requestHttp<T>(
   question: HttpQuestion,
   read: (reply: HttpReply) => Promise<T>,
 ): Promise<T> {
-  const { clock } = access
+  const { clock, simpleLogin } = access
   const { origin, address, target, network, login } = parseTarget(access, url)
   const { withinMs, signal } = question
   const endMs = clock.now() + (withinMs ?? Infinity)
@@ -120,7 +132,8 @@ export async function requestHttp<T>(
   for (let isDemanded = false; ;) {
     const limitMs = Math.min(leftMs(), question.silenceMs ?? Infinity)
     const wait = { isDemanded, limitMs, signal }
-    const ticket = { ...login, ...(await getTicket(access, address.host, wait)) }
+    const named = simpleLogin?.demandedBy.has(origin) && { userName: simpleLogin.userName }
+    const ticket = { ...login, ...named, ...(await getTicket(access, address.host, wait)) }
     const timeoutMs = Math.min(leftMs(), question.connectMs ?? CONNECT_TIMEOUT_MS)
     const reused = idle?.take(origin)
     const connection = reused ?? (await connect(network, address, timeoutMs, question))
@@ -134,6 +147,10 @@ export async function requestHttp<T>(
         continue
       }
       const head = await readHead(exchange, ticket)
+      if (simpleLogin !== undefined && !named && demandsName(head)) {
+        simpleLogin.demandedBy.add(origin)
+        continue
+      }
       const hasAsked = isDemanded || (ticket.authorization ?? ticket.problem) !== undefined
       isDemanded = true
       if (access.ticketFor !== undefined && !hasAsked && demandsTicket(head)) continue
@@ -202,6 +219,10 @@ function refusesTicket(head: HttpHead): boolean {
 
 function demandsTicket({ status, header }: HttpHead): boolean {
   return status === 401 && /^Negotiate\b/i.test(header('www-authenticate') ?? '')
+}
+
+function demandsName({ status, header }: HttpHead): boolean {
+  return status === 401 && header('www-authenticate') === 'PseudoAuth'
 }
 
 interface TicketWait {

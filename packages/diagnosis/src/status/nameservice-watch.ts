@@ -204,7 +204,8 @@ export class NameserviceWatch {
       callerContext: 'CLI',
       ...(logIn && { logIn }),
     })
-    const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
+    const simpleLogin = { userName: user, demandedBy: new Set<string>() }
+    const web = { ...runtime, httpsNetwork, ticketFor: webTicket, simpleLogin }
     this.#tools = { client, clock: runtime.clock, web, lastAnswers: new LastAnswers(runtime.clock) }
     const recent = options.reusesBeans ? new RecentBeans(runtime.clock, reuseInConsole) : undefined
     this.#recent = recent

@@ -128,6 +128,11 @@ export class Configuration {
     return this.#entryOf(key)?.value
   }
 
+  /** The user for whom the files were read, which is the value of `${user.name}`. */
+  get userName(): string | undefined {
+    return this.#surroundings.systemProperties['user.name']
+  }
+
   /** Returns the value of a key and all values that later properties have replaced, as written. */
   getAllRaw(key: string): readonly string[] {
     const values: string[] = []

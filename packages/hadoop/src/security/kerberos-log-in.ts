@@ -89,7 +89,9 @@ export async function openWebAccess({
     ? undefined
     : network.secured(await openWebClientTls(conf, runtime))
   const ticketFor = await openWebTickets({ conf, runtime, credential })
-  return { clock, network, httpsNetwork, ticketFor }
+  const { userName } = conf
+  const simpleLogin = userName ? { userName, demandedBy: new Set<string>() } : undefined
+  return { clock, network, httpsNetwork, ticketFor, simpleLogin }
 }
 
 export function kerberosLogIn(options: KerberosOptions): LogIn {
