@@ -3,6 +3,7 @@
 export const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 export const ESTABLISHED = '01'
 export const SYN_SENT = '02'
+export const SYN_RECEIVED = '03'
 export const CLOSE_WAIT = '08'
 export const LISTEN = '0A'
 

@@ -73,6 +73,11 @@ export class HaServiceClient {
     }
   }
 
+  /** The two ends of the health connection, while it is open. */
+  get healthEnds(): Pick<IpcConnection, 'local' | 'remote'> | undefined {
+    return this.#health
+  }
+
   /** True if the health connection leads to an address of this host, so /proc shows the NameNode. */
   async sharesHost(network: Pick<Network, 'resolve' | 'isOwnAddress'>): Promise<boolean> {
     const connection = this.#health

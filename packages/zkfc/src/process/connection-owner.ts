@@ -1,7 +1,7 @@
-/** Asks the kernel which account of this host has opened a TCP connection. */
+/** Asks the kernel about single TCP connections: which account has opened one, and who its peer is. */
 import { ipv4Bytes, ipv6Groups, type Address } from '@baton/runtime'
 import { numbersOf } from '@baton/runtime/proc/process-files'
-import { ESTABLISHED } from '@baton/runtime/proc/tcp-table'
+import { ESTABLISHED, SYN_RECEIVED } from '@baton/runtime/proc/tcp-table'
 import { ifReadable, type ProcReader } from './proc-files.ts'
 import { readSockets } from './tcp-table.ts'
 
@@ -33,13 +33,37 @@ export async function isOwnConnection(
   return isOwn === true
 }
 
-/** The tables show an IP address as little-endian words of four bytes. */
+/**
+ * Returns the source ports of the connections from `peerIps` to `port` of this host, including those
+ * whose handshake is not complete. Returns undefined if a table cannot be read.
+ */
+export function listPeerPorts(
+  proc: ProcReader,
+  port: number,
+  peerIps: readonly string[],
+): Promise<readonly number[] | undefined> {
+  const ends = `\\w+:${toHex(port, 4)} (?:${peerIps.map(toIpPattern).join('|')}):\\w+`
+  const line = new RegExp(`^ *\\d+: ${ends} (?:${ESTABLISHED}|${SYN_RECEIVED}) .*`, 'gim')
+  return ifReadable(async () => {
+    const ports: number[] = []
+    for await (const sockets of readSockets(proc, line)) {
+      for (const { remotePort } of sockets) ports.push(remotePort)
+    }
+    return ports
+  })
+}
+
 function toPattern({ host, port }: Address): string {
+  return `${toIpPattern(host)}:${toHex(port, 4)}`
+}
+
+/** The tables show an IP address as little-endian words of four bytes. */
+function toIpPattern(host: string): string {
   const ipv4 = ipv4Bytes(host)
   const groups = ipv6Groups(host.replace(/%.*/, '')) ?? []
   const digits = ipv4?.map(byte => toHex(byte, 2)) ?? groups.map(group => toHex(group, 4))
   const ip = digits.join('').replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')
-  return `${ipv4 ? `(?:${MAPPED_PREFIX})?` : ''}${ip}:${toHex(port, 4)}`
+  return `${ipv4 ? `(?:${MAPPED_PREFIX})?` : ''}${ip}`
 }
 
 function toHex(value: number, length: number): string {

@@ -10,9 +10,19 @@ const SAME_CONTAINER =
 /** The reasons why a controller may be unable to freeze its NameNode with SIGSTOP. */
 export const FREEZE_PROBLEMS = {
   otherHost: {
-    cause: 'the NameNode runs on another host',
-    remedy: 'run the controller on the host of its NameNode',
+    cause:
+      "the NameNode's address is not an address of the controller's host, and no process is found at its ports there",
+    remedy: "run the controller on its NameNode's host, in the same container and as the same user",
   },
+  unprovenTranslation: (pid: number) => ({
+    cause:
+      "the NameNode's address is not an address of the controller's host, and the controller " +
+      `cannot prove that it is translated (NAT) to process ${pid}, which listens at its ports there`,
+    remedy:
+      "let the NameNode's host name resolve to the host's own address in /etc/hosts of that host, " +
+      'or use a one-to-one translation that keeps the ports. If that process is another ' +
+      "NameNode, run the controller on its own NameNode's host",
+  }),
   noProc: {
     cause: 'the controller cannot read /proc/net/tcp, /proc/self/ns or /proc/sys/kernel',
     remedy: 'mount the whole of /proc for the controller (no ProcSubset=pid in its systemd unit)',

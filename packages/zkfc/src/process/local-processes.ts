@@ -8,7 +8,7 @@ import {
   unreadOrLeadingTo,
   type TcpSocket,
 } from '@baton/runtime/proc/tcp-table'
-import { isOwnConnection } from './connection-owner.ts'
+import { isOwnConnection, listPeerPorts } from './connection-owner.ts'
 import { isUnsupervised } from './supervision.ts'
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { FreezeProblem } from '../reports/report.ts'
@@ -105,6 +105,8 @@ export interface LocalProcesses {
   isUnsupervised?(identity: ProcessIdentity, exec: Exec): Promise<boolean>
   /** True if root or this account has opened the connection on this host. Never rejects. */
   isOwnConnection?(client: Address, server: Address): Promise<boolean>
+  /** The source ports of the connections from `peerIps` to `port` of this host. Never rejects. */
+  peerPorts?(port: number, peerIps: readonly string[]): Promise<readonly number[] | undefined>
 }
 
 /** A scan of /proc gives up after this many processes or file descriptors. */
@@ -311,6 +313,10 @@ export class ProcessScan implements LocalProcesses {
 
   isOwnConnection(client: Address, server: Address): Promise<boolean> {
     return isOwnConnection(this.#proc, client, server)
+  }
+
+  peerPorts(port: number, peerIps: readonly string[]): Promise<readonly number[] | undefined> {
+    return listPeerPorts(this.#proc, port, peerIps)
   }
 
   async bootId(): Promise<string | undefined> {

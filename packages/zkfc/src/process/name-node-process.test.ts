@@ -11,6 +11,7 @@ function setUp(changes: object = {}) {
     inspection: FOUND,
     sample: {},
     isShared: true,
+    listener: { pid: 8 },
     searchCount: 0,
     ...changes,
   }
@@ -26,7 +27,7 @@ function setUp(changes: object = {}) {
         host.searchCount += 1
         return Promise.resolve(host.inspection)
       },
-      listener: () => Promise.resolve({ pid: 8 }),
+      listener: () => Promise.resolve(host.listener),
       sampler: { sample: async () => host.sample, lacksAttachSocket: async () => false },
     },
     nameNode: { sharesHost: () => Promise.resolve(host.isShared) },
@@ -41,7 +42,8 @@ function setUp(changes: object = {}) {
 }
 
 test.each([
-  ['the NameNode runs on another host. To fix this, run', { isShared: false }],
+  ['no process is found at its ports there', { isShared: false, listener: undefined }],
+  ['cannot prove that it is translated (NAT) to process 8', { isShared: false }],
   ['another PID namespace than the controller. To fix this, run', { inspection: HIDDEN }],
   ['the statistics in /proc/7 are not readable', { sample: undefined }],
 ])('a problem with access to the NameNode process is logged once: %s', async (text, changes) => {

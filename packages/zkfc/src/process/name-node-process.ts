@@ -10,6 +10,7 @@ import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import type { HaServiceClient } from '../name-node/ha-service-client.ts'
 import type { Inspection, LocalProcesses } from './local-processes.ts'
 import { SuccessorCheck } from './successor-check.ts'
+import { returnsToThisHost } from './translated-address.ts'
 
 export type ReadJvmCounters = (identity: ProcessIdentity) => Promise<JvmCounters | undefined>
 
@@ -111,7 +112,7 @@ export class NameNodeProcess {
    * process that this user may not inspect.
    */
   async checkAccess(): Promise<void> {
-    const { runtime, localProcesses, nameNode, ports } = this.#options
+    const { runtime, localProcesses, ports } = this.#options
     const previous = this.#inspection
     this.#inspection = undefined
     if (previous !== undefined) return this.#accept(previous)
@@ -121,10 +122,27 @@ export class NameNodeProcess {
     }
     this.#checkAtMs = Infinity
     const connectionCount = this.#connectionCount
-    const inspection = (await nameNode.sharesHost(runtime.network))
+    const inspection = (await this.#isOnThisHost())
       ? await localProcesses.inspect(ports)
-      : { problem: FREEZE_PROBLEMS.otherHost }
+      : { problem: await this.#explainForeignAddress() }
     if (connectionCount === this.#connectionCount) this.#inspection = inspection
+  }
+
+  /** True if the health connection ends on this host, so that /proc shows the NameNode. */
+  async #isOnThisHost(): Promise<boolean> {
+    const { runtime, localProcesses, nameNode } = this.#options
+    if (await nameNode.sharesHost(runtime.network)) return true
+    const ends = nameNode.healthEnds
+    if (ends === undefined) return false
+    // The process was found only after a proof for this connection.
+    return this.#identity !== undefined || returnsToThisHost(runtime, localProcesses, ends)
+  }
+
+  /** A process at the NameNode's ports changes only the message, and never gets a signal. */
+  async #explainForeignAddress(): Promise<FreezeProblem> {
+    const { localProcesses, ports } = this.#options
+    const listener = await localProcesses.listener(ports)
+    return listener ? FREEZE_PROBLEMS.unprovenTranslation(listener.pid) : FREEZE_PROBLEMS.otherHost
   }
 
   async #accept({ identity, problem }: Inspection): Promise<void> {
@@ -185,8 +203,8 @@ export class NameNodeProcess {
    * not searched for again.
    */
   async record(id: number): Promise<void> {
-    const { runtime, nameNode, localProcesses, ports, step } = this.#options
-    const shared = await nameNode.sharesHost(runtime.network)
+    const { localProcesses, ports, step } = this.#options
+    const shared = await this.#isOnThisHost()
     const identity = shared ? (this.#identity ?? (await localProcesses.listener(ports))) : undefined
     if (identity === undefined) this.#checkAtMs = -Infinity
     step({ kind: 'processRecorded', id, ...(identity === undefined ? {} : { identity }) })
