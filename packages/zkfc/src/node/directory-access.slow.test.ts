@@ -53,7 +53,7 @@ test('only an in-progress segment that Hadoop would refuse counts as one without
   expect(headerless).toEqual([1, 2, 3].map(txid => `edits_inprogress_${txid}`))
   // A file that cannot be opened, for example because it was just renamed, proves nothing.
   symlinkSync('gone', `${top}/name/edits_inprogress_9`)
-  expect(await examineDirectory(process.pid, `${top}/link`)).toEqual({})
+  expect(await examineDirectory(process.pid, `${top}/link`)).toEqual({ isUnexamined: true })
 })
 
 test.each([
@@ -83,7 +83,7 @@ test('the checking process survives if it has too few file descriptors to start 
 
 /** A FUSE file system whose server never answers blocks each access, as a lost NFS server does. */
 test.runIf(mayMount && existsSync('/dev/fuse'))(
-  'a hung directory does not keep the checking process from exiting',
+  'a hung directory counts as unexamined, and does not keep the checking process from exiting',
   async () => {
     const top = makeDirectory()
     const options = 'fd=3,rootmode=40000,user_id=0,group_id=0'
@@ -93,9 +93,9 @@ test.runIf(mayMount && existsSync('/dev/fuse'))(
     await once(child.stdout, 'data')
     const program = `
       const { examineDirectory } = await import('${new URL('directory-access.ts', import.meta.url)}')
-      console.log(String((await examineDirectory(${child.pid}, '${top}/name/current')).fault))`
+      console.log(String((await examineDirectory(${child.pid}, '${top}/name/current')).isUnexamined))`
     const flags = ['--import', 'tsx', '--input-type=module', '-e', program]
-    expect((await execa(process.execPath, flags)).stdout).toBe('undefined')
+    expect((await execa(process.execPath, flags)).stdout).toBe('true')
   },
 )
 

@@ -90,7 +90,7 @@ test('the trial of an ACL does not block the session if no server reports its hu
   const messages = []
   cluster.sim.onLog = ({ message }) => messages.push(message)
   cluster.sim.host('zk').disk.hang()
-  await askAsCommand(cluster)
+  expect((await askAsCommand(cluster)).unchecked).toContain('the ACLs of the election')
   await cluster.sim.runFor(12_000)
   expect(messages.filter(message => message.startsWith('session disconnected'))).toEqual([])
 })
@@ -104,6 +104,15 @@ test("the trial of an ACL does not block the session while the server's disk han
   expect(obstacles).toMatchObject([{ text: expect.stringContaining('hangs or is full') }])
   await cluster.sim.runFor(4_000)
   expect((await askAsCommand(cluster)).obstacles).toEqual(obstacles)
+})
+
+test('the storage version is unchecked while the active NameNode does not answer', async () => {
+  const cluster = await start()
+  cluster.sim.network.cut('nn2', 'nn1')
+  expect((await askAsCommand(cluster)).unchecked).toContain('the storage version')
+  cluster.sim.network.healAll()
+  await cluster.sim.runFor(5_000)
+  expect((await askAsCommand(cluster)).unchecked ?? []).not.toContain('the storage version')
 })
 
 test('a controller names the JournalNode that it does not reach, until the link is back', async () => {

@@ -51,3 +51,20 @@ test.each(['file:///shared/', 'file:/shared', '/shared'])(
     ])
   },
 )
+
+const ONE_DIRECTORY = '{"active":{"/name":"IMAGE_AND_EDITS"}}'
+
+test('a look at a directory that does not end in time is unanswered', async () => {
+  const after = (_ms, run) => nodeClock.after(1, run)
+  const clock = Object.create(nodeClock, { after: { value: after } })
+  const check = createCheck(ONE_DIRECTORY, () => new Promise(() => {}), clock)
+  expect((await check.run()).editDirectories).toBe('unanswered')
+})
+
+test('a directory that could not be examined stays so while the check rests', async () => {
+  const examineDirectory = vi.fn(async () => undefined)
+  const check = createCheck(ONE_DIRECTORY, examineDirectory)
+  await check.run()
+  expect((await check.run()).editDirectories.inUse).toMatchObject([{ isUnexamined: true }])
+  expect(examineDirectory).toHaveBeenCalledOnce()
+})

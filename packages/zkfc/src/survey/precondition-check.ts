@@ -1,16 +1,18 @@
 /** Fetches the facts that `core/readiness/preconditions.ts` judges. It runs only when a command asks. */
 import { askWord, withTls } from '@baton/client'
-import { ConfigurationError, fetchText, nameNodeAttribute } from '@baton/hadoop'
+import { ConfigurationError, nameNodeAttribute, readBean } from '@baton/hadoop'
 import { NamenodeProtocol, unlessOfPeer } from '@baton/hadoop'
 import { formatAddress, within } from '@baton/runtime'
-import type { Address } from '@baton/runtime'
+import type { Address, Clock } from '@baton/runtime'
 import type { HaServiceTarget } from '../config/ha-service-target.ts'
 import {
   hasMissedUpgrade,
+  isKnown,
   lacksDirectories,
   lacksWebPorts,
 } from '../core/readiness/preconditions.ts'
 import type {
+  Asked,
   DirectoryFacts,
   EditDirectories,
   JournalWebPorts,
@@ -34,7 +36,7 @@ export interface PreconditionSources extends Pick<
   readonly servers: () => readonly Address[]
   /** The id of the NameNode whose controller holds the lock. */
   readonly lockHolder: () => string | null
-  /** Looks at a directory as our NameNode sees it. */
+  /** Looks at a directory as our NameNode sees it. Resolves to undefined if its process is unknown. */
   readonly examineDirectory: (directory: string) => Promise<DirectoryFacts | undefined>
 }
 
@@ -50,14 +52,22 @@ const AGAIN_MS = 10_000
 export class PreconditionCheck {
   readonly #sources: PreconditionSources
   readonly #writeAccess: WriteAccess
-  #directoriesDueMs = -Infinity
-  #versionsDueMs = -Infinity
-  #webPortsDueMs = -Infinity
   // A query that hangs is not repeated, so it occupies at most one process, handler or request.
   readonly #askServers = shared(() => findUnreachedServers(this.#sources))
   readonly #askJournalNodes = shared(() => this.#readJournalNodes())
-  readonly #askDirectories = shared(() => this.#readDirectories())
-  readonly #askVersions = shared(() => this.#readVersions())
+  readonly #askWebPorts = this.#resting(readWebPorts, ports => !lacksWebPorts(ports))
+  readonly #askDirectories = shared(
+    this.#resting(
+      () => readEditDirectories(this.#sources).catch(unlessOfSiteFile),
+      directories => !isKnown(directories) || !lacksDirectories(directories),
+    ),
+  )
+  readonly #askVersions = shared(
+    this.#resting(
+      () => readVersions(this.#sources),
+      versions => isKnown(versions) && !hasMissedUpgrade(versions),
+    ),
+  )
   readonly #askZnodes = shared(async () => {
     const client = this.#sources.client()
     return client && this.#writeAccess.findClosedZnode(client)
@@ -73,9 +83,9 @@ export class PreconditionCheck {
     const [servers, journalNodes, editDirectories, versions, closedZnode] = await Promise.all([
       this.#askServers(),
       this.#askJournalNodes(),
-      within(clock, TAKEOVER_CHECK_MS, this.#askDirectories()),
-      within(clock, TAKEOVER_CHECK_MS, this.#askVersions()),
-      within(clock, TAKEOVER_CHECK_MS, this.#askZnodes()),
+      inTime(clock, this.#askDirectories()),
+      inTime(clock, this.#askVersions()),
+      inTime(clock, this.#askZnodes()),
     ])
     const { journalWebPorts } = journalNodes
     const unreached = [...journalNodes.unreached, ...servers]
@@ -88,59 +98,27 @@ export class PreconditionCheck {
     const answers = ports.map(async port => (await port) !== undefined)
     const [unreached, journalWebPorts] = await Promise.all([
       listUnreached(this.#sources, 'journalnode', journal?.journalNodes ?? [], answers),
-      this.#readWebPorts(ports),
+      this.#askWebPorts(this.#sources, ports),
     ])
     return { unreached, journalWebPorts }
   }
 
-  /** A port whose test does not end in time counts as open. An obstacle is never remembered. */
-  async #readWebPorts(
-    ports: readonly Promise<JournalWebPort | undefined>[],
-  ): Promise<JournalWebPorts | undefined> {
-    const { runtime, access } = this.#sources
-    const { clock, network } = runtime
-    if (clock.now() < this.#webPortsDueMs) return undefined
-    const ifClosed = async (port: JournalWebPort | undefined): Promise<string | undefined> =>
-      port && (await isWebPortClosed({ access, network }, port))
-        ? formatAddress(port.address)
-        : undefined
-    const found = await Promise.all(
-      ports.map(port => within(clock, TAKEOVER_CHECK_MS, port.then(ifClosed))),
-    )
-    const facts = { closed: found.filter(one => one !== undefined), journalNodeCount: ports.length }
-    if (!lacksWebPorts(facts)) this.#webPortsDueMs = clock.now() + AGAIN_MS
-    return facts
-  }
-
-  /** An obstacle is never remembered, so that its repair counts at once. */
-  async #readDirectories(): Promise<EditDirectories | undefined> {
-    const { clock } = this.#sources.runtime
-    if (clock.now() < this.#directoriesDueMs) return undefined
-    const directories = await readEditDirectories(this.#sources).catch(unlessOfSiteFile)
-    if (directories === undefined || !lacksDirectories(directories))
-      this.#directoriesDueMs = clock.now() + AGAIN_MS
-    return directories
-  }
-
-  /** A missed upgrade is never remembered, so that its repair counts at once. */
-  async #readVersions(): Promise<StorageVersions | undefined> {
-    const { runtime, local, others, lockHolder } = this.#sources
-    const active = others.find(({ ref }) => ref.namenodeId === lockHolder())
-    if (active === undefined || runtime.clock.now() < this.#versionsDueMs) return undefined
-    const [own, other] = await Promise.all([local, active].map(one => this.#readStorage(one)))
-    const isComparable =
-      own && other && own.clusterID === other.clusterID && own.namespceID === other.namespceID
-    const versions = isComparable
-      ? { ownCTime: own.cTime, activeCTime: other.cTime, activeId: active.ref.namenodeId }
-      : undefined
-    if (versions !== undefined && !hasMissedUpgrade(versions))
-      this.#versionsDueMs = runtime.clock.now() + AGAIN_MS
-    return versions
-  }
-
-  async #readStorage({ address }: HaServiceTarget) {
-    const call = this.#sources.ipc.poll(address, NamenodeProtocol.versionRequest, {}, LIMITS)
-    return (await call.catch(unlessOfPeer))?.info.storageInfo
+  /**
+   * Returns a function that runs `query`, or repeats its last result for `AGAIN_MS` if `mayRest`
+   * accepts that result. An obstacle is never remembered, so that its repair counts at once.
+   */
+  #resting<Args extends unknown[], Fact>(
+    query: (...args: Args) => Promise<Fact>,
+    mayRest: (fact: Fact) => boolean,
+  ): (...args: Args) => Promise<Fact> {
+    let last: { readonly fact: Fact; readonly dueMs: number } | undefined
+    return async (...args) => {
+      const { clock } = this.#sources.runtime
+      if (last !== undefined && clock.now() < last.dueMs) return last.fact
+      const fact = await query(...args)
+      if (mayRest(fact)) last = { fact, dueMs: clock.now() + AGAIN_MS }
+      return fact
+    }
   }
 }
 
@@ -148,6 +126,39 @@ export class PreconditionCheck {
 function shared<T>(query: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined
   return () => (running ??= query().finally(() => (running = undefined)))
+}
+
+async function inTime<Fact>(clock: Clock, query: Promise<Asked<Fact>>): Promise<Asked<Fact>> {
+  const answered = query.then(fact => ({ fact }))
+  const answer = await within(clock, TAKEOVER_CHECK_MS, answered)
+  return answer === undefined ? 'unanswered' : answer.fact
+}
+
+async function readWebPorts(
+  { runtime: { clock, network }, access }: PreconditionSources,
+  ports: readonly Promise<JournalWebPort | undefined>[],
+): Promise<JournalWebPorts> {
+  const ifClosed = async (port: JournalWebPort | undefined): Promise<Address | undefined> =>
+    port && (await isWebPortClosed({ access, network }, port)) ? port.address : undefined
+  const found = await Promise.all(ports.map(port => inTime<Address>(clock, port.then(ifClosed))))
+  return {
+    closed: found.filter(isKnown<Address>).map(formatAddress),
+    untestedCount: found.filter(one => one === 'unanswered').length,
+    journalNodeCount: ports.length,
+  }
+}
+
+async function readVersions(s: PreconditionSources): Promise<Asked<StorageVersions>> {
+  const active = s.others.find(({ ref }) => ref.namenodeId === s.lockHolder())
+  if (active === undefined) return undefined
+  const readStorage = async ({ address }: HaServiceTarget) => {
+    const call = s.ipc.poll(address, NamenodeProtocol.versionRequest, {}, LIMITS)
+    return (await call.catch(unlessOfPeer))?.info.storageInfo
+  }
+  const [own, other] = await Promise.all([s.local, active].map(readStorage))
+  if (own === undefined || other === undefined) return 'unanswered'
+  if (own.clusterID !== other.clusterID || own.namespceID !== other.namespceID) return undefined
+  return { ownCTime: own.cTime, activeCTime: other.cTime, activeId: active.ref.namenodeId }
 }
 
 /** A server that accepts the connection is reached, even if it is too busy to answer. */
@@ -177,9 +188,12 @@ async function listUnreached(
 }
 
 /** Only the running NameNode knows which directories it uses, and which ones it has given up. */
-async function readEditDirectories(s: PreconditionSources): Promise<EditDirectories> {
+async function readEditDirectories(s: PreconditionSources): Promise<Asked<EditDirectories>> {
   const { conf, web: url } = s.local
-  const text = (await fetchText({ access: s.access, url }, NAME_DIRECTORIES)) ?? ''
+  const { bean } = await readBean({ access: s.access, url }, NAME_DIRECTORIES, TAKEOVER_CHECK_MS)
+  if (bean === undefined) return 'unanswered'
+  const value = bean[NAME_DIRECTORIES.attribute]
+  const text = typeof value === 'string' ? value : ''
   const { active } = decodeJson<{ active: object }>(text) ?? {}
   const pathsIn = (key: string): readonly string[] =>
     conf.getTrimmedStrings(key).map(uri => uri.replace(/^file:(?:\/\/)?|\/+$/g, ''))
@@ -188,15 +202,17 @@ async function readEditDirectories(s: PreconditionSources): Promise<EditDirector
   const inUse = []
   for (const [path, type] of Object.entries(active ?? {})) {
     if (typeof type !== 'string' || !type.includes('EDITS')) continue
-    const { fault, headerless } = (await s.examineDirectory(`${path}/current`)) ?? {}
+    const examined = await s.examineDirectory(`${path}/current`)
+    const { headerless, ...facts } = examined ?? { isUnexamined: true }
     // In a shared directory, the active NameNode may be about to write that header.
     const own = !sharedPaths.includes(path) && { headerless }
-    inUse.push({ path, isRequired: required.includes(path), fault, ...own })
+    inUse.push({ path, isRequired: required.includes(path), ...facts, ...own })
   }
   return { inUse, countMin: conf.getInt('dfs.namenode.edits.dir.minimum', 1) }
 }
 
 /** The controller's start does not check the NameNode's own keys, whose variables it may not know. */
-function unlessOfSiteFile(error: unknown): undefined {
+function unlessOfSiteFile(error: unknown): 'unanswered' {
   if (!(error instanceof ConfigurationError)) throw error
+  return 'unanswered'
 }

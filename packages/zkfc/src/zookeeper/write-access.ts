@@ -12,7 +12,7 @@ import type { ACL, Stat } from '@baton/client'
 import { silentLogger } from '@baton/runtime'
 import { zooKeeperAccess } from '../config/config.ts'
 import type { ZkfcConfig, ZooKeeperAccess } from '../config/config.ts'
-import type { ClosedZnode } from '../core/readiness/preconditions.ts'
+import type { Asked, ClosedZnode } from '../core/readiness/preconditions.ts'
 import { CRUMB_NAME } from './election-znodes.ts'
 import type { SessionRuntime } from './zk-session-io.ts'
 
@@ -54,35 +54,36 @@ export class WriteAccess {
   }
 
   /**
-   * Returns a znode whose ACL forbids such a write, if there is known to be one. `client`
+   * Returns a znode whose ACL forbids such a write, if there is one. `client`
    * is the session of the election, and only reads the ACLs.
    */
-  async findClosedZnode(client: ZooKeeper): Promise<ClosedZnode | undefined> {
+  async findClosedZnode(client: ZooKeeper): Promise<Asked<ClosedZnode>> {
     const { parentPath: parent, acl } = this.#config
     const crumb = `${parent}/${CRUMB_NAME}`
     const create: AddWrite = to =>
       to.create(`${parent}/${TRIAL_NAME}`, NO_DATA, { acl, mode: CreateMode.ephemeral })
     const update: AddWrite = to => to.setData(crumb, NO_DATA, { version: NO_VERSION })
-    if (await this.#isDenied(client, parent, Perms.create, create))
-      return { kind: 'electionAcl', path: parent }
-    if (await this.#isDenied(client, crumb, Perms.write, update))
-      return { kind: 'breadcrumbAcl', path: crumb }
-    return undefined
+    const ofLock = await this.#check(client, parent, Perms.create, create)
+    if (ofLock === 'denied') return { kind: 'electionAcl', path: parent }
+    const ofCrumb = await this.#check(client, crumb, Perms.write, update)
+    if (ofCrumb === 'denied') return { kind: 'breadcrumbAcl', path: crumb }
+    return ofLock === 'unknown' || ofCrumb === 'unknown' ? 'unanswered' : undefined
   }
 
-  async #isDenied(client: ZooKeeper, path: string, perm: number, add: AddWrite): Promise<boolean> {
+  async #check(client: ZooKeeper, path: string, perm: number, add: AddWrite): Promise<Outcome> {
     const { clock } = this.#runtime
-    const guarded = await client.getACL(path).catch(unlessOfServer)
-    if (guarded === undefined || isOpen(guarded, perm)) return false
+    const guarded = await client.getACL(path).catch(toOutcome)
+    if (typeof guarded === 'string') return guarded
+    if (isOpen(guarded, perm)) return 'permitted'
     const trials = this.#trials.get(client) ?? new Map<string, Trial>()
     this.#trials.set(client, trials)
     const state = `${guarded.stat.czxid} ${guarded.stat.aversion}`
     const last = trials.get(path)
-    if (last?.state === state && clock.now() < last.validUntilMs) return last.outcome === 'denied'
+    if (last?.state === state && clock.now() < last.validUntilMs) return last.outcome
     const outcome = await this.#tryWrite(path, add)
     const validUntilMs = outcome === 'permitted' ? Infinity : clock.now() + AGAIN_MS
     trials.set(path, { state, outcome, validUntilMs })
-    return outcome === 'denied'
+    return outcome
   }
 
   async #tryWrite(path: string, add: AddWrite): Promise<Outcome> {
@@ -108,7 +109,8 @@ function isOpen({ acl }: Guarded, perm: number): boolean {
   return acl.some(({ perms, id }) => id.scheme === 'world' && (perms & perm) !== 0)
 }
 
-/** A missing znode, a lost session and a forbidden read say nothing about the right to write. */
-function unlessOfServer(error: unknown): undefined {
+/** A missing znode forbids nothing. A lost session and a forbidden read say nothing about a write. */
+function toOutcome(error: unknown): Outcome {
   if (!(error instanceof ZooKeeperError)) throw error
+  return error.codeName === 'noNode' ? 'permitted' : 'unknown'
 }

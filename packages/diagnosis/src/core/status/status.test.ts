@@ -1890,6 +1890,17 @@ test.each([
     'nn2 can take over (unconfirmed by its controller)',
   ],
   [
+    "Baton's, and got no answer to one of its checks",
+    {
+      controller: {
+        ...withoutVerdict('nn1', 'nn2').controller,
+        takeover: { isPossible: true, isConfirmed: true, obstacles: [], unchecked: ['the disk'] },
+      },
+    },
+    {},
+    'nn2 can take over (unconfirmed: its controller could not check the disk)',
+  ],
+  [
     "Baton's, and was started without nn1",
     withoutVerdict('nn0', 'nn2'),
     {},

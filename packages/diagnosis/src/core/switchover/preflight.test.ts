@@ -310,3 +310,23 @@ test('an observer is refused as the target, with the command that makes it a sta
     findings: [{ remedy: expect.stringContaining('-transitionToStandby --forcemanual nn3') }],
   })
 })
+
+test('a question without an answer is not shown as ok, and does not stop the switchover', () => {
+  const takeover = { ...nn2.takeover, unchecked: ['the edit directories'] }
+  const nodes = [
+    { ...nn1, dataNodeCount: 3 },
+    { ...nn2, dataNodeCount: null, takeover },
+  ]
+  const { checks, isReady } = preflight(status(nodes), 'nn2', [])
+  expect(isReady).toBe(true)
+  expect(checks).toContainEqual({
+    name: 'DataNodes that reach nn2',
+    value: 'not known',
+    isOk: null,
+  })
+  expect(checks).toContainEqual({
+    name: 'takeover by nn2',
+    value: 'unconfirmed: its controller could not check the edit directories',
+    isOk: null,
+  })
+})

@@ -5,6 +5,7 @@ import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/evidence/daemons.ts'
+import { describeDoubt } from '../status/evidence/readiness.ts'
 import { transitionCommand } from '../status/advice/observer-commands.ts'
 import { ruleOf } from '../status/rules/index.ts'
 import { about, isAbout } from '../subjects.ts'
@@ -176,15 +177,16 @@ function checkTakeover(
   const obstacles = takeover.obstacles
     .filter(({ kind }) => kind !== 'lag' && kind !== 'fencing' && !(kind === 'paused' && endsPause))
     .map(({ text }) => text)
+  const doubt = describeDoubt(takeover)
   const unaware = nameNodes.filter(
     ({ controller }) => controller?.report?.places.every(one => one.namenodeId !== id) === true,
   )
   return [
     obstacles.length > 0
       ? { name, value: obstacles.join('; '), isOk: false }
-      : takeover.isConfirmed
+      : doubt === undefined
         ? { name, value: 'confirmed by its controller', isOk: true }
-        : { name, value: 'unconfirmed by its controller', isOk: null },
+        : { name, value: doubt, isOk: null },
     ...unaware.map(other => ({
       name: `later takeover by ${other.id}`,
       value: `its controller does not know ${id}. Restart it with files that list ${id}`,
@@ -333,7 +335,7 @@ function runChecks(
   to: NameNodeStatus,
   allowLag: boolean,
 ): readonly Check[] {
-  const { id, state, isHealthy, isInSafeMode, obstacle, dataNodeCount } = to
+  const { id, state, isHealthy, isInSafeMode, obstacle } = to
   // A lag is the last of all obstacles, so it hides no other.
   const isReady = (allowLag && obstacle?.kind === 'lag') || to.isReady
   const serving = coordinationServers.filter(
@@ -357,16 +359,7 @@ function runChecks(
       value: choose(isInSafeMode, 'on', 'off'),
       isOk: isInSafeMode === null ? null : !isInSafeMode,
     },
-    // A cluster without DataNodes gets no such check.
-    ...(dataNodeCount || obstacle?.kind === 'noDataNodes'
-      ? [
-          {
-            name: `DataNodes that reach ${id}`,
-            value: String(dataNodeCount),
-            isOk: obstacle?.kind !== 'noDataNodes' && obstacle?.kind !== 'fewDataNodes',
-          },
-        ]
-      : []),
+    ...checkDataNodes(from, to),
     checkLag(to, allowLag),
     ...[from, to].map(controllerCheck),
     {
@@ -397,6 +390,18 @@ function runChecks(
     },
     ...(journalNodes.length === 0 ? [] : [journalCheck(journalNodes)]),
   ]
+}
+
+/** A cluster without DataNodes gets no such check. */
+function checkDataNodes(from: NameNodeStatus, to: NameNodeStatus): readonly Check[] {
+  const { id, obstacle, dataNodeCount } = to
+  const name = `DataNodes that reach ${id}`
+  if (dataNodeCount || obstacle?.kind === 'noDataNodes') {
+    const isOk = obstacle?.kind !== 'noDataNodes' && obstacle?.kind !== 'fewDataNodes'
+    return [{ name, value: String(dataNodeCount), isOk }]
+  }
+  const isUnknown = dataNodeCount === null && Boolean(from.dataNodeCount)
+  return isUnknown ? [{ name, value: 'not known', isOk: null }] : []
 }
 
 function checkLag({ id, behindTxns, obstacle }: NameNodeStatus, allowLag: boolean): Check {

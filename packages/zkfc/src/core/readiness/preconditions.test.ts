@@ -63,3 +63,15 @@ test('unknown facts and members that are not reached are no obstacle', () => {
   const unreached = [{ part: 'server', address: 'zk3:2181' }]
   expect(judge({ unreached })).toEqual({ ...READY, unreached })
 })
+
+const webPorts = untestedCount => ({ closed: ['jn1:8480'], untestedCount, journalNodeCount: 3 })
+test.each([
+  [{ editDirectories: 'unanswered' }, ['the edit directories']],
+  [{ editDirectories: { inUse: [{ isUnexamined: true }], countMin: 1 } }, ['the edit directories']],
+  [{ journalWebPorts: webPorts(1) }, ["the JournalNodes' web ports"]],
+  [{ journalWebPorts: webPorts(0) }, undefined],
+  [{ versions: 'unanswered' }, ['the storage version']],
+  [{ closedZnode: 'unanswered' }, ['the ACLs of the election']],
+])('the facts %j are no obstacle, and leave unchecked: %j', (facts, unchecked) => {
+  expect(judge(facts)).toEqual({ ...READY, unreached: [], unchecked })
+})

@@ -12,17 +12,24 @@
  * | breadcrumbAcl   | an ACL forbids it to overwrite the breadcrumb, which a step-down deletes   |
  *
  * A member that the controller does not reach is no obstacle by itself. The forecast counts it as lost.
+ * Neither is a question without an answer, because a healthy standby may be busy. The verdict names it.
  */
 import type { Obstacle } from './readiness.ts'
 import type { TakeoverVerdict, UnreachedMember } from './takeover.ts'
 
-/** A fact is undefined if it is unknown, which is never an obstacle. */
+/** A fact is undefined if there is nothing to judge, and `unanswered` if its query has failed or is late. */
+export type Asked<Fact> = Fact | undefined | 'unanswered'
+
 export interface Preconditions {
   readonly unreached: readonly UnreachedMember[]
-  readonly editDirectories: EditDirectories | undefined
-  readonly journalWebPorts?: JournalWebPorts | undefined
-  readonly versions: StorageVersions | undefined
-  readonly closedZnode: ClosedZnode | undefined
+  readonly editDirectories: Asked<EditDirectories>
+  readonly journalWebPorts: Asked<JournalWebPorts>
+  readonly versions: Asked<StorageVersions>
+  readonly closedZnode: Asked<ClosedZnode>
+}
+
+export function isKnown<Fact>(fact: Asked<Fact>): fact is Fact {
+  return fact !== undefined && fact !== 'unanswered'
 }
 
 /** A znode whose ACL forbids a write that a takeover needs. */
@@ -34,11 +41,15 @@ export interface ClosedZnode {
 export interface JournalWebPorts {
   /** The web ports that this host cannot connect to, although their JournalNodes answer its calls. */
   readonly closed: readonly string[]
+  /** The number of web ports whose tests have not ended in time. */
+  readonly untestedCount: number
   readonly journalNodeCount: number
 }
 
 /** What a look at a directory of the NameNode has shown for certain. */
 export interface DirectoryFacts {
+  /** True if the look has failed or has taken too long, so that the directory may have any fault. */
+  readonly isUnexamined?: boolean | undefined
   /** Why the NameNode could not create a file there. */
   readonly fault?: string | undefined
   /** The names of the in-progress segments that have no valid header. */
@@ -69,16 +80,18 @@ export interface StorageVersions {
 export function addPreconditions(
   id: string,
   verdict: TakeoverVerdict,
-  { unreached, editDirectories, journalWebPorts, versions, closedZnode }: Preconditions,
+  facts: Preconditions,
 ): TakeoverVerdict {
+  const { unreached, editDirectories, journalWebPorts, versions, closedZnode } = facts
+  const unchecked = listUnchecked(facts)
   const isOutOfElection = verdict.obstacles.some(({ kind }) => kind === 'election')
   const ofActivation = [
-    ...(editDirectories ? checkDirectories(id, editDirectories, isOutOfElection) : []),
-    ...(journalWebPorts ? checkWebPorts(id, journalWebPorts) : []),
+    ...(isKnown(editDirectories) ? checkDirectories(id, editDirectories, isOutOfElection) : []),
+    ...(isKnown(journalWebPorts) ? checkWebPorts(id, journalWebPorts) : []),
   ]
   const found = [
     ...ofActivation,
-    ...(versions ? checkUpgrade(id, versions) : []),
+    ...(isKnown(versions) ? checkUpgrade(id, versions) : []),
     // A controller that may not even read, or has no session, has an obstacle that says so.
     ...(isOutOfElection ? [] : checkAcl(id, closedZnode)),
   ]
@@ -88,7 +101,21 @@ export function addPreconditions(
     obstacles: [...found, ...verdict.obstacles],
     unreached,
     ...(ofActivation.length > 0 && { mayFailWithLock: true }),
+    ...(unchecked.length > 0 && { unchecked }),
   }
+}
+
+function listUnchecked(facts: Preconditions): readonly string[] {
+  const { editDirectories: directories, journalWebPorts: ports, versions, closedZnode } = facts
+  const isUnexamined = isKnown(directories) && directories.inUse.some(one => one.isUnexamined)
+  const mayLackPorts =
+    isKnown(ports) && !lacksWebPorts(ports) && lacksWebPorts(ports, ports.untestedCount)
+  return [
+    ...(directories === 'unanswered' || isUnexamined ? ['the edit directories'] : []),
+    ...(ports === 'unanswered' || mayLackPorts ? ["the JournalNodes' web ports"] : []),
+    ...(versions === 'unanswered' ? ['the storage version'] : []),
+    ...(closedZnode === 'unanswered' ? ['the ACLs of the election'] : []),
+  ]
 }
 
 const isUnwritable = ({ fault }: EditDirectory): boolean => fault !== undefined
@@ -126,8 +153,8 @@ function checkDirectories(
  * A NameNode asks a majority for its segments, and downloads each from any of them. So it is sure to
  * find a source unless the closed ports can make up that majority.
  */
-export function lacksWebPorts({ closed, journalNodeCount }: JournalWebPorts): boolean {
-  return closed.length > journalNodeCount / 2
+export function lacksWebPorts(ports: JournalWebPorts, furtherClosedCount = 0): boolean {
+  return ports.closed.length + furtherClosedCount > ports.journalNodeCount / 2
 }
 
 function checkWebPorts(id: string, ports: JournalWebPorts): readonly Obstacle[] {
@@ -151,8 +178,8 @@ function checkUpgrade(id: string, versions: StorageVersions): readonly Obstacle[
   return [{ kind: 'upgrade', text }]
 }
 
-function checkAcl(id: string, closedZnode: ClosedZnode | undefined): readonly Obstacle[] {
-  if (closedZnode === undefined) return []
+function checkAcl(id: string, closedZnode: Asked<ClosedZnode>): readonly Obstacle[] {
+  if (!isKnown(closedZnode)) return []
   const text = `the ACL of ${closedZnode.path} does not let the controller of ${id} write`
   return [{ kind: closedZnode.kind, text }]
 }

@@ -64,6 +64,13 @@ export function takeoverBy(node: NameNodeFacts, cluster: Cluster): TakeoverVerdi
   return judgeTakeover(facts, false)
 }
 
+/** Says why a takeover without an obstacle is not certain. Undefined if the controller has confirmed it. */
+export function describeDoubt(takeover: TakeoverVerdict | undefined): string | undefined {
+  if (!takeover?.isConfirmed) return 'unconfirmed by its controller'
+  const { unchecked } = takeover
+  return unchecked && `unconfirmed: its controller could not check ${unchecked.join(' and ')}`
+}
+
 /**
  * True if a standby could take over as soon as its controller has reached another coordination
  * server. A controller tries them all within a session timeout, so after that it is cut off.

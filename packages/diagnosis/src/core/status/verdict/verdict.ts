@@ -5,7 +5,12 @@ import type { Severity } from '../../findings.ts'
 import { isBusy, isDown, joinIds, ownReportOf, valueOf } from '../facts/answers.ts'
 import { isDenied } from '../evidence/denials.ts'
 import { preventsFailover } from '../findings/findings.ts'
-import { describeLostDataNodes, findOverdue, takeoverBy } from '../evidence/readiness.ts'
+import {
+  describeLostDataNodes,
+  findOverdue,
+  describeDoubt,
+  takeoverBy,
+} from '../evidence/readiness.ts'
 import { ruleOf, type Finding } from '../rules/index.ts'
 import { isJournalUnsure, type View } from '../view/view.ts'
 
@@ -116,10 +121,11 @@ export function decideVerdict(
       unknownSurvival(candidate.id, mostSevere),
     )
   }
-  const { isConfirmed, obstacles = [] } = takeoverBy(candidate, view) ?? {}
-  const unfenced = obstacles.find(({ kind }) => kind === 'fencing')
+  const takeover = takeoverBy(candidate, view)
+  const unfenced = takeover?.obstacles.find(({ kind }) => kind === 'fencing')
   const risk = unfenced === undefined ? '' : `, but ${unfenced.text}`
-  const caveat = isConfirmed ? risk : ' (unconfirmed by its controller)'
+  const doubt = describeDoubt(takeover)
+  const caveat = doubt === undefined ? risk : ` (${doubt})${risk}`
   const how = view.election === undefined ? ', by hand' : caveat
   // An error that is left means that the active NameNode cannot serve, though a failover would work.
   const outcome = severity === 'error' ? 'notReady' : 'ready'
