@@ -20,6 +20,8 @@ export interface JournalFollowerOptions {
 }
 
 export class JournalFollower {
+  /** When the journal was last read. */
+  readMs: number
   readonly #options: JournalFollowerOptions
   /** The journal that is being polled, or undefined while polling is stopped. */
   #reader: QuorumJournal | undefined
@@ -28,6 +30,7 @@ export class JournalFollower {
 
   constructor(options: JournalFollowerOptions) {
     this.#options = options
+    this.readMs = options.clock.now()
   }
 
   /** Reads all existing edits at startup. Rejects if the journal cannot be read. */
@@ -66,9 +69,10 @@ export class JournalFollower {
   }
 
   async #read(reader: QuorumJournal): Promise<void> {
-    const { tailer, logger, onDamaged } = this.#options
+    const { tailer, clock, logger, onDamaged } = this.#options
     try {
       await tailer.catchUp(reader)
+      this.readMs = clock.now()
     } catch (error) {
       if (error instanceof DamagedEditsError) return onDamaged(error)
       if (!(error instanceof QuorumError)) throw error

@@ -16,8 +16,15 @@ export interface NameNodeBeans {
     readonly LiveNodes: string
     readonly DeadNodes: string
   }
-  readonly FSNamesystem: { readonly PendingDataNodeMessageCount: number }
-  readonly FSNamesystemState: { readonly NumLiveDataNodes: number }
+  readonly FSNamesystem: {
+    readonly PendingDataNodeMessageCount: number
+    readonly MillisSinceLastLoadedEdits: number
+  }
+  readonly FSNamesystemState: {
+    readonly NumLiveDataNodes: number
+    readonly NumDeadDataNodes: number
+    readonly NumDecomDeadDataNodes: number
+  }
 }
 
 /**

@@ -444,6 +444,7 @@ export class ReferenceNameNode {
   get #beans(): NameNodeBeans {
     const txid = String(this.#writer?.lastTxid ?? this.#tailer.lastTxid)
     const { safeModeTip } = this.#facts
+    const now = this.#options.runtime.clock.now()
     return {
       NameNodeInfo: {
         Version: BUILD.version,
@@ -452,12 +453,19 @@ export class ReferenceNameNode {
         NameJournalStatus: JSON.stringify([
           { manager: this.#shared.description, stream: this.#writer?.report ?? 'open for read' },
         ]),
-        LiveNodes: this.#dataNodes.listLive(this.#options.runtime.clock.now()),
+        LiveNodes: this.#dataNodes.listLive(now),
         // The reference NameNode declares no DataNode dead, and gets no block reports.
         DeadNodes: '{}',
       },
-      FSNamesystem: { PendingDataNodeMessageCount: 0 },
-      FSNamesystemState: { NumLiveDataNodes: this.#dataNodes.liveCount },
+      FSNamesystem: {
+        PendingDataNodeMessageCount: 0,
+        MillisSinceLastLoadedEdits: Math.round(now - this.#follower.readMs),
+      },
+      FSNamesystemState: {
+        NumLiveDataNodes: this.#dataNodes.liveCount,
+        NumDeadDataNodes: 0,
+        NumDecomDeadDataNodes: 0,
+      },
     }
   }
 

@@ -1,7 +1,7 @@
 export { readZkfcConfig, stateDirectories, zooKeeperAccess } from './config/config.ts'
 export type { ZkfcConfig, ZooKeeperAccess } from './config/config.ts'
 export * from './core/pause-requests.ts'
-export { causeOfPause } from './core/pause-cause.ts'
+export { causeOfPause, describeEndOfPause } from './core/pause-cause.ts'
 export { formatCallerContext, warnOfLongReason } from './core/controller/reason.ts'
 export { ControlClient, type ControllerAnswer } from './control/control-client.ts'
 export type { Effect, Input, ProcessIdentity } from './core/inputs-and-effects.ts'

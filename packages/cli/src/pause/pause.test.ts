@@ -32,7 +32,7 @@ test('baton resume does not advise to start a controller if the pause keeps newe
     sentCount: 0,
     stdout: expect.stringMatching(/^(?![^]*Start the controller)[^]*ends by itself/),
   })
-  expect((await resume(status, '--force')).stdout).toContain('pauses failovers again')
+  expect((await resume(status, '--force')).stdout).toContain('pause failovers again')
 })
 
 test.each([[[]], [['nn1']], [['--json']]])(
@@ -41,7 +41,7 @@ test.each([[[]], [['nn1']], [['--json']]])(
     const result = await resume(reporting(BY_GUARD), ...args)
     expect(result).toMatchObject({ rc: 1, sentCount: 0 })
     expect(result.stdout).toMatch(
-      /because blocks are at risk.*Start the controller of nn1.*--force/s,
+      /because blocks are at risk.*the controller of nn1 runs again.*--force/s,
     )
   },
 )

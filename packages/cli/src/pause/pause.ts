@@ -11,6 +11,7 @@ import {
 } from '@baton/runtime'
 import {
   causeOfPause,
+  describeEndOfPause,
   PAUSE_MS_MAX,
   type ControlClient,
   type ControllerReport,
@@ -170,19 +171,17 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
 }
 
 const PAUSED_AGAIN =
-  "If the active NameNode still protects newer blocks in a minute, Baton's controller on its host pauses failovers again"
+  'If the active NameNode still protects newer blocks in a minute, the controllers pause failovers again'
 
 function refuseToResume(
   io: CliIo,
   { json }: Asked,
-  { namenodeId: id, reason, hasFutureBlocks }: Pause,
+  pause: Pause,
   asked: readonly Answered[],
 ): number {
   const lines = [
-    `${id} stays paused, because ${reason}`,
-    hasFutureBlocks
-      ? 'The pause ends by itself when safe mode no longer has to protect those blocks. See "Start from an old image" in deploy/backup.md'
-      : `Start the controller of ${id}. If ${id} is still active, that controller ends the pause by itself, about 6 s later`,
+    `${pause.namenodeId} stays paused, because ${pause.reason}`,
+    `The pause ${describeEndOfPause(pause)}. ${inBackticks(batonCmd('status'))} names the next step`,
     'To end the pause anyway, and risk deleted blocks, repeat this command with --force',
   ]
   const why = lines.join('. ')

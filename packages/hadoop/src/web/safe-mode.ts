@@ -1,11 +1,13 @@
 /** Finds out whether a NameNode is in safe mode, and why. */
+import { sleep } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { IpcError, RemoteException } from '../ipc/index.ts'
 import type { IpcClient, IpcConnection } from '../ipc/index.ts'
 import { ClientProtocol, SAFEMODE_GET } from '../protocol/index.ts'
+import { fetchMsSinceLoad } from './edit-log-tailer.ts'
 import { nameNodeAttribute } from './jmx.ts'
 import type { WebEndpoint } from './jmx.ts'
-import { fetchNumber } from './name-node-beans.ts'
+import { fetchNumber, LIVE_COUNT } from './name-node-beans.ts'
 
 /**
  * Why a NameNode is in safe mode.
@@ -50,6 +52,35 @@ export function hasUnreachableThreshold(message: string): boolean {
 /** Resolves to the number of block reports that a standby has queued, or undefined on a failure. */
 export function fetchPendingReportCount(web: WebEndpoint): Promise<number | undefined> {
   return fetchNumber(web, nameNodeAttribute('FSNamesystem', 'PendingDataNodeMessageCount'))
+}
+
+/** By default, Hadoop caches its metrics for 10 s. `hadoop-metrics2.properties` can set any period. */
+export const QUEUE_PROOF_MS = 11_000
+const RENEWAL_POLL_MS = 500
+const STAMP_MS = 2000
+
+/**
+ * Resolves to true if a standby provably holds no block report. That takes up to `limitMs`, because
+ * the count is known to be fresh only when the cache of the metrics is seen to change. All DataNodes
+ * must be alive too, because `BlockManager.removeBlocksAssociatedTo` drops the reports of a dead one.
+ */
+export async function proveQueueEmpty(web: WebEndpoint, limitMs: number): Promise<boolean> {
+  const { clock } = web.access
+  const endMs = clock.now() + limitMs
+  const firstStamp = await fetchMsSinceLoad(web, STAMP_MS)
+  let stamp = firstStamp
+  while (stamp !== undefined && stamp === firstStamp && clock.now() < endMs) {
+    await sleep(clock, RENEWAL_POLL_MS)
+    stamp = await fetchMsSinceLoad(web, STAMP_MS)
+  }
+  if (stamp === undefined || stamp === firstStamp) return false
+  if ((await fetchPendingReportCount(web)) !== 0) return false
+  const [liveCount = 0, deadCount, retiredCount] = await Promise.all([
+    fetchNumber(web, LIVE_COUNT),
+    fetchNumber(web, nameNodeAttribute('FSNamesystemState', 'NumDeadDataNodes')),
+    fetchNumber(web, nameNodeAttribute('FSNamesystemState', 'NumDecomDeadDataNodes')),
+  ])
+  return liveCount > 0 && deadCount !== undefined && deadCount === retiredCount
 }
 
 /**

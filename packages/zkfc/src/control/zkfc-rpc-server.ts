@@ -122,7 +122,10 @@ export class ZkfcRpcServer {
           const owner = `${context.user.slice(0, USER_LENGTH_MAX)} at ${context.remote.host}`
           const subject = this.#subjectOf(request)
           const pause = checkedPause(request, options.runtime.clock.wallTime())
-          const cause = request.cause === 'safeMode' && { cause: request.cause }
+          const cause = request.cause === 'safeMode' && {
+            cause: request.cause,
+            ...(request.hasFutureBlocks === true && { hasFutureBlocks: request.hasFutureBlocks }),
+          }
           return { kind: 'pauseRequested', pause: { ...pause, ...subject, ...cause, owner } }
         }),
       ),

@@ -1,4 +1,5 @@
 import { sentAdvice, type Stall } from '@baton/hadoop'
+import { describeEndOfPause } from './pause-cause.ts'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, FencingStep, RehearsalOutcome } from './fencing/fence-results.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
@@ -459,11 +460,7 @@ export function timeOfDay(wallTime: number): string {
  */
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
-  const end = pause.hasFutureBlocks
-    ? 'it ends by itself when safe mode no longer has to protect those blocks'
-    : pause.cause === 'safeMode'
-      ? `it ends by itself when the controller of ${whom} runs again and ${whom} is still active`
-      : sentAdvice('pause')
+  const end = pause.cause === 'safeMode' ? `it ${describeEndOfPause(pause)}` : sentAdvice('pause')
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
 }
 

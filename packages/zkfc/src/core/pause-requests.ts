@@ -33,7 +33,7 @@ export interface PauseRecord extends Pause {
 }
 
 /** `untilMs` is at most `PAUSE_MS_MAX` from now, so that a forgotten pause expires. */
-export type PauseRequest = Omit<Pause, 'owner' | 'sinceMs' | 'hasFutureBlocks' | 'covered'>
+export type PauseRequest = Omit<Pause, 'owner' | 'sinceMs' | 'covered'>
 
 export const PAUSE_MS_MAX = 7 * 24 * 3_600_000
 

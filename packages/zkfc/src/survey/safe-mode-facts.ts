@@ -2,10 +2,7 @@
 import {
   classifySafeMode,
   fetchFutureBytes,
-  fetchNumber,
-  fetchPendingReportCount,
   fetchText,
-  LIVE_COUNT,
   mayHideBlocksFromFuture,
   SAFE_MODE,
 } from '@baton/hadoop'
@@ -24,19 +21,21 @@ export async function fetchSafeModeCause(web: WebEndpoint): Promise<SafeModeCaus
   return bytes > 0 ? 'blocksFromFuture' : cause
 }
 
-/** `fetchByRpc` reads the safe mode without its cause, if `/jmx` does not say. */
+interface RpcPort {
+  /** Reads the safe mode without its cause, if `/jmx` does not say. */
+  fetchSafeMode(): Promise<string | undefined>
+  acceptsConnection(): Promise<boolean>
+}
+
 export async function fetchSafeModeFacts(
   { id, web, fetchStatus }: FactSource,
-  fetchByRpc: () => Promise<string | undefined>,
+  port: RpcPort,
 ): Promise<SafeModeFacts> {
-  const [status, shown] = await Promise.all([fetchStatus(), fetchSafeModeCause(web)])
+  const [status, cause] = await Promise.all([fetchStatus(), fetchSafeModeCause(web)])
+  if (status === undefined && cause === undefined)
+    return { id, isGone: !(await port.acceptsConnection()) }
   // The web port says `active` as soon as an activation begins, even if that never ends.
-  if (status === undefined || status.isBusy) return { id, cause: shown }
-  const { state } = status
-  if (shown === undefined)
-    return { id, state, ...((await fetchByRpc()) === '' && { cause: 'off' }) }
-  if (shown !== 'off') return { id, state, cause: shown }
-  return state === 'active'
-    ? { id, state, cause: shown, liveCount: await fetchNumber(web, LIVE_COUNT) }
-    : { id, state, cause: shown, pendingReportCount: await fetchPendingReportCount(web) }
+  if (status === undefined || status.isBusy) return { id, cause }
+  const isOff = cause === undefined && (await port.fetchSafeMode()) === ''
+  return { id, state: status.state, cause: isOff ? 'off' : cause }
 }

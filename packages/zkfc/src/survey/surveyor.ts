@@ -18,6 +18,7 @@ import {
   NamenodeProtocol,
   OTHER_PORTS_AFTER_MS,
   pairChannels,
+  proveQueueEmpty,
   QJournalProtocol,
   readStaleIntervalMs,
   RemoteException,
@@ -26,7 +27,7 @@ import {
   unlessOfPeer,
 } from '@baton/hadoop'
 import type { BacklogGuard, IpcClient, IpcConnection, WebAccess } from '@baton/hadoop'
-import { fail, maxOf, succeed, within } from '@baton/runtime'
+import { fail, maxOf, NetworkError, succeed, within } from '@baton/runtime'
 import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
@@ -92,6 +93,7 @@ export interface Sources extends Targets {
 }
 
 const CONNECT_MS = 1000
+const NO_DATA_NODES = { liveCount: 0, heardCount: 0 }
 /** How long the answer about another controller waits for the web port of its NameNode. */
 const PEER_WEB_MS = 400
 
@@ -128,9 +130,11 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   safeModeCause: s => fetchSafeModeCause(webOf(s)),
   safeModes: (s, limitMs) => {
     const asked = [s.local, ...s.others].map(target =>
-      fetchSafeModeFacts(sourceOf(s, target), () =>
-        within(s.runtime.clock, limitMs, fetchSafeModeByRpc(s.ipc, target.address, limitMs)),
-      ),
+      fetchSafeModeFacts(sourceOf(s, target), {
+        fetchSafeMode: () =>
+          within(s.runtime.clock, limitMs, fetchSafeModeByRpc(s.ipc, target.address, limitMs)),
+        acceptsConnection: () => acceptsConnection(s, target.address, limitMs),
+      }),
     )
     return Promise.all(asked)
   },
@@ -145,6 +149,12 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   nameNodes: strictly(fetchNameNodes),
   standbys: async (s, ms) =>
     (await Promise.all(s.others.map(one => fetchStandby(s, one, ms)))).flat(),
+  emptyQueues: async (s, limitMs) => {
+    const asked = s.others.map(async one =>
+      (await proveQueueEmpty(unguardedWebOf(s, one), limitMs)) ? [one.ref.namenodeId] : [],
+    )
+    return (await Promise.all(asked)).flat()
+  },
   peers: (s, limitMs) => Promise.all(s.others.map(target => askPeer(s, target, limitMs))),
   firstPeers: askFirstPeers,
   answering: async (s, limitMs) => {
@@ -215,6 +225,21 @@ async function contactOf(asked: Promise<unknown>): Promise<Contact> {
   }
 }
 
+async function acceptsConnection(
+  s: Sources,
+  address: Address,
+  timeoutMs: number,
+): Promise<boolean> {
+  try {
+    const connection = await s.runtime.network.connect(address, { timeoutMs })
+    connection.close()
+    return true
+  } catch (error) {
+    if (error instanceof NetworkError) return false
+    throw error
+  }
+}
+
 async function answersRequests({ ipc, local }: Sources, limitMs: number): Promise<boolean> {
   try {
     await ipc.poll(local.address, NamenodeProtocol.versionRequest, {}, limitsOf(limitMs))
@@ -236,7 +261,7 @@ async function fetchProtection(s: Sources, limitMs: number): Promise<ServingFact
   const safeMode = await (message === undefined
     ? fetchSafeModeByRpc(s.ipc, s.local.address, limitMs)
     : revealBlocksFromFuture(web, message))
-  const dataNodes = liveCount === 0 ? { liveCount, heardCount: 0 } : undefined
+  const dataNodes = liveCount === 0 ? NO_DATA_NODES : undefined
   return { ...NO_FACTS, id: s.local.ref.namenodeId, safeMode, dataNodes }
 }
 
@@ -285,8 +310,13 @@ async function fetchStandby(
     new ControlClient(s.ipc, limitsOf(limitMs)).getControllerStatus(target.zkfcAddress),
   ])
   if (!isUp || (controller.kind === 'silent' && !hasConnected(controller.error))) return []
-  const pendingReportCount = await fetchPendingReportCount(unguardedWebOf(s, target))
-  return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount }]
+  const web = unguardedWebOf(s, target)
+  const [pendingReportCount, liveCount] = await Promise.all([
+    fetchPendingReportCount(web),
+    fetchNumber(web, LIVE_COUNT),
+  ])
+  const dataNodes = liveCount === 0 ? NO_DATA_NODES : undefined
+  return [{ ...NO_FACTS, id: target.ref.namenodeId, status, pendingReportCount, dataNodes }]
 }
 
 function hasConnected(error: unknown): boolean {

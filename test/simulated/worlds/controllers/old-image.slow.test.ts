@@ -84,14 +84,12 @@ test('the pause ends a second after the protection, also after a restart of its 
   await untilActive('nn2', 5000)
 })
 
-test('the pause ends when all NameNodes run again, and know all blocks', async () => {
+test('the pause goes on while no NameNode is active, even if the standbys count no reports', async () => {
   await startProtecting()
   kill('nameNodes', 'nn1')
   cluster.oldImage.end()
-  await expectNoActive()
   cluster.nameNodes.get('nn1').start()
-  await expectNoActive(11_000)
-  await until(() => cluster.activeNameNodes().length === 1, 20_000)
+  await expectNoActive(40_000)
 })
 
 test('the pause ends if an operator activates a standby by hand after the loss of the host', async () => {
@@ -137,7 +135,7 @@ test('if /jmx becomes unreadable, the pause lasts as long as the safe mode', asy
   await untilResumed(6000)
 })
 
-test("a standby's controller sets the pause if the active NameNode's controller does not, but only once", async () => {
+test("a standby's controller sets the pause if the active NameNode's controller does not", async () => {
   await start()
   cluster.options.entries.push(['dfs.namenode.http-address.mycluster.nn1', 'nn1:1'])
   kill('controllers', 'nn1')
@@ -146,7 +144,7 @@ test("a standby's controller sets the pause if the active NameNode's controller 
   await until(() => pausedInTree().includes('nn1'), 12_000)
   expect(await pausesOf('nn2')).toMatchObject([{ owner: 'the controller of nn2' }])
   await resumeByForce()
-  await cluster.sim.runFor(25_000)
+  await cluster.sim.runFor(55_000)
   expect(pausedInTree()).toEqual([])
 })
 
@@ -224,14 +222,59 @@ test('the pause runs out on a host whose clock jumps by over three days', async 
   await untilActive('nn2', 20_000)
 })
 
-test('the pause of a stop turns into the lasting one when the controller runs again', async () => {
-  await start()
-  cluster.oldImage.hasNewerBlocks = true
+/** Stops the controller of nn1, whose NameNode is in safe mode. */
+async function stopInSafeMode() {
   cluster.stopController('nn1', 'handOver')
   await until(() => cluster.controllers.get('nn1').process === undefined, 15_000)
   expect(await pausesOf('nn2')).toMatchObject([{ cause: 'safeMode' }])
+}
+
+async function startWithManualSafeMode() {
+  await start()
+  cluster.oldImage.isHidden = true
+  await stopInSafeMode()
+}
+
+test('the pause of a stop lasts while its NameNode runs in safe mode, and ends with that safe mode', async () => {
+  await startWithManualSafeMode()
+  await cluster.sim.runFor(30_000)
+  expect(cluster.activeNameNodes()).toEqual(['nn1'])
+  cluster.oldImage.end()
+  await untilActive('nn2', 5000)
+})
+
+test.each([
+  ['ends', () => kill('nameNodes', 'nn1')],
+  ['loses its host', () => cluster.sim.host('nn1').crash()],
+])('the pause of a stop ends if its NameNode %s', async (_, end) => {
+  await startWithManualSafeMode()
+  end()
+  await cluster.sim.runFor(10_000)
+  expect(await pausesOf('nn2')).toEqual([])
+})
+
+test('after a stop in safe mode, a host starts without the other one, and fences nobody', async () => {
+  await startWithManualSafeMode()
+  cluster.sim.host('nn2').crash()
+  kill('nameNodes', 'nn1')
+  cluster.nameNodes.get('nn1').start()
   cluster.controllers.get('nn1').start()
-  await until(() => pausedInTree().includes('nn1'), 12_000)
+  await cluster.sim.runFor(1000)
+  await untilActive('nn1', 15_000)
+})
+
+test('the pause of a stop outlives a NameNode that had reported newer blocks', async () => {
+  await start()
+  cluster.oldImage.hasNewerBlocks = true
+  await stopInSafeMode()
+  kill('nameNodes', 'nn1')
+  await expectNoActive()
+})
+
+test('the pause of a stop turns into the lasting one if its NameNode then finds newer blocks', async () => {
+  await startWithManualSafeMode()
+  cluster.oldImage.report('nn1')
+  await until(() => pausedInTree().includes('nn1'), 3000)
 })
 
 test('the pause of a stop ends if it arrives after another NameNode has taken over', async () => {

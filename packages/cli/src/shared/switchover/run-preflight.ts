@@ -1,7 +1,7 @@
-import { completeFields } from '@baton/hadoop'
+import { completeFields, proveQueueEmpty, QUEUE_PROOF_MS } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { NameNodeStatus, NameserviceStatus } from '@baton/diagnosis/status'
-import { PENDING_COUNT_AGE_MS_MAX, type ControllerEvent } from '@baton/zkfc'
+import type { ControllerEvent } from '@baton/zkfc'
 import {
   isHeldUpByStall,
   listNeeded,
@@ -50,22 +50,23 @@ export async function runPreflight(
   to: string | undefined,
   overrides: Overrides = {},
 ): Promise<PreflightResult> {
-  const result = await checkRepeatedly(tools, to, overrides)
+  // The proof takes seconds, so it is sought only if nothing else stands in the way.
+  const result = await checkRepeatedly(tools, to, { ...overrides, isQueueEmpty: true })
   const { plan } = result
-  if (overrides.force || 'obstacle' in plan || !plan.isReady || !plan.from.isInSafeMode)
-    return result
+  if (overrides.force || 'obstacle' in plan || !plan.isReady) return result
+  if (plan.to.safeModeRisk?.kind !== 'unprovenQueue') return result
   tools.io.stderr(
-    `${plan.from.id} is in safe mode, so the checks are repeated in ${PENDING_COUNT_AGE_MS_MAX / 1000} s, when ${plan.to.id} has updated its metrics\n`,
+    `${plan.from.id} is in safe mode, so the checks wait up to ${QUEUE_PROOF_MS / 1000} s for ${plan.to.id} to update its metrics\n`,
   )
-  await sleep(tools.runtime.clock, PENDING_COUNT_AGE_MS_MAX)
-  return checkRepeatedly(tools, plan.to.id, overrides)
+  const isQueueEmpty = await proveQueueEmpty(tools.watch.webOf(plan.to.id), QUEUE_PROOF_MS)
+  return checkRepeatedly(tools, plan.to.id, { ...overrides, isQueueEmpty })
 }
 
 /** If a check fails, all checks are repeated, for at most three attempts in total. */
 async function checkRepeatedly(
   tools: Tools,
   to: string | undefined,
-  overrides: Overrides,
+  overrides: Overrides & { readonly isQueueEmpty: boolean },
 ): Promise<PreflightResult> {
   let answeredIds: readonly string[] | undefined
   for (let attempt = 1; ; attempt++) {

@@ -146,16 +146,25 @@ test('a switchover that would end the protection of safe mode needs --force, whi
   expect(preflight(found, undefined, [pause], { force: true }).isReady).toBe(false)
 })
 
+test('a count of 0 queued reports permits a switchover only with its proof', () => {
+  const safeModeRisk = { kind: 'unprovenQueue', text: 'nn2 may hold reports' }
+  const found = status([nn1, { ...nn2, safeModeRisk }])
+  expect(preflight(found, undefined, []).isReady).toBe(false)
+  expect(preflight(found, undefined, [], { isQueueEmpty: true }).isReady).toBe(true)
+  const known = status([nn1, { ...nn2, safeModeRisk: { ...safeModeRisk, kind: 'unknownBlocks' } }])
+  expect(preflight(known, undefined, [], { isQueueEmpty: true }).isReady).toBe(false)
+})
+
 test("--force ends the pause for newer blocks, but no operator's pause", () => {
-  const ofOldRelease = { ...pause, namenodeId: 'nn1', cause: 'safeMode' }
-  const forBlocks = { ...ofOldRelease, hasFutureBlocks: true }
+  const ofStop = { ...pause, namenodeId: 'nn1', cause: 'safeMode' }
+  const forBlocks = { ...ofStop, hasFutureBlocks: true }
   const takeover = { obstacles: [{ kind: 'paused' }], isConfirmed: true }
   const findings = [{ ...error('nn1'), rule: 'paused' }]
   const found = status([nn1, { ...nn2, takeover }], { findings })
   const force = pauses => preflight(found, undefined, pauses, { force: true })
   expect(preflight(found, undefined, [forBlocks]).isReady).toBe(false)
-  expect(force([forBlocks, ofOldRelease])).toMatchObject({ isReady: true, endsPause: true })
-  for (const pauses of [[forBlocks, pause], [{ ...forBlocks, covered: pause }], [ofOldRelease]])
+  expect(force([forBlocks, forBlocks])).toMatchObject({ isReady: true, endsPause: true })
+  for (const pauses of [[forBlocks, pause], [{ ...forBlocks, covered: pause }], [ofStop]])
     expect(force(pauses).isReady).toBe(false)
 })
 

@@ -1,7 +1,13 @@
 /** The checks that must pass before a switchover. This module does no I/O. */
 import { batonCmdOnOne } from '@baton/runtime'
 import type { Finding, NameNodeStatus, NameserviceStatus } from '../../status/index.ts'
-import { causeOfPause, LAG_TXNS_MAX, type Pause } from '@baton/zkfc'
+import {
+  causeOfPause,
+  describeEndOfPause,
+  LAG_TXNS_MAX,
+  type Pause,
+  type SafeModeRisk,
+} from '@baton/zkfc'
 import { isSerious } from '../comparison/differences.ts'
 import { isMajority } from '../spare/majority.ts'
 import { locate } from '../status/evidence/daemons.ts'
@@ -51,8 +57,12 @@ interface Permissions {
   readonly allowFencing?: boolean
   /** The target may lack any number of edits, because it gets the time to load them. */
   readonly allowLag?: boolean
+  /** The target is proven to hold no block report. */
+  readonly isQueueEmpty?: boolean
 }
 
+const UNPROVEN =
+  '. Its count of such reports is 0, but that count is cached for the period in hadoop-metrics2.properties, or a DataNode is dead'
 const RIGHT = 'right to move the role'
 const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 
@@ -64,8 +74,9 @@ export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
   pauses: readonly Pause[],
-  { force: isForced = false, allowFencing = false, allowLag = false }: Permissions = {},
+  permissions: Permissions = {},
 ): Preflight | NoSwitchover {
+  const { force: isForced = false, allowFencing = false, allowLag = false } = permissions
   const { nameNodes, findings } = status
   const ids = nameNodes.map(({ id }) => id).join(', ')
   const active = nameNodes.filter(({ state }) => state === 'active')
@@ -86,12 +97,14 @@ export function preflight(
   const afterStepDown =
     !allowFencing && deletesBreadcrumb(status, from) ? withoutBreadcrumb(target) : undefined
   const endsPause = isForced && isPausedOnlyForBlocks(pauses, from)
+  const isDisproven = target.safeModeRisk?.kind === 'unprovenQueue' && permissions.isQueueEmpty
+  const risk = isDisproven && !isForced ? null : target.safeModeRisk
   const checks = [
     checkPause(pauses, endsPause),
     ...runChecks(status, from, afterStepDown ?? target, allowLag),
     ...checkTakeover(nameNodes, afterStepDown ?? target, endsPause),
     ...checkStillManual(findings, from),
-    ...checkProtection(from, target, isForced),
+    ...checkProtection(from, risk, isForced),
   ]
   const isBlocked = findings
     .filter(({ rule }) => afterStepDown === undefined || rule !== 'not-ready')
@@ -104,7 +117,7 @@ export function preflight(
     checks,
     findings: [
       ...explainObserver(status, target),
-      ...(isForced ? [] : explainRisk(status, target)),
+      ...(isForced ? [] : explainRisk(status, target, risk)),
       ...findings.filter(({ severity, rule }) => severity !== 'notice' || rule === 'caller-denied'),
     ],
     isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
@@ -112,22 +125,19 @@ export function preflight(
   }
 }
 
-/** `pauses` has an entry from each controller, and those of release 0.11 give only the cause. */
 function isPausedOnlyForBlocks(pauses: readonly Pause[], { id }: NameNodeStatus): boolean {
-  return (
-    pauses.some(({ hasFutureBlocks }) => hasFutureBlocks) &&
-    pauses.every(({ namenodeId, cause, covered }) => namenodeId === id && cause && !covered)
-  )
+  const isForBlocks = ({ namenodeId, hasFutureBlocks, covered }: Pause): boolean =>
+    namenodeId === id && hasFutureBlocks === true && covered === undefined
+  return pauses.length > 0 && pauses.every(isForBlocks)
 }
 
 function checkPause(pauses: readonly Pause[], endsPause: boolean): Check {
   if (endsPause) return { name: 'pause', value: 'ends, because of --force', isOk: null }
   const pause = pauses.find(({ hasFutureBlocks }) => hasFutureBlocks) ?? pauses[0]
   if (pause === undefined) return { name: 'pause', value: 'none', isOk: true }
-  const end = pause.hasFutureBlocks
-    ? 'It ends with the protection of safe mode'
-    : causeOfPause(pause) === 'safeMode'
-      ? `Start the controller of ${pause.namenodeId} to end it`
+  const end =
+    causeOfPause(pause) === 'safeMode'
+      ? `It ${describeEndOfPause(pause)}`
       : `End it with ${batonCmdOnOne('resume')}`
   return { name: 'pause', value: `by ${pause.owner}: ${pause.reason}. ${end}`, isOk: false }
 }
@@ -205,14 +215,20 @@ function checkStillManual(findings: readonly Finding[], { id }: NameNodeStatus):
 /** The check is left out in the usual case, in which the active NameNode is not in safe mode. */
 function checkProtection(
   from: NameNodeStatus,
-  { safeModeRisk }: NameNodeStatus,
+  safeModeRisk: SafeModeRisk | null,
   isForced: boolean,
 ): readonly Check[] {
   const name = 'protection of safe mode'
   if (safeModeRisk) {
     return isForced
       ? [{ name, value: `ends, because of --force: ${safeModeRisk.text}`, isOk: null }]
-      : [{ name, value: 'would end', isOk: false }]
+      : [
+          {
+            name,
+            value: safeModeRisk.kind === 'unprovenQueue' ? 'may end' : 'would end',
+            isOk: false,
+          },
+        ]
   }
   if (from.isInSafeMode === false) return []
   return from.isInSafeMode
@@ -240,7 +256,8 @@ function explainObserver(
 
 function explainRisk(
   status: NameserviceStatus,
-  { id, safeModeRisk }: NameNodeStatus,
+  { id }: NameNodeStatus,
+  safeModeRisk: SafeModeRisk | null,
 ): readonly Finding[] {
   if (!safeModeRisk) return []
   const remedy = `leave the roles as they are. To move the role anyway, and risk deleted blocks: ${batonCmdOnOne('switchover', `${id} --force`)}`
@@ -249,7 +266,7 @@ function explainRisk(
       rule: 'ends-safe-mode',
       severity: 'error',
       ...locate(status, about('namenode', id)),
-      why: safeModeRisk.text,
+      why: safeModeRisk.text + (safeModeRisk.kind === 'unprovenQueue' ? UNPROVEN : ''),
       remedy,
     },
   ]

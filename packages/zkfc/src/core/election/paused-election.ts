@@ -246,7 +246,8 @@ export class PausedElection implements SessionUser {
   #suspectsSilence({ mayHaveLostBreadcrumb }: ElectionFacts): boolean {
     const { breadcrumb, pauses } = this.#parts
     const isLost = breadcrumb.isRestored || (breadcrumb.names.length === 0 && mayHaveLostBreadcrumb)
-    return !this.#isOursActive && (this.#isHeld || pauses.isUnsettled || isLost)
+    const isByHand = (this.#isHeld || pauses.isUnsettled) && pauses.allowsManualChange
+    return !this.#isOursActive && (isByHand || isLost)
   }
 
   get #isOursActive(): boolean {

@@ -101,6 +101,17 @@ export class Pauses {
   }
 
   /**
+   * True if operators may have moved the role by hand, in a pause that holds or is not yet settled.
+   * The pause of a stop is no such time: it is part of an ordinary shutdown, and nobody asked for it.
+   */
+  get allowsManualChange(): boolean {
+    return this.state.records.some(
+      ({ isSettled, cause, hasFutureBlocks, covered }) =>
+        isSettled !== true && (cause === undefined || hasFutureBlocks || covered !== undefined),
+    )
+  }
+
+  /**
    * True if a pause has ended, and our NameNode has not been seen active since. An earlier report
    * proves nothing, because an operator may have moved the role after it.
    */

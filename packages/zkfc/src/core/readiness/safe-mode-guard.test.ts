@@ -26,7 +26,9 @@ function node(id: string, state: string, differs: object): ServingFacts {
 test.each([
   ['the cluster is busy, so that the standby has queued reports', {}, queued(900), undefined],
   ['nothing is known of the active NameNode', { safeMode: undefined }, queued(900), undefined],
-  ['the active NameNode is starting, and the standby knows all blocks', STARTING, {}, undefined],
+  ['the active NameNode is starting, and the count is 0', STARTING, {}, 'unprovenQueue'],
+  ['it is starting, and the count is 0 without DataNodes', STARTING, ALONE, 'unknownBlocks'],
+  ['both are starting without DataNodes', STARTING, { ...STARTING, ...ALONE }, undefined],
   ['it is starting, and the standby has queued reports', STARTING, queued(1), 'unknownBlocks'],
   ['it is starting, and the queue cannot be read', STARTING, queued(undefined), 'unknownBlocks'],
   [
@@ -46,7 +48,7 @@ test.each([
   ['it has no live DataNode, and the queue cannot be read', ALONE, queued(undefined), undefined],
   ['its threshold is above 1', waiting('1.5000'), {}, 'permanent'],
   ['its threshold is above 1, in a German locale', waiting('1,5000'), {}, 'permanent'],
-  ['its threshold is exactly 1', waiting('1.0000'), {}, undefined],
+  ['its threshold is exactly 1', waiting('1.0000'), {}, 'unprovenQueue'],
   ['only it is in manual safe mode', MANUAL, {}, 'permanent'],
   ['it is in manual safe mode, and the standby is starting', MANUAL, STARTING, 'permanent'],
   [
@@ -54,6 +56,12 @@ test.each([
     { ...MANUAL, ...ALONE },
     { ...MANUAL, ...queued(9) },
     'unknownBlocks',
+  ],
+  [
+    'both are in manual safe mode without DataNodes',
+    { ...MANUAL, ...ALONE },
+    { ...MANUAL, ...ALONE },
+    undefined,
   ],
   ['both are in manual safe mode', MANUAL, { ...MANUAL, ...queued(9) }, undefined],
 ])('the risk of a change of roles if %s', (_, ofActive, ofStandby, kind) => {

@@ -9,23 +9,19 @@
  * 3.4.3 `BlockManager.processFirstBlockReport` and `processAllPendingDNMessages`).
  *
  * The queue alone proves nothing: every standby of a busy cluster has reports of blocks whose edits
- * it has not loaded yet. So the queue counts only while no client can be writing blocks.
+ * it has not loaded yet. So the queue counts only while no client can be writing blocks. Nor does a
+ * count of 0 prove anything, because Hadoop caches it, and drops the reports of a dead DataNode.
  */
 import { classifySafeMode } from '@baton/hadoop'
 import { safeModeMessage } from './readiness.ts'
 import type { ServingFacts } from './readiness.ts'
 
 export interface SafeModeRisk {
-  readonly kind: 'unknownBlocks' | 'permanent'
+  /** With `unprovenQueue`, the change of roles is safe if `proveQueueEmpty` succeeds. */
+  readonly kind: 'unknownBlocks' | 'permanent' | 'unprovenQueue'
   /** What the change of roles would do, and why. It names both NameNodes. */
   readonly text: string
 }
-
-/**
- * Hadoop caches `PendingDataNodeMessageCount` for 10 s (`MetricsSourceAdapter`). If a change of
- * roles is safe only because that count is 0, the count has to be read again after this time.
- */
-export const PENDING_COUNT_AGE_MS_MAX = 11_000
 
 /** True if the guard needs the facts of the standbys. Otherwise it allows every change of roles. */
 export function mayProtectBlocks({
@@ -43,17 +39,23 @@ export function findSafeModeRisk(from: ServingFacts, to: ServingFacts): SafeMode
     const text = `${to.id} would delete the blocks that are newer than the namespace, which the safe mode of ${from.id} protects`
     return { kind: 'unknownBlocks', text }
   }
-  const staysInSafeMode = classifySafeMode(safeModeMessage(to)) === 'permanent'
+  const ofStandby = classifySafeMode(safeModeMessage(to))
+  const staysInSafeMode = ofStandby === 'permanent'
   if (cause === 'permanent' && !staysInSafeMode) {
     const text = `an administrator keeps ${from.id} in safe mode, but ${to.id} would accept writes and delete blocks`
     return { kind: 'permanent', text }
   }
+  // A standby without DataNodes holds no reports, and in safe mode it protects as much as `from`.
+  const isAlone = to.dataNodes?.liveCount === 0
+  if (isAlone && ofStandby === 'startup') return undefined
   // `dfsadmin -safemode enter` on a busy cluster leaves reports in the queue. They are no sign of an
   // old image, because the active NameNode hears the DataNodes and has found no such blocks.
-  if (staysInSafeMode && cause !== 'startup' && from.dataNodes?.liveCount !== 0) return undefined
+  if (staysInSafeMode && cause !== 'startup' && (isAlone || from.dataNodes?.liveCount !== 0))
+    return undefined
   const count = to.pendingReportCount
-  if (count === 0 || (count === undefined && cause === 'off')) return undefined
-  const reports = count === undefined ? 'may hold reports' : `holds ${count} reports`
+  // Outside safe mode, `from` deletes newer blocks too as soon as the DataNodes reach it.
+  if (cause === 'off' && !count) return undefined
+  const reports = count ? `holds ${count} reports` : 'may hold reports'
   const text = `${to.id} ${reports} of blocks that its namespace does not know. If the NameNodes were started from an old image, ${to.id} would delete these blocks, while ${from.id} does not`
-  return { kind: 'unknownBlocks', text }
+  return { kind: count === 0 && !isAlone ? 'unprovenQueue' : 'unknownBlocks', text }
 }

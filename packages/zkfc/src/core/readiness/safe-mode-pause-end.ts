@@ -1,6 +1,9 @@
 /*
- * Decides whether a pause that a controller has set for safe mode has lost its reason. A wrong end
- * can cost blocks, so each rule needs answers. A silent NameNode or web port ends nothing.
+ * Decides whether a pause that a controller has set for safe mode has lost its reason.
+ *
+ * The two kinds of pause bear opposite burdens of proof. Newer blocks are a known danger, so their
+ * pause ends only on the word of an active NameNode. A stop in safe mode is routine, so its pause
+ * lasts only while the same process is seen to run.
  */
 import type { SafeModeCause, ServiceState } from '@baton/hadoop'
 import type { Pause } from '../pause-requests.ts'
@@ -11,40 +14,25 @@ export interface SafeModeFacts {
   readonly state?: ServiceState | undefined
   /** Undefined also if the NameNode is in a safe mode that may hide blocks from the future. */
   readonly cause?: SafeModeCause | undefined
-  readonly liveCount?: number | undefined
-  readonly pendingReportCount?: number | undefined
+  /** True if its RPC port accepts no connection. The port of a busy NameNode does. */
+  readonly isGone?: boolean
 }
 
 /** Returns why `pause` is no longer needed. `named` are the NameNodes in the breadcrumb. */
 export function findEndOfProtection(
-  pause: Pause,
+  { namenodeId: id, hasFutureBlocks }: Pause,
   nameNodes: readonly SafeModeFacts[],
   named: readonly string[],
 ): string | undefined {
-  const active = nameNodes.filter(({ state }) => state === 'active')
-  const paused = active.find(({ id }) => id === pause.namenodeId)
-  if (paused !== undefined)
-    return protectsNothing(pause, paused) ? `${paused.id} protects no blocks any more` : undefined
+  const { state, cause, isGone } = nameNodes.find(one => one.id === id) ?? {}
+  if (state === 'active') {
+    // In its startup safe mode, a restarted NameNode may find the same blocks again.
+    const isOver =
+      cause === 'off' || (hasFutureBlocks && (cause === 'permanent' || cause === 'other'))
+    return isOver ? `${id} protects no blocks any more` : undefined
+  }
+  if (!hasFutureBlocks && (isGone || state !== undefined)) return `${id} is not active any more`
   // A NameNode that the breadcrumb does not name may be left over from before the protection.
-  const successor = active.find(({ id }) => named.includes(id))
-  return successor && `${successor.id} is active instead of ${pause.namenodeId}`
-}
-
-function protectsNothing({ hasFutureBlocks }: Pause, { cause, liveCount }: SafeModeFacts): boolean {
-  // The pause of a stop also covers a NameNode that no DataNode reaches (`mayProtectBlocks`).
-  if (!hasFutureBlocks) return cause === 'off' && liveCount !== undefined && liveCount > 0
-  // In its startup safe mode, a restarted NameNode may find the same blocks again.
-  return cause !== undefined && cause !== 'blocksFromFuture' && cause !== 'startup'
-}
-
-/**
- * True if no NameNode is active, and none would delete a block if it became active, as after a
- * restart from the right image. Each has had enough block reports to leave safe mode, and knows
- * every reported block. The answer must hold for `PENDING_COUNT_AGE_MS_MAX`.
- */
-export function knowAllBlocks(nameNodes: readonly SafeModeFacts[]): boolean {
-  return nameNodes.every(
-    ({ state, cause, pendingReportCount }) =>
-      (state === 'standby' || state === 'observer') && cause === 'off' && pendingReportCount === 0,
-  )
+  const successor = nameNodes.find(one => one.state === 'active' && named.includes(one.id))
+  return successor && `${successor.id} is active instead of ${id}`
 }

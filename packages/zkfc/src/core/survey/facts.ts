@@ -43,6 +43,8 @@ export interface Facts {
   readonly nameNodes?: { readonly own: ServingFacts; readonly others: readonly ServingFacts[] }
   /** The other NameNodes that may take over, with the block reports that they have queued. */
   readonly standbys?: readonly ServingFacts[]
+  /** The ids of the other NameNodes that provably hold no block report. */
+  readonly emptyQueues?: readonly string[]
   readonly peers?: readonly Peer[]
   /** Like `peers`, but without those that are slower than the first one that promises a takeover. */
   readonly firstPeers?: readonly Peer[]

@@ -1,20 +1,18 @@
 /*
- * Keeps the stop of a controller from ending the protection of safe mode. To keep the role is not
- * enough: the session of a stopped controller expires, and another controller then takes over. So
- * the controller pauses its NameNode before it stops, as `baton pause` would. `safe-mode-pause.ts`
+ * Keeps the stop of a controller from ending the safe mode of its running NameNode. To keep the role
+ * is not enough: the session of a stopped controller expires, and another controller then takes over.
+ * So the controller pauses its NameNode before it stops, as `baton pause` would. `safe-mode-pause.ts`
  * ends that pause.
  */
+import { classifySafeMode, QUEUE_PROOF_MS } from '@baton/hadoop'
 import type { Pauses } from '../election/pauses.ts'
-import type { ServingFacts } from '../readiness/readiness.ts'
-import {
-  findSafeModeRisk,
-  mayProtectBlocks,
-  PENDING_COUNT_AGE_MS_MAX,
-} from '../readiness/safe-mode-guard.ts'
+import { describeEndOfPause } from '../pause-cause.ts'
+import type { PauseRequest } from '../pause-requests.ts'
+import { findSafeModeRisk } from '../readiness/safe-mode-guard.ts'
 import type { StepContext } from '../step-context.ts'
 import { QUERY_MS } from './facts.ts'
 import type { Facts } from './facts.ts'
-import { SAFE_MODE_PAUSE_MS } from './safe-mode-pause.ts'
+import { pauseForNewerBlocks, SAFE_MODE_PAUSE_MS } from './safe-mode-pause.ts'
 import type { Surveys } from './surveys.ts'
 
 const REASON = 'its controller was stopped, and a failover would end the protection of safe mode'
@@ -29,8 +27,8 @@ export class StopGuard {
   isStopping = false
   readonly #namenodeId: string
   readonly #parts: Parts
-  #own: ServingFacts | undefined
-  #hasRecounted = false
+  /** The facts of the surveys so far. */
+  #facts: Facts = {}
 
   constructor(namenodeId: string, parts: Parts) {
     this.#namenodeId = namenodeId
@@ -46,30 +44,36 @@ export class StopGuard {
   }
 
   /** A NameNode that has lost the role during the survey protects nothing any more. */
-  onSurveyed({ protection: own = this.#own, standbys }: Facts, staysInactive: boolean): void {
+  onSurveyed(facts: Facts, staysInactive: boolean): void {
     const { context, surveys } = this.#parts
-    if (staysInactive) return context.emit({ kind: 'stopPrepared' })
-    this.#own = own
-    if (own === undefined || !mayProtectBlocks(own)) return context.emit({ kind: 'stopPrepared' })
+    this.#facts = { ...this.#facts, ...facts }
+    const { protection: own, standbys, emptyQueues } = this.#facts
+    if (staysInactive || !own?.safeMode) return context.emit({ kind: 'stopPrepared' })
+    if (classifySafeMode(own.safeMode) === 'blocksFromFuture')
+      return this.#pause(pauseForNewerBlocks(this.#namenodeId, context.wallMs))
     if (standbys === undefined) return surveys.ask('stopGuard', { standbys: QUERY_MS })
-    const [risk] = standbys.flatMap(standby => findSafeModeRisk(own, standby) ?? [])
-    if (risk !== undefined) return this.#pause(risk.text)
-    const restsOnCount = standbys.some(one =>
-      findSafeModeRisk(own, { ...one, pendingReportCount: undefined }),
-    )
-    if (!restsOnCount || this.#hasRecounted) return context.emit({ kind: 'stopPrepared' })
-    this.#hasRecounted = true
-    surveys.ask('stopGuard', { standbys: QUERY_MS }, PENDING_COUNT_AGE_MS_MAX)
+    const risks = standbys.flatMap(standby => {
+      const risk = findSafeModeRisk(own, standby)
+      return risk === undefined || emptyQueues?.includes(standby.id) ? [] : [risk]
+    })
+    const [risk] = risks
+    if (risk === undefined) return context.emit({ kind: 'stopPrepared' })
+    if (emptyQueues === undefined && risks.every(({ kind }) => kind === 'unprovenQueue'))
+      return surveys.ask('stopGuard', { emptyQueues: QUEUE_PROOF_MS })
+    this.#pause({
+      namenodeId: this.#namenodeId,
+      reason: `${REASON}: ${risk.text}`,
+      cause: 'safeMode',
+      untilMs: Math.round(context.wallMs) + SAFE_MODE_PAUSE_MS,
+    })
   }
 
-  #pause(why: string): void {
+  #pause(pause: PauseRequest): void {
     const { context, pauses } = this.#parts
-    const namenodeId = this.#namenodeId
-    const text = `${namenodeId} stays active and is paused, because ${why}. Start this controller again to end the pause`
+    const id = this.#namenodeId
+    const text = `${id} stays active and is paused, because ${pause.reason}. The pause ${describeEndOfPause(pause)}`
     context.emit({ kind: 'warn', text })
-    const untilMs = Math.round(context.wallMs) + SAFE_MODE_PAUSE_MS
-    const pause = { namenodeId, reason: `${REASON}: ${why}`, cause: 'safeMode', untilMs } as const
-    pauses.pause({ ...pause, owner: `the controller of ${namenodeId}` })
+    pauses.pause({ ...pause, owner: `the controller of ${id}` })
     context.emit({ kind: 'stopPrepared', pause })
   }
 }
