@@ -526,11 +526,11 @@ export class NameserviceWatch {
     // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
     // process is taken to run as the same user as the controllers, unless that is known to be wrong.
     const isControllerUser = isSuperuser(found) && !this.#options.caller?.isOtherAccount
-    const mustCount = found.some(
-      node =>
-        isActive(node) &&
+    const mustCount = found
+      .filter(isActive)
+      .every(node =>
         mayProtectBlocks({ safeMode: valueOf(node.safeMode), dataNodes: node.dataNodes }),
-    )
+      )
     return Promise.all(
       this.#parts.map(async ({ fencing, target }, at) => {
         const node = found[at]

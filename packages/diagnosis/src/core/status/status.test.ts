@@ -2100,7 +2100,7 @@ test.each([
   [
     'is stopped',
     noController,
-    /Otherwise, on nn1.example.com: .*start.*zkfc.* by itself, about 6 s later$/,
+    /Otherwise, on nn1.example.com: .*start.*zkfc.* The pause ends by itself/,
   ],
   ['runs again', knows('nn1', safeModePause), /^wait: .* by itself/],
 ])(
@@ -2115,16 +2115,17 @@ test.each([
   },
 )
 
-test('the status asks about an old image before it advises to end such a pause with no active NameNode', () => {
+test('the status needs no command to end such a pause after a restart of its NameNode', () => {
   const nameNodes = [nameNode('nn1', 'standby', knows('nn1', safeModePause)), knowing]
   const [first] = buildStatus({ ...well, nameNodes }).findings
   expect(first?.rule).toBe('no-active')
-  expect(first?.remedy).toMatch(/old image.* Otherwise.*: baton resume --force$/)
+  expect(first?.remedy).toMatch(/ends the pause by itself/)
+  expect(first?.remedy).not.toContain('baton resume')
 })
 
 const futurePause = { ...safeModePause, hasFutureBlocks: true }
 
-test('the status promises no takeover during the pause for newer blocks, whichever release reports it', () => {
+test('the status promises no takeover during the pause for newer blocks, even if one controller does not know its cause yet', () => {
   const nameNodes = [nameNode('nn1', 'active', knows('nn1', futurePause)), knowing]
   const { findings, verdict } = buildStatus({ ...well, nameNodes })
   expect(findings[0]).toMatchObject({
@@ -2135,10 +2136,52 @@ test('the status promises no takeover during the pause for newer blocks, whichev
   expect(JSON.stringify(verdict)).not.toContain('nn2 can take over')
 })
 
-test('after the loss of a NameNode that protected newer blocks, the status first says how to keep them', () => {
-  const nameNodes = [nameNode('nn1', 'standby', knows('nn1', futurePause)), knowing]
-  const [first] = buildStatus({ ...well, nameNodes }).findings
-  expect(first?.remedy).toMatch(/To keep the newer blocks.* give them up.*: baton resume --force$/)
+const STARTING = {
+  safeMode: tell('Safe mode is ON. The reported blocks 0 needs additional 3 blocks'),
+  dataNodes: { liveCount: 0, heardCount: 0 },
+  ...unready,
+}
+
+test.each([
+  [
+    'the DataNodes have reported',
+    {},
+    /Stop all DataNodes, and then restart nn1.*nn2.*resume --force/,
+  ],
+  ['no DataNode has reported', STARTING, /^(?!.*restart).*resume --force.*start the DataNodes/],
+])(
+  'in a pause for newer blocks, the status names steps for right and old files if %s',
+  (_, more, steps) => {
+    const nameNodes = ['nn1', 'nn2'].map(id =>
+      nameNode(id, 'standby', { ...knows(id, futurePause), ...more }),
+    )
+    const [first] = buildStatus({ ...well, nameNodes }).findings
+    expect(first?.remedy).toMatch(/right files now, or still old ones/)
+    expect(first?.remedy).toMatch(steps)
+  },
+)
+
+test('at a cold start, the status advises the controllers, and no DataNode before a NameNode is active', () => {
+  const nameNodes = ['nn1', 'nn2'].map(id =>
+    nameNode(id, 'standby', { ...STARTING, ...noController }),
+  )
+  const remedies = buildStatus({ ...well, nameNodes })
+    .findings.map(({ remedy }) => remedy)
+    .join()
+  expect(remedies).toContain('start baton-zkfc')
+  expect(remedies).not.toContain('start the DataNodes')
+})
+
+test('the status asks about an old image before the first controller activates a standby that holds reports', () => {
+  const nameNodes = ['nn1', 'nn2'].map(id =>
+    nameNode(id, 'standby', { pendingReportCount: 10, ...noController }),
+  )
+  const [first] = buildStatus({
+    ...well,
+    nameNodes,
+    election: tell({ ...election, lock: undefined }),
+  }).findings
+  expect(first?.remedy).toMatch(/^if the NameNodes were started from an old image, follow/)
 })
 
 test('a journal that cannot be opened is moved away only if the other JournalNodes are a majority', () => {

@@ -36,6 +36,7 @@ import {
   type Failing,
 } from './failed-activation.ts'
 import { adviseOnElection, adviseSecondLook } from './idle-controller.ts'
+import { warnOfHeldReports } from './old-image.ts'
 import { adviseOnObserver } from './observers.ts'
 import { describeStrayLock, STRAY_LOCK } from './one-election.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
@@ -154,7 +155,8 @@ export const OUTAGE_RULES = defineRules([
       const why = `no NameNode says that it is active, so clients ${can} write${hidden}`
       const then =
         view.election === undefined ? ', then check again' : '; a controller then acts by itself'
-      const remedy = adviseOnOutage(view) ?? `correct the problems below${then}`
+      const remedy =
+        adviseOnOutage(view) ?? `${warnOfHeldReports(view)}correct the problems below${then}`
       return [{ ...about('nameservice', nameservice), why, remedy, never: FORCED }]
     },
   },
@@ -224,7 +226,7 @@ function adviseStartOrder(view: View): string {
     const start = `${commandTo(view, 'start', daemon)} (on ${stopped.join(', ')})`
     return [...(stopped.length === 0 ? [] : [start]), ...hosts.flatMap(host => onUnit(host) ?? [])]
   })
-  return `${adviseBeforeStart(view, listAnswers(view))}start the components in this order: ${list.join('; ')}`
+  return `${adviseBeforeStart(view, listAnswers(view))}start the components in this order: ${list.join('; ')}. Start any DataNodes last, when a NameNode is active`
 }
 
 function unfenced(view: View, failing: Failing): readonly Found[] {
@@ -497,8 +499,8 @@ function adviseOnOutage(view: View): string | undefined {
     const silent = nameNodes.find(({ id, status }) => id === asked?.breadcrumb && isLate(status))
     const wait = silent ? waitForDump(silent) : ''
     const first = isThere ? wait : 'start a NameNode as described below. Then '
-    const end = `end the pause, so that a NameNode becomes active: ${batonCmdOnOne('resume')}`
-    return first + (adviseOnSafeModePause(view)?.remedy ?? end)
+    const end = `${first}end the pause, so that a NameNode becomes active: ${batonCmdOnOne('resume')}`
+    return adviseOnSafeModePause(view)?.remedy ?? end
   }
   const firstStart = adviseFirstStart(view)
   if (firstStart !== undefined) return firstStart

@@ -1,7 +1,7 @@
 /** The rules for NameNodes that run, but cannot serve clients or would be slow to take over. */
 import { classifySafeMode } from '@baton/hadoop'
 import { LAG_TXNS_MAX } from '@baton/zkfc'
-import type { Obstacle } from '@baton/zkfc'
+import type { Obstacle, SafeModeRisk } from '@baton/zkfc'
 import { batonCmd, batonCmdOnOne, cmd, hdfsCmd, hdfsCmdAt } from '@baton/runtime'
 import { about } from '../../subjects.ts'
 import { isBusy, reportOf, valueOf } from '../facts/answers.ts'
@@ -30,6 +30,7 @@ import {
 import { explainDifference } from '../../comparison/findings.ts'
 import { NEVER_FORMAT } from './identity.ts'
 import { adviseOnElection } from './idle-controller.ts'
+import { OLD_IMAGE_GUIDE } from './old-image.ts'
 import { adviseOnSafeModePause } from './safe-mode-pause.ts'
 import { defineRules, delayMove, errorIfNoCandidate, lacksElection, type Found } from './rule.ts'
 
@@ -48,14 +49,14 @@ export const READINESS_RULES = defineRules([
       if (view.dueHandover === undefined) return []
       const { from, to, reason } = view.dueHandover
       const why = `${reason.text}, so it cannot serve blocks`
-      if (findRiskOfTakeover(to, view.nameNodes) !== undefined) {
+      if (findKnownRisk(to, view) !== undefined) {
         const wait = `wait while the number of its reported blocks grows. ${IF_IT_LASTS}`
         const remedy = reason.kind === 'noDataNodes' ? adviseConnection(view, from) : wait
         return [{ ...about('namenode', from.id), why, remedy, ...forbidRiskyFailover(view) }]
       }
       const share = view.dueHandover.isPartial ? 'only some of them' : 'them'
       const remedy = adviseHandover(view, view.dueHandover)
-      // The standby's count of queued reports may be 10 s old, and DataNodes may have yet to report.
+      // The standby's count of queued reports may be old, and DataNodes may have yet to report.
       const caution = valueOf(from.safeMode) === '' ? {} : { never: NEVER_AFTER_OLD_IMAGE }
       return [
         {
@@ -163,6 +164,7 @@ export const ACTIVE_SERVICE_RULES = defineRules([
           why: 'no DataNode has registered with it, so no file can be stored',
           remedy:
             'start the DataNodes. If they run or keep exiting, follow "No DataNode registers" in deploy/runbook.md',
+          never: `start them now if ${node.id} was started from an old image: it has left safe mode, and would delete their newer blocks. Follow ${OLD_IMAGE_GUIDE} instead`,
         }
       }),
   },
@@ -328,8 +330,14 @@ function adviseOnActive(view: View, node: NameNodeFacts): Advice {
   return { ...advice, never: [never, advice.never ?? []].flat().join('. Never ') }
 }
 
-function forbidRiskyFailover({ nameNodes }: View): Pick<Found, 'never'> {
-  const [risk] = nameNodes.flatMap(node => findRiskOfTakeover(node, nameNodes) ?? [])
+/** An unproven queue is no news at every start. `baton switchover` seeks the proof by itself. */
+function findKnownRisk(node: NameNodeFacts, { nameNodes }: View): SafeModeRisk | undefined {
+  const risk = findRiskOfTakeover(node, nameNodes)
+  return risk?.kind === 'unprovenQueue' ? undefined : risk
+}
+
+function forbidRiskyFailover(view: View): Pick<Found, 'never'> {
+  const [risk] = view.nameNodes.flatMap(node => findKnownRisk(node, view) ?? [])
   return risk === undefined ? {} : { never: `fail over, or stop the active NameNode: ${risk.text}` }
 }
 

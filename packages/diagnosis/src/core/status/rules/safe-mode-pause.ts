@@ -1,7 +1,8 @@
 import { batonCmdOnOne } from '@baton/runtime'
-import { causeOfPause, type Pause } from '@baton/zkfc'
+import { causeOfPause, describeEndOfPause, type Pause } from '@baton/zkfc'
 import { adviseStart } from '../advice/silent-daemons.ts'
 import type { View } from '../view/view.ts'
+import { adviseAfterNewerBlocks, warnOfHeldReports } from './old-image.ts'
 import type { Found } from './rule.ts'
 
 /** Returns how to end the pause that keeps the protection of safe mode, if `pauses` has one. */
@@ -22,8 +23,8 @@ export function adviseOnSafeModePause(
   }
   const start =
     controller === undefined || controller.answer.kind === 'answered'
-      ? `wait: the controller of ${id} ends the pause by itself, about 6 s after its start`
-      : `${adviseStart(view, 'zkfc', host, controller.answer)}. That controller ends the pause by itself, about 6 s later`
+      ? `wait: the controller of ${id} ends the pause by itself, a few seconds after its start`
+      : `${adviseStart(view, 'zkfc', host, controller.answer)}. The pause ${describeEndOfPause(pause)}`
   return {
     remedy: start,
     never: `end this pause with ${batonCmdOnOne('resume', '--force')}: another NameNode would take over, and the safe mode of ${id} would no longer protect the blocks`,
@@ -31,13 +32,10 @@ export function adviseOnSafeModePause(
 }
 
 /** Returns the advice on such a pause if its NameNode is not active any more. */
-function adviseAfterProtector({ active }: View, { hasFutureBlocks }: Pause): string {
-  const [successor] = active
+function adviseAfterProtector(view: View, { namenodeId: id, hasFutureBlocks }: Pause): string {
+  const [successor] = view.active
   if (successor !== undefined)
     return `wait: the controllers end the pause by themselves, because ${successor.id} is active. If it lasts for a minute: ${batonCmdOnOne('resume', '--force')}`
-  const guide = 'follow "Start from an old image" in deploy/backup.md'
-  const end = 'the pause ends by itself only when all NameNodes run and know all reported blocks'
-  return hasFutureBlocks
-    ? `${end}. To keep the newer blocks, ${guide}, with the newest image and edits. Only to give them up for good: ${batonCmdOnOne('resume', '--force')}`
-    : `${end}. If the NameNodes were started from an old image, ${guide}. Otherwise, if safe mode is no longer needed: ${batonCmdOnOne('resume', '--force')}`
+  if (hasFutureBlocks) return adviseAfterNewerBlocks(view)
+  return `${warnOfHeldReports(view)}correct the other problems: any running controller of Baton ends the pause by itself, as soon as it sees that ${id} has stopped or restarted`
 }

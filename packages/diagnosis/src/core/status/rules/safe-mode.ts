@@ -9,6 +9,7 @@ import { dfsadminOn, firewallOf } from '../advice/commands.ts'
 import type { NameNodeFacts } from '../facts/facts.ts'
 import { runsInPods } from '../evidence/pod-names.ts'
 import type { View } from '../view/view.ts'
+import { adviseBeforeDataNodes, OLD_IMAGE_GUIDE } from './old-image.ts'
 import type { Found } from './rule.ts'
 
 export type Advice = Pick<Found, 'remedy' | 'never' | 'reason'>
@@ -17,6 +18,8 @@ const LASTS = 'this safe mode does not end by itself'
 export const IF_IT_LASTS = 'If it lasts, see "Safe mode does not end" in deploy/runbook.md'
 const NEVER_WITH_OLD_IMAGE =
   'leave safe mode if the NameNodes were started from an old image: newer blocks could be deleted. Follow deploy/backup.md instead'
+
+const NEVER_WITHOUT_ACTIVE = `start DataNodes now if the NameNodes were started from an old image: the newer blocks would be deleted. Follow ${OLD_IMAGE_GUIDE} instead`
 
 const messageOf = ({ safeMode }: NameNodeFacts): string => valueOf(safeMode) ?? ''
 const heardBy = ({ dataNodes }: NameNodeFacts): number => dataNodes?.heardCount ?? 0
@@ -57,7 +60,7 @@ function adviseOnNewerBlocks(node: NameNodeFacts): Advice {
   return {
     remedy:
       `${LASTS}: the DataNodes have blocks that are newer than the namespace.` +
-      ' Stop all NameNodes, the standbys first, and start them from the newest fsimage and edits, with the steps of "Start from an old image" in deploy/backup.md.' +
+      ` Start the NameNodes again from the newest fsimage and edits, with the steps of ${OLD_IMAGE_GUIDE}.` +
       ` Only if you have gone back to an older state on purpose: ${dfsadminOn(node, '-safemode forceExit')}, which deletes those blocks`,
     never: 'fail over before that: a standby does not notice those blocks, and would delete them',
   }
@@ -88,7 +91,12 @@ function adviseOnStart(view: View, node: NameNodeFacts): Advice {
       remedy: `wait: enough blocks are reported, and safe mode ends after dfs.namenode.safemode.extension. ${IF_IT_LASTS}`,
       reason: { kind: 'safeModeExtension' },
     }
-  if (dataNodes?.heardCount === 0) return { remedy: adviseOnSilentDataNodes(view, node) }
+  const later = adviseBeforeDataNodes(view, node)
+  if (later !== undefined) return { remedy: later }
+  if (dataNodes?.heardCount === 0) {
+    const remedy = adviseOnSilentDataNodes(view, node)
+    return view.active.length > 0 ? { remedy } : { remedy, never: NEVER_WITHOUT_ACTIVE }
+  }
   if (dataNodes !== undefined && view.nameNodes.some(one => heardBy(one) > heardBy(node)))
     return {
       remedy: `it hears fewer DataNodes than another NameNode. If it has just started, wait. Otherwise ${adviseConnection(view, node)}`,

@@ -209,7 +209,7 @@ function pausesIn(
   // ZooKeeper. A controller obeys them as soon as it starts.
   if (reports.length === 0) return election?.pauses ?? []
   const all = reports.flatMap(({ pauses }) => pauses)
-  // The report of release 0.11 lacks `hasFutureBlocks`, so a report with that field wins.
+  // The controllers may be a moment apart, and newer blocks are what an operator must learn of.
   const inOrder = [...all, ...all.filter(({ hasFutureBlocks }) => hasFutureBlocks)]
   return [...new Map(inOrder.map(pause => [pause.namenodeId, pause])).values()]
 }
