@@ -41,10 +41,10 @@ interface StartedRig extends Rig {
   readonly teardown: Teardown
 }
 
-export function readResults(file: string): Result[] {
+export function readResults<T = Result>(file: string): T[] {
   // What follows the last line break is empty, or is still being written by another process.
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
-  return lines.map(line => JSON.parse(line) as Result)
+  return lines.map(line => JSON.parse(line) as T)
 }
 
 /** An idle NameNode exits at its next write if all JournalNodes were restarted, and so in the next run. */

@@ -38,6 +38,12 @@ export interface Site {
 const FENCING = { sshfence: 'sshfence', true: 'shell(/bin/true)' }
 const PROVIDERS = 'org.apache.hadoop.hdfs.server.namenode.ha'
 
+export const fencingMethods = ({ fencing }: Setup): string =>
+  fencing
+    .split(',')
+    .map(method => FENCING[method])
+    .join('\n')
+
 export const configuration = (hosts: Hosts, host: number): string =>
   join(hosts.directory, `conf${host}`)
 
@@ -111,7 +117,6 @@ export function writeSiteFiles(site: Site): void {
 
 function hdfsKeys(site: Site, host: number): Properties {
   const { hosts, setup } = site
-  const methods = setup.fencing.split(',').map(method => FENCING[method])
   return {
     'dfs.nameservices': nameservicesOf(site).join(','),
     'dfs.journalnode.edits.dir': join(hosts.disk(host), 'journal'),
@@ -119,7 +124,7 @@ function hdfsKeys(site: Site, host: number): Properties {
     'dfs.namenode.safemode.extension': '0',
     // Without Kerberos, the laboratory's probe calls as root.
     'dfs.permissions.superusergroup': 'root',
-    'dfs.ha.fencing.methods': methods.join('\n'),
+    'dfs.ha.fencing.methods': fencingMethods(setup),
     'dfs.ha.fencing.ssh.private-key-files': join(hosts.directory, 'key'),
     'baton.zkfc.state-dir': stateDirectory(site, host),
     ...(setup.nameservices === '2' && FEDERATION_KEYS),

@@ -1,5 +1,6 @@
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Scanner;
@@ -13,14 +14,21 @@ import org.apache.hadoop.net.NetUtils;
 
 /**
  * DataNodes ADDRESS DIRECTORY...: runs one of Hadoop's DataNodes for each directory. They share one
- * JVM, which saves memory and time. Each line of input is the address of a NameNode, to which all
- * DataNodes then send a full block report.
+ * JVM, which saves memory and time. Each line of input is one of these orders:
+ *
+ * <pre>
+ * HOST:PORT             all DataNodes send a full block report to this NameNode
+ * stop N                stops the Nth DataNode, counted from 1
+ * start N [-rollback]   starts it again on the same ports
+ * </pre>
  */
 public class DataNodes {
+  private static final List<Configuration> confs = new ArrayList<>();
+  private static final List<DataNode> nodes = new ArrayList<>();
+
   public static void main(String[] args) throws Exception {
     // Allows several DataNodes to register metrics with the same name.
     DefaultMetricsSystem.setMiniClusterMode(true);
-    List<DataNode> nodes = new ArrayList<>();
     for (int at = 1; at < args.length; at++) {
       Configuration conf = new HdfsConfiguration();
       conf.set("dfs.datanode.data.dir", args[at]);
@@ -28,13 +36,42 @@ public class DataNodes {
       for (String key : new String[] {"address", "http.address", "ipc.address"}) {
         conf.set("dfs.datanode." + key, args[0] + ":0");
       }
-      nodes.add(at == 1 ? DataNode.createDataNode(new String[0], conf) : startWithoutLogin(conf));
+      Configuration later = new Configuration(conf);
+      DataNode node =
+          at == 1 ? DataNode.createDataNode(new String[0], conf) : startWithoutLogin(conf);
+      String data = args[0] + ":" + node.getXferPort();
+      String ipc = args[0] + ":" + node.getIpcPort();
+      later.set("dfs.datanode.address", data);
+      later.set("dfs.datanode.ipc.address", ipc);
+      confs.add(later);
+      nodes.add(node);
+      System.out.println("dn" + at + " has the addresses " + data + " " + ipc);
     }
     for (Scanner input = new Scanner(System.in); input.hasNextLine(); ) {
-      BlockReportOptions.Factory report = new BlockReportOptions.Factory();
-      report.setNamenodeAddr(NetUtils.createSocketAddr(input.nextLine()));
-      for (DataNode node : nodes) node.triggerBlockReport(report.build());
+      String line = input.nextLine();
+      obey(line.split(" "));
+      System.out.println("done: " + line);
     }
+  }
+
+  private static void obey(String[] words) throws Exception {
+    if (words.length == 1) {
+      BlockReportOptions.Factory report = new BlockReportOptions.Factory();
+      report.setNamenodeAddr(NetUtils.createSocketAddr(words[0]));
+      for (DataNode node : nodes) node.triggerBlockReport(report.build());
+      return;
+    }
+    int at = Integer.parseInt(words[1]) - 1;
+    if (words[0].equals("start")) {
+      String[] options = Arrays.copyOfRange(words, 2, words.length);
+      nodes.set(at, DataNode.createDataNode(options, new Configuration(confs.get(at))));
+      return;
+    }
+    // After `dfsadmin -shutdownDatanode`, this thread is already stopping the DataNode.
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (thread.getName().equals("Async datanode shutdown thread")) thread.join();
+    }
+    nodes.get(at).shutdown();
   }
 
   /** Hadoop replaces a rejected ticket only for a JVM's latest login, so the DataNodes share one. */

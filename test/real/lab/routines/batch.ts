@@ -1,0 +1,116 @@
+/* Plays schedules of routines under both kinds of parts, and keeps one line for each run in a file. */
+import { appendFileSync, cpSync, mkdirSync } from 'node:fs'
+import { loadavg } from 'node:os'
+import { dirname, join } from 'node:path'
+import { mustRun, Teardown } from '../../../support/child.ts'
+import type { ControllerKind } from '../../../support/hadoop-cluster.ts'
+import { readResults } from '../campaign.ts'
+import type { CampaignOptions } from '../campaign.ts'
+import { violationsOf } from './check.ts'
+import type { Observation } from './check.ts'
+import { Play } from './play.ts'
+
+interface Named {
+  readonly name: string
+  readonly schedule: string
+}
+
+interface Run extends Named {
+  readonly controllers: ControllerKind
+  readonly commit: string
+  readonly load: number
+  readonly cpuMs: number
+  readonly wallMs: number
+  readonly logs: string
+  readonly observations: readonly Observation[]
+}
+
+type Options = Required<CampaignOptions>
+
+/** Plays a schedule once, appends the result to the file, and keeps the logs in a folder beside it. */
+export async function playOnce(
+  { name, schedule }: Named,
+  controllers: ControllerKind,
+  { baton, results }: Pick<Options, 'baton' | 'results'>,
+): Promise<Run> {
+  const [teardown, startedAt, commit] = [new Teardown(), Date.now(), await commitOf(baton)]
+  const logs = join(
+    `${results}.logs`,
+    `${name.replaceAll(/\W+/g, '-')}-${controllers}-${startedAt}`,
+  )
+  const program = [process.execPath, join(baton, 'packages/cli/dist/program/bin.js')]
+  try {
+    const play = await Play.start(teardown, program, schedule, controllers)
+    const { cluster } = play
+    teardown.add(() => cpSync(cluster.logs, logs, { recursive: true }))
+    const cpuMs = cluster.cpuMs()
+    const observations = await play.run()
+    const cost = {
+      load: loadavg()[1],
+      cpuMs: cluster.cpuMs() - cpuMs,
+      wallMs: Date.now() - startedAt,
+    }
+    const run = { name, controllers, commit, ...cost, observations, logs, schedule }
+    mkdirSync(dirname(results), { recursive: true })
+    appendFileSync(results, `${JSON.stringify(run)}\n`)
+    return run
+  } finally {
+    await teardown.run()
+  }
+}
+
+/**
+ * Makes the runs that the file lacks, and prints a verdict on each schedule in the file. A schedule
+ * that has failed under another commit is played again. Returns whether none has failed.
+ */
+export async function playBatch(schedules: readonly Named[], options: Options): Promise<boolean> {
+  const { controllers, deadline, results, tell } = options
+  const commit = await commitOf(options.baton)
+  for (const each of schedules) {
+    for (const kind of controllers) {
+      const { violations, ...runs } = judge(results, each.schedule)
+      const isOutdated = kind === 'baton' && violations.length > 0 && runs.baton.commit !== commit
+      if ((runs[kind] !== undefined && !isOutdated) || Date.now() > deadline) continue
+      tell(`# ${each.name} runs under ${kind === 'java' ? "Hadoop's" : "Baton's"} parts.`)
+      await playOnce(each, kind, options)
+    }
+  }
+  const verdicts = [...new Set(readResults<Run>(results).map(run => run.schedule))].map(schedule =>
+    judge(results, schedule),
+  )
+  for (const verdict of verdicts) tell(formatVerdict(verdict))
+  return verdicts.every(({ violations }) => violations.length === 0)
+}
+
+const commitOf = async (checkout: string): Promise<string> =>
+  (await mustRun(['git', '-C', checkout, 'rev-parse', '--short=9', 'HEAD'])).trim()
+
+/** Returns the latest runs of a schedule, and the violations in Baton's. */
+function judge(file: string, schedule: string) {
+  const runs = readResults<Run>(file).filter(run => run.schedule === schedule)
+  const [baton, java] = ['baton', 'java'].map(kind =>
+    runs.findLast(run => run.controllers === kind),
+  )
+  return {
+    baton,
+    java,
+    violations: violationsOf(baton?.observations ?? [], java?.observations ?? []),
+  }
+}
+
+function formatVerdict({ baton, java, violations }: ReturnType<typeof judge>): string {
+  const { name, schedule, commit } = baton ?? java
+  const steps = schedule.split('\n').filter(line => /^\s*[^\s#]/.test(line))
+  const routines = steps.flatMap(line => /^routine (?!failover)(.*)/.exec(line)?.[1] ?? [])
+  const stuck = java?.observations.filter(({ kind }) => kind === 'stuck') ?? []
+  const isCompared = baton !== undefined && java !== undefined && stuck.length === 0
+  const word = violations.length > 0 ? 'FAILED' : 'passed'
+  const describe = (side: string) => (each: Observation) =>
+    `  ${side}, step ${each.step} (${steps[each.step - 1]}): ${each.kind}: ${each.text}`
+  return [
+    `${name} (${routines.join(', ')}) at ${commit}: ${baton === undefined ? 'open' : word}` +
+      (isCompared ? '' : ', without two complete runs'),
+    ...violations.map(describe('Baton')),
+    ...stuck.map(describe('Hadoop')),
+  ].join('\n')
+}

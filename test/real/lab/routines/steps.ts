@@ -1,0 +1,121 @@
+/*
+ * The steps of a schedule of routines, one on each line after the setup line:
+ *
+ *   routine NAME                     from here on, 1 numbers the host whose NameNode is active now,
+ *                                    with its daemons, and 2 the host of the standby
+ *   stop nn1 jn1                     `systemctl stop`, for all named daemons at once
+ *   terminate zkfc1                  `hdfs --daemon stop`, which sends SIGTERM to a controller too
+ *   start nn1 -rollingUpgrade started
+ *   hdfs dfsadmin -safemode enter    a command of Hadoop, which is repeated until it succeeds
+ *   on host2 hdfs namenode -bootstrapStandby
+ *
+ * `STEPS` has the others. The daemons are zk1 to zk3, jn1 to jn3, dn1 to dn3, nn1, nn2, zkfc1 and zkfc2.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { FAILURES } from '../failures.ts'
+import { PORTS } from '../schedule.ts'
+import type { Play } from './play.ts'
+import { problemOf } from './tools.ts'
+
+export const excludeFile = (directory: string): string => join(directory, 'exclude')
+
+type Step = (play: Play, ...words: string[]) => Promise<unknown> | void
+
+export const STEPS: Readonly<Record<string, Step>> = {
+  routine: play => play.beginRoutine(),
+
+  stop: ({ daemons }, ...names) => Promise.all(names.map(name => daemons.stop(name, true))),
+  terminate: ({ daemons }, ...names) => Promise.all(names.map(name => daemons.stop(name, false))),
+  start({ daemons }, ...words) {
+    const firstOption = words.findIndex(word => word.startsWith('-'))
+    const args = firstOption < 0 ? [] : words.splice(firstOption)
+    return Promise.all(words.map(name => daemons.start(name, args)))
+  },
+
+  /** The packets of a host vanish. Stop its daemons first. */
+  async 'power-off'({ cluster, absentHosts }, host) {
+    absentHosts.set(host, await FAILURES.cut(cluster, host, 'all'))
+  },
+  async 'power-on'({ absentHosts }, host) {
+    await absentHosts.get(host)()
+    absentHosts.delete(host)
+  },
+
+  hdfs(play, ...words) {
+    const { cluster, daemons, tools } = play
+    const line = words
+      .join(' ')
+      .replace(/(?<=hdfs:\/\/)nn(\d)/, (_, host) => `${cluster.address(+host)}:${PORTS.rpc}`)
+      .replace(/\bdn\d/, name => daemons.dataNode(name).ipc)
+    return play.insist(async () => problemOf(await tools.run(line)))
+  },
+  on: (play, host, _hdfs, ...words) =>
+    play.insist(async () => problemOf(await play.tools.runOn(Number(host.at(-1)), words))),
+
+  /** Deletes the files of stopped daemons. */
+  erase: ({ daemons }, ...names) => names.forEach(name => daemons.erase(name)),
+  /** Writes the file of `dfs.hosts.exclude`. */
+  exclude({ cluster, daemons }, ...names) {
+    const lines = names.map(name => `${daemons.dataNode(name).data}\n`)
+    writeFileSync(excludeFile(cluster.directory), lines.join(''))
+  },
+
+  /** Waits until the daemons do their work. A NameNode must have left safe mode. */
+  async await(play, ...names) {
+    for (const name of names) await play.insist(() => play.daemons.problemOf(name))
+  },
+  'await-start': (play, name) =>
+    play.insist(async () => ((await play.cluster.probe.state(name)) ? undefined : 'no answer')),
+  async 'await-rollback-image'(play) {
+    await play.insist(async () => {
+      const { text } = await play.tools.run('dfsadmin -rollingUpgrade query')
+      return text.includes('Proceed with rolling upgrade') ? undefined : text
+    })
+    play.files.noteUpgrade()
+  },
+  'await-decommissioned': (play, name) =>
+    play.insist(async () => {
+      const [active] = await play.cluster.probe.active()
+      const state = active && (await play.daemons.reportOn(name, active))?.adminState
+      return state === 'Decommissioned' ? undefined : `the state of ${name} is ${state}`
+    }),
+
+  /* The work of applications: see `files.ts`. */
+  put: play => play.insist(() => play.files.put()),
+  append: play => play.insist(() => play.files.append()),
+  open: play => play.insist(() => play.files.open()),
+  'recover-leases': play => play.insist(() => play.files.recoverLeases()),
+  /** These two give up the files that a rollback or a format removes on purpose. */
+  'forget-since-upgrade': ({ files }) => files.forgetSinceUpgrade(),
+  'forget-all': ({ files }) => files.forgetAll(),
+
+  /** Waits until a file can be written. */
+  serve: play => play.insist(() => problemOfService(play)),
+  /** Is like `serve`, but the run continues if HDFS stays down, as it may under Hadoop's parts. */
+  async 'may-serve'(play) {
+    const problem = await play.wait(() => problemOfService(play))
+    if (problem !== undefined) play.observe({ kind: 'unserved', text: problem })
+  },
+  async read(play) {
+    const problem = await play.wait(() => play.files.read())
+    if (problem !== undefined) play.observe({ kind: 'lost', text: problem })
+  },
+  /** All daemons must work, all files must be there, and Baton must have left nothing behind. */
+  async check(play) {
+    await play.insist(async () => (await play.cluster.problem()) ?? problemOfService(play))
+    await STEPS.read(play)
+    if (play.cluster.controllers !== 'baton') return
+    let leftovers = []
+    await play.wait(async () => (leftovers = await play.witness.leftovers())[0]?.text, 3_000)
+    for (const each of leftovers) play.observe(each)
+  },
+}
+
+async function problemOfService(play: Play): Promise<string | undefined> {
+  const active = await play.cluster.probe.active()
+  if (active.length > 1) play.observe({ kind: 'two-active', text: active.join(' and ') })
+  if (active.length === 0) return 'no NameNode is active'
+  if (!(await play.daemons.isOutOfSafeMode(active[0]))) return `${active[0]} is in safe mode`
+  return play.files.put()
+}
