@@ -26,8 +26,6 @@ const CALM_LOAD = 8
 /** Returns the problem that remains, or undefined. */
 type Attempt = () => Promise<string | undefined>
 
-class Stuck extends Error {}
-
 /** Only the times that would make a routine wait are shorter than Hadoop's defaults. */
 function specialOf({ directory }: Hosts, setup: Setup): Special {
   writeFileSync(excludeFile(directory), '')
@@ -101,7 +99,6 @@ export class Play {
         this.#supervise()
       }
     } catch (error) {
-      if (!(error instanceof Stuck)) throw error
       this.observe({ kind: 'stuck', text: error.message })
       // The log then has Baton's own account.
       await operate(this.cluster, 1, 'status')
@@ -142,7 +139,7 @@ export class Play {
   /** Is like `wait`, but a remaining problem ends the run. */
   async insist(attempt: Attempt): Promise<void> {
     const problem = await this.wait(attempt)
-    if (problem !== undefined) throw new Stuck(problem)
+    if (problem !== undefined) throw new Error(problem)
   }
 
   /** The operator looks after the NameNodes only while waiting for something. */
