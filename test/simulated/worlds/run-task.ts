@@ -5,6 +5,7 @@ import { controllers } from './controllers/world.ts'
 import { ensemble } from './ensemble/world.ts'
 import { injectFaults } from './inject-faults.ts'
 import { journal } from './journal/world.ts'
+import { routines } from './routines/world.ts'
 
 /*
  * Runs whole clusters in virtual time. The same seed repeats a run exactly. A world has these
@@ -12,12 +13,12 @@ import { journal } from './journal/world.ts'
  *
  * - `faults` has a function for each kind of fault, which returns true if it injected the fault.
  * - `sample` chooses a seed's parameters: the `kinds` of faults, the `meanPauseMs` between them,
- *   the `durationMs`, and any that the world itself needs.
+ *   the `durationMs`, and any that the world itself needs. Without `kinds`, `settle` is the whole run.
  * - `open` creates the world with those parameters.
  * - `settle` waits for recovery after the faults, checks the run, and rejects if a check fails.
  * - `story` is a fixed sequence of events, in which any step can be made to fail.
  */
-export const WORLDS = { controllers, takeover, ensemble, journal }
+export const WORLDS = { controllers, takeover, routines, ensemble, journal }
 
 /**
  * Runs one task. A task is a simulation with random faults from a seed, a fixed sequence of events
@@ -47,6 +48,7 @@ async function runSeed({ world: name, seed, directed }) {
   const world = open({ ...sampled, seed, random, count })
   const { sim } = world
   const failure = await catchFailure(async () => {
+    if (sampled.kinds === undefined) return settle(world)
     await world.start()
     const heal = injectFaults({ world, faults, ...sampled, count })
     await sim.runFor(sampled.durationMs)

@@ -1,0 +1,116 @@
+/** The routines that replace members of the cluster, or their files. */
+import { prepareStop, shutDown, startUp, unitsOf } from './restarts.ts'
+import { startFrom, stopHdfs } from './upgrades.ts'
+
+/** The first start of a site, in the order of Hadoop's guide. */
+export async function install(operator) {
+  const { site } = operator
+  for (const unit of unitsOf(site, 'servers', 'journalNodes')) operator.start(unit)
+  await operator.untilQuorums()
+  await operator.formatZk()
+  await formatAndStart(operator, 'CID-first')
+  await operator.untilServing()
+  // Every later routine meets a closed file, an open file and a stale replica.
+  for (const kind of ['create', 'create', 'close', 'close', 'append', 'close', 'close', 'create'])
+    await operator.finish(kind, operator.active.write(kind))
+}
+
+async function formatAndStart(operator, clusterId) {
+  const { site, random } = operator
+  const first = random.pick(site.options.nodes)
+  const directory = site.directories.get(first)
+  await operator.run('namenode -format', runtime => directory.format(runtime, clusterId))
+  for (const dataNode of site.dataNodes) dataNode.erase()
+  site.clients.giveUpAfter(0)
+  await startFrom(operator, first)
+}
+
+/** Hadoop's controllers need no `-formatZK` for a new namespace, so many operators leave it out. */
+async function newFormat(operator) {
+  const { site, random } = operator
+  const { clusterID } = operator.active.directory.storageInfo
+  await prepareStop(operator)
+  await stopHdfs(operator)
+  if (random.chance(0.4)) {
+    await operator.stop(...unitsOf(site, 'controllers'))
+    await operator.formatZk()
+  }
+  await formatAndStart(operator, random.chance(0.5) ? clusterID : `CID-${random.int(1e9)}`)
+}
+
+/** Afterwards the DataNode is put back into service, so that later routines have enough of them. */
+async function decommission(operator) {
+  const dataNode = operator.random.pick(operator.site.dataNodes)
+  dataNode.isExcluded = true
+  await operator.until(
+    () =>
+      operator.active?.blocks.adminStateOf(dataNode) !== 'Decommissioned' &&
+      `${dataNode.name} is not decommissioned`,
+  )
+  await operator.stop(dataNode)
+  await operator.failOverTo(operator.standbyIds[0])
+  dataNode.erase()
+  dataNode.isExcluded = false
+  operator.start(dataNode)
+}
+
+/** The standby gets an empty disk. Sometimes the controller's files were on that disk too. */
+async function rebuildStandby(operator) {
+  const { site, random, sim } = operator
+  const id = random.pick(operator.standbyIds)
+  const losesState = random.chance(0.5)
+  const units = [site.nameNodes.get(id), ...(losesState ? [site.controllers.get(id)] : [])]
+  await operator.stopInAnyOrder(units)
+  site.directories.get(id).erase()
+  if (losesState) removeFiles(sim.host(id), '/state/')
+  operator.bootstrapStandby(id)
+  await operator.startInAnyOrder(units)
+}
+
+/** The edits before the image are then on no JournalNode. Sometimes the journal is even empty. */
+async function initializeSharedEdits(operator) {
+  const { site, random } = operator
+  const { active } = operator
+  const controllers = unitsOf(site, 'controllers')
+  const stepsDown = random.chance(0.5)
+  operator.enterSafeMode()
+  await operator.stopInAnyOrder(operator.standbyIds.map(id => site.nameNodes.get(id)))
+  if (stepsDown || random.chance(0.5)) await operator.stopInAnyOrder(controllers)
+  if (stepsDown)
+    await operator.finish('transitionToStandby --forcemanual', active.become('standby'))
+  await operator.saveNamespace()
+  await operator.stop(site.nameNodes.get(active.id))
+  await operator.run('namenode -initializeSharedEdits', runtime =>
+    active.directory.initializeSharedEdits(runtime),
+  )
+  await startFrom(operator, active.id)
+}
+
+/** As in Ambari's wizard, the cluster stops, and the new JournalNode gets a copy of a directory. */
+async function moveJournalNode(operator) {
+  const { site, random, sim } = operator
+  const old = random.pick(site.journalHosts)
+  const name = `j${sim.hosts.length}`
+  const { disk: source } = sim.host(random.pick(site.journalHosts))
+  await prepareStop(operator)
+  await shutDown(operator)
+  for (const path of source.paths().filter(one => one.startsWith('/data/')))
+    if (source.peek(path) !== undefined) sim.host(name).disk.put(path, source.peek(path))
+  site.journalNodes.delete(old)
+  site.journalHosts = site.journalHosts.map(host => (host === old ? name : host))
+  site.addJournalNode(name)
+  await startUp(operator)
+}
+
+function removeFiles(host, prefix) {
+  for (const path of host.disk.paths())
+    if (path.startsWith(prefix) && host.disk.peek(path)) host.disk.remove(path, path, host)
+}
+
+export const REBUILDS = {
+  decommission,
+  rebuildStandby,
+  newFormat,
+  initializeSharedEdits,
+  moveJournalNode,
+}
