@@ -54,6 +54,8 @@ export class HadoopController {
 
   async #check() {
     if (this.hasCeded || !(await this.#call(this.id, 'monitorHealth'))) return this.#quit()
+    // `verifyChangedServiceState` notices a NameNode that has restarted between two checks.
+    if (this.#isActive && !this.#site.activeNameNodes().includes(this.id)) return this.#quit()
     const connectString = connectStringOf(this.#site)
     const runtime = this.#runtime
     this.#zk ??= new ZooKeeper({ runtime, connectString, sessionTimeoutMs: SESSION_MS })

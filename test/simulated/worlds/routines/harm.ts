@@ -11,7 +11,8 @@ export class HarmChecker {
 
   on(seen) {
     const harm = this.#findHarm(seen)
-    this.#site.count(seen.signal === undefined ? seen.kind : `signal ${seen.signal} by ${seen.by}`)
+    const isRepeated = seen.signal === 'stop' && this.#site.nameNodes.get(seen.node).process.frozen
+    if (!isRepeated) this.#site.count(seen.signal ? `signal ${seen.signal}` : seen.kind)
     if (harm !== undefined) this.#site.sim.fail('a checker', harm)
   }
 

@@ -86,12 +86,12 @@ async function initializeSharedEdits(operator) {
   await startFrom(operator, active.id)
 }
 
-/** As in Ambari's wizard, the cluster stops, and the new JournalNode gets a copy of a directory. */
+/** The cluster stops, and the new JournalNode gets the directory of the one that it replaces. */
 async function moveJournalNode(operator) {
   const { site, random, sim } = operator
   const old = random.pick(site.journalHosts)
   const name = `j${sim.hosts.length}`
-  const { disk: source } = sim.host(random.pick(site.journalHosts))
+  const { disk: source } = sim.host(old)
   await prepareStop(operator)
   await shutDown(operator)
   for (const path of source.paths().filter(one => one.startsWith('/data/')))

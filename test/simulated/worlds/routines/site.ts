@@ -58,7 +58,7 @@ export class Site {
     this.count = options.count
     this.sim = new Simulation({ seed: options.seed, traceMax: options.traceMax })
     this.journalHosts = [...options.quorumHosts]
-    this.serverHosts = options.quorumHosts
+    this.serverHosts = options.hasEnsemble ? options.quorumHosts : ['zk']
     this.dataNodes = DATA_HOSTS.map(host => new DataNode(this.sim.host(host)))
     this.clients = new Clients(this)
     this.#checker = new HarmChecker(this)

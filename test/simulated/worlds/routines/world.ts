@@ -27,6 +27,8 @@ export const routines = {
     nodes: random.chance(0.85) ? ['h1', 'h2'] : ['h1', 'h2', 'h3'],
     /** The hosts of the JournalNodes and the coordination servers. */
     quorumHosts: random.chance(0.7) ? ['h1', 'h2', 'h3'] : ['h3', 'h4', 'h5'],
+    /** If false, a single coordination server runs on a host of its own, which is much cheaper. */
+    hasEnsemble: random.fork('ensemble').chance(0.3),
     methods: random.pick(METHODS),
     tailsInProgress: random.chance(0.3),
     /** `dfs.namenode.safemode.extension`. Its default of 30 s would mostly add idle time. */
