@@ -35,5 +35,12 @@ export function zooCfg({ serverHosts }) {
   const members = serverHosts.length > 1 ? serverHosts : []
   const servers = members.map((host, at) => `server.${at + 1}=${host}:2888:3888`)
   const limits = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'preAllocSize=16']
-  return ['dataDir=/zookeeper', 'clientPort=2181', 'clientPortAddress=0.0.0.0', ...limits, ...servers, ''].join('\n')
+  return [
+    'dataDir=/zookeeper',
+    'clientPort=2181',
+    'clientPortAddress=0.0.0.0',
+    ...limits,
+    ...servers,
+    '',
+  ].join('\n')
 }
