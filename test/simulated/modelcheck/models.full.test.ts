@@ -12,7 +12,7 @@ const TWO_FAULTS = { crashes: 2, restarts: 2, lost: 2, timeouts: 2, faults: 2, t
 test.each([
   ['lease', { lost: 1, timeouts: 1, crashes: 1, faults: 1 }, [0]],
   ['takeover', {}, [0, 1, 2]],
-  ['successor', { ...TWO_FAULTS, faults: 1 }, [0, 1, 2, 3, 4, 5, 6]],
+  ['successor', { ...TWO_FAULTS, faults: 1 }, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
   ['successor', { lost: 2 }, [3]],
   ['election', { timeouts: 1 }, [0, 4, 5, 6]],
   ['election', { crashes: 1, restarts: 1 }, [0]],

@@ -54,6 +54,8 @@ export interface IpcServerOptions {
    * then closes the connection.
    */
   readonly authorize?: (protocol: string, caller: CallContext) => Promise<void>
+  /** Receives each greeting (`greeting.ts`). Its sender is not authenticated. */
+  readonly onGreeting?: (text: string) => void
   /** The largest request accepted. Default: 4 MiB (Java's `ipc.maximum.data.length` is 128 MiB). */
   readonly requestBytesMax?: number
   /**
@@ -84,4 +86,6 @@ export interface IpcServerOptions {
   readonly answerBytesMax?: number
 }
 
-export type ServerLimits = Required<Omit<IpcServerOptions, 'address' | 'logIn' | 'authorize'>>
+export type ServerLimits = Required<
+  Omit<IpcServerOptions, 'address' | 'logIn' | 'authorize' | 'onGreeting'>
+>

@@ -1,6 +1,7 @@
 export { callerName } from './call.ts'
 export type { CallContext, IpcServerOptions } from './call.ts'
 export type { ConnectionCallOptions, IpcConnection } from './client-connection.ts'
+export { encodeGreeting } from './greeting.ts'
 export { IpcClient, type CallOptions, type IpcClientOptions } from './ipc-client.ts'
 export { IpcError, RemoteException, ServiceException, type IpcErrorCode } from './ipc-error.ts'
 export {

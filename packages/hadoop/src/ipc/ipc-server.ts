@@ -91,6 +91,7 @@ export class IpcServer {
   readonly #limits: ServerLimits
   readonly #logIn: (() => ServerLogIn) | undefined
   readonly #authorize: IpcServerOptions['authorize']
+  readonly #onGreeting: IpcServerOptions['onGreeting']
   readonly #protocols = new Map<string, ReadonlyMap<string, AnyHandler>>()
   readonly #connections = new Set<ServerConnection>()
   /**
@@ -107,11 +108,12 @@ export class IpcServer {
   #readCount = 0
 
   constructor(runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>, options: IpcServerOptions) {
-    const { address, logIn, authorize, ...limits } = options
+    const { address, logIn, authorize, onGreeting, ...limits } = options
     this.#runtime = runtime
     this.#address = address
     this.#logIn = logIn
     this.#authorize = authorize
+    this.#onGreeting = onGreeting
     this.#limits = { ...DEFAULT_LIMITS, ...limits }
     this.#reads = new ReadQueue(runtime.clock)
     this.metrics = new RpcMetrics(runtime.clock)
@@ -172,6 +174,7 @@ export class IpcServer {
       limits: this.#limits,
       logIn: this.#logIn?.(),
       authorize: this.#authorize,
+      onGreeting: this.#onGreeting,
       metrics: this.metrics,
       start: call => this.#start(call, connection),
       mayStart: () => this.#mayStart(connection),

@@ -20,6 +20,7 @@ import { DelimitedReader } from './delimited.ts'
 import { FrameCutter, FrameLengthError } from './frame-cutter.ts'
 import type { Call, CallContext, CallOutcome, IpcServerOptions, ServerLimits } from './call.ts'
 import { judgeConnectionHeader } from './connection-header.ts'
+import { decodeGreeting } from './greeting.ts'
 import { ServiceException } from './ipc-error.ts'
 import type { Caller, ServerLogIn } from './log-in.ts'
 import { MethodHeaders } from './method-headers.ts'
@@ -66,6 +67,7 @@ export interface ServerConnectionOptions {
   readonly limits: ServerLimits
   readonly logIn: ServerLogIn | undefined
   readonly authorize: IpcServerOptions['authorize']
+  readonly onGreeting: IpcServerOptions['onGreeting']
   /** The counters that all connections of the server share. */
   readonly metrics: Pick<RpcMetrics, 'receivedBytes' | 'sentBytes'>
   readonly start: (call: Call) => void
@@ -345,6 +347,8 @@ export class ServerConnection {
   #onOutOfBand(header: CallHeader, reader: DelimitedReader): void {
     switch (header.callId) {
       case CALL_PING:
+        if (this.#phase === 'negotiating')
+          this.#options.onGreeting?.(decodeGreeting(header.clientId))
         return
       case CALL_CONNECTION_CONTEXT:
         return this.#onContext(reader, outOfBand(CALL_CONNECTION_CONTEXT))

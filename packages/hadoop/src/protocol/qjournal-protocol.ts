@@ -131,6 +131,8 @@ export interface GetJournalStateRequest extends JournalRequestBase, LeaseProbeAg
    * the field.
    */
   readonly isLeaseProbe?: boolean
+  /** Asks Baton's JournalNode when a watchdog last greeted it with this text. */
+  readonly greeting?: string
 }
 export interface LeaseProbeAge {
   /**
@@ -145,6 +147,8 @@ export interface GetJournalStateResponse extends LeaseProbeAge {
    * is valid, but the JournalNode would complete no write.
    */
   readonly hungDisk?: string
+  /** The time since the greeting that was asked for. Absent if the JournalNode has not heard it. */
+  readonly greetingAgeMs?: number
   readonly httpPort: number
   /**
    * The JournalNode's web URL. A client takes only the scheme and the port from it, and combines

@@ -9,6 +9,7 @@ import type { Address, HttpCaller, HttpServer, Runtime, StartHttp } from '@baton
 import type { JournalNodeConfig } from './journal-config.ts'
 import type { JournalDriver } from './journal-driver.ts'
 import { JournalReadiness } from './journal-readiness.ts'
+import { Greetings } from './greetings.ts'
 import { registerJournalProtocols } from './journal-rpc.ts'
 import { Journals } from './journals.ts'
 import type { JournalsOptions } from './journals.ts'
@@ -47,6 +48,7 @@ export interface JournalNodeOptions extends JournalsOptions {
 export class JournalNode {
   readonly options: JournalNodeOptions
   readonly rpc: IpcServer
+  readonly greetings: Greetings
   readonly #journals: Journals
   readonly #client: IpcClient
   readonly #syncers: JournalSyncers
@@ -61,9 +63,11 @@ export class JournalNode {
     const { rpcAddress: address, requestBytesMax } = config
     this.options = options
     this.startedMs = runtime.clock.wallTime()
+    this.greetings = new Greetings(runtime.clock)
     this.rpc = new IpcServer(runtime, {
       address,
       requestBytesMax,
+      onGreeting: text => this.greetings.note(text),
       ...(kerberos && { logIn: kerberos.serverLogIn }),
       ...(authorize && { authorize }),
     })

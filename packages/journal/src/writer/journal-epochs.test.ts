@@ -1,4 +1,4 @@
-import { IpcClient } from '@baton/hadoop'
+import { encodeGreeting, IpcClient } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { NAMESPACE } from '../../test/journal-world.ts'
@@ -30,6 +30,25 @@ test('the JournalNodes report the age of the last lease probe, which other reque
     return epochs.raise(ipc, NAMESPACE, LIMITS)
   })
   expect(seconds).toEqual([7, 7])
+})
+
+test('the JournalNodes report the age of a greeting only to a caller that names its text', async () => {
+  const cluster = new QuorumCluster({ seed: 1 })
+  await cluster.activeWriter()
+  let answers
+  cluster.sim.host('controller').spawn('zkfc', async runtime => {
+    for (const host of ['jn1', 'jn2']) {
+      const connection = await runtime.network.connect({ host, port: 8485 }, { timeoutMs: 1000 })
+      connection.send(encodeGreeting('nn1'))
+      connection.close()
+    }
+    await sleep(runtime.clock, 2000)
+    const ipc = new IpcClient(runtime, { user: 'hdfs' })
+    answers = await Promise.all(['nn1', 'nn2'].map(text => epochs.readProbeAges(ipc, LIMITS, text)))
+  })
+  await cluster.sim.runUntil(() => answers !== undefined)
+  const agesMs = answers.map(({ value }) => value.greetingAgeMs)
+  expect(agesMs).toEqual([expect.closeTo(2000, -2), undefined])
 })
 
 test('a restarted JournalNode assumes that it answered a lease probe just before the restart', async () => {

@@ -60,12 +60,12 @@ const CARRY_OUT: Carriers = {
   recordLease: (p, e) => p.lease?.own.record(e.record),
   signal: (p, e) => p.lease?.own.signal(e.identity, e.signal),
   writeLease: (p, { id, isOffered }) =>
-    p.leaseZnode.write(isOffered ? p.lease?.own.offer : undefined, result =>
+    p.leaseZnode.write(isOffered ? p.lease?.own.offerWithGreeting : undefined, result =>
       p.owner.step({ kind: 'leaseWritten', id, result }),
     ),
   writeBreadcrumbAndLease: (p, { handle, id, operation }) =>
     p.lease &&
-    p.leaseZnode.writeWithBreadcrumb(operation, p.lease.own.offer, result =>
+    p.leaseZnode.writeWithBreadcrumb(operation, p.lease.own.offerWithGreeting, result =>
       p.owner.step({ kind: 'zkReplied', handle, id, result }),
     ),
   cedeRemote: (p, e) => p.remoteNodes.cede(e),

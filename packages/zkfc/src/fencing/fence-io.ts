@@ -217,7 +217,7 @@ export class FenceIo {
       return fail(`our own NameNode would exit, as ${name} does not resolve`)
     },
     namespace: () => this.#lease.learnNamespace(),
-    journal: (_, signal) => this.#lease.readProbeAges(signal),
+    journal: (node, signal) => this.#lease.readProbeAges(node, signal),
     raiseEpoch: (_, signal) => this.#lease.raiseEpoch(signal),
   }
 

@@ -3,12 +3,17 @@ import type { HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
 import type { SurveyedQuorum } from '../survey/surveyor.ts'
 
-export interface ProbeAges {
+interface ProbeAges {
   /**
    * For each JournalNode of a majority, the time since it last answered a lease probe. Hadoop's
    * JournalNodes do not report that.
    */
   readonly probeAgesMs: readonly (number | undefined)[]
+}
+
+export interface HeardAges extends ProbeAges {
+  /** The time since one of them last heard the greeting that was asked for, if any has. */
+  readonly greetingAgeMs?: number | undefined
 }
 
 /** An epoch that a majority has promised, with the ages that they reported at that moment. */
@@ -33,7 +38,7 @@ export interface JournalQuorum extends SurveyedQuorum {
     limits: Limits,
     onAnswer: (journalNode: number, epoch: number) => void,
   ): void
-  readProbeAges(ipc: IpcClient, limits: Limits): Promise<Result<ProbeAges>>
+  readProbeAges(ipc: IpcClient, limits: Limits, greeting?: string): Promise<Result<HeardAges>>
   /** Counts the JournalNodes that answer, and those that would take the active NameNode's next write. */
   countWritable(ipc: IpcClient, web: HttpAccess, limits: Limits): Promise<WritableJournals>
   /** Raises the promised epoch on a majority of the JournalNodes. */

@@ -8,7 +8,7 @@ import type { InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
 import type { LeaseEffect, LeaseRecord, LeaseSignal } from '../core/lease/lease-messages.ts'
 import { TAKEOVER_ANSWER_MS } from '../core/readiness/takeover.ts'
 import type { Facts, Wanted } from '../core/survey/facts.ts'
-import { WATCHDOG_ROUND_MS } from '../core/lease/watchdog.ts'
+import { greetingFor, WATCHDOG_ROUND_MS } from '../core/lease/watchdog.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 import { replaceExclusively } from '../storage/session-store.ts'
 import { decodeJson, encodeJson } from '../storage/stored-json.ts'
@@ -46,6 +46,7 @@ export class LeaseIo {
   #cancelCheck: Cancel | undefined
   /** The process of a restored lease, for as long as the previous run's watchdog may freeze it. */
   #restored: ProcessIdentity | undefined
+  #greeting: string | undefined
   #isPortOpen = false
   #isRemovalDeferred = false
   #isClosed = false
@@ -56,6 +57,11 @@ export class LeaseIo {
     const callPorts = readCallPorts(options.targets.local.conf, options.targets.local)
     this.#options = { ...options, leaseMs, callPorts, path: `${options.path}.lease` }
     this.offer = { leaseMs, quorum: options.quorum.name, marksProbes: true }
+  }
+
+  /** The content of the lease znode. Unlike `offer`, it must not appear in reports. */
+  get offerWithGreeting(): LeaseOffer {
+    return { ...this.offer, greeting: this.#greeting }
   }
 
   /**
@@ -78,6 +84,7 @@ export class LeaseIo {
     const record = decodeRecord(bytes)
     if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
     const isStopped = processes.isStopped(record.identity)
+    this.#greeting ??= greetingFor(record.identity)
     if (!this.#isPortOpen) this.#restored = record.identity
     step({ kind: 'leaseRestored', record, isStopped, aliveAtMs })
   }
@@ -108,6 +115,7 @@ export class LeaseIo {
   /** Writes the lease file, or deletes it if `record` is undefined. */
   record(record: LeaseRecord | undefined): void {
     const { processes, step } = this.#options
+    if (record !== undefined) this.#greeting = greetingFor(record.identity)
     // Without the file, the next run would not continue a NameNode that the old watchdog has frozen.
     this.#isRemovalDeferred = record === undefined && this.#restored !== undefined
     if (this.#isRemovalDeferred) return

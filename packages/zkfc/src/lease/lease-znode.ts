@@ -35,6 +35,8 @@ export interface LeaseOffer {
   readonly quorum: string
   /** True if the controller marks these polls as lease probes. A stored lease may lack the field. */
   readonly marksProbes: boolean
+  /** The text with which the watchdog greets the JournalNodes. A stored lease may lack the field. */
+  readonly greeting?: string | undefined
 }
 
 /** A valid lease of another NameNode. */
@@ -286,7 +288,8 @@ function failure({ codeName, path }: ZooKeeperError): LeaseWriteResult {
 
 /** Returns undefined if the data of a lease znode is empty, or was not written by a controller. */
 function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
-  const { leaseMs, quorum, crumb, marksProbes, isOwnCrumb } = decodeJson<StoredOffer>(data) ?? {}
+  const { leaseMs, quorum, crumb, marksProbes, isOwnCrumb, greeting } =
+    decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
   if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
   return {
@@ -295,5 +298,6 @@ function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
     crumb,
     marksProbes: marksProbes === true,
     isOwnCrumb: isOwnCrumb === true,
+    ...(typeof greeting === 'string' && { greeting }),
   }
 }

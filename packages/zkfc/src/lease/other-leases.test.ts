@@ -48,7 +48,7 @@ function watchedSession() {
 test.each([
   ['cannot be read for now', undefined, { kind: 'unknown' }],
   ['is void', { ok: false, reason: 'void' }, { kind: 'none', reason: 'void' }],
-  ['is valid', LEASE, { kind: 'valid', leaseMs: 4000, marksProbes: true }],
+  ['is valid', LEASE, { kind: 'valid', leaseMs: 4000, marksProbes: true, hasGreeting: false }],
   [
     'names other JournalNodes',
     { ok: true, value: { offer: { ...OFFER, quorum: 'j4/ns' } } },
@@ -101,5 +101,8 @@ test('an epoch is raised for the namespace that our NameNode has reported last',
 test('a successor records a step-down, and reads the ages of probes within a limit', () => {
   const { world, leases } = setUp()
   leases.recordStepDown(NN2)
-  expect([world.stepDowns, leases.readProbeAges(signal)]).toEqual([[NN2], { limitMs: 5, signal }])
+  expect([world.stepDowns, leases.readProbeAges(NN2, signal)]).toEqual([
+    [NN2],
+    { limitMs: 5, signal },
+  ])
 })

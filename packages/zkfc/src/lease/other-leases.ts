@@ -5,7 +5,7 @@ import type { Result } from '@baton/runtime'
 import type { LeaseAnswer } from '../core/fencing/fencing-messages.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 import { fetchNamespace } from '../name-node/own-name-node.ts'
-import type { ProbeAges, RaisedEpoch } from './journal-quorum.ts'
+import type { HeardAges, RaisedEpoch } from './journal-quorum.ts'
 import type { LeaseIoOptions } from './lease-io.ts'
 import { LeaseWatch } from './lease-watch.ts'
 import { leasePath } from './lease-znode.ts'
@@ -19,6 +19,8 @@ export interface OtherLeasesOptions extends LeaseIoOptions {
 export class OtherLeases {
   readonly #options: OtherLeasesOptions
   readonly #watches: ReadonlyMap<string, LeaseWatch>
+  /** The greeting that the lease of each NameNode named when it was last read. */
+  readonly #greetings = new Map<string, string | undefined>()
   #namespace: NamespaceInfo | undefined
   #isNamespaceCurrent = false
   #learning: Promise<Result<unknown>> | undefined
@@ -71,7 +73,9 @@ export class OtherLeases {
       return { kind: 'none', reason }
     }
     const firstSeenMs = this.#watches.get(namenodeId)?.firstSeenMs(zxid)
-    return { kind: 'valid', leaseMs: offer.leaseMs, marksProbes: offer.marksProbes, firstSeenMs }
+    const { leaseMs, marksProbes, greeting } = offer
+    this.#greetings.set(namenodeId, greeting)
+    return { kind: 'valid', leaseMs, marksProbes, firstSeenMs, hasGreeting: greeting !== undefined }
   }
 
   /** Tells the controller of `node` that its lease is not needed, before the breadcrumb changes. */
@@ -79,9 +83,10 @@ export class OtherLeases {
     this.#options.znode.recordStepDown(node)
   }
 
-  readProbeAges(signal: AbortSignal): Promise<Result<ProbeAges>> {
+  readProbeAges({ namenodeId }: NodeRef, signal: AbortSignal): Promise<Result<HeardAges>> {
     const { quorum, ipc, config } = this.#options
-    return quorum.readProbeAges(ipc, { limitMs: config.getJournalStateMs, signal })
+    const limits = { limitMs: config.getJournalStateMs, signal }
+    return quorum.readProbeAges(ipc, limits, this.#greetings.get(namenodeId))
   }
 
   raiseEpoch(signal: AbortSignal): Promise<Result<RaisedEpoch>> {

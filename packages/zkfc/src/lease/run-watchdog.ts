@@ -1,7 +1,12 @@
 import { CoreRunner, isSilence, NetworkError, unreachable } from '@baton/runtime'
 import type { Address, Clock, Network } from '@baton/runtime'
 import { Watchdog, WATCHDOG_SILENCE_MS } from '../core/lease/watchdog.ts'
-import type { WatchdogEffect, WatchdogFreeze, WatchdogOrder } from '../core/lease/watchdog.ts'
+import type {
+  WatchdogDuty,
+  WatchdogEffect,
+  WatchdogFreeze,
+  WatchdogOrder,
+} from '../core/lease/watchdog.ts'
 import type { LocalProcesses } from '../process/local-processes.ts'
 
 /** The watchdog's message to its controller. It confirms each order, to show that it runs. */
@@ -41,6 +46,10 @@ export function runWatchdog(io: WatchdogIo): RunningWatchdog {
     switch (effect.kind) {
       case 'connect':
         return void connect(effect)
+      case 'greet':
+        if (!mayServe(effect.duty)) return
+        for (const address of effect.addresses) void greet(address, effect.bytes)
+        return
       case 'checkNameNode':
         if (processes.signal(effect.identity, 'probe') !== 'gone') return
         return runner.step({ kind: 'nameNodeGone' })
@@ -66,6 +75,23 @@ export function runWatchdog(io: WatchdogIo): RunningWatchdog {
       if (!(error instanceof NetworkError)) throw error
       if (isSilence(error) || lacksIpv6(error, address)) return
       runner.step({ kind: 'answered', target, isAccepted: false })
+    }
+  }
+
+  function mayServe({ identity, wasActive }: WatchdogDuty): boolean {
+    if (processes.signal(identity, 'probe') === 'gone' || processes.isStopped(identity))
+      return false
+    return !(wasActive && processes.isStandby?.(identity))
+  }
+
+  /** A JournalNode that cannot be reached misses this greeting, and the next one follows soon. */
+  async function greet(address: Address, bytes: readonly number[]): Promise<void> {
+    try {
+      const connection = await io.network.connect(address, { timeoutMs: WATCHDOG_SILENCE_MS })
+      connection.send(Uint8Array.from(bytes))
+      connection.close()
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
     }
   }
 

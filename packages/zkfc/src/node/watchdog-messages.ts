@@ -8,7 +8,7 @@ import type { Readable, Writable } from 'node:stream'
 const PROCESS_START_MS = Number(process.hrtime.bigint()) / 1e6 - performance.now()
 
 /** The fields that are points in time. A duration must not be shifted. */
-const TIMES = ['dueMs', 'connectedMs']
+const TIMES = ['dueMs', 'leaseEndMs', 'connectedMs']
 
 const shiftTimes = (byMs: number) => (name: string, value: unknown) =>
   TIMES.includes(name) && typeof value === 'number' ? value + byMs : value

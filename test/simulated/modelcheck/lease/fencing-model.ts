@@ -20,6 +20,8 @@ export const FENCING_STARTS = [
   { methods: ['sshfence', 'shell(true)'], nameNode: 'hung', controller: 'dead' },
   { methods: ['shell(power)', 'shell(power)'], isCut: true },
   { methods: ['sshfence'], isCut: true, hasLease: false },
+  { methods: ['sshfence'], isCut: true, reachesJournal: true, controller: 'stalled' },
+  { methods: ['sshfence', 'shell(power)'], isCut: true, reachesJournal: true },
 ]
 
 const set = changes => world => Object.assign(world.w, changes)
@@ -46,6 +48,12 @@ const MOVES = [
     'the old controller has held the lock again',
     w => w.order === 'none' && w.age > 0 && w.expiresIn === null,
     ({ w }) => Object.assign(w, { age: 0, breadcrumbZxid: w.breadcrumbZxid + 1 }),
+    'lost',
+  ],
+  [
+    'the old host is lost',
+    w => w.reachesJournal,
+    set({ isCut: true, reachesJournal: false }),
     'lost',
   ],
   ['the link to the JournalNodes changes', always, toggle('hasJournal'), 'lost'],

@@ -51,6 +51,7 @@ const NEW_ATTEMPT = {
   wasUnreachable: false,
   hasSentEpoch: false,
   hasJournalFailed: false,
+  hasHeardGreeting: false,
   wasStopped: false,
   /** `failed` if all methods have failed by themselves, or `claimed` after a success. */
   outcome: 'open',
@@ -64,6 +65,8 @@ export function initialWorld(start) {
       isReady: true,
       hasNames: true,
       hasJournal: true,
+      /** True if the old host reaches the JournalNodes even while it is cut off from ours. */
+      reachesJournal: false,
       ...start,
       ...NEW_ATTEMPT,
     },
@@ -73,10 +76,13 @@ export function initialWorld(start) {
     /** The ticks since the first attempt began after another controller had held the lock. */
     age: 0,
     breadcrumbZxid: 1,
+    /** The ticks for which the old host's watchdog has been greeting the JournalNodes. */
+    greetingAge: start.controller === 'stalled' ? SHORT_TICKS : 0,
     /** For each of `NEEDS` that is missing, the ticks for which that may still go unnoticed. */
     unnoticed: { isReady: 0, hasNames: 0 },
     /** A peer that has answered late is trusted for longer. */
     hasSlowPeer: false,
+    hasSlowJournal: false,
   }
   return new FencingWorld({ w }).save()
 }
@@ -84,6 +90,9 @@ export function initialWorld(start) {
 const result = (ok, value) => (ok ? { ok, value } : { ok, reason: 'no' })
 const isAnswering = w => !w.isCut && ['active', 'standby'].includes(w.nameNode)
 const mayServe = w => ['active', 'hung'].includes(w.nameNode)
+const isGreeting = w => w.reachesJournal && w.controller === 'stalled' && mayServe(w)
+/** Such a watchdog freezes nothing, and the successor has had the time to hear of it. */
+const isOnlyLinkCut = w => w.seen.wasCut && isGreeting(w) && w.greetingAge === SHORT_TICKS
 const cannotServe = w => NEEDS.some(need => !w[need] && w.unnoticed[need] === 0)
 
 function forbid(isBroken, rule) {
@@ -114,12 +123,16 @@ const ANSWERS = {
   plan: w => ({ addressText: '', methods: w.methods.map(traitsOf) }),
   lease: ({ hasLease }) =>
     hasLease
-      ? { kind: 'valid', leaseMs: 0, marksProbes: true, firstSeenMs: -Infinity }
+      ? { kind: 'valid', leaseMs: 0, marksProbes: true, hasGreeting: true, firstSeenMs: -Infinity }
       : { kind: 'none', reason: 'none' },
   ownState: w => result(w.isReady),
   names: w => result(w.hasNames),
   namespace: () => result(true),
-  journal: w => result(w.hasJournal, { probeAgesMs: [w.isCut ? 1000 : 0] }),
+  journal: w => {
+    w.hasHeardGreeting = isGreeting(w)
+    const greeting = w.hasHeardGreeting && { greetingAgeMs: 0 }
+    return result(w.hasJournal, { probeAgesMs: [w.isCut ? 1000 : 0], ...greeting })
+  },
   raiseEpoch: w => {
     if (!w.hasJournal) return result(false)
     w.expiresIn ??= SHORT_TICKS
@@ -152,6 +165,10 @@ const EFFECTS = {
     if (request !== 'raiseEpoch') return
     const isForced = w.outcome === 'claimed'
     forbid(w.seen.wasUnkept, 'the epoch is raised although the lease cannot count')
+    forbid(
+      isOnlyLinkCut(w) && !isForced && !w.hasSlowJournal,
+      'the epoch is raised although the watchdog would not freeze',
+    )
     forbid(cannotServe(w) && !isForced, 'a successor that cannot serve raises the epoch')
     forbid(
       w.wasUnreachable && w.seen.wasOpen && !w.hasSentEpoch,
@@ -201,6 +218,8 @@ const EFFECTS = {
         w.expiresIn === 0 &&
         w.hasSentEpoch &&
         w.hasJournal &&
+        !w.hasHeardGreeting &&
+        !w.hasJournalFailed &&
         isSilentNow(w) &&
         w.askedAge > 0,
       'a silent host is not replaced',
@@ -214,6 +233,11 @@ function judgeSecondActive(w) {
   const isLeaseUseless =
     !w.hasLease || w.seen?.wasUnkept || (w.hasJournalFailed && w.age === PATIENCE_TICKS)
   if (w.outcome === 'claimed' && isLeaseUseless) return
+  if (w.outcome === 'claimed' && w.hasHeardGreeting) return
+  forbid(
+    isOnlyLinkCut(w) && w.outcome !== 'claimed',
+    'both NameNodes answer, and only the link between them is cut',
+  )
   forbid(w.expiresIn !== 0, 'both NameNodes answer, and a valid lease has not expired')
   forbid(w.seen.wasUnkept, 'both NameNodes answer, and nobody keeps the lease')
   forbid(w.seen.wasCut && !isSilentNow(w), 'both NameNodes answer, and the silence is old')
@@ -241,7 +265,8 @@ export class FencingWorld {
     const { sent, answers } = this.#core.context.state
     for (const [request, last] of Object.entries(sent)) {
       const isNeeded = PREREQUISITES.includes(request) && !answers.raiseEpoch?.ok
-      const isFinal = !isNeeded && !request.startsWith('old') && answers[request]?.ok !== false
+      const isPolled = isNeeded || request === 'journal' || request.startsWith('old')
+      const isFinal = !isPolled && answers[request]?.ok !== false
       if (!isNeeded) delete last.staleMs
       if (isFinal && !last.isPending) last.atMs = -SHORT_MS
     }
@@ -276,6 +301,7 @@ export class FencingWorld {
   delay(request) {
     this.w.late = request
     this.w.hasSlowPeer ||= request === 'ownState' || request === 'names'
+    this.w.hasSlowJournal ||= request === 'journal' && this.w.reachesJournal
   }
 
   callOff() {
@@ -297,7 +323,7 @@ export class FencingWorld {
     const { name, isLast, isAbandoned } = w.method
     w.method = null
     if (ok && name !== 'shell(true)') w.nameNode = 'gone'
-    if (ok && name === 'shell(power)') w.isCut = true
+    if (ok && name === 'shell(power)') Object.assign(w, { isCut: true, reachesJournal: false })
     if (ok && !isAbandoned) w.outcome = 'claimed'
     else if (isLast && !isAbandoned && !w.wasStopped) w.outcome = 'failed'
     this.#step({ kind: 'methodEnded', verdict: { ok, cause: '' } })
@@ -313,6 +339,7 @@ export class FencingWorld {
     if (w.check !== null) w.check.age = Math.min(w.check.age + 1, SHORT_TICKS + 1)
     w.askedAge = Math.min(w.askedAge + 1, SHORT_TICKS)
     w.age = Math.min(w.age + 1, PATIENCE_TICKS)
+    w.greetingAge = Math.min(w.greetingAge + 1, SHORT_TICKS)
     for (const need of NEEDS) w.unnoticed[need] = Math.max(w.unnoticed[need] - 1, 0)
     if (w.expiresIn > 0) w.expiresIn -= 1
     this.#keepLease()
@@ -322,6 +349,7 @@ export class FencingWorld {
   #keepLease() {
     const { w } = this
     if (w.controller === 'running' && w.expiresIn === 0 && mayServe(w)) w.nameNode = 'frozen'
+    if (!isGreeting(w)) w.greetingAge = 0
   }
 
   #step(input) {

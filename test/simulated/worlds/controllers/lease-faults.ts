@@ -62,9 +62,14 @@ function standStill({ world, random }, id) {
 function lateAndCutOff({ world, random, undoAfter }, id) {
   const controller = world.controllers.get(id)
   const anyMs = () => random.pick([random.between(200, 3000), takeoverMs(random)])
+  const allButNodes = [...JOURNAL_HOSTS, 'zk', 'client']
   const steps = [
     () => (random.chance(0.5) ? kill(controller, anyMs()) : controller.process?.stall(anyMs())),
-    () => undoAfter(anyMs(), world.cutOff([id], random.pick([[], [], ['client'], ['zk']]))),
+    () =>
+      undoAfter(
+        anyMs(),
+        world.cutOff([id], random.pick([[], [], ['client'], ['zk'], allButNodes])),
+      ),
   ]
   const [first, second] = random.chance(0.7) ? steps : steps.toReversed()
   first()

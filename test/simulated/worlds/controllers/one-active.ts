@@ -1,4 +1,5 @@
 import { BACK_MS, SESSION_TIMEOUT_MS } from './cluster-conf.ts'
+import { JOURNAL_HOSTS } from './journal-quorum.ts'
 import { hasValidLease } from './tree-spy.ts'
 import { hasLostCluster, watchdogsOn } from './watchdog.ts'
 
@@ -26,18 +27,19 @@ export const LIMITS = [
     untilMs: () => Infinity,
   },
   {
-    situation: 'The old controller is down or gets no time to run, and its watchdog cannot act',
-    applies: old => old.wasCutOff && !old.wasStopped,
+    situation: 'the standby cannot reach that host, and the watchdog cannot act',
+    applies: old => old.wasCutOff && !old.wasStopped && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
-    situation: 'the standby cannot reach that host, or every fencing method fails',
-    applies: old => old.haveMethodsFailed && !old.wasStopped,
+    situation: 'the standby reaches its host and every fencing method fails',
+    applies: old => old.haveMethodsFailed && !old.wasStopped && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
     situation: 'You stop a controller whose log says that it cannot withdraw its lease',
-    applies: old => (old.wasCutOff || old.haveMethodsFailed) && old.couldNotWithdraw,
+    applies: old =>
+      (old.wasCutOff || old.haveMethodsFailed) && old.couldNotWithdraw && !old.wasWatchdogHeard,
     untilMs: untilFrozenMs,
   },
   {
@@ -85,6 +87,8 @@ export class OneActiveChecker {
   #falselyFenced = new Map()
   /** The last time at which each host was not cut off or had no running watchdog, by NameNode id. */
   #unwatchedMs = new Map()
+  /** The last time at which `#canHearWatchdog` was false, by NameNode id. */
+  #unheardMs = new Map()
 
   constructor(violation, cluster) {
     this.#violation = violation
@@ -147,6 +151,7 @@ export class OneActiveChecker {
       const hasWatchdog = watchdogsOn(cluster.sim.host(node)).some(({ paused }) => !paused)
       if (!hasWatchdog || !hasLostCluster(cluster, node, other => cluster.isBlocked(node, other)))
         this.#unwatchedMs.set(node, cluster.sim.now)
+      if (!hasWatchdog || !this.#canHearWatchdog(node)) this.#unheardMs.set(node, cluster.sim.now)
       const isTakenOver = by !== undefined && by !== node
       if (isTakenOver || !cluster.canWriteZnodes(node)) this.#hinderedMs.set(node, cluster.sim.now)
       if (!isTakenOver) continue
@@ -156,6 +161,15 @@ export class OneActiveChecker {
       const isNamed = cluster.znodes.crumb?.includes(node)
       if (isNamed && !hasValidLease(node)) withoutLease.add(node)
     }
+  }
+
+  /** True if the host is cut off from the other NameNodes, and reaches JournalNodes that all run. */
+  #canHearWatchdog(node) {
+    const cluster = this.#cluster
+    const isReached = name =>
+      cluster.journalNodes.get(name)?.process?.paused === false && !cluster.isCutOff(node, name)
+    const others = cluster.nodes.filter(other => other !== node)
+    return others.every(other => cluster.isBlocked(node, other)) && JOURNAL_HOSTS.every(isReached)
   }
 
   #onActivated({ pid, node }) {
@@ -211,8 +225,8 @@ export class OneActiveChecker {
    * are no excuse if the controller was down all the while, because its port then shows that.
    */
   #describeTakeover({ node }) {
-    const { cutOff, methodStartsMs, isCanceled } = this.#attempt
-    const { controllers, methods } = this.#cluster
+    const { cutOff, liedAbout, methodStartsMs, isCanceled } = this.#attempt
+    const { controllers, methods, sim } = this.#cluster
     const hadController =
       controllers.get(node).process !== undefined ||
       this.#ends.get(node)?.atMs >= methodStartsMs.at(-1)
@@ -220,6 +234,7 @@ export class OneActiveChecker {
     return {
       wasCutOff: cutOff.has(node),
       haveMethodsFailed: haveAllRun && hadController,
+      wasWatchdogHeard: sim.now - this.#unheardMs.get(node) > WATCHDOG_MS && !liedAbout.has(node),
       ...this.#describeLie(node),
     }
   }

@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { JOURNAL_TIMEOUT_MS } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
-import { JOURNAL_HOSTS } from './journal-quorum.ts'
 import { watchdogsOn } from './watchdog.ts'
 
 /* What the watchdog does, also with each of its assumptions false. The README lists them. */
@@ -177,6 +176,34 @@ test('the watchdog keeps a lease that a stopped controller could not withdraw', 
   expect([nameNode.frozen, excuses()]).toEqual([true, []])
 })
 
+describe('if the controller hangs, and only the link between the NameNodes is cut', () => {
+  async function withhold() {
+    const started = await start()
+    const { sim, nameNode } = started
+    sim.network.cut('nn1', 'nn2')
+    controller().process.pause()
+    await sim.runFor(30_000)
+    expect([cluster.activeNameNodes(), nameNode.frozen]).toEqual([['nn1'], false])
+    return started
+  }
+
+  test('nobody takes over until the link is back, and the NameNode then steps down', async () => {
+    const { sim, nameNode } = await withhold()
+    sim.network.heal('nn1', 'nn2')
+    await untilActive('nn2')
+    expect([nameNode.alive, cluster.activeNameNodes()]).toEqual([true, ['nn2']])
+  })
+
+  test.each([
+    ['the NameNode has died', ({ nameNode }) => nameNode.kill()],
+    ['the host has lost the JournalNodes too', () => cluster.cutOff(['nn1'])],
+  ])('the standby takes over once %s', async (_, strike) => {
+    strike(await withhold())
+    await untilActive('nn2')
+    expect(excuses()).toEqual([])
+  })
+})
+
 describe('with an assumption false', () => {
   test.each(['kill', 'pause'])(
     'a watchdog is replaced after a %s, and the new one acts',
@@ -214,14 +241,6 @@ describe('with an assumption false', () => {
     sim.host('nn1').lag({ chance: 0.3, maxMs: 3000 })
     await sim.runFor(120_000)
     expect(counts).not.toContain('frozen by the watchdog')
-  })
-
-  test('a cut that spares the JournalNodes freezes nothing', async () => {
-    await start()
-    controller().process.pause()
-    await cutOffFor(20_000, JOURNAL_HOSTS)
-    expect(counts).not.toContain('frozen by the watchdog')
-    expect(excuses()).toEqual([expect.stringContaining('its watchdog cannot act')])
   })
 
   test('the watchdog acts while the name servers and the disk hang', async () => {

@@ -17,6 +17,8 @@ export interface ValidLease extends Pick<LeaseAges, 'leaseMs' | 'marksProbes'> {
   readonly kind: 'valid'
   /** The time at which this controller first saw this version of the lease, if it did. */
   readonly firstSeenMs: number | undefined
+  /** True if the lease names a greeting, which a watchdog of release 0.12 does not send. */
+  readonly hasGreeting: boolean
 }
 
 /** `off`: this controller uses no leases. `unknown`: ZooKeeper has not said whether there is one. */
@@ -42,7 +44,8 @@ export interface Answers {
   readonly names: Result<unknown>
   /** Whether the driver knows the namespace, without which it cannot raise the epoch. */
   readonly namespace: Result<unknown>
-  readonly journal: Result<ProbeAges>
+  /** `greetingAgeMs` is absent if no JournalNode of the majority has heard the lease's greeting. */
+  readonly journal: Result<ProbeAges & { readonly greetingAgeMs?: number | undefined }>
   readonly raiseEpoch: Result<ProbeAges & { readonly epoch: number }>
 }
 

@@ -1,9 +1,9 @@
 import { assert } from '@baton/runtime'
-import { judgeLease } from '../lease/lease-as-fence.ts'
+import { EVIDENCE_VALID_MS, GREETING_VALID_MS, judgeLease } from '../lease/lease-as-fence.ts'
 import { LEASE_MARGIN_MS, remainingLeaseMs } from '../lease/lease-expiry.ts'
 import type { FencingStep } from './fence-results.ts'
 import type { FencingContext } from './fencing-context.ts'
-import type { Answered } from './fencing-messages.ts'
+import type { Answered, ValidLease } from './fencing-messages.ts'
 import type { OldActiveWatch } from './old-active-watch.ts'
 import { awaitPrerequisites, TO_RAISE_EPOCH, TO_SERVE } from './prerequisites.ts'
 
@@ -23,6 +23,9 @@ const OBJECTIONS = {
   notKept: 'no controller keeps its lease. Start the controller on its host, or stop the NameNode',
   reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
   gone: 'its process is gone',
+  onlyLinkCut:
+    'its controller does not run, so nothing has frozen it, and its host still reaches the ' +
+    'JournalNodes. Restart that controller, or repair the link between the NameNodes',
 }
 
 interface LeaseWaitState {
@@ -30,6 +33,8 @@ interface LeaseWaitState {
   estimateMs: number
   /** When the lease has certainly expired. That is known once the epoch has been raised. */
   expiryMs: number | undefined
+  /** When the JournalNodes last answered the question for a greeting. */
+  evidenceMs: number
   /** Describes the fence, once the lease has counted as one in this attempt. */
   proof: string | undefined
 }
@@ -37,6 +42,7 @@ interface LeaseWaitState {
 const UNREAD: Readonly<LeaseWaitState> = {
   estimateMs: Infinity,
   expiryMs: undefined,
+  evidenceMs: -Infinity,
   proof: undefined,
 }
 
@@ -83,6 +89,7 @@ export class LeaseWait {
     const { lease } = answers
     if (request !== 'journal' && request !== 'raiseEpoch') return
     if (!answer.ok || lease?.kind !== 'valid') return
+    if (request === 'journal') this.state.evidenceMs = now
     const renewalAgeMs = now - (lease.firstSeenMs ?? now)
     const leftMs = remainingLeaseMs({ ...lease, ...answer.value, renewalAgeMs })
     if (request === 'raiseEpoch') this.state.expiryMs = now + leftMs
@@ -105,6 +112,7 @@ export class LeaseWait {
     const needed = hasScriptSucceeded ? TO_RAISE_EPOCH : [...TO_SERVE, ...TO_RAISE_EPOCH]
     const hasActed = expiryMs !== undefined || context.isPending('raiseEpoch')
     const unmet = hasActed ? undefined : awaitPrerequisites(context, needed)
+    const greeting = this.#findGreeting(lease)
     const verdict = judgeLease({
       nowMs: context.now,
       host,
@@ -112,9 +120,13 @@ export class LeaseWait {
       haveMethodsEnded: methods !== 'unfinished',
       hasScriptSucceeded,
       expiryMs,
+      greeting,
     })
     switch (verdict) {
       case 'wait':
+        if (hasExpired && greeting === 'unknown' && !hasScriptSucceeded) {
+          return { kind: 'waiting', step: awaitPrerequisites(context, ['journal']) ?? NEW_EPOCH }
+        }
         return waitFor('the lease to expire', expiryMs)
       case 'raiseEpoch':
         return { kind: 'waiting', step: this.#raiseEpoch(unmet) }
@@ -128,6 +140,19 @@ export class LeaseWait {
       default:
         return { kind: 'noLease', cause: OBJECTIONS[verdict] }
     }
+  }
+
+  /** Keeps asking for the watchdog's greeting, because the old controller may hang at any time. */
+  #findGreeting({ hasGreeting }: ValidLease): 'heard' | 'none' | 'unknown' {
+    const context = this.#context
+    const { journal } = context.answers
+    // Hadoop's JournalNodes report neither probes nor greetings.
+    const areHadoops = journal?.ok && journal.value.probeAgesMs.every(ms => ms === undefined)
+    if (!hasGreeting || areHadoops) return 'none'
+    context.poll('journal')
+    if (!journal?.ok) return 'unknown'
+    if ((journal.value.greetingAgeMs ?? Infinity) < GREETING_VALID_MS) return 'heard'
+    return context.now - this.state.evidenceMs < EVIDENCE_VALID_MS ? 'none' : 'unknown'
   }
 
   /** Sends the request if no prerequisite is `unmet`. A failure is reported until a try succeeds. */

@@ -23,6 +23,18 @@ const AT_ONCE = ['raiseEpoch', 'fenced', 'raiseEpoch', 'fenced']
 const AS_LAST_RESORT = ['wait', 'wait', 'raiseEpoch', 'fenced']
 const NEVER = Array(4).fill('notKept')
 
+test.each([
+  ['silent silent', {}, 'onlyLinkCut'],
+  ['silent silent', EXPIRED, 'onlyLinkCut'],
+  ['refuses refuses', FAILED, 'onlyLinkCut'],
+  ['silent silent', { expiryMs: NOW_MS + 1 }, 'wait'],
+  ['silent silent', CLAIMED, 'raiseEpoch'],
+  ['accepts accepts', { ...FAILED, ...EXPIRED }, 'fenced'],
+  ['silent accepts', { ...FAILED, ...EXPIRED }, 'fenced'],
+])("after a watchdog's greeting, the ports %s and %j lead to %s", (host, facts, verdict) => {
+  expect(judge(host, { ...facts, greeting: 'heard' })).toBe(verdict)
+})
+
 const HOSTS = [
   ['is silent', 'silent silent', AT_ONCE],
   ['has frozen its NameNode', 'accepts accepts hasFrozen', AT_ONCE],

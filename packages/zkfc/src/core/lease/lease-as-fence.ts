@@ -13,6 +13,10 @@
  * all methods fail. A new epoch costs the old NameNode a restart, so it is raised only for a lease
  * that can count. `test/simulated/modelcheck/lease/fencing-model.ts` checks these rules.
  *
+ * A host that accepts no connection from the successor may still reach the JournalNodes. Its
+ * watchdog then freezes nothing, and greets them instead (`watchdog.ts`). After a recent greeting,
+ * the lease does not count, and only a fencing method can fence the NameNode.
+ *
  * A script may report success without fencing. Its success therefore counts here like a failure,
  * and the successor waits for the lease unless it sees that the NameNode is gone.
  */
@@ -21,6 +25,8 @@
 export const SILENCE_CHECK_MS = 240
 /** How long the silence of a host, or an answer of its NameNode, counts without another check. */
 export const EVIDENCE_VALID_MS = 500
+/** How long a watchdog's greeting counts. Several may be lost or late in this time. */
+export const GREETING_VALID_MS = 3000
 
 /** `unknown` means that the attempt to connect has failed here, for example at the DNS lookup. */
 export type PortState = 'accepts' | 'refuses' | 'silent' | 'unknown'
@@ -45,17 +51,29 @@ interface LeaseFacts {
   readonly hasScriptSucceeded: boolean
   /** The time at which the lease expires. It is known once the epoch has been raised. */
   readonly expiryMs: number | undefined
+  /** Whether a JournalNode has just heard the old host's watchdog. `unknown` needs a newer answer. */
+  readonly greeting: 'heard' | 'none' | 'unknown'
 }
 
-type Objection = 'notKept' | 'reachableAgain' | 'gone'
+type Objection = 'notKept' | 'reachableAgain' | 'gone' | 'onlyLinkCut'
+type Verdict = 'wait' | 'raiseEpoch' | 'fenced' | Objection
 
 export function isSilent({ nameNodePort, controllerPort }: OldHost): boolean {
   return nameNodePort === 'silent' && controllerPort === 'silent'
 }
 
-export function judgeLease(facts: LeaseFacts): 'wait' | 'raiseEpoch' | 'fenced' | Objection {
-  const { nowMs, host, haveMethodsEnded, expiryMs } = facts
+export function judgeLease(facts: LeaseFacts): Verdict {
+  const { host, greeting, hasScriptSucceeded } = facts
   if (host === undefined) return 'wait'
+  const verdict = judgeByHost(facts, host)
+  if (host.nameNodePort === 'accepts' || host.controllerPort === 'accepts') return verdict
+  const isDecisive = verdict === 'fenced' || (verdict === 'raiseEpoch' && !hasScriptSucceeded)
+  if (isDecisive && greeting === 'heard') return 'onlyLinkCut'
+  return verdict === 'fenced' && greeting === 'unknown' && !hasScriptSucceeded ? 'wait' : verdict
+}
+
+function judgeByHost(facts: LeaseFacts, host: OldHost): Verdict {
+  const { nowMs, haveMethodsEnded, expiryMs } = facts
   if (isSilent(host)) {
     if (nowMs - host.atMs >= EVIDENCE_VALID_MS) return 'wait'
     if (expiryMs === undefined) return 'raiseEpoch'

@@ -26,7 +26,12 @@ describe('the watchdog', () => {
   const duty = (keeper, lockedUntilMs = -Infinity) => keeper.core.keeper.watchdogDuty(lockedUntilMs)
 
   test('its deadline is the end of the lease or of the lock, whichever comes later', () => {
-    expect(duty(leased())).toEqual({ identity: IDENTITY, dueMs: 4000, wasActive: true })
+    expect(duty(leased())).toEqual({
+      identity: IDENTITY,
+      dueMs: 4000,
+      leaseEndMs: 4000,
+      wasActive: true,
+    })
     expect(duty(leased(), 9000).dueMs).toBe(9000)
     expect(duty(leased().until(1000).epochs(5), 2000).dueMs).toBe(5000)
   })

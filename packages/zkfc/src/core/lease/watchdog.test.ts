@@ -69,6 +69,12 @@ test.each([
   expect(drive().until(60_000, answering).times('freeze')).toEqual([])
 })
 
+test('the watchdog greets from the end of the lease on, which does not move the freeze', () => {
+  const driven = drive({ ...ORDER, duty: { ...ORDER.duty, leaseEndMs: 8100 } }).until(DUE_MS)
+  expect(driven.times('greet')).toEqual([8100, 8600, 9100, 9600])
+  expect(driven.times('freeze')).toEqual([DUE_MS])
+})
+
 test('a JournalNode on the same host does not make the host connected', () => {
   expect(drive().until(DUE_MS, { jn1: 'accepts' }).times('freeze')).toEqual([DUE_MS])
 })

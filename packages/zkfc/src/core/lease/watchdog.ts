@@ -9,12 +9,16 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
  *
  * | the controller | the host     | the watchdog                                        |
  * | is in time     | any          | does nothing                                        |
- * | is late        | is connected | does nothing, because a step-down is still possible |
+ * | is late        | is connected | greets the JournalNodes, and freezes nothing        |
  * | is late        | is cut off   | freezes the NameNode                                |
  *
  * The host is cut off if the other NameNodes' hosts and a majority of the JournalNodes have neither
  * accepted nor refused a connection for `SILENT_ROUNDS` rounds. Rounds are counted instead of time,
  * so that a stall of the watchdog itself does not look like silence.
+ *
+ * A connected host can still be silent for the successor, if only their link is broken. The greeting
+ * keeps that successor from counting the lease. A host that is not cut off from the JournalNodes
+ * reaches half of them, and so a member of every majority that the successor can ask.
  *
  * A NameNode that has visibly stepped down is spared. No successor relies on its freeze, and clients
  * that try it first would wait for it until its controller runs again.
@@ -29,6 +33,8 @@ import type { ProcessIdentity } from '../name-node/process-identity.ts'
 export interface WatchdogDuty {
   readonly identity: ProcessIdentity
   readonly dueMs: number
+  /** From this time on, a running controller would have frozen the NameNode. */
+  readonly leaseEndMs: number
   /** True if the controller saw it active. Otherwise a standby may be about to become active. */
   readonly wasActive: boolean
 }
@@ -40,6 +46,8 @@ type Host = readonly Address[]
 export interface WatchdogOrder {
   /** Absent while no successor may rely on the lease, or the NameNode is frozen or not active. */
   readonly duty?: WatchdogDuty | undefined
+  /** The bytes that greet a JournalNode. The controller encodes them, so the watchdog stays small. */
+  readonly greeting: readonly number[]
   readonly journalNodes: readonly Host[]
   readonly nameNodes: readonly Host[]
   /** The controller's RPC port. It shows when a new controller has replaced one that has died. */
@@ -65,6 +73,13 @@ export type WatchdogInput =
 
 export type WatchdogEffect =
   | { readonly kind: 'connect'; readonly target: Target; readonly address: Address }
+  /** Sends the bytes to each address, unless the NameNode is frozen or has stepped down. */
+  | {
+      readonly kind: 'greet'
+      readonly duty: WatchdogDuty
+      readonly addresses: readonly Address[]
+      readonly bytes: readonly number[]
+    }
   | { readonly kind: 'checkNameNode'; readonly identity: ProcessIdentity }
   | { readonly kind: 'freeze'; readonly freeze: WatchdogFreeze; readonly sparesStandby: boolean }
   | { readonly kind: 'exit' }
@@ -74,13 +89,29 @@ const SILENT_ROUNDS = 4
 export const WATCHDOG_SILENCE_MS = SILENT_ROUNDS * WATCHDOG_ROUND_MS
 /** After a longer gap between rounds, answers may have timed out unread, so the count begins again. */
 const ROUND_GAP_MS_MAX = 3 * WATCHDOG_ROUND_MS
+const GREETING_INTERVAL_MS = 500
+
+/**
+ * Returns the text of the greeting for a NameNode's process. Unlike an address, it tells hosts behind
+ * NAT apart. The boot id is random, so a stranger who cannot read the lease cannot guess the text.
+ */
+export function greetingFor({ bootId, pid, startTicks }: ProcessIdentity): string {
+  return `${bootId} ${pid} ${startTicks}`
+}
 
 export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
-  #order: WatchdogOrder = { journalNodes: [], nameNodes: [], controller: [], takeoverMs: 0 }
+  #order: WatchdogOrder = {
+    greeting: [],
+    journalNodes: [],
+    nameNodes: [],
+    controller: [],
+    takeoverMs: 0,
+  }
   /** For each target, the number of rounds that have begun since its last answer. */
   #unansweredRounds: number[] = []
   #connectedMs: number | undefined
   #lastRoundMs = -Infinity
+  #greetedMs = -Infinity
   /** Infinity while the controller's process exists. */
   #endMs = Infinity
 
@@ -90,6 +121,15 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
   }
 
   get wakeAt(): number {
+    return Math.min(this.#roundAtMs, this.#greetAtMs)
+  }
+
+  get #greetAtMs(): number {
+    const fromMs = this.#order.duty?.leaseEndMs ?? Infinity
+    return Math.max(fromMs, this.#greetedMs + GREETING_INTERVAL_MS)
+  }
+
+  get #roundAtMs(): number {
     const nextRoundMs = this.#lastRoundMs + WATCHDOG_ROUND_MS
     if (this.#lastRoundMs >= this.#watchFromMs) return nextRoundMs
     // Without its controller, the watchdog has rounds earlier too, to learn when it may end.
@@ -113,7 +153,8 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
         this.#follow({ ...this.#order, duty: undefined })
         return this.#endMs === Infinity ? [] : [{ kind: 'exit' }]
       case 'tick':
-        return now >= this.#endMs ? [{ kind: 'exit' }] : this.#runRound(now)
+        if (now >= this.#endMs) return [{ kind: 'exit' }]
+        return [...this.#runRound(now), ...this.#greet(now)]
       default:
         return unreachable(input)
     }
@@ -130,7 +171,7 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
 
   #runRound(now: number): readonly WatchdogEffect[] {
     const { duty, journalNodes, nameNodes, controller } = this.#order
-    if (duty === undefined) return []
+    if (duty === undefined || now < this.#roundAtMs) return []
     const { identity } = duty
     const effects: WatchdogEffect[] = []
     const connect = (host: Host, target: Target): void => {
@@ -151,6 +192,13 @@ export class Watchdog implements Core<WatchdogInput, WatchdogEffect> {
     }
     if (this.#endMs < Infinity) connect(controller, 'controller')
     return [...effects, { kind: 'checkNameNode', identity }]
+  }
+
+  #greet(now: number): readonly WatchdogEffect[] {
+    const { duty, greeting: bytes, journalNodes } = this.#order
+    if (duty === undefined || now < this.#greetAtMs) return []
+    this.#greetedMs = now
+    return [{ kind: 'greet', duty, addresses: journalNodes.flat(), bytes }]
   }
 
   /** A JournalNode without an address was never tried, so it does not count as silent. */
