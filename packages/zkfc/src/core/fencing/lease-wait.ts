@@ -24,8 +24,8 @@ const OBJECTIONS = {
   reachableAgain: 'its host is reachable again, so the next attempt asks it to step down',
   gone: 'its process is gone',
   onlyLinkCut:
-    'its controller does not run, so nothing has frozen it, and its host still reaches the ' +
-    'JournalNodes. Restart that controller, or repair the link between the NameNodes',
+    'its watchdog tells the JournalNodes that it is not frozen, so its controller probably hangs ' +
+    'or is down. Restart that controller, or repair the link between the NameNodes',
 }
 
 interface LeaseWaitState {
