@@ -133,6 +133,7 @@ purge() {
   data='(log|snapshot|whole)\.[0-9a-f]+(\.gz|\.snappy)?'
   state='(accepted|current)Epoch(\.next)?|(last|changed)Servers|foundedAt|logsApart|rewrite\.intent'
   delete_own /var/lib/baton-server/version-2 "(aside\.)?($data|$state)(\.tmp)?"
+  for copy in /var/lib/baton-server/dropped.*; do delete_own "$copy" "$data"; done
   delete_own /var/lib/baton-server 'myid|initialize|baton(-log)?\.lock'
   delete_own /var/lib/baton-zkfc '.+\.(session(\.lock)?|lease|pauses|alive|events(\.old)?)(\.tmp)?'
   delete_own /var/log/baton '.+\.log([.-][0-9]+(\.gz)?)?'

@@ -35,6 +35,7 @@ import { FileTxnLog, type RecentLog } from './txn-log/file-txn-log.ts'
 import { keepAside } from './files/keep-aside.ts'
 import { LogIndex } from './txn-log/log-index.ts'
 import type { LogCut } from './txn-log/log-index.ts'
+import { DroppedFiles } from './recovery/dropped-files.ts'
 import { findTruncationObstacle, rewrite } from './recovery/log-rewrite.ts'
 import type { Intent } from './recovery/log-rewrite.ts'
 import { TruncationError } from './files/persistence-error.ts'
@@ -424,12 +425,10 @@ export class FileTxnSnapLog {
   async #replaceHistory(intent: Intent): Promise<LogCut | undefined> {
     try {
       await this.#log.closeFile()
-      const cut = await rewrite(
-        this.#runtime.disk,
-        this.#directories,
-        intent,
-        this.#options.fullDisk,
-      )
+      const cut = await rewrite(this.#runtime.disk, this.#directories, intent, {
+        fullDisk: this.#options.fullDisk,
+        dropped: new DroppedFiles(this.#runtime, this.#directories),
+      })
       this.#log.rebase(intent.zxid)
       return cut
     } catch (error) {

@@ -1,12 +1,14 @@
 /** Opens and closes a server's store together with the locks on its directories. */
 import type { ServerConfig } from '../config/config.ts'
 import { syncLimitMs } from '../config/quorum-config.ts'
+import { dataDirectories } from './files/data-files.ts'
 import { DiskWatch } from './files/disk-watch.ts'
 import { lockDirectories, rewriteLockFiles } from './files/directory-lock.ts'
 import { FileTxnSnapLog, type Recovered } from './file-txn-snap-log.ts'
 import { FullDisk } from './files/full-disk.ts'
 import { withRemedy } from './files/remedy.ts'
 import type { FileTxnSnapLogOptions } from './files/storage-options.ts'
+import { removeOldestCopy } from './recovery/dropped-files.ts'
 import type { ServerOptions } from '../config/server-options.ts'
 
 export interface ServerStore {
@@ -41,10 +43,10 @@ export async function openServerStore(
       logger.error({ error: error.message }, 'the lock could not be released')
     })
   try {
-    const fullDisk = new FullDisk(runtime)
-    const own = { ...storeOptions(config), fullDisk }
     const diskWatch = makeDiskWatch(options)
     const watched = { ...runtime, disk: diskWatch.disk }
+    const fullDisk = new FullDisk(runtime, () => removeOldestCopy(watched, dataDirectories(config)))
+    const own = { ...storeOptions(config), fullDisk }
     const recovered = await FileTxnSnapLog.open(watched, { ...own, ...more })
     await diskWatch.start()
     // Let `close` refer only to the store and not to `recovered`. Otherwise the closure would keep

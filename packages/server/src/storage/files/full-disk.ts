@@ -35,8 +35,14 @@ export class FullDisk {
    */
   readonly #shortages = new Map<Written, { readonly sinceMs: number; loggedMs: number }>()
   readonly #stopping = new AbortController()
+  readonly #freeSpace: () => Promise<boolean>
 
-  constructor({ clock, logger }: { clock: Pick<Clock, 'now' | 'after'>; logger: Logger }) {
+  /** `freeSpace` deletes files that the server can do without, and resolves to false if it has none. */
+  constructor(
+    { clock, logger }: { clock: Pick<Clock, 'now' | 'after'>; logger: Logger },
+    freeSpace = () => Promise.resolve(false),
+  ) {
+    this.#freeSpace = freeSpace
     this.#clock = clock
     this.#logger = logger
   }
@@ -67,9 +73,9 @@ export class FullDisk {
     }
   }
 
-  /** Logs that the disk is full, and resolves when it is time to try again. */
-  pause(what: Written, error: DiskError): Promise<void> {
-    if (this.#stopping.signal.aborted) return Promise.resolve()
+  /** Frees space, or logs that the disk is full. Resolves when it is time to try again. */
+  async pause(what: Written, error: DiskError): Promise<void> {
+    if (this.#stopping.signal.aborted || (await this.#freeSpace())) return
     this.#logFull(what, error)
     return sleep(this.#clock, RETRY_INTERVAL_MS, this.#stopping.signal)
   }

@@ -7,8 +7,9 @@
  * Moving these `version-2` directories back restores the server's previous state. The copies are
  * hard links where possible, so they take no time and no space.
  */
-import { DiskError, unlessMissing, withFile } from '@baton/runtime'
+import { DiskError, unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
+import { copyRanges } from './copy-ranges.ts'
 import {
   ASIDE_PREFIX,
   listDataFiles,
@@ -16,7 +17,6 @@ import {
   VERSION_DIRECTORY,
 } from './data-files.ts'
 
-const PIECE_BYTES = 1024 * 1024
 /** Matches the files of an unfinished write. */
 const UNFINISHED = /\.(tmp|intent)$/
 
@@ -53,7 +53,7 @@ export async function keepAside(
         await disk.link(path, `${to}/${file}`).catch(unlessMissing)
       } else if (!(await isLinked(disk, path, `${to}/${file}`))) {
         // Skip a missing file, because another program may have deleted it since it was listed.
-        await copy(disk, path, `${to}/${file}`).catch(
+        await copyRanges(disk, { from: path, to: `${to}/${file}` }).catch(
           history.has(path) ? unlessMissing : unlessForeign,
         )
       }
@@ -94,18 +94,4 @@ async function isLinked(disk: Disk, from: string, to: string): Promise<boolean> 
       throw error
     return false
   }
-}
-
-async function copy(disk: Disk, from: string, to: string): Promise<void> {
-  await withFile(disk, from, 'read', async source => {
-    await withFile(disk, to, 'create', async target => {
-      for (let at = 0; ;) {
-        const piece = await source.read(at, PIECE_BYTES)
-        if (piece.length === 0) break
-        await target.append(piece)
-        at += piece.length
-      }
-      await target.sync()
-    })
-  })
 }

@@ -43,6 +43,9 @@ class History {
   }
 }
 
+const filesInUse = (disk: MemoryDisk) =>
+  [...disk.files.keys()].filter(path => path.startsWith(DIRECTORY)).sort()
+
 const OPTIONS = { dataDir: '/data', dataLogDir: '/data', preAllocBytes: 4096 }
 const APART = { ...OPTIONS, dataLogDir: '/log' }
 
@@ -146,7 +149,7 @@ describe('truncating the log', () => {
     const again = await open(disk)
     expect(dump(again.tree)).toBe(dump(tree))
     expect(history.maker.made.length).toBe(30)
-    expect([...disk.files.keys()].sort()).toEqual(
+    expect(filesInUse(disk)).toEqual(
       ['log.1', 'log.800000001', 'log.b', 'snapshot.0', 'snapshot.a'].map(
         name => `${DIRECTORY}/${name}`,
       ),
@@ -258,10 +261,10 @@ describe('installing a snapshot from the leader', () => {
     },
   )
 
-  test('installing a snapshot from the leader deletes all old logs and snapshots', async () => {
+  test('installing a snapshot from the leader removes all old logs and snapshots', async () => {
     const { disk, store } = await written()
     await install(store, { tree: foreignTree(), sessions }, EPOCH + 2)
-    expect([...disk.files.keys()]).toEqual([`${DIRECTORY}/snapshot.100000002`])
+    expect(filesInUse(disk)).toEqual([`${DIRECTORY}/snapshot.100000002`])
     expect([store.appendedZxid, store.syncedZxid]).toEqual([EPOCH + 2, EPOCH + 2])
     expect(store.newestSnapshotBytes).toBeGreaterThan(300_000)
     expect(store.logBytesSince(EPOCH + 1)).toBeUndefined()

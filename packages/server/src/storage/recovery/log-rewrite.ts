@@ -10,14 +10,14 @@
  *
  *   rewrite.intent   "truncate <hex zxid>" or "install <hex zxid>"
  *
- * SNAP deletes all older logs and snapshots. They belong to another history, and a later start that
- * fell back to them would replay new txns on top of it.
+ * SNAP removes all older logs and snapshots. They belong to another history, and a later start that
+ * fell back to them would replay new txns on top of it. `dropped-files.ts` keeps the newest ones.
  */
 import { readFile, removeIfThere, replaceFile, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { isEpochStart } from '../../core/tree/zxid.ts'
 import { findDataFiles, logsAfter, mayFollow, snapshotName } from '../files/data-files.ts'
-import type { DataDirectories, DataFile } from '../files/data-files.ts'
+import type { DataDirectories, DataFile, FoundFiles } from '../files/data-files.ts'
 import { asidePath } from '../snapshots/file-snap.ts'
 import { RECORD_HEAD_BYTES, LOG_HEADER_BYTES } from '../txn-log/file-txn-log.ts'
 import type { FullDisk } from '../files/full-disk.ts'
@@ -26,10 +26,17 @@ import type { LogCut } from '../txn-log/log-index.ts'
 import { DamageError } from '../files/persistence-error.ts'
 import { looksComplete } from '../snapshots/snapshot-reader.ts'
 import { zxidOfTxn } from '../txn-log/txn-bytes.ts'
+import type { DroppedFiles, FirstDropped } from './dropped-files.ts'
 
 export interface Intent {
   readonly kind: 'truncate' | 'install'
   readonly zxid: number
+}
+
+interface RewriteOptions {
+  readonly fullDisk?: FullDisk | undefined
+  /** Receives the dropped txns. A caller that has made a copy of all files leaves it out. */
+  readonly dropped?: DroppedFiles | undefined
 }
 
 const INTENT_NAME = 'rewrite.intent'
@@ -45,18 +52,19 @@ export async function rewrite(
   disk: Disk,
   directories: DataDirectories,
   intent: Intent,
-  fullDisk?: FullDisk,
+  { fullDisk, dropped }: RewriteOptions = {},
 ): Promise<LogCut | undefined> {
   const text = `${intent.kind} ${intent.zxid.toString(16)}\n`
   const write = (): Promise<void> => replaceFile(disk, intentPath(directories), Buffer.from(text))
   await (fullDisk?.retryWhileFull('data', write) ?? write())
-  return carryOut(disk, directories, intent)
+  return carryOut(disk, directories, intent, dropped)
 }
 
 /** Finishes a TRUNC or SNAP that a crash interrupted. Resolves to that operation, if any. */
 export async function finishRewrite(
   disk: Disk,
   directories: DataDirectories,
+  dropped: DroppedFiles,
 ): Promise<Intent | undefined> {
   const path = intentPath(directories)
   const bytes = await readFile(disk, path, INTENT_BYTES_MAX)
@@ -71,7 +79,7 @@ export async function finishRewrite(
   }
   const zxid = Number.parseInt(hex, 16)
   const intent: Intent = { kind: kind === 'install' ? 'install' : 'truncate', zxid }
-  await carryOut(disk, directories, intent)
+  await carryOut(disk, directories, intent, dropped)
   return intent
 }
 
@@ -104,10 +112,11 @@ async function carryOut(
   disk: Disk,
   directories: DataDirectories,
   { kind, zxid }: Intent,
+  dropped: DroppedFiles | undefined,
 ): Promise<LogCut | undefined> {
   let cut: LogCut | undefined
-  if (kind === 'truncate') cut = await cutBack(disk, directories, zxid)
-  else await putInPlace(disk, directories, zxid)
+  if (kind === 'truncate') cut = await cutBack(disk, directories, zxid, dropped)
+  else await putInPlace(disk, directories, zxid, dropped)
   await removeIfThere(disk, intentPath(directories))
   await disk.syncDirectory(directories.snapshots)
   return cut
@@ -117,18 +126,26 @@ async function cutBack(
   disk: Disk,
   directories: DataDirectories,
   zxid: number,
+  dropped: DroppedFiles | undefined,
 ): Promise<LogCut | undefined> {
   const { snapshots, logs } = await findDataFiles(disk, directories)
   const isLater = (file: DataFile): boolean => file.zxid > zxid
-  await removeLatestFirst(disk, directories.snapshots, snapshots.filter(isLater))
-  await removeLatestFirst(disk, directories.logs, logs.filter(isLater))
+  const later = { snapshots: snapshots.filter(isLater), logs: logs.filter(isLater) }
+  await drop(disk, directories, later, dropped)
   const log = logs.findLast(file => file.zxid <= zxid)
-  return log && cutFile(disk, log, zxid).catch(unlessMissing)
+  return log && cutFile(disk, log, zxid, dropped).catch(unlessMissing)
 }
 
-async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut | undefined> {
-  const { offset, lastZxid } = await findCut(disk, log, zxid)
-  if (offset === undefined) return undefined
+async function cutFile(
+  disk: Disk,
+  log: DataFile,
+  zxid: number,
+  dropped: DroppedFiles | undefined,
+): Promise<LogCut | undefined> {
+  const { first, lastZxid } = await findCut(disk, log, zxid)
+  if (first === undefined) return undefined
+  await dropped?.keepEndOfLog(log, first)
+  const { offset } = first
   await withFile(disk, log.path, 'write', async file => {
     await file.truncate(offset)
     await file.sync()
@@ -136,27 +153,32 @@ async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut 
   return lastZxid === undefined ? undefined : { offset, lastZxid }
 }
 
-/** Finds the offset of the first complete record after `zxid`, and the last zxid before it. */
+/** Finds the first complete record after `zxid`, and the last zxid before it. */
 function findCut(
   disk: Disk,
   log: DataFile,
   zxid: number,
-): Promise<{ readonly offset: number | undefined; readonly lastZxid: number | undefined }> {
+): Promise<{ readonly first: FirstDropped | undefined; readonly lastZxid: number | undefined }> {
   return withFile(disk, log.path, 'read', async file => {
     const reader = new LogFile(file, await file.size())
     let lastZxid: number | undefined
     for (let at = LOG_HEADER_BYTES; ;) {
       const length = reader.loadedRecordAt(at) ?? (await reader.recordAt(at))
-      if (length === undefined) return { offset: undefined, lastZxid }
+      if (length === undefined) return { first: undefined, lastZxid }
       const found = zxidOfTxn(reader.bytesAt(at + RECORD_HEAD_BYTES, length))
-      if (found > zxid) return { offset: at, lastZxid }
+      if (found > zxid) return { first: { offset: at, zxid: found }, lastZxid }
       lastZxid = found
       at += RECORD_HEAD_BYTES + length + 1
     }
   })
 }
 
-async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number): Promise<void> {
+async function putInPlace(
+  disk: Disk,
+  directories: DataDirectories,
+  zxid: number,
+  dropped: DroppedFiles | undefined,
+): Promise<void> {
   const name = snapshotName(zxid)
   const path = `${directories.snapshots}/${name}`
   const aside = asidePath(directories.snapshots, zxid)
@@ -166,13 +188,24 @@ async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number
   }
   const { snapshots, logs } = await findDataFiles(disk, directories)
   const others = snapshots.filter(file => file.name !== name)
-  await removeLatestFirst(disk, directories.snapshots, others)
+  await drop(disk, directories, { snapshots: others, logs }, dropped)
+}
+
+async function drop(
+  disk: Disk,
+  directories: DataDirectories,
+  { snapshots, logs }: FoundFiles,
+  dropped: DroppedFiles | undefined,
+): Promise<void> {
+  await dropped?.keepSnapshot(snapshots)
+  await removeLatestFirst(disk, directories.snapshots, snapshots)
+  await dropped?.keepLogs(logs)
   await removeLatestFirst(disk, directories.logs, logs)
 }
 
 /**
- * Deletes the files, newest first. A missing file is not an error, because a purge may be deleting
- * some of the files at the same time.
+ * Deletes the files, newest first. A missing file is not an error, because it may have been kept,
+ * or a purge may be deleting it at the same time.
  */
 async function removeLatestFirst(
   disk: Disk,

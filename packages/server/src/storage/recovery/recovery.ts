@@ -2,7 +2,7 @@
  * Rebuilds the tree from the files on disk (ZooKeeper 3.9 `FileTxnSnapLog.restore`). The rules are
  * described in `file-txn-snap-log.ts`.
  */
-import { messageOf } from '@baton/runtime'
+import { messageOf, unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { DataTree } from '../../core/tree/data-tree.ts'
 import {
@@ -18,6 +18,7 @@ import { writeSnapshot } from '../snapshots/file-snap.ts'
 import type { SnapshotState } from '../snapshots/snapshot-body-reader.ts'
 import type { FileTxnSnapLogOptions, PersistenceRuntime } from '../files/storage-options.ts'
 import { LogIndex } from '../txn-log/log-index.ts'
+import { DroppedFiles } from './dropped-files.ts'
 import { finishRewrite } from './log-rewrite.ts'
 import { checkLogsApart } from './logs-apart.ts'
 import { DamageError, PersistenceError } from '../files/persistence-error.ts'
@@ -49,6 +50,8 @@ export interface RecoveredState extends Loaded {
   /** True if a file `initialize` was found and removed. An empty server may then vote. */
   readonly initialize: boolean
 }
+
+type Locations = Pick<FileTxnSnapLogOptions, 'dataDir' | 'dataLogDir'>
 
 /** An operator puts this file beside `version-2` to confirm that the server may start empty. */
 const INITIALIZE_NAME = 'initialize'
@@ -128,7 +131,8 @@ async function prepareDirectories(
   const { snapshots: snapshotDirectory, logs: logDirectory } = directories
   await makeDurableDirectory(disk, snapshotDirectory)
   await makeDurableDirectory(disk, logDirectory)
-  const finished = await finishRewrite(disk, directories)
+  const dropped = new DroppedFiles({ disk, logger }, directories)
+  const finished = await finishRewrite(disk, directories, dropped)
   if (finished !== undefined)
     logger.warn(
       { ...finished },
@@ -144,13 +148,22 @@ async function prepareDirectories(
   return { snapshots: inSnapshots.snapshots, logs: inLogs.logs }
 }
 
+/** True if the server has a snapshot, a txn log or the file `initialize`. Creates no file. */
+export async function isInitialized(disk: Disk, options: Locations): Promise<boolean> {
+  for (const directory of Object.values(dataDirectories(options))) {
+    const found = await listDataFiles(disk, directory).catch(unlessMissing)
+    if (found !== undefined && found.snapshots.length + found.logs.length > 0) return true
+  }
+  return (await findInitialize(disk, options)).length > 0
+}
+
 /**
  * Looks for the file `initialize` in both dataDir and dataLogDir. ZooKeeper's server looks for the
  * file in dataLogDir, but ZooKeeper's initialization script creates it in dataDir.
  */
 async function findInitialize(
   disk: Disk,
-  { dataDir, dataLogDir }: FileTxnSnapLogOptions,
+  { dataDir, dataLogDir }: Locations,
 ): Promise<readonly string[]> {
   const found: string[] = []
   for (const directory of new Set([dataDir, dataLogDir])) {
