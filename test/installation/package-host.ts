@@ -95,6 +95,7 @@ export async function startCluster(host: SystemdHost, nameNodeSettings = ''): Pr
   await host.mustRun(`
     sed -E '/^ExecStart=/s/$/-nn2 -D dfs.ha.namenode.id=nn2/; /^StateDirectory=/s/$/-nn2/' \\
       /usr/lib/systemd/system/baton-zkfc.service >/etc/systemd/system/baton-zkfc-nn2.service
+    touch /var/lib/baton-server/initialize
     systemctl enable --now baton-server baton-journalnode`)
   // The units of older packages count as started before their ports are open.
   for (const command of ['baton zkfc -formatZK -nonInteractive', `${NAME_NODE} nn1 --format`]) {

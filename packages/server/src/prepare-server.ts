@@ -5,9 +5,11 @@
  */
 import { DiskError, type Disk } from '@baton/runtime'
 import { openSaslAcceptor } from './clients/sasl/sasl-acceptor.ts'
+import type { ServerConfig } from './config/config.ts'
 import type { ServerOptions } from './config/server-options.ts'
 import { openNetworks } from './network/networks.ts'
 import { openQuorumAuth } from './quorum-auth/quorum-auth.ts'
+import { isInitialized } from './storage/recovery/recovery.ts'
 
 /** Rejects with a message for the operator. The caller must close `quorumAuth`. */
 export async function prepareServer({ runtime, config }: ServerOptions) {
@@ -16,6 +18,8 @@ export async function prepareServer({ runtime, config }: ServerOptions) {
       await mustBeThere(runtime.disk, `${directory}/version-2`)
     }
   }
+  // A member of an ensemble may start without data, because it then waits for a leader's snapshot.
+  if (!config.dbAutocreate && config.quorum === undefined) await mustHaveData(runtime.disk, config)
   return {
     networks: await openNetworks(runtime, config),
     saslAcceptor: await openSaslAcceptor({ ...runtime, ...config }),
@@ -34,5 +38,16 @@ async function mustBeThere(disk: Disk, path: string): Promise<void> {
     'ENODATA',
     path,
     `${path} is missing and is not created automatically: ${remedy}`,
+  )
+}
+
+async function mustHaveData(disk: Disk, config: ServerConfig): Promise<void> {
+  if (await isInitialized(disk, config)) return
+  const { dataDir } = config
+  throw new DiskError(
+    'ENODATA',
+    dataDir,
+    'it has no data, and db.autocreate=false forbids an empty tree. Mount its disk, or restore a ' +
+      `backup. Only if this server is new, create the empty file ${dataDir}/initialize`,
   )
 }

@@ -232,7 +232,7 @@ export class EnsembleMember {
     this.#peer = new QuorumPeer({
       context,
       onMinority: () => {
-        if (!quorum.readOnlyModeEnabled) return
+        if (!quorum.readOnlyModeEnabled || (epochs.blank && !config.dbAutocreate)) return
         this.#catchUp()
         this.#serving.serve(READ_ONLY_ROLE)
       },

@@ -207,9 +207,10 @@ export class Rig extends StandInCluster {
 
 /**
  * Returns the text of the sample `deploy/conf/zoo.cfg`, in which the keys in `values` have new
- * values.
+ * values. The server creates its data without the file `initialize`.
  */
-export function sampleZooCfg(values: Readonly<Record<string, string>>): string {
+export function sampleZooCfg(given: Readonly<Record<string, string>>): string {
+  const values = { 'db.autocreate': 'true', ...given }
   const lines = readFileSync(join(ROOT, 'deploy/conf/zoo.cfg'), 'utf8').split('\n')
   const replaced = lines.map(line => {
     const key = line.split('=')[0] ?? ''

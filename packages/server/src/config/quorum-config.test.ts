@@ -38,7 +38,6 @@ describe('the ensemble settings in zoo.cfg', () => {
       readOnlyModeEnabled: false,
       leaderServes: true,
       syncEnabled: true,
-      dbAutocreate: true,
       commitLogCount: 500,
       snapshotSizeFactor: 0.33,
       forceSnapshotSync: false,

@@ -106,6 +106,8 @@ export const SERVER_KEYS = {
   ),
   /** Whether the server creates missing data directories. */
   dataDirAutocreate: row('datadir.autocreate', booleanProperty, true),
+  /** Whether a server without data may begin an empty tree, even without the file `initialize`. */
+  dbAutocreate: row('db.autocreate', booleanProperty, true),
   /** Whether the kernel probes idle connections of clients (SO_KEEPALIVE). */
   clientTcpKeepAlive: row('clientTcpKeepAlive', booleanProperty, false),
   /** The limit of connections from all clients together. 0 means no limit. */
@@ -253,7 +255,6 @@ export const QUORUM_KEYS = {
   tcpKeepAlive: row('tcpKeepAlive', booleanProperty, false),
   readOnlyModeEnabled: row('readonlymode.enabled', booleanProperty, false),
   leaderServes: row('leaderServes', yesOrNo('yes'), 'yes'),
-  dbAutocreate: row('db.autocreate', booleanProperty, true),
   commitLogCount: row('commitLogCount', orDefault(whole(1)), 500),
   snapshotSizeFactor: row('snapshotSizeFactor', doubleProperty(1), 0.33),
   forceSnapshotSync: row('forceSnapshotSync', booleanProperty, false),

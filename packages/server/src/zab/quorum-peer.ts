@@ -295,9 +295,9 @@ export class QuorumPeer {
   }
 
   #ownVote(): { readonly zxid: number; readonly peerEpoch: number } {
-    const { epochs, log, quorum } = this.#context
+    const { epochs, log, config } = this.#context
     // With `db.autocreate=false`, an empty server votes only if it has the file `initialize`.
-    const mayVote = !epochs.blank || quorum.dbAutocreate
+    const mayVote = !epochs.blank || config.dbAutocreate
     return { zxid: mayVote ? log.lastLoggedZxid : ABSTAINING_ZXID, peerEpoch: epochs.current }
   }
 
