@@ -87,6 +87,18 @@ describe.sequential('backup and restore of an ensemble', () => {
     ])
   })
 
+  test('a backup that may lack confirmed writes is written, but the command fails', async () => {
+    const backUp = (sid: number) => run(['server', 'backup', zooCfg(sid), `${directory}/old${sid}`])
+    const failsWith = (text: string) => ({ rc: 1, stderr: expect.stringContaining(text) })
+    await stop(3)
+    expect(await backUp(3)).toMatchObject(failsWith('is stopped, while a majority runs'))
+    expect(await readdir(`${directory}/old3`)).toHaveLength(1)
+    await stop(2)
+    await expect.poll(() => backUp(1), { timeout: 20_000 }).toMatchObject(failsWith('no leader'))
+    expect((await backUp(3)).rc).toBe(0)
+    await Promise.all([start(2), start(3)])
+  })
+
   test('an ensemble that lost two of its three disks recovers from a backup of the surviving server', async () => {
     await baton('zkcli', '-server', `127.0.0.1:${ports[0]}`, 'create', '/last', 'copy')
     await stop(...SIDS)

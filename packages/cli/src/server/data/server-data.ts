@@ -2,9 +2,9 @@
 import { stat } from 'node:fs/promises'
 import { DataThereError, formatZxid, listDataFiles, PersistenceError } from '@baton/server'
 import { restore, writeBackup } from '@baton/server'
-import type { HistoryPoint, SnapshotCompression } from '@baton/server'
+import type { HistoryPoint, HistoryState, SnapshotCompression } from '@baton/server'
 import { readTxns, type BadPart } from '@baton/server/inspection/logged-txns'
-import { cmd } from '@baton/runtime'
+import { cmd, sleep } from '@baton/runtime'
 import { CommandFailure, UnusableArgument } from '@baton/runtime/command-errors'
 import { printWarnings } from '../../shared/io/cli-io.ts'
 import { EXIT } from '../../shared/command-line/exit-codes.ts'
@@ -14,6 +14,7 @@ import { findListenProblem } from '../../shared/daemons/try-addresses.ts'
 import { stateFacts, stateText } from '../../shared/stored-state/output.ts'
 import { withProgress } from '../../shared/stored-state/progress.ts'
 import { readState, identifySource } from '../../shared/stored-state/source.ts'
+import { askStanding } from './backup-age.ts'
 import { restoreIntoRunning, type RestoreOptions } from './restore-into-running.ts'
 
 interface BackupOptions {
@@ -27,15 +28,45 @@ export function runBackup(run: Invocation<BackupOptions>): Promise<number> {
   return withProgress(run, async () => {
     const { io, runtime, args, options } = run
     const [from = '', to = ''] = args
-    const state = await readState(run, from, options.at)
+    const { state, whyOld } = await readForBackup(run, from)
     const facts = stateFacts(state)
     const text = stateText(state)
     const { path } = await writeBackup(runtime.disk, to, state, options.compression ?? 'gz')
     printWarnings(io, state.problems)
     if (options.json) printJson(io, { file: path, ...facts })
     else io.stdout(`${path}\n${text}; written and read back\n`)
-    return EXIT.ok
+    if (whyOld === undefined) return EXIT.ok
+    io.stderr(
+      `baton server backup: ${path} may lack confirmed writes, because ${whyOld}. ` +
+        'Make the backup on a server that is up to date.\n',
+    )
+    return EXIT.problem
   })
+}
+
+/** A follower may apply a txn before it has written the txn to its own log. */
+const LOG_LAG_MS = 2_000
+
+async function readForBackup(
+  run: Invocation<BackupOptions>,
+  from: string,
+): Promise<{ readonly state: HistoryState; readonly whyOld?: string | undefined }> {
+  const { runtime, options } = run
+  const source = await identifySource(run, from)
+  if (source.kind !== 'server' || options.at !== undefined) {
+    return { state: await readState(run, from, options.at) }
+  }
+  // Ask first, so that the files must have every write that the answer names.
+  const { whyOld, appliedZxid } = await askStanding(runtime, source.config)
+  let state = await readState(run, from)
+  if (whyOld !== undefined || state.lastZxid >= appliedZxid) return { state, whyOld }
+  await sleep(runtime.clock, LOG_LAG_MS)
+  state = await readState(run, from)
+  if (state.lastZxid >= appliedZxid) return { state }
+  return {
+    state,
+    whyOld: `this server has applied ${formatZxid(appliedZxid)}, but its files end earlier`,
+  }
 }
 
 /** `baton server restore`. */

@@ -1,0 +1,62 @@
+/** Finds out whether a backup lacks writes that its server or its ensemble has confirmed. */
+import { askWord, readSrvr } from '@baton/client'
+import { NetworkError, type Address, type Runtime } from '@baton/runtime'
+import { isWildcard, type QuorumConfig, type ServerConfig } from '@baton/server'
+
+const CONNECT_MS_MAX = 1_000
+const COUNTER_RANGE = 2 ** 32
+
+export interface ServerStanding {
+  /** Why the server's files may lack confirmed writes, or undefined if nothing shows that. */
+  readonly whyOld: string | undefined
+  /** The zxid of the last write that the server has applied, or 0 if that is unknown. */
+  readonly appliedZxid: number
+}
+
+const FAULTS: readonly (readonly [(srvr: ReturnType<typeof readSrvr>) => boolean, string])[] = [
+  [({ isNotServing, mode }) => isNotServing || mode === 'read-only', 'this server has no leader'],
+  [({ hasOtherTree }) => hasOtherTree, "the data of this server differs from its leader's"],
+]
+
+/** Asks the server of this zoo.cfg. A server that cannot be asked is assumed to be up to date. */
+export async function askStanding(runtime: Runtime, config: ServerConfig): Promise<ServerStanding> {
+  const { clientAddress, quorum } = config
+  const host = isWildcard(clientAddress.host) ? 'localhost' : clientAddress.host
+  const word = await askWord(runtime, { ...clientAddress, host }, 'srvr')
+  if (word.kind !== 'text') {
+    const isLeftBehind = quorum !== undefined && (await runsWithoutThisServer(runtime, quorum))
+    const whyOld = isLeftBehind ? 'this server is stopped, while a majority runs' : undefined
+    return { whyOld, appliedZxid: 0 }
+  }
+  const srvr = readSrvr(word.text)
+  const zxid = Number(srvr.zxid ?? 0)
+  return {
+    whyOld: FAULTS.find(([applies]) => applies(srvr))?.[1],
+    // A new leader reports the first zxid of its epoch, which is no write.
+    appliedZxid: zxid % COUNTER_RANGE === 0 ? 0 : zxid,
+  }
+}
+
+/** Tries the election ports, because the list of servers need not name any client port. */
+async function runsWithoutThisServer(
+  runtime: Runtime,
+  { myId, verifier }: QuorumConfig,
+): Promise<boolean> {
+  const own = verifier.servers.get(myId)
+  if (own === undefined || (await isListening(runtime, own.electionAddress)) !== false) return false
+  const others = [...verifier.servers.values()].filter(({ sid }) => sid !== myId)
+  const listen = await Promise.all(others.map(one => isListening(runtime, one.electionAddress)))
+  return verifier.containsQuorum(new Set(others.filter((_, at) => listen[at]).map(one => one.sid)))
+}
+
+/** Returns undefined if the host neither accepts nor refuses the connection. */
+async function isListening({ network }: Runtime, address: Address): Promise<boolean | undefined> {
+  try {
+    const connection = await network.connect(address, { timeoutMs: CONNECT_MS_MAX })
+    connection.close('the port is open')
+    return true
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error
+    return error.code === 'ECONNREFUSED' ? false : undefined
+  }
+}
