@@ -41,6 +41,7 @@ import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
 import {
   DIFFERING_TREE_ZXID,
   HUNG_DISK_ZXID,
+  OTHER_TREE_SCHEME,
   SAME_TREE_ZXID,
 } from '../core/zab/inputs-and-effects.ts'
 import type {
@@ -48,6 +49,7 @@ import type {
   FollowerInput,
   SaveMemberships,
 } from '../core/zab/inputs-and-effects.ts'
+import { TxnDigests } from '../core/zab/txn-digests.ts'
 import { readQuorumText } from '../core/membership/quorum-text.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { formatZxid, NO_ZXID } from '../core/tree/zxid.ts'
@@ -55,6 +57,7 @@ import { initConfig, computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import { RoleDisk } from './role-disk.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
+import type { Compared } from './tree-comparison.ts'
 
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 /** While the waiting commits count for more than this, no packet is read from the leader. */
@@ -113,6 +116,7 @@ export class Following implements PeerRole {
   readonly #commits: TimeShare
   readonly #disk: RoleDisk
   readonly #watch: HostWatch
+  readonly #txnDigests = new TxnDigests()
   /** The leader's quorum configuration, from NEWLEADER. */
   #leaderMembership = ''
   #hasWarnedOfConnect = false
@@ -123,7 +127,8 @@ export class Following implements PeerRole {
   #appendedBytes = 0
   #needsSnapshot = false
   #hasFoundDifference = false
-  #hasSameTree = false
+  /** The last comparison with a Baton leader's tree. A Java leader has no use for the result. */
+  #compared: Compared | undefined
   #replacing = false
   #receiver: SnapshotReceiver | undefined
   #cnxn: LearnerCnxn | undefined
@@ -336,6 +341,10 @@ export class Following implements PeerRole {
     return this.#core.state.leaderFoundedAtMs !== undefined
   }
 
+  get #isJavaLeader(): boolean {
+    return this.#core.state.leaderHistoryEpoch === JAVA_LEADER
+  }
+
   #carryOut(effect: FollowerEffect): void {
     switch (effect.kind) {
       case 'append':
@@ -377,10 +386,12 @@ export class Following implements PeerRole {
     const bytes = COMMIT_BYTES + this.#appendedBytes
     this.#appendedBytes = 0
     this.#backlogBytes += bytes
+    if (this.#isJavaLeader) this.#txnDigests.onCommit(zxid, this.#context.runtime.clock.now())
     this.#commits.run(() => {
       this.#backlogBytes -= bytes
       const { header, txn } = this.#context.log.deliver(zxid)
       this.#context.serving.deliver(header, txn)
+      if (this.#txnDigests.counts(zxid)) this.#compareTrees(null)
     })
   }
 
@@ -396,14 +407,15 @@ export class Following implements PeerRole {
 
   #compareTrees(digest: Buffer | null): void {
     const { comparison, repair, serving, log } = this.#context
-    const differs = comparison.compare(digest)
+    const isJavaLeader = this.#isJavaLeader
+    const compared = isJavaLeader
+      ? comparison.compareWithTxn(this.#txnDigests)
+      : comparison.compareWithPing(digest)
     serving.metrics.digestMismatchCount = comparison.mismatchCount
-    if (differs === undefined) return
-    // Only a Baton leader sends a digest in its PING, and has a use for the result.
-    this.#hasSameTree = !differs && digest !== null
-    if (!differs || this.#hasFoundDifference) return
+    if (compared === undefined) return
+    if (!isJavaLeader) this.#compared = compared
+    if (!compared.differs || this.#hasFoundDifference) return
     this.#hasFoundDifference = true
-    const isJavaLeader = this.#core.state.leaderHistoryEpoch === JAVA_LEADER
     void this.#disk.run(
       repair.begin({ epoch: this.epoch, lastZxid: log.lastLoggedZxid, isJavaLeader }),
     )
@@ -425,6 +437,9 @@ export class Following implements PeerRole {
       if (header.zxid === zxid) {
         this.#appendedBytes += data.length
         this.#countProposal(header.time)
+        if (this.#isJavaLeader && this.isServing) {
+          this.#txnDigests.onProposal(header, this.#context.runtime.clock.now())
+        }
         this.#context.log.appendEncoded(header, txn, data)
         if (txn.type === OpCode.reconfig) this.#context.lists.onLogged(txn.body.data)
         return
@@ -593,6 +608,7 @@ export class Following implements PeerRole {
       },
     })
     serving.serve(this.#proposer)
+    if (this.#isJavaLeader) this.#context.comparison.beginPeriod()
     const { lists, applyMembership } = this.#context
     const list = readQuorumText(this.#leaderMembership) ?? lists.own
     const { sid: leader } = this.#leader
@@ -607,7 +623,11 @@ export class Following implements PeerRole {
   #pong(zxid: number): void {
     this.#lastPongMs = this.#context.runtime.clock.now()
     const touched = encode(TouchedSessions, this.#context.serving.takeTouched())
-    this.#cnxn?.send(PacketType.ping, this.#reportZxid ?? zxid, touched)
+    const otherTree =
+      this.#compared?.differs === true
+        ? [{ scheme: OTHER_TREE_SCHEME, id: this.#compared.tree }]
+        : null
+    this.#cnxn?.send(PacketType.ping, this.#reportZxid ?? zxid, touched, otherTree)
   }
 
   /** The zxid with which an answer to PING tells the leader about this server's disk or tree, if any. */
@@ -615,7 +635,7 @@ export class Following implements PeerRole {
     const { diskWatch, repair } = this.#context
     if (diskWatch.isHung) return HUNG_DISK_ZXID
     if (repair.wantedEpoch === this.epoch) return DIFFERING_TREE_ZXID
-    return this.#hasSameTree ? SAME_TREE_ZXID : undefined
+    return this.#compared?.differs === false ? SAME_TREE_ZXID : undefined
   }
 
   #onRevalidated(data: Buffer): void {

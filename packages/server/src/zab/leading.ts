@@ -29,7 +29,7 @@ import type { Proposer } from '../core/requests/proposer.ts'
 import type { Request } from '../core/requests/request.ts'
 import type { History, LeaderEffect, LeaderInput } from '../core/zab/inputs-and-effects.ts'
 import { agreedHostTimeoutMs, offeredTimeoutMs } from '../core/zab/host-timeout.ts'
-import { isQuorum } from '../core/zab/leader-quorum.ts'
+import { isQuorum, isTreeOutvoted } from '../core/zab/leader-quorum.ts'
 import { currentMembership, hasOurHistory, LEARNER_PHASES } from '../core/zab/leader-state.ts'
 import type { LeaderOptions, LearnerState } from '../core/zab/leader-state.ts'
 import { SessionReports } from '../core/zab/session-reports.ts'
@@ -180,6 +180,7 @@ export class Leading implements PeerRole {
     this.#run.step({ kind: 'tick' })
     this.#agreeOnHostTimeout()
     this.#stepDownIfCutOff()
+    this.#stepDownIfTreeDiffers()
     if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
       this.#onEnd(
         'this server is not in the new list of servers, and all servers in that list now use it',
@@ -223,6 +224,14 @@ export class Leading implements PeerRole {
     if (sids.length === 0 || isQuorum(this.#options, state, counts)) return
     this.#begin.onUnreachable(sids)
     this.#onEnd(`it lost its quorum: other hosts were unreachable for ${this.hostTimeoutMs} ms`)
+  }
+
+  /** Lets a server with the majority's tree lead. This server then repairs its tree as a follower. */
+  #stepDownIfTreeDiffers(): void {
+    const now = this.#context.runtime.clock.now()
+    if (this.#run.isClosed || !isTreeOutvoted(this.#options, this.#core.state, now)) return
+    if (!this.#begin.standAsideForOtherTree()) return
+    this.#onEnd("a majority of the servers agrees on a tree that differs from this leader's")
   }
 
   /** Returns how far the learners' reports of active sessions lag behind the present. */

@@ -89,6 +89,8 @@ export interface RoleBegin {
   readonly hostTimeoutOffer: () => OfferTerms
   /** Is called just before the role ends because the hosts of these servers are unreachable. */
   readonly onUnreachable: (sids: readonly number[]) => void
+  /** Makes this server vote for the others in the next election. Returns false if it must not. */
+  readonly standAsideForOtherTree: () => boolean
 }
 
 /** A role of this server, from the end of an election until the next one. */

@@ -402,6 +402,7 @@ export class QuorumPeer {
       snapshotRequestEpoch,
       hostTimeoutOffer: () => this.#hostTimeout.termsAt(this.#context.runtime.clock.now()),
       onUnreachable: sids => this.#hostTimeout.onAlarm(sids, this.#context.runtime.clock.now()),
+      standAsideForOtherTree: () => this.#standAside.onOtherTree(this.#context.runtime.clock.now()),
     }
     const explanation = this.#votes.close(this.#election.state, this.#lookingSinceMs - EARLY_MS_MAX)
     logger.info({ state, leader: vote.leader, founding, ...explanation }, 'elected')

@@ -4,8 +4,8 @@
  *
  * A PING reaches a learner after all earlier COMMITs. Both trees are then at the same txn, so the
  * digest in the PING must equal the learner's. Java learners ignore that digest. A Java leader
- * sends none, but each of its txns carries the digest of the resulting tree, so the last txn is
- * used.
+ * sends none, but each of its txns carries the digest of the resulting tree, which is less reliable
+ * (`core/zab/txn-digests.ts`).
  *
  * Maintaining the digest costs a CRC for almost every write, so it is maintained only for ten
  * seconds of each minute, at times that the leader chooses. A period also begins when a learner has
@@ -20,6 +20,7 @@ import { decodeTxn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import type { FileTxnSnapLog } from '../storage/file-txn-snap-log.ts'
 import type { CommittedLog } from '../core/zab/committed-log.ts'
+import type { TxnDigests } from '../core/zab/txn-digests.ts'
 
 /** The payload of a leader's PING. */
 const TreeAt = record('TreeAt', { zxid: long, digest: TxnDigest })
@@ -36,6 +37,13 @@ export interface TreeComparisonOptions {
   readonly recent: CommittedLog
 }
 
+/** The result of a learner's comparison. */
+export interface Compared {
+  readonly differs: boolean
+  /** The zxid and the digest of the learner's tree, as text. */
+  readonly tree: string
+}
+
 /** The tree whose digest is currently kept up to date for comparisons. */
 interface Kept {
   readonly tree: DataTree
@@ -48,14 +56,12 @@ interface Kept {
 }
 
 export class TreeComparison {
-  /** The number of PINGs at which this server's tree differed from the leader's. */
+  /** The number of comparisons at which this server's tree differed from the leader's. */
   mismatchCount = 0
   readonly #options: TreeComparisonOptions
   #kept: Kept | undefined
   #differs = false
   #beganMs: number | undefined
-  /** The time at which a PING last carried a digest of the data tree. */
-  #lastDigestMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TreeComparisonOptions) {
     this.#options = options
@@ -66,7 +72,7 @@ export class TreeComparison {
     return this.#differs
   }
 
-  /** Makes the leader's next PINGs carry its digest. */
+  /** Makes a leader's next PINGs carry its digest, or a learner compare a Java leader's next txns. */
   beginPeriod(): void {
     this.#beganMs = this.#options.clock.now()
   }
@@ -79,40 +85,43 @@ export class TreeComparison {
     return encode(TreeAt, { zxid: tree.lastProcessedZxid, digest })
   }
 
-  /** Returns whether this server's tree differs from a PING's digest, or undefined if it cannot tell. */
-  compare(data: Uint8Array | null): boolean | undefined {
-    const nowMs = this.#options.clock.now()
-    if (data !== null) this.#lastDigestMs = nowMs
-    // If no PING has carried a digest for a while, assume that the leader is a Java server, which
-    // never puts a digest into its PINGs.
-    const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
-    const tree =
-      data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
+  /** Compares this server's tree with the digest in a PING. Returns undefined if it cannot tell. */
+  compareWithPing(data: Uint8Array | null): Compared | undefined {
+    const tree = data === null ? this.#stopMaintaining() : this.#maintain()
     if (tree === undefined) return undefined
     const { lastProcessedZxid: zxid } = tree
-    const reported = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
+    const reported = decodeIfValid(TreeAt, data)
     if (reported?.zxid !== zxid || reported.digest.version !== DIGEST_VERSION) return undefined
-    const differs = reported.digest.treeDigest !== tree.digest.toBigInt()
-    if (differs) this.mismatchCount++
-    if (differs === this.#differs) return differs
-    this.#differs = differs
+    return this.#conclude(tree, reported.digest.treeDigest !== tree.digest.toBigInt())
+  }
+
+  /** Like `compareWithPing`, with the digest that a Java leader has put into the last applied txn. */
+  compareWithTxn(digests: TxnDigests): Compared | undefined {
+    const tree = this.#isTime || digests.isInDoubt ? this.#maintain() : this.#stopMaintaining()
+    if (tree === undefined) return undefined
+    const { lastProcessedZxid: zxid } = tree
+    const [txn] = this.#options.recent.range(zxid - 1, zxid)
+    const digest = txn && decodeTxn(txn.bytes).digest
+    if (digest?.version !== DIGEST_VERSION) return undefined
+    const difference = tree.digest.toBigInt() - digest.treeDigest
+    const differs = digests.onCompared(zxid, difference)
+    return differs || difference === 0n ? this.#conclude(tree, differs) : undefined
+  }
+
+  #conclude(tree: DataTree, differs: boolean): Compared {
     const { logger } = this.#options
-    if (differs) logger.error({ zxid: formatZxid(zxid) }, DIFFERS)
-    else
-      logger.info({ zxid: formatZxid(zxid) }, "the tree of this server matches the leader's again")
-    return differs
+    const zxid = formatZxid(tree.lastProcessedZxid)
+    if (differs) this.mismatchCount++
+    if (differs && !this.#differs) logger.error({ zxid }, DIFFERS)
+    if (!differs && this.#differs) logger.info({ zxid }, MATCHES_AGAIN)
+    this.#differs = differs
+    return { differs, tree: `${zxid} ${tree.digest.toBigInt()}` }
   }
 
   get #isTime(): boolean {
     const nowMs = this.#options.clock.now()
     this.#beganMs ??= nowMs
     return (nowMs - this.#beganMs) % EACH_MS < KEPT_MS
-  }
-
-  #ofTxn(zxid: number): { readonly zxid: number; readonly digest: TxnDigest } | undefined {
-    const [txn] = this.#options.recent.range(zxid - 1, zxid)
-    const digest = txn && decodeTxn(txn.bytes).digest
-    return digest && { zxid, digest }
   }
 
   #stopMaintaining(): undefined {
@@ -154,6 +163,7 @@ export class TreeComparison {
 
 const nodesOf = (tree: DataTree) => tree.nodes()[Symbol.iterator]()
 
+const MATCHES_AGAIN = "the tree of this server matches the leader's again"
 const DIFFERS =
   "the tree of this server is not the leader's, although both have applied the same txns: " +
   'one of them has lost or changed data. `baton snapshot compare` shows which znodes differ'

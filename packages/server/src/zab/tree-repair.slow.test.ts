@@ -23,12 +23,12 @@ async function create(world: EnsembleWorld, path: string): Promise<void> {
 }
 
 /** Changes a znode directly in a server's files. */
-function tamper(world: EnsembleWorld, sid: number): Promise<void> {
+function tamper(world: EnsembleWorld, sid: number, data = 'odd'): Promise<void> {
   return new Promise((resolve, reject) => {
     const change = async ({ disk }: Parameters<Parameters<typeof host.spawn>[1]>[0]) => {
       const { tree, sessions, lastZxid: zxid } = await readHistory(disk, FILES)
       const type = OpCode.setData
-      const body = { path: '/a', data: Buffer.from('odd'), version: 0 }
+      const body = { path: '/a', data: Buffer.from(data), version: 0 }
       tree.processTxn({ clientId: 1n, cxid: 1, zxid, time: 1, type }, { type, body })
       await writeSnapshot(disk, FILES.snapshots, tree, sessions)
     }
@@ -112,24 +112,44 @@ test('a follower with another tree stays until the ensemble has a majority witho
     expect([new Set(trees).size, await epochOf(world)]).toEqual([1, epoch])
   }))
 
-test('if the leader differs from all, its followers keep their tree, and it is repaired once it follows', () =>
+/** Restarts all servers, after giving these servers other data. Server 3 then leads. */
+async function restartAll(world, dataBySid) {
+  await begin(world)
+  for (const sid of world.sids) world.kill(sid)
+  for (const [sid, data] of Object.entries(dataBySid)) await tamper(world, Number(sid), data)
+  for (const sid of [3, 2]) world.start(sid)
+  expect(await world.leader()).toBe(3)
+  const epoch = await epochOf(world)
+  world.start(1)
+  return epoch
+}
+
+const readAll = world => Promise.all(world.sids.map(sid => read(world, sid)))
+
+test('a leader whose tree differs from that of all followers stands aside, and is repaired', () =>
   withEnsemble(async world => {
-    await begin(world)
-    for (const sid of world.sids) world.kill(sid)
-    await tamper(world, 3)
-    world.startAll()
-    expect(await world.leader()).toBe(3)
-    const epoch = await epochOf(world)
-    await world.sleep(5_000)
-    world.sim.network.reset('s1', 's3')
+    const epoch = await restartAll(world, { 3: 'odd' })
+    await world.sleep(8_000)
+    expect([await readAll(world), await readKept(world, 3)]).toEqual([['', '', ''], 'odd'])
     await world.sleep(65_000)
-    expect([await read(world, 1), await read(world, 2)]).toEqual(['', ''])
-    expect(await epochOf(world)).toBe(epoch)
-    world.kill(3)
-    await epochOf(world)
-    world.start(3)
-    await world.sleep(5_000)
-    expect([await read(world, 3), await readKept(world, 3)]).toEqual(['', 'odd'])
+    expect(await epochOf(world)).toBe(epoch + 1n)
+    for (const sid of world.sids) expect(await world.word(sid, 'srvr')).not.toContain('Tree:')
+  }))
+
+test('a leader stays if its followers differ from each other too', () =>
+  withEnsemble(async world => {
+    const epoch = await restartAll(world, { 1: 'one', 2: 'two' })
+    await world.sleep(65_000)
+    expect([await readAll(world), await epochOf(world)]).toEqual([['one', 'two', ''], epoch])
+  }))
+
+test('a leader stands aside only once if its followers cannot reach each other', () =>
+  withEnsemble(async world => {
+    const epoch = await restartAll(world, { 3: 'odd' })
+    await world.until('server 1 follows', 1_000, async () => (await world.mode(1)) === 'follower')
+    world.sim.network.cut('s1', 's2')
+    await world.sleep(130_000)
+    expect(await epochOf(world)).toBe(epoch + 1n)
   }))
 
 test('a server tries one repair under each leader, and none once it has three copies', () =>

@@ -9,6 +9,9 @@
  * 4. The learner joins again, and asks for a snapshot. That snapshot has every txn that was committed
  *    with this learner's ACK, because a leader applies its waiting commits when a server joins.
  *
+ * If a quorum of followers agrees on another tree, the leader stands aside (`isTreeOutvoted`). It is
+ * then repaired by the same steps under the next leader.
+ *
  * The repair assumes that this quorum is right. If it is not, only the copies have the good data, so
  * no copy is ever deleted. A copy also records the attempt, so a difference that persists, or a
  * crash during the transfer, causes no loop: there is one attempt in an epoch, and none while
@@ -79,13 +82,13 @@ export class TreeRepair {
   #leaveToOperator(why: string): void {
     this.#options.logger.error(
       {},
-      `this server does not fetch the leader's tree by itself, because ${why}. While the other ` +
-        'servers are up, stop this one, move everything except myid out of its dataDir and dataLogDir, and start it',
+      `this server does not fetch the leader's tree by itself, because ${why}. The leader's tree ` +
+        `may be the wrong one: see "When the servers' data differs" in deploy/zookeeper.md`,
     )
   }
 }
 
 const WILL_FETCH =
-  "this server fetches the leader's tree as soon as a majority has confirmed that tree. If all " +
-  'followers differ, restart the leader. The files of this server are kept in the directories in ' +
+  "this server fetches the leader's tree as soon as a majority has confirmed that tree. " +
+  'The files of this server are kept in the directories in ' +
   'the field `kept`. Compare them with the current data, and remove them if nothing is missing'

@@ -164,3 +164,9 @@ export const DIFFERING_TREE_ZXID = -2
 
 /** With this zxid in its answer to PING, a learner says that it has the leader's tree. */
 export const SAME_TREE_ZXID = -3
+
+/**
+ * A learner whose tree differs names that tree in its answer to PING, as an id with this scheme in
+ * `authinfo`. The answer's data cannot grow, and Java leaders ignore the ids of a PING.
+ */
+export const OTHER_TREE_SCHEME = 'tree'

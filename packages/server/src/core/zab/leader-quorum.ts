@@ -88,6 +88,19 @@ export function isBackedByQuorum(options: LeaderOptions, state: LeaderState, now
   return isQuorum(options, state, agrees)
 }
 
+/** True if working followers share a tree that is not the leader's, and are a quorum without it. */
+export function isTreeOutvoted(options: LeaderOptions, state: LeaderState, now: number): boolean {
+  if (state.change !== null) return false
+  const differing = [...state.learners.values()].filter(
+    ({ otherTree, observer, isDiskHung, heardAt }) =>
+      otherTree !== undefined && !observer && !isDiskHung && now - heardAt <= options.tickMs,
+  )
+  return differing.some(({ otherTree }) => {
+    const sids = differing.filter(one => one.otherTree === otherTree).map(({ sid }) => sid)
+    return currentMembership(options, state).containsQuorum(new Set(sids))
+  })
+}
+
 /**
  * Returns true if the leader and the learners that satisfy `when` are a quorum for discovery.
  * Learners that may have lost their disks are not counted, unless all voters are connected.

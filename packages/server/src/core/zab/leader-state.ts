@@ -106,6 +106,8 @@ export interface LearnerState {
   isDiskHung: boolean
   /** True if the learner's last PING said that it has the leader's tree. */
   hasSameTree: boolean
+  /** The zxid and the digest of the learner's tree, if its last PING said that this tree differs. */
+  otherTree: string | undefined
   syncBeganAt: number
   heardAt: number
 }
@@ -240,6 +242,7 @@ export function newLearner(now: number): LearnerState {
     due: { zxid: 0, since: now },
     isDiskHung: false,
     hasSameTree: false,
+    otherTree: undefined,
     syncBeganAt: now,
     heardAt: now,
   }

@@ -32,7 +32,12 @@ import {
 import type { QuorumPacket } from '@baton/jute'
 import { Effects, unreachable, enterPhase } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import { DIFFERING_TREE_ZXID, HUNG_DISK_ZXID, SAME_TREE_ZXID } from './inputs-and-effects.ts'
+import {
+  DIFFERING_TREE_ZXID,
+  HUNG_DISK_ZXID,
+  OTHER_TREE_SCHEME,
+  SAME_TREE_ZXID,
+} from './inputs-and-effects.ts'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
   currentMembership,
@@ -152,6 +157,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (packet.type === PacketType.ping) {
       learner.isDiskHung = packet.zxid === HUNG_DISK_ZXID
       learner.hasSameTree = packet.zxid === SAME_TREE_ZXID
+      learner.otherTree = packet.authinfo?.find(({ scheme }) => scheme === OTHER_TREE_SCHEME)?.id
     }
     switch (packet.type) {
       case PacketType.ack:
