@@ -23,6 +23,7 @@ export interface Srvr {
   readonly mode: string | undefined
   /** The server's last zxid in hexadecimal, starting with `0x`. */
   readonly zxid: string | undefined
+  readonly nodeCount: string | undefined
   /** True if the server is not serving requests because it has no leader. */
   readonly isNotServing: boolean
   /** True if `srvr` is not in the server's `4lw.commands.whitelist`. */
@@ -45,6 +46,7 @@ export function readSrvr(text: string): Srvr {
   return {
     mode: /^Mode: (\S+)/m.exec(text)?.[1],
     zxid: /^Zxid: (\S+)/m.exec(text)?.[1],
+    nodeCount: /^Node count: (\d+)$/m.exec(text)?.[1],
     isNotServing: text.includes('not currently serving'),
     isForbidden: text.includes('not in the whitelist'),
     isDiskFull: /^Disk: full$/m.test(text),

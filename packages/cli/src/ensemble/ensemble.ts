@@ -122,10 +122,13 @@ function printMembers(
   const head = ['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA', 'SOFTWARE']
   io.stdout(table([head, ...rows], detectPage(io)))
   io.stdout(`\n${summary}\n`)
+  if (members.some(({ hasOtherTree }) => hasOtherTree)) io.stdout(OTHER_TREE_ADVICE)
 }
 
+const OTHER_TREE_ADVICE = `If the difference lasts for more than a minute, follow "When the servers' data differs" in deploy/zookeeper.md.\n`
+
 function problemOf({ problem, hasOtherTree }: Member): string | undefined {
-  return problem ?? (hasOtherTree && "its data differs from the leader's: see its log")
+  return problem ?? (hasOtherTree && "its data differs from the leader's")
 }
 
 function behindText(count: number | undefined): string {

@@ -7,8 +7,10 @@ import { isWildcard, readQuorumRule } from '@baton/server/membership'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { CommandFailure } from '@baton/runtime/command-errors'
 import { askRunningList } from '../status/ask-coordination-server.ts'
+import { haveDifferentTrees, needsOutsideComparison } from '../status/compare-trees.ts'
+import { orError } from '../status/or-error.ts'
 import { MemberSessions, type OwnAnswer, type ServerAccess } from './member-sessions.ts'
-import { followSameLeader, orError, readZxidAfterSync, type ReadZxid } from './same-leader.ts'
+import { followSameLeader, readZxidAfterSync, type ReadZxid } from './same-leader.ts'
 
 export type { ServerAccess }
 
@@ -62,8 +64,31 @@ export function askEnsemble(
         ? found
         : await queryMembers(access, sessions, leaders)
     const needsWrite = !wereInStep || members !== found.members
-    return { list, members: await checkIdentities(access, sessions, zk, { members, needsWrite }) }
+    const checked = await checkIdentities(access, sessions, zk, { members, needsWrite })
+    return { list, members: await compareTrees(access, sessions, checked) }
   })
+}
+
+/** Marks the members whose tree is not the leader's, if they cannot tell that themselves. */
+async function compareTrees(
+  { runtime }: ServerAccess,
+  sessions: MemberSessions,
+  members: readonly Member[],
+): Promise<readonly Member[]> {
+  const reached = (await askInSessions(sessions, members)).flatMap(({ member, own }) =>
+    own instanceof ZooKeeperError || member.clients === undefined
+      ? []
+      : { member, address: member.clients, session: own.session },
+  )
+  const leader = reached.find(({ member }) => member.mode === 'leader')
+  const compare = async (member: Member): Promise<Member> => {
+    const own = reached.find(one => one.member === member)
+    if (leader === undefined || own === undefined || own === leader) return member
+    if (!needsOutsideComparison([member.software, leader.member.software])) return member
+    const differs = await haveDifferentTrees(runtime, [leader, own])
+    return differs ? { ...member, hasOtherTree: true } : member
+  }
+  return Promise.all(members.map(compare))
 }
 
 /** Queries a server that is about to join the ensemble of the session `zk`. */

@@ -7,6 +7,7 @@
  */
 import { ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { sleep, type Clock } from '@baton/runtime'
+import { orError } from '../status/or-error.ts'
 import { ANSWER_MS_MAX } from './member-sessions.ts'
 
 /** Reads the zxid of one server. Rejects with `ZooKeeperError` if the server does not answer. */
@@ -66,13 +67,4 @@ export async function readZxidAfterSync(zk: ZooKeeper): Promise<number> {
   const limit = { timeoutMs: ANSWER_MS_MAX }
   await Promise.all([zk.sync('/', limit), zk.getConfig(limit)])
   return zk.lastZxidSeen
-}
-
-export async function orError<T>(request: Promise<T>): Promise<T | ZooKeeperError> {
-  try {
-    return await request
-  } catch (error) {
-    if (error instanceof ZooKeeperError) return error
-    throw error
-  }
 }

@@ -30,7 +30,7 @@ export async function askCoordinationServer(
   address: Address,
 ): Promise<CoordinationServerFacts> {
   const word = await askWord(runtime, address, 'srvr')
-  const { isDiskFull, isDiskHung, isBlank, isReceivingSnapshot, software } = readSrvr(
+  const { isDiskFull, isDiskHung, isBlank, isReceivingSnapshot, hasOtherTree, software } = readSrvr(
     word.kind === 'text' ? word.text : '',
   )
   const diskWait = word.kind === 'text' ? /^Disk wait: (\d+) ms$/m.exec(word.text)?.[1] : undefined
@@ -42,6 +42,7 @@ export async function askCoordinationServer(
     diskWaitMs: diskWait === undefined ? undefined : Number(diskWait),
     isBlank,
     isReceivingSnapshot,
+    hasOtherTree,
     areTicketsOverdue: word.kind === 'text' && /^Tickets: overdue$/m.test(word.text),
     software,
   }

@@ -24,6 +24,7 @@ import { askCoordinationServer } from './ask-coordination-server.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { readElectionConfig } from './election-config.ts'
 import { ElectionWatch, membersIn } from './election-watch.ts'
+import { TreeWatch } from './tree-watch.ts'
 import { EnsembleComparison } from './ensemble-comparison.ts'
 import type { LastAnswers } from './last-answers.ts'
 import {
@@ -66,6 +67,7 @@ export interface Coordination {
   /** Returns the principals of the servers at which the user's Kerberos tickets are used. */
   readonly findPrincipals?: () => Promise<readonly ServiceNames[]>
   readonly ensemble?: EnsembleComparison
+  readonly trees?: TreeWatch
   readonly names: SharedNames
   readonly sessions?: Pick<ServerSessions, 'ask' | 'forget'>
   readonly askElection: () => Promise<Answer<ElectionFacts>>
@@ -105,6 +107,7 @@ export async function openCoordination(
       tls: config.tls,
       findPrincipals,
       ensemble: new EnsembleComparison(names.runtime, withLogin),
+      trees: new TreeWatch(withTls(names.runtime, config.tls), address => sessions.at(address)),
       askElection: () => election.ask(),
       askMembers: () => election.askMembers(),
       sessions: {
@@ -195,16 +198,21 @@ export async function askCoordination(
   const removed = changed.removed.map(formatAddress)
   const remaining = entries.filter(({ address }) => !removed.includes(address)).flatMap(serversOf)
   const kept = configured.filter(({ address }) => remaining.some(one => one.address === address))
-  const coordinationServers = [...kept, ...(await Promise.all(changed.added.map(ask)))]
-  const { lists, further } = await collectServerLists(runtime, coordinationServers, config, ask)
+  const asked = [...kept, ...(await Promise.all(changed.added.map(ask)))]
+  const { lists, further } = await collectServerLists(runtime, asked, config, ask)
+  // Servers of different ensembles have different trees, which another finding explains.
+  const trees = ensemble.gap === undefined ? coordination.trees : undefined
+  const differing = (await trees?.findDiffering([...asked, ...further])) ?? []
+  const addTree = (server: CoordinationServerFacts): CoordinationServerFacts =>
+    differing.includes(server.address) ? { ...server, hasOtherTree: true } : server
   const added = changed.added.map(formatAddress)
   return {
     election:
       election.kind === 'answered'
         ? { ...election, value: { ...election.value, members } }
         : election,
-    coordinationServers,
-    furtherServers: further,
+    coordinationServers: asked.map(addTree),
+    furtherServers: further.map(addTree),
     sharedNames: Object.fromEntries(
       [...split].map(([name, behind]) => [name, behind.map(({ address }) => address)]),
     ),

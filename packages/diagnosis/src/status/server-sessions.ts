@@ -67,6 +67,11 @@ export class ServerSessions {
     })
   }
 
+  /** Returns the session in which a server has last answered `ask`. */
+  at(address: string): ZooKeeper | undefined {
+    return this.#sessions.get(address)
+  }
+
   /** Ends the attempts to reach a server. */
   async forget(address: string): Promise<void> {
     const zookeeper = this.#sessions.get(address)

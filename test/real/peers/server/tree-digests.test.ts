@@ -1,4 +1,4 @@
-/** Baton's followers compare their trees with a Java leader's, using the digests in its txns. */
+/** Tests trees that differ in an ensemble with a Java server. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@baton/client'
@@ -8,9 +8,9 @@ import { afterEach, expect, test } from 'vitest'
 import { dataDirectories } from '../../../../packages/server/src/storage/files/data-files.ts'
 import { writeSnapshot } from '../../../../packages/server/src/storage/snapshots/file-snap.ts'
 import { readHistory } from '../../../../packages/server/src/storage/recovery/history-reader.ts'
-import { Teardown, until } from '../../../support/child.ts'
+import { run, Teardown, until } from '../../../support/child.ts'
 import { Ensemble, serversOf } from '../../../support/ensemble.ts'
-import { temporaryDirectory } from '../../../support/paths.ts'
+import { BATON, temporaryDirectory } from '../../../support/paths.ts'
 
 const teardown = new Teardown()
 afterEach(() => teardown.run())
@@ -58,7 +58,7 @@ test("a follower whose tree differs logs that under a Java leader, and fetches a
     await client.setData('/a/n-0000000001', Buffer.from(`${count++}`))
     return odd.child.log.includes(DIFFERS)
   }
-  await until('the odd one tells of it', isLogged, { watch: [odd.child] })
+  await until('the odd one tells of it', isLogged, { watch: [odd.child], everyMs: 200 })
   const copiesOf = ({ directory: home }) =>
     readdirSync(join(home, 'data')).filter(name => name.startsWith('kept.'))
   expect(copiesOf(odd)).toEqual([])
@@ -80,4 +80,27 @@ test("a follower whose tree differs logs that under a Java leader, and fetches a
   await expect.poll(async () => String((await reader.getData('/a')).data)).toBe('a')
   expect([copiesOf(odd).length, copiesOf(even).length]).toEqual([1, 0])
   expect(even.child.log).not.toContain(DIFFERS)
+})
+
+test('baton ensemble reports a Java follower whose tree differs', async () => {
+  const { path: directory, remove } = temporaryDirectory('tree-digests')
+  teardown.add(remove)
+  const ensemble = await Ensemble.create({ directory, servers: serversOf('jbb'), teardown })
+  const ours = [ensemble.server(3), ensemble.server(2)]
+  for (const server of ours) server.start()
+  await ensemble.serving(ours)
+  await run([...BATON, 'zkcli', '-server', ours[0].connectString, 'create', '/a'])
+  const java = ensemble.server(1)
+  const show = async () => {
+    java.start()
+    await ensemble.serving()
+    return run([...BATON, 'ensemble', '--server', ensemble.connectString])
+  }
+  expect(await show()).toMatchObject({ exitCode: 0 })
+  await java.stop()
+  await tamper(join(java.directory, 'data'), '/a')
+  expect(await show()).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/^1 .*its data differs/m),
+  })
 })

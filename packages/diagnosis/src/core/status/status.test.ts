@@ -2415,6 +2415,11 @@ test('the advice to start the unit of a NameNode says that systemd may be faster
   expect(findings[0].remedy).toContain('systemctl start nn. systemd may')
 })
 
+test('a coordination server whose tree differs gets a warning', () => {
+  const coordinationServers = serving.with(1, { ...serving[1], hasOtherTree: true })
+  expect(findingOf('coordination-tree-differs', { coordinationServers })?.severity).toBe('warning')
+})
+
 test('a NameNode that still has manual failover is restarted only when that is safe', () => {
   const advice = (nameNodes, more = {}) =>
     buildStatus({ ...well, nameNodes, ...more }).findings.flatMap(one =>

@@ -445,6 +445,8 @@ export interface CoordinationServerFacts {
   readonly isBlank?: boolean
   /** True while the server receives the leader's snapshot. Only Baton's server reports this. */
   readonly isReceivingSnapshot?: boolean
+  /** True if the server's tree is not its leader's. Either of them may be wrong. */
+  readonly hasOtherTree?: boolean
   /**
    * The mode and the last zxid of the ZooKeeper server. The value is null if the server is running
    * but does not serve clients, because it has no leader.

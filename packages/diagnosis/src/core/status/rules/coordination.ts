@@ -241,6 +241,21 @@ export const LOST_COORDINATION_RULES = defineRules([
       }),
   },
   {
+    name: 'coordination-tree-differs',
+    severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
+    find: ({ coordinationServers, furtherServers = [] }) =>
+      [...coordinationServers, ...furtherServers]
+        .filter(({ hasOtherTree }) => hasOtherTree)
+        .map(({ address }) => ({
+          ...about('server', address),
+          why: "the data of this coordination server differs from its leader's, so their clients read different znodes",
+          remedy: `if this lasts for more than a minute, follow "When the servers' data differs" in deploy/zookeeper.md`,
+          never: "delete a server's files, because either side may have the only copy of a write",
+        })),
+  },
+  {
     name: 'coordination-slow',
     severity: 'unclear',
     check: 'notice',
