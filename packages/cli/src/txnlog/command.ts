@@ -49,6 +49,10 @@ skipped. Logs outside --from and --to are not read. The server may be running.`)
         'who changed this znode or its descendants, and when',
       ],
       ['baton txnlog show zoo.cfg --from 0x500000100 --to 0x500000123 --data'],
+      [
+        'baton txnlog show /var/lib/zookeeper/dropped.1',
+        "the txns that a leader's history has replaced",
+      ],
       ['baton txnlog show --json zoo.cfg | jq \'select(.type == "delete")\''],
     )
     .exitCodes('0; 1 if a file is damaged or cannot be read; 2 for wrong arguments.')
