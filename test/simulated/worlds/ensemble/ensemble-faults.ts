@@ -106,8 +106,22 @@ function changeList({ world, undoAfter }, how) {
   return true
 }
 
-/** The faults by name. Each returns true if it was injected. About half of them hit the leader. */
-export const ENSEMBLE_FAULTS = {
+function oldCopy(context) {
+  context.undoAfter(sampleMs(context.random), context.world.oldCopies.take(anyServer(context)))
+  return true
+}
+
+/** A server runs on its empty mount point for a while. Its disk then returns as an old copy. */
+function missedMount(context) {
+  const { world, random, undoAfter } = context
+  const sid = anyServer(context)
+  if (!world.mayWipe(sid)) return false
+  undoAfter(sampleMs(random), world.oldCopies.take(sid))
+  world.wipe(sid)
+  return true
+}
+
+const FAULTS = {
   ...hostFaults({ anyPair, anyHost, anyDisk: c => c.world.host(anyServer(c)).disk, sampleMs }),
   killServer: c => killServer(c, sampleMs(c.random)),
   restartServer: c => killServer(c, c.random.between(0, 200)),
@@ -151,6 +165,8 @@ export const ENSEMBLE_FAULTS = {
     c.world.wipe(sid)
     return true
   },
+  oldCopy,
+  missedMount,
   partition,
   forgetLinks,
   hangDisk: c => hangDisks(c, [anyServer(c)]),
@@ -164,3 +180,8 @@ export const ENSEMBLE_FAULTS = {
     return true
   },
 }
+
+/** The faults by name. Each returns true if it was injected. About half of them hit the leader. */
+export const ENSEMBLE_FAULTS = Object.fromEntries(
+  Object.entries(FAULTS).map(([kind, fault]) => [kind, c => c.world.oldCopies.inject(fault, c)]),
+)

@@ -10,6 +10,7 @@ import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
 import { Slot } from '../slot.ts'
 import { ListOperator } from './list-operator.ts'
 import { LEDGER, Load } from './load.ts'
+import { OldCopies } from './old-copies.ts'
 import { Recorder } from '../../../support/linearizability/recorded-client.ts'
 import { ZabChecker } from './zab-checker.ts'
 import { spyOnZab } from './zab-spy.ts'
@@ -55,6 +56,7 @@ export class Ensemble {
   recorder
   checker
   operator
+  oldCopies = new OldCopies(this)
   /**
    * The ids of the servers that have the ensemble's data, because they have synchronized with a
    * leader since they last lost their disk.
@@ -128,7 +130,7 @@ export class Ensemble {
    * it returns a description of what is still missing.
    */
   whyNotServing() {
-    return this.whoDoesNotServe() ?? this.operator.isDue
+    return this.whoDoesNotServe() ?? this.operator.isDue ?? this.oldCopies.isDue
   }
 
   whoDoesNotServe(sids = this.sids) {
