@@ -8,8 +8,8 @@
  * return, and every checker judges that server like the others.
  */
 const LOOKS_EVERY_MS = 20
-/** By then, a fault without a duration has shown its effect. */
-const SHOWS_WITHIN_MS = 50
+/** By then, slow operations have ended, and the servers have noticed a link that was lost silently. */
+const SHOWS_WITHIN_MS = 3_000
 
 export class OldCopies {
   #world
