@@ -17,6 +17,8 @@ export interface ExecOptions {
   /** Text for the child's standard input, which is then closed. The default is no input. */
   readonly stdin?: string
   readonly signal?: AbortSignal
+  /** How much of `stdout` is kept, for a caller that needs more than 64 KiB. */
+  readonly stdoutBytesMax?: number
   /** Called for each line of output as it arrives. */
   readonly onLine?: (line: string, stream: 'stdout' | 'stderr') => void
 }

@@ -2,9 +2,9 @@
  * Determines how far Baton can follow `hadoop.security.group.mapping`. That key names a Java class,
  * and Baton can only ask the operating system for the groups of a user.
  */
-import { commaList } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
 import { GROUP_KEYS } from './hadoop-settings.ts'
+import { splitTrimmed } from './value-parsers.ts'
 
 export const GROUP_MAPPING = 'hadoop.security.group.mapping'
 
@@ -13,9 +13,12 @@ const UNIX_MAPPING =
 const NULL_MAPPING = 'org.apache.hadoop.security.NullGroupsMapping'
 const ACCESS_LIST_KEY = /^dfs\.cluster\.administrators$|^security\..*\.acl(?:\.blocked)?$/
 
-/** Splits an access list at its first space. A value with a leading space has only groups. */
+/**
+ * Splits an access list at its first space, so a value with a leading space has only groups. As in
+ * Hadoop, a tab or a line break does not end the users.
+ */
 export function splitAccessList(text: string): { readonly users: string; readonly groups: string } {
-  const [users = ''] = text.split(/\s/, 1)
+  const [users = ''] = text.split(' ', 1)
   return { users, groups: text.slice(users.length) }
 }
 
@@ -68,7 +71,7 @@ export function describeUnfollowedMapping(conf: Configuration): string | undefin
       .filter(key => {
         if (!ACCESS_LIST_KEY.test(key)) return false
         const { groups } = splitAccessList(conf.get(key) ?? '')
-        return commaList(groups).some(group => group !== '*' && isAffected(group))
+        return splitTrimmed(groups).some(group => group !== '*' && isAffected(group))
       })
   const keys = keysWith(group => !isUnixGroup(conf, group))
   if (keys.length === 0) return undefined

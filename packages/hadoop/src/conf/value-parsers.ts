@@ -25,7 +25,7 @@ export function parseDurationMs(text: string): number {
 export function splitTrimmed(text: string): readonly string[] {
   return text
     .split(/[,\n]/)
-    .map(entry => entry.trim())
+    .map(javaTrim)
     .filter(entry => entry !== '')
 }
 

@@ -1,5 +1,5 @@
-import { commaList } from '@baton/runtime'
 import { splitAccessList } from '../conf/group-mapping.ts'
+import { javaTrim, splitTrimmed } from '../conf/value-parsers.ts'
 import type { CallContext } from '../ipc/call.ts'
 import type { MembershipOptions, UserGroups } from './user-groups.ts'
 
@@ -8,7 +8,8 @@ import type { MembershipOptions, UserGroups } from './user-groups.ts'
  * `AccessControlList`).
  */
 export class AccessList {
-  readonly #isForAll: boolean
+  /** True if the list is the wildcard. */
+  readonly isForAll: boolean
   readonly #users: ReadonlySet<string>
   readonly #groups: readonly string[]
   readonly #userGroups: UserGroups
@@ -16,9 +17,9 @@ export class AccessList {
   constructor(text: string, userGroups: UserGroups) {
     const { users, groups } = splitAccessList(text)
     // `*` is a wildcard only on its own. In a list with other names, it is an ordinary name.
-    this.#isForAll = [users, groups].some(part => part.trim() === '*')
-    this.#users = new Set(commaList(users))
-    this.#groups = commaList(groups)
+    this.isForAll = [users, groups].some(part => javaTrim(part) === '*')
+    this.#users = new Set(splitTrimmed(users))
+    this.#groups = splitTrimmed(groups)
     this.#userGroups = userGroups
   }
 
@@ -27,7 +28,7 @@ export class AccessList {
    * user's groups are not known. Only the wildcard `*` includes an empty user name.
    */
   async has(user: string, options?: MembershipOptions): Promise<boolean | undefined> {
-    if (this.#isForAll) return true
+    if (this.isForAll) return true
     if (user === '') return false
     return this.#users.has(user) || this.#userGroups.isInAny(user, this.#groups, options)
   }

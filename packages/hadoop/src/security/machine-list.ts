@@ -1,25 +1,28 @@
-import { commaList, type Network } from '@baton/runtime'
+import { ipv6Groups, type Network } from '@baton/runtime'
 import { canonicalHostName, isIpLiteral } from '../conf/index.ts'
+import { splitTrimmed } from '../conf/value-parsers.ts'
 
 /**
- * A comma-separated list of IP addresses, CIDR ranges and host names, or `*` (Java `MachineList`).
+ * A list of IP addresses, CIDR ranges and host names, or `*` (Java `MachineList`). Commas or line
+ * breaks separate the entries.
  */
 export class MachineList {
-  readonly #entries: readonly string[]
+  readonly #isForAll: boolean
+  readonly #ips: ReadonlySet<string>
   readonly #ranges: readonly (readonly [number, number])[]
   readonly #hostNames: ReadonlySet<string>
 
   /** Throws `RangeError` if the list contains an invalid CIDR range. */
   constructor(text: string) {
-    const entries = commaList(text)
-    this.#entries = entries
+    const entries = splitTrimmed(text)
+    this.#isForAll = entries.length > 0 && entries.every(entry => entry === '*')
+    this.#ips = new Set(entries.filter(isIpLiteral).map(normalIp))
     this.#ranges = entries.filter(entry => entry.includes('/')).map(parseRange)
     this.#hostNames = new Set(entries.filter(entry => !entry.includes('/') && !isIpLiteral(entry)))
   }
 
   async has(ip: string, network: Pick<Network, 'resolve' | 'reverse'>): Promise<boolean> {
-    const entries = this.#entries
-    if ((entries.length === 1 && entries[0] === '*') || entries.includes(ip)) return true
+    if (this.#isForAll || this.#ips.has(normalIp(ip))) return true
     const number = ipv4ToNumber(ip)
     if (this.#ranges.some(([from, to]) => number >= from && number <= to)) return true
     if (this.#hostNames.size === 0) return false
@@ -30,6 +33,16 @@ export class MachineList {
     }
     return false
   }
+}
+
+/** Gives all spellings of an IP address the same text. A dual-stack socket maps IPv4 to `::ffff:`. */
+export function normalIp(ip: string): string {
+  const plain = ip.replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*/, '')
+  return (
+    ipv6Groups(plain)
+      ?.map(group => group.toString(16))
+      .join(':') ?? plain
+  )
 }
 
 /** Parses a CIDR range and returns its first and last address as numbers. */

@@ -10,6 +10,9 @@ export type UnixGroups =
   | { readonly kind: 'none' }
   | { readonly kind: 'failed'; readonly why: string }
 
+/** Linux allows 65,536 groups for a user, and a name may have 256 bytes. */
+const STDOUT_BYTES_MAX = 32 * 1024 * 1024
+
 interface Options {
   readonly exec: Pick<Exec, 'run'>
   /** The value of `PATH`, in which `id` is searched. */
@@ -29,6 +32,7 @@ export async function lookUpUnixGroups(user: string, options: Options): Promise<
   const { exitCode, stdout, stderr, timedOut } = await exec.run(['id', '--', user], {
     timeoutMs,
     env,
+    stdoutBytesMax: STDOUT_BYTES_MAX,
   })
   if (timedOut) return { kind: 'failed', why: `id gave no answer within ${timeoutMs} ms` }
   // The exit code is 1 for an unknown user, and on some systems also for a group id without a name.

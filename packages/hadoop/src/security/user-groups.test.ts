@@ -176,3 +176,11 @@ test("this host's id finds root, and takes no user name for an option", async ()
   const found = await Promise.all(['root', '-a', 'a\0'].map(one => lookUpUnixGroups(one, options)))
   expect(found.map(({ kind }) => kind)).toEqual(['found', 'none', 'none'])
 })
+
+test('a user may have more groups than fit into the usual output of a program', async () => {
+  const line = `printf 'uid=7(ann) gid=1(users) groups=1(users)'; seq -f ',2(%0100g)' 1000 | tr -d '\n'; echo`
+  const { exec } = createNodeRuntime()
+  const run = (_command, options) => exec.run(['sh', '-c', line], options)
+  const { groups } = await lookUpUnixGroups('ann', { exec: { run }, timeoutMs: 60_000 })
+  expect(groups?.size).toBe(1001)
+})

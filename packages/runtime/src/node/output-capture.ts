@@ -8,22 +8,24 @@ import { OUTPUT_BYTES_MAX, OUTPUT_DROPPED_MARK } from '../output-limit.ts'
 const LINE_LENGTH_MAX = 8 * 1024
 
 /**
- * Collects an output stream: keeps the first 64 KiB as text and reports each line as it arrives.
+ * Collects an output stream: keeps its beginning as text and reports each line as it arrives.
  */
 export class OutputCapture {
   readonly #onLine: (line: string) => void
+  readonly #bytesMax: number
   readonly #decoder = new StringDecoder('utf8')
   readonly #kept: Buffer[] = []
   #keptBytes = 0
   #dropped = false
   #line = ''
 
-  constructor(onLine: (line: string) => void) {
+  constructor(onLine: (line: string) => void, bytesMax = OUTPUT_BYTES_MAX) {
+    this.#bytesMax = bytesMax
     this.#onLine = onLine
   }
 
   add(bytes: Buffer): void {
-    const room = OUTPUT_BYTES_MAX - this.#keptBytes
+    const room = this.#bytesMax - this.#keptBytes
     if (bytes.length > room) this.#dropped = true
     if (room > 0) {
       const part = bytes.subarray(0, room)

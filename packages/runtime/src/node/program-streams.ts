@@ -23,9 +23,9 @@ export class ProgramStreams {
   readonly #outputs = new Map<Readable | Writable, Promise<void>>()
   #isClosed = false
 
-  constructor({ stdin, onLine }: ExecOptions) {
+  constructor({ stdin, onLine, stdoutBytesMax }: ExecOptions) {
     this.#input = stdin
-    this.stdout = new OutputCapture(line => onLine?.(line, 'stdout'))
+    this.stdout = new OutputCapture(line => onLine?.(line, 'stdout'), stdoutBytesMax)
     this.stderr = new OutputCapture(line => onLine?.(line, 'stderr'))
   }
 
