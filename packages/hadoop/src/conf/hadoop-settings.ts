@@ -19,6 +19,12 @@ function hadoop<T>(key: string, type: ValueType<T>): Setting<T> {
 /** A local file or directory, written as a path or as a `file:` URI. */
 export const path: ValueType<string> = { unit: 'directory', read: localPath }
 
+/** Hadoop before 3.5 does not read this key for a JournalNode, so a wrong value must not stop one. */
+const frameOption: ValueType<string> = {
+  unit: 'text',
+  read: text => (['DENY', 'ALLOW-FROM'].includes(text) ? text : 'SAMEORIGIN'),
+}
+
 /** A positive duration such as `60s`. A number without a unit is in milliseconds. */
 const duration: ValueType<number> = {
   unit: 'ms',
@@ -233,6 +239,12 @@ export const QJOURNAL_KEYS = {
 }
 
 export const JOURNALNODE_KEYS = {
+  superuserGroup: noted(
+    hadoop('dfs.permissions.superusergroup', text),
+    'With Kerberos, its members may call a JournalNode',
+  ),
+  limitsFrames: hadoop('dfs.xframe.enabled', lenientFlag),
+  frameOption: hadoop('dfs.xframe.value', frameOption),
   rpc: hadoop('dfs.journalnode.rpc-address', address(8485)),
   rpcBindHost: row('dfs.journalnode.rpc-bind-host', text),
   http: hadoop('dfs.journalnode.http-address', address(8480)),

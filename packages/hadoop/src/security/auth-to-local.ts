@@ -25,3 +25,13 @@ export function authToLocal(
     throw conf.problem(RULES, (error as Error).message)
   }
 }
+
+/** Returns the short name of a principal, or undefined if no rule applies to it. */
+export function shortNameOrNone(names: AuthToLocal, principal: string): string | undefined {
+  try {
+    return names.shortName(principal)
+  } catch (error) {
+    if (error instanceof RangeError) return undefined
+    throw error
+  }
+}

@@ -8,7 +8,7 @@ import type { GetWebTicket, Runtime } from '@baton/runtime'
 import { ConfigurationError, isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
 import type { LogIn, ServerLogIn } from '../ipc/log-in.ts'
-import { authToLocal } from './auth-to-local.ts'
+import { authToLocal, shortNameOrNone } from './auth-to-local.ts'
 import { kerberosLogIn } from './kerberos-log-in.ts'
 import { kerberosServerLogIn } from './kerberos-server-log-in.ts'
 import { peerPrincipals, type PeerOptions } from './peer-tickets.ts'
@@ -30,6 +30,8 @@ export interface KerberosService {
   readonly credential: KeytabCredential
   /** The principal's short name according to `hadoop.security.auth_to_local`. */
   readonly shortName: string
+  /** Maps another principal by the same rules. Returns undefined if no rule applies. */
+  shortNameOf(principal: string): string | undefined
   /** Authenticates outgoing RPC connections. */
   readonly logIn: LogIn
   /** Authenticates outgoing HTTP requests. */
@@ -70,9 +72,11 @@ export async function openKerberosService(
     const { clock, logger } = runtime
     const keeper = new TicketKeeper({ gssapi, credential, clock, logger })
     const login = { conf, gssapi, logger }
+    const names = authToLocal(conf, gssapi)
     const service = {
       credential,
-      shortName: authToLocal(conf, gssapi).shortName(credential.principal),
+      shortName: names.shortName(credential.principal),
+      shortNameOf: (other: string) => shortNameOrNone(names, other),
       logIn: kerberosLogIn({ conf, runtime, gssapi, credential }),
       webTicket: webTickets({ conf, gssapi, credential, network: runtime.network }),
       serverLogIn: kerberosServerLogIn({ ...login, identity: credential }),

@@ -3,7 +3,7 @@
  * ACLs come from `hadoop-policy.xml`, which is loaded into the configuration if
  * `hadoop.security.authorization` is on.
  */
-import { within, type Network, type Runtime } from '@baton/runtime'
+import { within, type Logger, type Network, type Runtime } from '@baton/runtime'
 import type { Configuration } from '../conf/index.ts'
 import { canonicalHostName, isKerberosOn } from '../conf/index.ts'
 import { GROUP_KEYS } from '../conf/hadoop-settings.ts'
@@ -104,6 +104,20 @@ export function serviceAuthorization(options: Options): Authorize | undefined {
     audit.warn(fields, `Authorization failed for ${refusal.audited}`)
     throw new ServiceException(CLASS_AUTHORIZATION, refusal.message)
   }
+}
+
+/** Writes a refusal that no policy has caused to the audit log, and throws it. */
+export function refuseCaller(
+  logger: Logger,
+  protocol: string,
+  caller: CallContext,
+  why: string,
+): never {
+  const user = callerName(caller)
+  const fields = { logger: AUDIT, user, protocol, host: caller.remote.host }
+  logger.warn(fields, `Authorization failed for ${user} for protocol=interface ${protocol}: ${why}`)
+  const message = `User ${user} is not authorized for protocol interface ${protocol}: ${why}`
+  throw new ServiceException(CLASS_AUTHORIZATION, message)
 }
 
 function readRule({ acl, client, isForNameNodes }: Policy, { conf, groups }: Options): Rule {

@@ -9,7 +9,7 @@ import { GssError, keytabPrincipals, LibGssapi, serviceNames } from '@baton/secu
 import type { Gssapi } from '@baton/security'
 import { isKerberosOn } from '../conf/index.ts'
 import type { Configuration } from '../conf/index.ts'
-import { authToLocal } from './auth-to-local.ts'
+import { authToLocal, shortNameOrNone } from './auth-to-local.ts'
 import type { AuthToLocal } from '@baton/security'
 
 const PREFIX = 'hadoop.http.authentication'
@@ -273,17 +273,9 @@ export class WebLogIn {
 
   #onName(name: string, request: HttpRequest): Identified {
     const [user = ''] = name.split(/[/@]/)
-    const caller = { principal: name, user: this.#shortName(name) ?? user, ...claimOf(request) }
+    const mapped = shortNameOrNone(this.#options.names, name)
+    const caller = { principal: name, user: mapped ?? user, ...claimOf(request) }
     return { caller, headers: this.#cookie(caller, 'simple', request) }
-  }
-
-  #shortName(principal: string): string | undefined {
-    try {
-      return this.#options.names.shortName(principal)
-    } catch (error) {
-      if (error instanceof RangeError) return undefined
-      throw error
-    }
   }
 
   /**

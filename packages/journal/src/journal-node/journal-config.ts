@@ -41,6 +41,8 @@ export interface JournalNodeConfig {
   /** The size of the edits cache. 0 disables `getJournaledEdits`. */
   readonly cacheBytesMax: number
   readonly requestBytesMax: number
+  /** The header `X-Frame-Options` of the web port, unless it is turned off. */
+  readonly frameOption: string | undefined
   /** An idle web connection is closed after this long. */
   readonly idleTimeoutMs: number
   /**
@@ -107,6 +109,7 @@ export function readJournalNodeConfig(
     whyNotCreated: whyNotCreated(conf),
     editsModes: { directoryMode, fileMode: directoryMode & READ_AND_WRITE },
     cacheBytesMax: isTailed ? cacheBytes : 0,
+    frameOption: values.limitsFrames ? values.frameOption : undefined,
     idleTimeoutMs: values.idleTimeoutMs,
     requestBytesMax: conf.read(FRAME_KEYS.requestBytesMax),
     peers,

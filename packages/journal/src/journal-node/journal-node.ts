@@ -14,8 +14,10 @@ import { registerJournalProtocols } from './journal-rpc.ts'
 import { Journals } from './journals.ts'
 import type { JournalsOptions } from './journals.ts'
 import { JournalSyncers } from './sync/journal-syncers.ts'
+import type { DaemonHosts } from './web/daemon-hosts.ts'
 import { JournalHttp } from './web/journal-http.ts'
 import type { ProcessFigures } from './web/journal-node-view.ts'
+import { RecoveryPeers } from './web/recovery-peers.ts'
 
 export interface JournalNodeOptions extends JournalsOptions {
   readonly runtime: Runtime
@@ -31,7 +33,7 @@ export interface JournalNodeOptions extends JournalsOptions {
   /** Decides whether a caller may download edits over HTTP. By default, every caller may. */
   readonly mayFetch?: (caller: HttpCaller) => boolean
   /** Says why a caller without a ticket may not download from its address. By default, it may. */
-  readonly whyUntrusted?: (address: string) => Promise<string | undefined>
+  readonly whyUntrusted?: DaemonHosts['whyRefused']
   /** True if the web port trusts user names despite Kerberos, and the operator has not chosen that. */
   readonly isWebUnprotected?: boolean
   /** The IP addresses of this machine, used to find this JournalNode in a quorum's address list. */
@@ -53,13 +55,14 @@ export class JournalNode {
   readonly #client: IpcClient
   readonly #syncers: JournalSyncers
   readonly readiness: JournalReadiness
+  readonly recoveryPeers: RecoveryPeers
   #httpServer: HttpServer | undefined
   #rpcAddress: Address | undefined
   /** The wall-clock time at which the JournalNode started. */
   readonly startedMs: number
 
   constructor(options: JournalNodeOptions) {
-    const { runtime, config, fetch, user, kerberos, authorize } = options
+    const { runtime, config, user, kerberos, authorize } = options
     const { rpcAddress: address, requestBytesMax } = config
     this.options = options
     this.startedMs = runtime.clock.wallTime()
@@ -72,8 +75,11 @@ export class JournalNode {
       ...(authorize && { authorize }),
     })
     registerJournalProtocols(this.rpc, this)
-    this.#journals = new Journals(options)
     this.#client = new IpcClient(runtime, { user, ...(kerberos && { logIn: kerberos.logIn }) })
+    const logIn = kerberos?.logIn
+    this.recoveryPeers = new RecoveryPeers({ ...options, client: this.#client, logIn })
+    const { fetch } = this.recoveryPeers
+    this.#journals = new Journals({ ...options, fetch })
     const parts = {
       runtime,
       config,

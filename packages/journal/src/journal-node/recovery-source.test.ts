@@ -10,7 +10,7 @@ import { JournalHttp } from './web/journal-http.ts'
 
 const CALLER = { user: 'hdfs', principal: 'jn/jn2@R', claimedFrom: '10.0.0.99' }
 
-test('an unknown host may download only the segment that is being recovered', async () => {
+test('if the files name no quorum, an unknown host gets only the segment that is being recovered', async () => {
   const sim = new Simulation({ seed: 1 })
   let statuses
   sim.host('jn1').spawn('journalnode', async runtime => {
@@ -20,7 +20,8 @@ test('an unknown host may download only the segment that is being recovered', as
       config: readJournalNodeConfig(conf),
       startHttp: simHttp(runtime.network),
       mayFetch: () => true,
-      whyUntrusted: async () => 'no daemon is known there',
+      whyUntrusted: async (_address, isOpenToAll) =>
+        (await isOpenToAll()) ? undefined : 'no daemon is known there',
     })
     const journal = await node.journal('j', undefined)
     let ipcSerialNumber = 0

@@ -1,8 +1,6 @@
 /**
  * Tells which segment the other JournalNodes may have to download for a writer's recovery.
- *
- * They make no RPC call before that download, so their addresses may be unknown here. A refusal
- * could fail the recovery, and the NameNode would then exit.
+ * `web/recovery-peers.ts` decides whether an unknown address gets it.
  */
 import type { Clock } from '@baton/runtime'
 import type { JournalCall } from '../core/journal-node/inputs-and-effects.ts'

@@ -17,19 +17,20 @@ import {
 import type { Configuration, GroupSource, KerberosService } from '@baton/hadoop'
 import type { HttpCaller, Runtime, StartHttp } from '@baton/runtime'
 import { TRUSTS_USER_NAME } from '../journal-settings.ts'
+import { refuseOrdinaryUsers } from './journal-callers.ts'
 import type { JournalNodeConfig } from './journal-config.ts'
 import type { JournalNodeOptions } from './journal-node.ts'
-import { DaemonHosts } from './web/daemon-hosts.ts'
+import { DaemonHosts, type DaemonHostsOptions } from './web/daemon-hosts.ts'
 
 const NAMENODE_PRINCIPAL = 'dfs.namenode.kerberos.principal'
 const ANY_HOST: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 
-interface SecuringOptions {
+interface SecuringOptions extends Pick<DaemonHostsOptions, 'attachedNetworksOf'> {
   readonly conf: Configuration
   readonly runtime: Runtime
   readonly config: JournalNodeConfig
   readonly env: GroupSource['env']
-  /** The user of this process. With Kerberos, the daemons are known by their principals instead. */
+  /** The account of this process. */
   readonly user: string
   /** The host name of this machine. */
   readonly hostName: string
@@ -66,33 +67,29 @@ export async function secureJournalNode(options: SecuringOptions): Promise<Secur
     peers: peers.map(address => ({ protocol: InterQJournalProtocol.name, address })),
   })
   if (kerberos === undefined) return { authorize, startHttp }
-  if (authorize === undefined) {
-    const text = 'is off, so whoever has a ticket may write the journals, as with Hadoop'
-    conf.warn('hadoop.security.authorization', text)
-  }
   try {
     const web = await secureWeb(options, kerberos.shortName)
-    const limits = web.isWebUnprotected && limitToDaemons(options, kerberos.shortName, authorize)
-    return { kerberos, authorize, ...web, ...limits }
+    const isOpen = conf.read(TRUSTS_USER_NAME)
+    const trustedHosts = web.isWebUnprotected ? 'daemons' : isOpen ? 'all' : 'none'
+    const callers = { conf, runtime, kerberos, groups, peers: config.peers, account: options.user }
+    const refuseUsers = refuseOrdinaryUsers({ ...callers, trustedHosts })
+    const hosts = web.isWebUnprotected
+      ? new DaemonHosts({ ...options, peers: config.peers, ownUser: kerberos.shortName })
+      : undefined
+    return {
+      kerberos,
+      ...web,
+      ...(hosts && { whyUntrusted: hosts.whyRefused.bind(hosts) }),
+      authorize: async (protocol, caller) => {
+        // The policy refuses a daemon at its second address, from which it may still download.
+        hosts?.onLogin(caller)
+        await authorize?.(protocol, caller)
+        await refuseUsers(protocol, caller)
+      },
+    }
   } catch (error) {
     kerberos.close()
     throw error
-  }
-}
-
-/** Accepts a name without a ticket only from the hosts of daemons, which the RPC port helps to find. */
-function limitToDaemons(
-  { conf, runtime, config, localAddresses }: SecuringOptions,
-  ownUser: string,
-  authorize: SecuredParts['authorize'],
-): Pick<SecuredParts, 'authorize' | 'whyUntrusted'> {
-  const hosts = new DaemonHosts({ conf, runtime, peers: config.peers, ownUser, localAddresses })
-  return {
-    authorize: async (protocol, caller) => {
-      await authorize?.(protocol, caller)
-      hosts.onLogin(caller)
-    },
-    whyUntrusted: address => hosts.whyRefused(address),
   }
 }
 

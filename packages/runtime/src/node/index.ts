@@ -7,6 +7,7 @@ import { NodeExec } from './node-exec.ts'
 import { NodeNetwork, type NodeNetworkOptions } from './node-network.ts'
 import { nodeRandom } from './node-random.ts'
 
+export { attachedNetworksOf } from './attached-networks.ts'
 export { childDirectory } from './child-directory.ts'
 export * from './create-logger.ts'
 export { nodeHttp } from './http-server.ts'

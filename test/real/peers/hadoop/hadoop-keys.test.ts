@@ -51,7 +51,6 @@ const ELSEWHERE: readonly string[] = [
   'dfs.storage.*',
   'dfs.web.*',
   'dfs.webhdfs.*',
-  'dfs.xframe.*',
   'hadoop.http.cross-origin.*',
   'hadoop.security.crypto.*',
   'hadoop.security.java.*',

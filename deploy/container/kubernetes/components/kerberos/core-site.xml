@@ -5,7 +5,7 @@
     <name>hadoop.security.authentication</name>
     <value>kerberos</value>
   </property>
-  <!-- Otherwise everybody with a ticket may write to the journals. -->
+  <!-- Lets only the NameNodes write to the journals. -->
   <property>
     <name>hadoop.security.authorization</name>
     <value>true</value>

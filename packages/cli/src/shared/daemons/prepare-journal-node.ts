@@ -7,7 +7,7 @@ import { requireOffered, type Configuration } from '@baton/hadoop'
 import { openWebPorts, readJournalNodeConfig, secureJournalNode } from '@baton/journal'
 import type { JournalNodeConfig } from '@baton/journal'
 import type { Runtime, StartHttp, TlsSource } from '@baton/runtime'
-import { nodeHttp } from '@baton/runtime/node'
+import { attachedNetworksOf, nodeHttp } from '@baton/runtime/node'
 import { userName, type CliIo } from '../io/cli-io.ts'
 
 /** Reads the part of the configuration that needs no further file. */
@@ -36,6 +36,7 @@ export async function prepareJournalNode(io: CliIo, options: Options) {
     user: userName(io),
     hostName: io.process.host,
     localAddresses: io.localAddresses(),
+    attachedNetworksOf,
   }
   return { httpsNetwork, ...(await secureJournalNode({ ...options, ...host, startHttp })) }
 }

@@ -34,6 +34,7 @@ function create({ isDown = false, members = ['jn1', 'jn2'] } = {}) {
     peers: [{ journalId: 'c', all }],
     ownUser: 'hdfs',
     localAddresses: ['127.0.0.1', OWN_IP],
+    attachedNetworksOf: ip => /^10\.[02]\./.exec(ip) ?? [],
   })
   const admits = async ip => (await hosts.whyRefused(ip)) === undefined
   const logIn = (principal, host, user = 'hdfs') =>
@@ -73,6 +74,15 @@ test('a new standby may download from its other addresses, which either lookup f
   dns.names['10.2.0.3'] = 'NN3'
   logIn('nn/nn3@R', '10.0.0.3')
   expect([await admits('10.1.0.3'), await admits('10.2.0.3')]).toEqual([true, true])
+})
+
+test.each([
+  ['in the network to which the name leads', STRANGER],
+  ['in a network that this host is not in', '10.7.0.1'],
+])('a reverse record without a forward match opens no address %s', async (_, ip) => {
+  const { dns, admits } = create()
+  dns.names[ip] = 'nn1'
+  expect(await admits(ip)).toBe(false)
 })
 
 test('a host that has moved is admitted at its new address, and no longer at the old one', async () => {

@@ -12,17 +12,12 @@
  * The JournalNode never downloads from itself, and other users may work on its host. So its own
  * addresses count only if another daemon there is known to run.
  */
-import type { CallContext, Configuration } from '@baton/hadoop'
-import { ipv6Groups, isLoopback, NetworkError, within } from '@baton/runtime'
+import { normalIp, type CallContext, type Configuration } from '@baton/hadoop'
+import { isLoopback, NetworkError, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { TRUSTS_USER_NAME } from '../../journal-settings.ts'
+import { daemonServices, hostOfPrincipal, nameNodeHosts, serviceOf } from '../configured-daemons.ts'
 import type { JournalPeers } from '../sync/quorum-members.ts'
-
-const NAMENODE_ADDRESS =
-  /^dfs\.namenode\.(?:rpc|servicerpc|lifeline\.rpc|https?)-(?:address|bind-host)(?:\.|$)/
-const DAEMON_PRINCIPAL = /^dfs\.(?:namenode|journalnode)\.kerberos\.principal(?!\.pattern)(?:\.|$)/
-const HOST_OF_ADDRESS = /^\[(.*)\]|^([^:]*)/
-const HOST_OF_PRINCIPAL = /\/([^/@]+)/
 
 /** Hadoop's readers give up after 30 s. A dead first name server costs 5 s. */
 const LOOKUPS_WITHIN_MS = 12_000
@@ -30,6 +25,9 @@ const LOOKUPS_WITHIN_MS = 12_000
 const REVERSING_MAX = 2
 /** Only one refusal is logged in this time. */
 const QUIET_MS = 60_000
+
+/** Another JournalNode recognizes this refusal, and then logs in. */
+export const UNKNOWN_HOST = 'has no Kerberos ticket, and no NameNode or JournalNode is known there'
 
 export interface DaemonHostsOptions {
   readonly conf: Configuration
@@ -39,6 +37,8 @@ export interface DaemonHostsOptions {
   readonly ownUser: string
   /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
+  /** Returns the networks of this host's interfaces that contain an address. */
+  readonly attachedNetworksOf: (ip: string) => readonly string[]
 }
 
 export class DaemonHosts {
@@ -50,30 +50,28 @@ export class DaemonHosts {
   /** The latest addresses of each name. A failed lookup leaves them as they are. */
   readonly #ipsOfName = new Map<string, readonly string[]>()
   readonly #lookups = new Map<string, Promise<void>>()
-  /** The addresses whose reverse lookup has given the name of a daemon's host. */
-  readonly #namedIps = new Set<string>()
+  /** The addresses whose reverse lookup has given the name of a daemon's host, with that name. */
+  readonly #nameOfIp = new Map<string, string>()
   #reversingCount = 0
   #quietUntilMs = -Infinity
 
   constructor(options: DaemonHostsOptions) {
     const { conf, peers, localAddresses } = options
-    const valuesOf = (keys: RegExp): readonly string[] =>
-      [...conf.keys()].filter(key => keys.test(key)).map(key => conf.getTrimmed(key) ?? '')
     const hosts = [
-      ...valuesOf(NAMENODE_ADDRESS).map(hostOf),
+      ...nameNodeHosts(conf),
       ...peers.flatMap(({ all }) => all.map(({ host }) => host)),
     ]
     this.#options = options
-    this.#services = new Set(valuesOf(DAEMON_PRINCIPAL).map(serviceOf))
+    this.#services = daemonServices(conf)
     this.#ownIps = new Set(localAddresses.map(normalIp))
-    this.#names = new Set(hosts.filter(host => host !== '').map(host => host.toLowerCase()))
+    this.#names = new Set(hosts.map(host => host.toLowerCase()))
     // The addresses must be known before the DNS fails.
     for (const name of this.#names) void this.#lookUp(name)
   }
 
-  /** Notes a caller of the RPC port, who has shown a ticket and is authorized. */
+  /** Notes a caller of the RPC port, who has shown a ticket. */
   onLogin({ principal = '', user, remote }: CallContext): void {
-    const name = HOST_OF_PRINCIPAL.exec(principal)?.[1]?.toLowerCase()
+    const name = hostOfPrincipal(principal)
     // An administrator's principal has no host, and must not open the host that it is used on.
     const isOwnKind = name !== undefined && user === this.#options.ownUser
     if (!isOwnKind && !this.#services.has(serviceOf(principal))) return
@@ -83,17 +81,23 @@ export class DaemonHosts {
     void this.#lookUp(name)
   }
 
-  /** Returns why a caller without a ticket may not download edits from `address`, or undefined. */
-  async whyRefused(remote: string): Promise<string | undefined> {
+  /**
+   * Returns why a caller without a ticket may not download edits from `remote`, or undefined.
+   * `isOpenToAll` may need the network, so it is asked only about an unknown address.
+   */
+  async whyRefused(
+    remote: string,
+    isOpenToAll?: () => Promise<boolean>,
+  ): Promise<string | undefined> {
     const { clock, logger } = this.#options.runtime
     const address = remote.replace(MAPPED, '')
     const ip = normalIp(address)
-    if (this.#isKnown(ip)) return undefined
+    if (this.#isKnown(ip) || (await isOpenToAll?.())) return undefined
     const lookups = [...this.#names].map(name => this.#lookUp(name))
     await within(clock, LOOKUPS_WITHIN_MS, Promise.all([...lookups, this.#lookUpName(address)]))
     if (this.#isKnown(ip)) return undefined
     const why =
-      `the caller at ${address} has no Kerberos ticket, and no NameNode or JournalNode is known there, ` +
+      `the caller at ${address} ${UNKNOWN_HOST}, ` +
       'so it may not download edits. If it is one, give the JournalNodes HTTP/ principals, or restrict ' +
       `their web ports with a firewall and set ${TRUSTS_USER_NAME.key}=true`
     if (clock.now() >= this.#quietUntilMs) {
@@ -108,7 +112,21 @@ export class DaemonHosts {
     if (this.#ownIps.has(ip)) return this.#sharesHost()
     // This host's name may lead to 127.0.1.1, which is no interface's address but open to its users.
     if (isLoopback(ip) && !this.#sharesHost()) return false
-    return this.#namedIps.has(ip) || [...this.#ipsOfName.values()].some(ips => ips.includes(ip))
+    return [...this.#ipsOfName.values()].some(ips => ips.includes(ip)) || this.#isSecondAddress(ip)
+  }
+
+  /**
+   * A reverse record may be left from an earlier use of the address, so it needs a forward match.
+   * The exception is a second network that both hosts are in. A NameNode downloads through that
+   * network although its name leads to the first one, and a refusal would keep it from starting.
+   */
+  #isSecondAddress(ip: string): boolean {
+    const { attachedNetworksOf } = this.#options
+    const name = this.#nameOfIp.get(ip)
+    if (name === undefined) return false
+    const ofName = (this.#ipsOfName.get(name) ?? []).flatMap(attachedNetworksOf)
+    const networks = attachedNetworksOf(ip)
+    return networks.length > 0 && !networks.some(network => ofName.includes(network))
   }
 
   /** True if a daemon has logged in from this host, or a quorum in use has two members here. */
@@ -137,13 +155,12 @@ export class DaemonHosts {
     }
   }
 
-  /** Each address of a host in several networks may lead to its name, although the name leads to one. */
   async #lookUpName(address: string): Promise<void> {
     if (this.#reversingCount >= REVERSING_MAX) return
     this.#reversingCount += 1
     try {
-      const name = await this.#options.runtime.network.reverse(address)
-      if (this.#names.has(name.toLowerCase())) this.#namedIps.add(normalIp(address))
+      const name = (await this.#options.runtime.network.reverse(address)).toLowerCase()
+      if (this.#names.has(name)) this.#nameOfIp.set(normalIp(address), name)
     } finally {
       this.#reversingCount -= 1
     }
@@ -152,19 +169,3 @@ export class DaemonHosts {
 
 /** A socket that accepts both protocols shows this before an IPv4 address. */
 const MAPPED = /^::ffff:(?=\d+\.)/i
-
-/** Gives all spellings of an IP address the same text. */
-function normalIp(ip: string): string {
-  const plain = ip.replace(MAPPED, '').replace(/%.*/, '')
-  return ipv6Groups(plain)?.join(':') ?? plain
-}
-
-function hostOf(address: string): string {
-  const [, bracketed, plain = ''] = HOST_OF_ADDRESS.exec(address) ?? []
-  return bracketed ?? plain
-}
-
-/** Returns `nn/` for `nn/HOST@REALM`, and `hdfs@` for `hdfs@REALM`. */
-function serviceOf(principal: string): string {
-  return /^[^/@]*[/@]/.exec(principal)?.[0] ?? `${principal}@`
-}

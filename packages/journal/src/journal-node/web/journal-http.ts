@@ -36,6 +36,16 @@ export class JournalHttp {
 
   /** Answers a GET for `target`, the path and query. Invalid requests get an error response. */
   async answer(target: string, caller?: HttpCaller): Promise<HttpAnswer> {
+    const answer = await this.#route(target, caller)
+    const { frameOption } = this.#node.options.config
+    const forBrowsers = {
+      'X-Content-Type-Options': 'nosniff',
+      ...(frameOption !== undefined && { 'X-Frame-Options': frameOption }),
+    }
+    return { ...answer, headers: { ...answer.headers, ...forBrowsers } }
+  }
+
+  async #route(target: string, caller: HttpCaller | undefined): Promise<HttpAnswer> {
     const base = 'http://journalnode'
     if (!URL.canParse(target, base)) return failure(400, 'not a valid target')
     const { pathname, searchParams } = new URL(target, base)
@@ -97,14 +107,16 @@ export class JournalHttp {
     if (!mayFetch(caller)) {
       return failure(403, 'Only Namenode and another JournalNode may access this servlet')
     }
-    if (caller.claimedFrom === undefined || this.#isBeingRecovered(query)) return undefined
-    const why = await whyUntrusted?.(caller.claimedFrom)
+    if (caller.claimedFrom === undefined) return undefined
+    const why = await whyUntrusted?.(caller.claimedFrom, () => this.#isOpenForRecovery(query))
     return why === undefined ? undefined : failure(403, why)
   }
 
-  #isBeingRecovered(query: Query): boolean {
-    const journal = this.#node.journals.get(query.get('jid') ?? '')
-    return journal?.recoverySource.offers(Number(query.get('segmentTxId'))) === true
+  async #isOpenForRecovery(query: Query): Promise<boolean> {
+    const id = query.get('jid') ?? ''
+    const source = this.#node.journals.get(id)?.recoverySource
+    if (source?.offers(Number(query.get('segmentTxId'))) !== true) return false
+    return this.#node.recoveryPeers.mayComeWithoutLogin(id)
   }
 
   async #getJournal(query: Query): Promise<HttpAnswer> {

@@ -4,6 +4,7 @@ import type { Address, Clock, HttpCaller } from '@baton/runtime'
 import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import type { JournalReadiness } from '../journal-readiness.ts'
+import type { DaemonHosts } from './daemon-hosts.ts'
 
 export interface JournalNodeView {
   /**
@@ -19,6 +20,7 @@ export interface JournalNodeView {
   /** The journals that could not be opened, by id, with the reason. */
   readonly unopened: ReadonlyMap<string, string>
   readonly readiness: Pick<JournalReadiness, 'findProblems'>
+  readonly recoveryPeers: { mayComeWithoutLogin(journalId: string): Promise<boolean> }
   /** The ids of the formatted journals that were found on disk at startup. */
   readonly storedIds: readonly string[]
   journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver>
@@ -27,11 +29,11 @@ export interface JournalNodeView {
     readonly version: string
     readonly processFigures?: () => ProcessFigures
     readonly mayFetch?: (caller: HttpCaller) => boolean
-    readonly whyUntrusted?: (address: string) => Promise<string | undefined>
+    readonly whyUntrusted?: DaemonHosts['whyRefused']
     readonly kerberos?: { whyOverdue(): string | undefined }
     readonly isWebUnprotected?: boolean
     readonly runtime: { readonly clock: Clock }
-    readonly config: Pick<JournalNodeConfig, 'sentBytesPerSecMax' | 'peers'>
+    readonly config: Pick<JournalNodeConfig, 'sentBytesPerSecMax' | 'peers' | 'frameOption'>
   }
 }
 

@@ -66,7 +66,7 @@ export function kerberosKeys(
   return new Map([
     [JOURNAL_PRINCIPAL, ownValue(conf, PRINCIPAL)],
     [JOURNAL_KEYTAB, ownValue(conf, KEYTAB)],
-    // Otherwise everybody with a ticket could write to the JournalNodes.
+    // Otherwise Hadoop's JournalNodes, to which the site may return, admit everybody with a ticket.
     [AUTHORIZATION, 'true'],
     [ACL, `sasl:${service}:rwcda`],
   ])

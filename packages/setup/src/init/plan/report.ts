@@ -66,10 +66,6 @@ const NOTES: readonly ((plan: Plan) => string | false | undefined)[] = [
     !authorizes(old) &&
     authorizes(site) &&
     "hadoop.security.authorization lets only NameNodes write to the JournalNodes. hadoop-policy.xml admits all users, but each daemon's principal must now match the reverse lookup of its address.",
-  ({ conf, site }) =>
-    isKerberosOn(conf) &&
-    !authorizes(site) &&
-    'Without hadoop.security.authorization, everybody with a ticket may write to the JournalNodes: see deploy/security.md.',
   ({ site }) =>
     site.installation.hadoopHome !== undefined &&
     "systemd will run the NameNodes. Stop using start-dfs.sh and stop-dfs.sh, also at boot: they would run Hadoop's own JournalNodes and controllers.",
