@@ -130,6 +130,19 @@ test('both NameNodes get the ports and interfaces of the single one', async () =
   expect(Object.keys(keys).filter(key => /rpc-address$|http-bind/.test(key))).toEqual([])
 })
 
+test.each([
+  'baton.zkfc.notify=https://chat.example.com/hush',
+  'baton.events.redis.url=redis://ops:hush@redis.example.com',
+  'ha.zookeeper.auth=digest:hdfs:hush',
+  'fs.obs.secret.key=hush',
+  'dfs.ha.fencing.methods=shell(ipmitool -P hush power off)',
+])('-D %s is refused, because the site files are public', async option => {
+  const { stdout, stderr } = await tryInit('-D', option, ...HOSTS)
+  expect(stderr).toContain(`-D ${option.split('=')[0]} seems to contain a secret`)
+  expect(stdout + stderr).not.toContain('hush')
+  expect(existsSync(at('out'))).toBe(false)
+})
+
 test('secrets stay out of the output, and away from other users and hosts', async () => {
   write('conf/core-site.xml', site({ ...SINGLE, 'a.password': 'hush', 'b.secret': 'hush' }))
   chmodSync(at('conf/core-site.xml'), 0o640)

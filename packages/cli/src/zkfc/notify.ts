@@ -16,6 +16,7 @@ import type { GenericOptions } from '../shared/command-line/generic-options.ts'
 import { NOTIFY } from '@baton/diagnosis/settings'
 import { FOR_OTHER_SHELLS } from '../shared/cluster/load-configuration.ts'
 import { WITHOUT_SCRIPT_OUTPUT } from '../shared/cluster/script-output.ts'
+import { mayLogBeServed } from './output-logger.ts'
 
 const { key: KEY } = NOTIFY
 const STATUS_TIMEOUT_MS = 30_000
@@ -56,7 +57,7 @@ async function buildNotifier(
   )
   const deliver: Deliver = isUrl(destination)
     ? byHttp(runtime, parseUrl(conf, destination), environment)
-    : byProgram(runtime.exec, destination, environment)
+    : byProgram(runtime.exec, destination, environment, { withholdsOutput: mayLogBeServed(conf) })
   const complete = commandCompleter(conf.forOtherShells(), nameservice)
   const send: Deliver = one => deliver({ ...one, text: unmarked(complete(one.text)) })
   const nodes = Object.fromEntries(

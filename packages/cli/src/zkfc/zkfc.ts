@@ -23,6 +23,7 @@ import { advisingLogger } from '../shared/cluster/advising-logger.ts'
 import { openEventSink } from '../shared/daemons/event-sink.ts'
 import { logStateOnQuit } from '../shared/daemons/state-report.ts'
 import { createNotifier } from './notify.ts'
+import { mayLogBeServed, outputLogger } from './output-logger.ts'
 import { HELP, runZkfc } from './run-zkfc.ts'
 
 const EXIT_FAILED = 1
@@ -50,7 +51,10 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
     level: own.read(LOG_LEVEL),
     fields: { component: 'zkfc', processId: io.process.id },
   })
-  const logger = advisingLogger(log, conf, () => nameservice)
+  const logger = outputLogger(
+    advisingLogger(log, conf, () => nameservice),
+    mayLogBeServed(conf),
+  )
   // A controller must take over while its disk hangs, on which its log may occupy a thread too.
   const disk = new NodeDisk({ freeThreadCount: 2 })
   const runtime = { ...(await io.runtime(logger)), disk }

@@ -1,8 +1,8 @@
 /**
- * Identifies the configuration keys with secret values, which must not be displayed or passed to a
- * fencing command. A key is secret if it names a password or a key, or matches a pattern that the
- * operator has set in `hadoop.security.sensitive-config-keys`. The path of a file that contains a
- * secret is not itself secret.
+ * The one list of what is secret. Scripts do not get such a key, messages and bug reports hide its
+ * value, and `baton check` reports it in a public file. A key is secret if it names a password or a
+ * key, or matches a pattern that the operator has set in `hadoop.security.sensitive-config-keys`.
+ * The path of a file that contains a secret is not itself secret.
  */
 import { JavaPattern } from '@baton/security'
 import { hadoopDefault } from './defaults.ts'
@@ -27,6 +27,20 @@ const PATTERNS: readonly RegExp[] = [
   /^baton\.zkfc\.notify(?:\.|$)/,
 ]
 
+const SECRET_NAME =
+  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.job\.ugi$|\.sas\.|^user_(?!name$)/i
+/** Such a setting says where a secret is, or how it is used. */
+const ABOUT_A_SECRET =
+  /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|class|impl|type|binding|\.ms)$/i
+
+/** True if the name of a key, a variable, an option or a field suggests a secret. */
+export function isSecretName(name: string): boolean {
+  return SECRET_NAME.test(name) && !ABOUT_A_SECRET.test(name)
+}
+
+/** These keys contain the name of a user or of a path, which may be any word. */
+const WITH_FREE_NAME = /^(?:hadoop\.proxyuser|fs\.viewfs\.mounttable)\./
+
 interface Keys {
   getRaw(key: string): string | undefined
 }
@@ -43,7 +57,17 @@ export function secretKeys(conf: Keys): (key: string) => boolean {
   const added = compilePatterns(conf.getRaw(SENSITIVE) ?? '')
   // `requireOffered` refuses such a list. In its own messages, any key could be a secret.
   if (added instanceof SyntaxError) return key => key !== SENSITIVE
-  return key => PATTERNS.some(pattern => pattern.test(key)) || added.some(one => one.find(key))
+  const nameservices = splitTrimmed(conf.getRaw('dfs.nameservices') ?? '')
+  const hasSecretName = (key: string): boolean => {
+    // No secret has a default, and a nameservice may be called "compass".
+    if (hadoopDefault(key) || !isSecretName(key) || WITH_FREE_NAME.test(key)) return false
+    const parts = key.split('.').filter(part => !nameservices.includes(part))
+    return isSecretName(parts.join('.'))
+  }
+  return key =>
+    PATTERNS.some(pattern => pattern.test(key)) ||
+    hasSecretName(key) ||
+    added.some(one => one.find(key))
 }
 
 /**

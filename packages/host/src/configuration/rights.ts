@@ -1,10 +1,11 @@
 import { access, constants, stat } from 'node:fs/promises'
-import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
+import { isKerberosOn, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { ServerConfig } from '@baton/server'
 import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
 import {
   AUTH_KEY,
+  listKeysWithSecret,
   nameNodesOf,
   STATE_KEY,
   takesFile,
@@ -30,7 +31,7 @@ const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
  * Matches `key=value` settings that contain no secret: an empty value, a trust store password, or a
  * Redis URL without credentials.
  */
-const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
+const NO_PASSWORD = /=$|=rediss?:\/\/[^@]*$/i
 
 /** Matches a public key in the formats of OpenSSH, RFC 4716 and PEM. */
 const PUBLIC_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY/
@@ -96,8 +97,10 @@ function siteSecrets({ conf }: Site): readonly Named[] {
   const isBySsh = /^\s*[\w.]*ssh/im.test(own.get(FENCING_METHODS_KEY) ?? '')
   const keys = isBySsh ? own.getTrimmedStrings(KEY_FILES) : []
   const storePassword = own.getTrimmed(STORE_PASSWORD) ?? ''
+  const withSecret = listKeysWithSecret(conf).filter(key => !key.startsWith(FENCING_METHODS_KEY))
   const passwords = [...conf.keys()]
-    .filter(key => isSecretKey(key, conf) && holdsPassword(key, conf.getTrimmed(key) ?? ''))
+    .filter(key => takesFile(key) || withSecret.includes(key))
+    .filter(key => holdsPassword(key, conf.getTrimmed(key) ?? ''))
     .map(key => {
       const value = conf.getTrimmed(key) ?? ''
       const what = key.startsWith(AUTH_KEY) ? 'password of the znodes' : `password ${key}`

@@ -1,17 +1,8 @@
 /** Recognizes secrets by their names and their surroundings, without knowing their values. */
+import { isSecretName } from '@baton/hadoop'
 
 /** The start and the end of a part of a text. */
 export type Span = readonly [start: number, end: number]
-
-const SECRET_NAME =
-  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.job\.ugi$|\.sas\.|^user_(?!name$)/i
-/** Such a setting says where a secret is, or how it is used. */
-const ABOUT_A_SECRET =
-  /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|\.ms)$/i
-
-export function isSecretName(name: string): boolean {
-  return SECRET_NAME.test(name) && !ABOUT_A_SECRET.test(name)
-}
 
 /** Matches the name in `name=value`, `"name": value` and `--name value`. */
 const NAME = /(?<![\w.-])(?:([\w.-]+)\\?["']?[ \t]*[=:][ \t]*|(--?[\w-]+)[ \t]+)/g

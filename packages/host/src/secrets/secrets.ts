@@ -3,16 +3,10 @@
  * And each value that they find in the configuration is removed wherever else it appears.
  */
 import { unescape } from 'node:querystring'
-import { escapeXml, hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
+import { escapeXml, hadoopDefault, isSecretName, keysWithDefault, secretKeys } from '@baton/hadoop'
 import { decodeText } from '@baton/security'
 import { withoutLoggedOutput } from './logged-output.ts'
-import {
-  findArguments,
-  findGroups,
-  findOutput,
-  findSecrets,
-  isSecretName,
-} from './secret-patterns.ts'
+import { findArguments, findGroups, findOutput, findSecrets } from './secret-patterns.ts'
 import type { Span } from './secret-patterns.ts'
 
 export interface Setting {
@@ -58,7 +52,9 @@ export class Secrets {
     this.#settings = settings
     const added = settings.filter(({ name }) => name === SENSITIVE_KEYS).map(({ value }) => value)
     const patterns = [hadoopDefault(SENSITIVE_KEYS) ?? '', ...added].join(',')
-    this.#isSecretKey = secretKeys({ getRaw: () => patterns })
+    this.#isSecretKey = secretKeys({
+      getRaw: key => (key === SENSITIVE_KEYS ? patterns : undefined),
+    })
     const naming = settings.filter(({ name }) => NAMING_KEY.test(name))
     this.#clusterWords = new Set(naming.flatMap(({ value }) => value.split(/[\s,:]+/)))
     for (const setting of settings) this.#learnSetting(setting)

@@ -25,6 +25,7 @@ export function byProgram(
   exec: Exec,
   command: string,
   environment: Readonly<Record<string, string>>,
+  { withholdsOutput = false } = {},
 ): Deliver {
   // The command may come from a file with CRLF line ends, and bash takes CR as part of a word.
   const script = command.replaceAll('\r\n', '\n')
@@ -38,7 +39,10 @@ export function byProgram(
     if (whyNotStarted) return `baton.zkfc.notify could not be started: ${whyNotStarted}`
     if (timedOut) return `baton.zkfc.notify did not finish within ${WITHIN_MS / 1_000} s`
     if (exitCode === 0) return undefined
-    return `baton.zkfc.notify exited with code ${exitCode}: ${stderr.trim().slice(-STDERR_LENGTH_MAX)}`
+    const failure = `baton.zkfc.notify exited with code ${exitCode}`
+    return withholdsOutput
+      ? `${failure}. Hadoop may serve this log, so run the command by hand to see its output`
+      : `${failure}: ${stderr.trim().slice(-STDERR_LENGTH_MAX)}`
   }
 }
 

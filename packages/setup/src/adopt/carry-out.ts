@@ -13,6 +13,7 @@ import type { Host } from '../operations/host.ts'
 import { startAsRecorded, type StartRecord } from '../operations/start-record.ts'
 import { stopDaemon } from '../operations/stop.ts'
 import { WITHOUT_DEPENDENTS } from '../operations/unit-writing.ts'
+import { moveOldLogs } from './old-logs.ts'
 import { coupledUnitOf, oldUnitsOf } from './old-names.ts'
 import { NOUNS } from './parts.ts'
 import { adviseStartByHand, planAdoption, restartsByItself, type Plan, type Step } from './plan.ts'
@@ -94,6 +95,7 @@ async function adopt(run: Run, plan: Plan, step: Step): Promise<void> {
   }
   await writeRecord(host, { ...adoption, isFinished: true })
   say(`The ${NOUNS[part]} is adopted.`)
+  await moveOldLogs(run, adoption, old)
   const [now] = part === 'namenode' ? await findDaemons(host, part) : []
   if (old === undefined || attributes === undefined || now === undefined) return
   await reportLosses(run, { attributes, env: old.process.env }, now)
@@ -130,6 +132,7 @@ async function update(run: Run, _: Plan, { adoption }: Step): Promise<void> {
   }
   await writeRecord(host, { ...adoption, isUpdating: false })
   say(`The adoption of the ${NOUNS[part]} is up to date.`)
+  await moveOldLogs(run, adoption, undefined)
 }
 
 /** Only a NameNode that runs in the site's unit shows whether that unit can restart it. */

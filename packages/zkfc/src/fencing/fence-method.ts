@@ -1,4 +1,10 @@
-import type { ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
+import {
+  batonCmd,
+  type ExecOptions,
+  type ExecResult,
+  type Logger,
+  type Runtime,
+} from '@baton/runtime'
 import { flag, readSetting, row, type Setting } from '@baton/runtime/settings'
 import type {
   FenceAttempt,
@@ -112,7 +118,12 @@ export function logFields(targets: readonly Omit<FenceTarget, 'addressText'>[]):
 /** The limit on logged lines per attempt, so that a looping script cannot fill the disk. */
 const LOGGED_LINES_MAX = 1_000
 
-/** Logs what a program writes, with `prefix` before each line. */
+const OUTPUT_NOT_LOGGED = `Hadoop may serve this log, so only ${batonCmd('explain')} shows the output, to administrators`
+
+/**
+ * Logs what a program writes, with `prefix` before each line. The field `withoutOutput` has the
+ * message for a log that others may read, which is empty if that log needs no line.
+ */
 export function lineLogger(
   logger: Logger,
   fields: object,
@@ -122,7 +133,11 @@ export function lineLogger(
   return (line, stream) => {
     count += 1
     if (count > LOGGED_LINES_MAX) return
-    logger[stream === 'stdout' ? 'info' : 'warn'](fields, `${prefix}: ${line}`)
+    const withoutOutput = count === 1 ? `${prefix}: ${OUTPUT_NOT_LOGGED}` : ''
+    logger[stream === 'stdout' ? 'info' : 'warn'](
+      { ...fields, withoutOutput },
+      `${prefix}: ${line}`,
+    )
     if (count === LOGGED_LINES_MAX) logger.warn(fields, `${prefix}: further lines not logged`)
   }
 }

@@ -38,6 +38,7 @@ async function rehearse(command, text, { mode = 0o755, directoryMode = 0o777, ..
   const method = `shell(${command.replace('FILE', file)})`
   const conf = configuration({
     'dfs.ha.fencing.methods': method,
+    'bmc.passwd': 'Pw-77',
     'baton.fencing.shell.checks': `${method} => echo on`,
   })
   const surroundings = { environment: { PATH: '/usr/bin:/bin' }, ...more }
@@ -62,6 +63,7 @@ test.each([
   ['python1 FILE', GOOD, 'failed', 'python1 is not in the PATH'],
   ['FILE', `#!/usr/bin/env bash -e\n${BODY}`, 'failed', 'bash -e is not in the PATH'],
   ['/bin/bash -e FILE', undefined, 'failed', 'off does not exist'],
+  ['FILE', `#!/bin/sh\n[ "$bmc_passwd" ] || exit\n${BODY}`, 'failed', 'pass-secrets=true'],
   ['FILE', BOM + GOOD, 'partly', 'byte order mark'],
   ['FILE', `#!/bin/sh\necho begins\r\n${BODY}`, 'partly', 'Windows line ends'],
   ['FILE', BODY, 'proven', /^on$/],

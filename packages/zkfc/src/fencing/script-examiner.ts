@@ -60,6 +60,8 @@ export interface ScriptQuery {
   readonly command: string
   /** The PATH with which the command would run, if that is known. */
   readonly path: string | undefined
+  /** The variables of the site's secret keys, which the command does not get. */
+  readonly withheld?: readonly string[]
 }
 
 export interface Examination {
@@ -84,7 +86,8 @@ export async function readDeclaredMs(query: ScriptQuery): Promise<number | undef
 export async function examineCommand(query: ScriptQuery): Promise<Examination> {
   const { command } = query
   let declaredMs: number | undefined
-  let remark: ScriptRemark | undefined
+  let remark = judgeVariables(query, 'the command', command)
+  if (remark !== undefined) return { remark, declaredMs, cannotStart: false }
   for (const call of findScriptCalls(command)) {
     const script = await readScript(query, call.file)
     if (script.whyNotStarted !== undefined) {
@@ -104,6 +107,21 @@ export async function examineCommand(query: ScriptQuery): Promise<Examination> {
 
 const broken = (text: string): ScriptRemark => ({ kind: 'broken', text })
 const unknown = (text: string): ScriptRemark => ({ kind: 'unknown', text })
+
+/** A variable with a default, as in `${name:-value}`, or with an assignment, is not missed. */
+function judgeVariables(
+  { withheld = [] }: ScriptQuery,
+  subject: string,
+  text: string,
+): ScriptRemark | undefined {
+  const code = text.replace(/^\s*#.*/gm, '')
+  const used = [...code.matchAll(/\$(\w+)|\$\{(\w+)\}/g)].map(([, bare, braced]) => bare ?? braced)
+  const name = withheld.find(one => used.includes(one) && !code.includes(`${one}=`))
+  if (name === undefined) return undefined
+  return broken(
+    `${subject} uses the secret $${name}, which it gets only with baton.fencing.shell.pass-secrets=true`,
+  )
+}
 
 function judgeAccess(
   { file, interpreter, isOtherUser }: ScriptCall,
@@ -130,7 +148,7 @@ async function judgeContent(
 ): Promise<ScriptRemark | undefined> {
   if (head === undefined)
     return unknown(`${call.file} was not examined, because this account may not read it`)
-  const ofText = judgeScriptText(call, head)
+  const ofText = judgeVariables(query, call.file, head) ?? judgeScriptText(call, head)
   // An interpreter with a path has been examined as a file of its own, unless the path is relative.
   if (ofText?.kind === 'broken' || call.interpreter?.includes('/')) return ofText
   for (const program of call.interpreter ? [call.interpreter] : listInterpreters(head)) {

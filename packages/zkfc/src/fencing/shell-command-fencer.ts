@@ -19,7 +19,12 @@ import type {
   MethodVerdict,
   RehearsalVerdict,
 } from '../core/fencing/fence-results.ts'
-import { addressVariables, REHEARSAL_VARIABLE, shellEnvironment } from './shell-environment.ts'
+import {
+  addressVariables,
+  REHEARSAL_VARIABLE,
+  shellEnvironment,
+  withheldVariables,
+} from './shell-environment.ts'
 import type { EnvironmentSources } from './shell-environment.ts'
 import { fencesNothing } from '../core/fencing/method-names.ts'
 import type { ScriptRemark } from '../core/fencing/script-text.ts'
@@ -172,7 +177,8 @@ export class ShellCommandFencer implements FenceMethod {
     signal: AbortSignal,
     onOutput?: (output: string) => void,
   ): Promise<RehearsalVerdict> {
-    const { remark, cannotStart, declaredMs } = await examineCommand(this.#scriptQuery(signal))
+    const query = { ...this.#scriptQuery(signal), withheld: withheldVariables(this.#sources) }
+    const { remark, cannotStart, declaredMs } = await examineCommand(query)
     const limitMs = Math.min(declaredMs ?? this.limitAfterLeaseMs, this.timeoutMs)
     if (remark !== undefined && cannotStart)
       return { outcome: 'failed', text: remark.text, limitMs }

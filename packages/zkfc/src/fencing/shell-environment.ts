@@ -61,6 +61,13 @@ export function shellEnvironment(
   return environment
 }
 
+/** Lists the variables that a script lacks only because their keys are secret. */
+export function withheldVariables(sources: EnvironmentSources): readonly string[] {
+  const given = shellEnvironment(sources, {})
+  const all = shellEnvironment({ ...sources, passSecrets: true }, {})
+  return Object.keys(all).filter(name => all[name] !== '' && !Object.hasOwn(given, name))
+}
+
 type Prefix = 'target' | 'source'
 
 /**

@@ -71,3 +71,8 @@ test("the site's list of sensitive keys replaces Hadoop's default list", async (
 test('a value that only the command line sets is not published', async () => {
   expect(await check({}, [[REDIS, 'redis://:Pw-77@host']])).toEqual([])
 })
+
+test('every secret that Hadoop does not hide is a warning', async () => {
+  const keys = { 'fs.obs.secret.key': 'Pw-77', 'my.token.renewer': 'org.example.Renewer' }
+  expect(await check(keys)).toMatchObject([{ severity: 'warning', key: 'fs.obs.secret.key' }])
+})

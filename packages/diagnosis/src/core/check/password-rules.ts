@@ -1,15 +1,18 @@
 /** Finds passwords in the site files, which a NameNode serves to its visitors at `/conf`. */
-import { redactedKeys, SENSITIVE, type Configuration } from '@baton/hadoop'
+import { redactedKeys, secretKeys, SENSITIVE, type Configuration } from '@baton/hadoop'
 import { REDIS_URL } from '@baton/notifications/settings'
 import { FENCING_METHODS_KEY, SHELL_CHECKS } from '@baton/zkfc'
 import { NOTIFY } from '../known-keys.ts'
 import type { Site } from './facts.ts'
-import type { Rule } from './findings.ts'
+import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
 
 const ZOOKEEPER_AUTH = /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/
 const INDIRECT_KEYS = [NOTIFY.key, REDIS_URL.key, SHELL_CHECKS.key]
-const PASSWORD_KEY = /(?<!truststore\.)password$|secret$/i
+/** Other secret keys, such as an access key, may hold only a name. */
+const PASSWORD_KEY = /password$|secret$/i
+/** A switch, a small number, a variable, the path of a file or a Java class is no secret. */
+const NO_SECRET = /^(?:true|false|\d{0,3}|\$\{env\..*\}|(?:\/[\w.-]+){2,}|(?:org|com)\.[\w.$]+)$/i
 const CHANGE_PASSWORD = 'Then change the password, as "Passwords" in deploy/security.md describes'
 
 /** Matches the start of a value that is written out, and does not come from a variable or a file. */
@@ -34,16 +37,45 @@ export const PASSWORD_RULES: readonly Rule<Site>[] = [
   {
     name: 'password-published',
     severity: 'error',
-    find: ({ conf }) => {
-      const isHidden = redactedKeys(conf)
-      const why =
-        'its value contains a password, and the NameNodes show it at /conf to everybody who reaches their web port'
-      return [...conf.keys()]
-        .filter(key => holdsPassword(conf, key) && isInSiteFile(conf, key) && !isHidden(key))
-        .map(key => about(conf, key, why, `${adviseMove(key)}. ${CHANGE_PASSWORD}`))
-    },
+    find: ({ conf }) =>
+      listPublished(conf)
+        .filter(isCertain)
+        .map(key => describePublished(conf, key, 'contains a password')),
+  },
+  {
+    name: 'secret-published',
+    severity: 'warning',
+    find: ({ conf }) =>
+      listPublished(conf)
+        .filter(key => !isCertain(key))
+        .map(key => describePublished(conf, key, 'seems to be a secret')),
   },
 ]
+
+function listPublished(conf: Configuration): readonly string[] {
+  const isHidden = redactedKeys(conf)
+  return listKeysWithSecret(conf).filter(key => isInSiteFile(conf, key) && !isHidden(key))
+}
+
+function describePublished(conf: Configuration, key: string, what: string): Found {
+  const why = `its value ${what}, and the NameNodes show it at /conf to everybody who reaches their web port`
+  return about(conf, key, why, `${adviseMove(key)}. ${CHANGE_PASSWORD}`)
+}
+
+/** Lists the keys whose value has a secret written out. */
+export function listKeysWithSecret(conf: Configuration): readonly string[] {
+  const isSecret = secretKeys(conf)
+  return [...conf.keys()].filter(key => (isText(key) || isSecret(key)) && holdsPassword(conf, key))
+}
+
+function isCertain(key: string): boolean {
+  return isText(key) || PASSWORD_KEY.test(key)
+}
+
+/** True if the value is a command or a URL, which need not have a password. */
+function isText(key: string): boolean {
+  return takesFile(key) || isKey(key, FENCING_METHODS_KEY)
+}
 
 /** True if the key takes `@FILE` in place of its value. */
 export function takesFile(key: string): boolean {
@@ -59,18 +91,19 @@ function isInSiteFile(conf: Configuration, key: string): boolean {
 }
 
 function holdsPassword(conf: Configuration, key: string): boolean {
-  const isText = takesFile(key) || isKey(key, FENCING_METHODS_KEY)
-  if (!isText && !PASSWORD_KEY.test(key)) return false
+  // The password of a trust store protects no secret.
+  if (key === SENSITIVE || /truststore\.password$/i.test(key)) return false
   // `/conf` expands references to other keys. A NameNode need not have the controller's variables.
   const raw = conf.getRaw(key) ?? ''
   const value = raw.includes('${env.') ? raw.trim() : (conf.getTrimmed(key) ?? '')
-  if (!isText) return !/^(?:true|false|\$\{env\..*\}|)$/i.test(value)
+  if (!isText(key)) return !NO_SECRET.test(value)
   if (value.startsWith('@')) return false
   if (ZOOKEEPER_AUTH.test(key)) return /:[^\s$]/.test(value.replace(/^[^:]*:/, ''))
   return PASSWORDS.some(pattern => pattern.test(value))
 }
 
-function adviseMove(key: string): string {
+/** Says where the secret of a key belongs. */
+export function adviseMove(key: string): string {
   if (takesFile(key)) {
     return "move the whole value into a file that only the controllers' user may read (mode 600), and set the key to @/path/file"
   }

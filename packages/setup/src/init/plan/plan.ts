@@ -13,6 +13,7 @@ import type { Address } from '@baton/runtime'
 import { InputError, UsageError } from '@baton/runtime/command-errors'
 import { addressKeys, oldAddressKey } from './addresses.ts'
 import { requireReadable } from './inheritance.ts'
+import { refuseGivenSecrets } from './given-secrets.ts'
 import { kerberosKeys, withOpenPolicy } from './kerberos.ts'
 import { assignRoles, CLIENT_PORT, type Layout, type LayoutOptions } from './layout.ts'
 import { Problems } from './problems.ts'
@@ -72,6 +73,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
 
   return Problems.collect(async problems => {
     const required = requiredKeys(given, layout)
+    refuseGivenSecrets(old, chosen, problems)
     for (const key of otherLayoutKeys(chosen, required)) {
       problems.add(
         `-D ${key} describes a layout that the steps do not build. They set up two NameNodes with automatic failover: choose the rest with -ns, --journalnodes, --servers or --zookeeper`,
