@@ -19,6 +19,7 @@ import { read } from '@baton/host/access/readable-files'
 import { resolveHosts } from '@baton/host/resources/resolve-hosts'
 import {
   nameNodesOf,
+  type OpenZnode,
   parseServerLine,
   type Running,
   type RunningServer,
@@ -28,6 +29,7 @@ import { askClocks } from '@baton/diagnosis/node/ask-clocks'
 import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
+import { findOpenZnodes } from './open-znodes.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 
@@ -54,9 +56,10 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
           runtime,
           isKerberosOn(conf) ? withTicketLogin(config, credential) : config,
         ),
+      isKerberosOn(conf) ? askForOpenZnodes(runtime, conf, credential) : [],
     ])
   const answers = await withWatches(io, conf, undefined, ask, { command: batonCmd('check') })
-  const [statuses, running, clocks, nameservices] = answers
+  const [statuses, running, clocks, nameservices, openZnodes] = answers
   const lines = running.flat().flatMap(({ values }) => [...values].map(line => line.join('=')))
   const hosts = lines.map(line => parseServerLine(line).host).filter(host => host !== '')
   return {
@@ -66,6 +69,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
     servers: running.flat(),
     ...clocks,
     nameservices,
+    openZnodes,
     log4j: await read(`${site.directory}/log4j.properties`),
   }
 }
@@ -84,6 +88,19 @@ async function askServer(runtime: Runtime, address: Address): Promise<readonly R
     }),
   )
   return values.has('serverId') ? [{ address: formatAddress(address), values }] : []
+}
+
+async function askForOpenZnodes(
+  runtime: Runtime,
+  conf: Site['conf'],
+  credential: Login['credential'],
+): Promise<readonly OpenZnode[]> {
+  const views = new Map(nameNodesOf(conf).map(node => [node.nameserviceId, node.conf]))
+  const found = [...views].map(async ([nameservice, own]) => {
+    const config = await readElectionConfig(own, nameservice, runtime)
+    return config ? findOpenZnodes(runtime, withTicketLogin(config, credential)) : []
+  })
+  return (await Promise.all(found)).flat()
 }
 
 /** Lists the nameservices that have a znode. Returns undefined if the servers do not tell. */

@@ -12,7 +12,9 @@ import {
   WRITE_TIMEOUT,
 } from './client-wait.ts'
 import { findFailoverMistakes } from './client-failover.ts'
+import { findClientRefusals, findOtherDefault } from './default-file-system.ts'
 import type { Rule } from './findings.ts'
+import { findRefusedRpcAddresses } from './name-node-refusals.ts'
 import { about, isSet } from './name-nodes.ts'
 
 export interface ClientFacts {
@@ -43,6 +45,17 @@ const DANGER =
   'if it then exits'
 
 export const CLIENT_RULES: readonly Rule<ClientFacts>[] = [
+  { name: 'client-refuses', severity: 'error', find: ({ conf }) => findClientRefusals(conf) },
+  {
+    name: 'client-refuses-address',
+    severity: 'error',
+    find: ({ conf, isClient }) => (isClient ? findRefusedRpcAddresses(conf) : []),
+  },
+  {
+    name: 'default-file-system',
+    severity: 'warning',
+    find: ({ conf, isClient = false }) => findOtherDefault(conf, isClient),
+  },
   {
     name: 'client-cannot-fail-over',
     severity: 'warning',

@@ -98,6 +98,13 @@ export interface UnreadableClock {
   readonly why: string
 }
 
+/** A znode of the election, or above it, that `world:anyone` may change. */
+export interface OpenZnode {
+  readonly path: string
+  /** True if `ha.zookeeper.acl` is open too. */
+  readonly isAsConfigured: boolean
+}
+
 /**
  * The answers of the running daemons to the queries of `baton check`. `site` is the configuration
  * from which the daemons' addresses were taken.
@@ -111,6 +118,8 @@ export interface Running {
   readonly unreadableClocks: readonly UnreadableClock[]
   /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */
   readonly nameservices: readonly string[] | undefined
+  /** Only a site with Kerberos is searched for these. */
+  readonly openZnodes?: readonly OpenZnode[]
   /** The text of `log4j.properties` beside the site files, or '' if it cannot be read. */
   readonly log4j: string
 }

@@ -13,6 +13,7 @@ import { haveSameSubjects, isAbout, named, type Subject } from '../subjects.ts'
 import type { Running, Server } from './facts.ts'
 import { applyRules, type Finding, type Found, type Rule } from './findings.ts'
 import { about, listSessionTimeouts } from './name-nodes.ts'
+import { OPEN_ZNODE_RULES } from './open-znodes.ts'
 import { findRequestLog } from './request-log.ts'
 import { repeat, repeatStatus } from './status-findings.ts'
 import { findOddLines } from './host-spellings.ts'
@@ -191,6 +192,7 @@ const RUNNING_RULES: readonly Rule<Compared>[] = [
       return [about(site.conf, 'dfs.nameservices', why, remedy)]
     },
   },
+  ...OPEN_ZNODE_RULES,
   {
     name: 'znode-of-others',
     severity: 'error',

@@ -40,6 +40,7 @@ import { SITE_SETTINGS } from '../known-keys.ts'
 import { ADVICE_WITHOUT_HA } from '../status/rules/conversion.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
+import { NAMENODE_REFUSAL_RULES } from './name-node-refusals.ts'
 import {
   about,
   findFilesThatSet,
@@ -114,6 +115,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         return [{ key, files: findFilesThatSet(conf, listed), why, remedy }]
       }),
   },
+  ...NAMENODE_REFUSAL_RULES,
   {
     name: 'address-of-nobody',
     severity: 'warning',
