@@ -36,6 +36,7 @@ test('a misspelt key of the default file system is reported', () => {
 
 test.each([
   [EDITS, 'qjournal://10.0.0.1;[fd00::2]:8485;c.example.:8485/my_sales'],
+  [EDITS, 'qjournal://a:8485;b:8485;c:8485;/sales'],
   [EDITS, '/mnt/shared edits'],
   [FS, 'viewfs://sales'],
   [FS, 's3a://my_bucket'],

@@ -108,7 +108,9 @@ export function parseQuorumUri(uri: string): {
   if (found?.[1] === undefined || found[2] === undefined) {
     throw new RangeError(`"${uri}" is not qjournal://host:port;host:port/journal`)
   }
-  const all = found[1].split(/[;,]/).map(text => parseAddress(text, RPC_PORT))
+  // Hadoop ignores a semicolon after the last address.
+  const addresses = found[1].replace(/;+$/, '').split(/[;,]/)
+  const all = addresses.map(text => parseAddress(text, RPC_PORT))
   return { journalId: found[2], all }
 }
 
