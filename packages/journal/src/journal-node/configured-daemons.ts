@@ -7,8 +7,8 @@ const HOST_OF_ADDRESS = /^\[(.*)\]|^([^:]*)/
 const HOST_OF_PRINCIPAL = /\/([^/@]+)/
 
 /** Returns the hosts in the addresses of all NameNodes, in lowercase. */
-export function nameNodeHosts(conf: Configuration): readonly string[] {
-  return valuesOf(conf, NAMENODE_ADDRESS).flatMap(address => {
+export function nameNodeHosts(conf: Configuration, keys = NAMENODE_ADDRESS): readonly string[] {
+  return valuesOf(conf, keys).flatMap(address => {
     const [, bracketed, plain = ''] = HOST_OF_ADDRESS.exec(address) ?? []
     return (bracketed ?? plain).toLowerCase() || []
   })
