@@ -50,14 +50,15 @@ function whyRefused(conf: Configuration): string | undefined {
   return isTypo ? `Hadoop's client knows no file system of the kind ${scheme}` : undefined
 }
 
-/** A site may have a provider of its own, so only a near miss counts. */
+/** A site may have a provider of its own, so a valid class name counts only as a near miss. */
 function findMisspeltProvider(conf: Configuration, name: string): readonly Found[] {
   const key = `${PROVIDER}.${name}`
   const value = conf.getTrimmed(key) ?? ''
   if (value === '' || PROVIDERS.includes(value)) return []
   const meant = PROVIDERS.find(one => one.endsWith(`.${value}`) || editDistance(one, value) <= 2)
-  if (meant === undefined) return []
-  return [about(conf, key, 'names no class of Hadoop, so clients fail', `set it to ${meant}`)]
+  if (meant === undefined && /^[\w.$]+$/.test(value)) return []
+  const remedy = `set it to ${meant ?? PROVIDERS[0]}`
+  return [about(conf, key, 'names no class of Hadoop, so clients fail', remedy)]
 }
 
 /**
