@@ -20,7 +20,8 @@ export class Clients {
   }
 
   /** Makes one change through the active NameNode. Resolves when the journal has it. */
-  async write(nameNode, kind = this.#random.pick(['create', 'append', 'close'])) {
+  async write(nameNode) {
+    const kind = this.#random.pick(['create', 'append', 'close', 'close'])
     const { namespace, blocks } = nameNode
     const usable = [...blocks.reports.keys()].filter(one => one.process && !one.isExcluded)
     if (usable.length < PIPELINE_MIN) return

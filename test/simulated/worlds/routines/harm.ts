@@ -1,7 +1,7 @@
 /** Hadoop's controller waits this long for a NameNode to step down, and then fences it. */
 const GRACEFUL_FENCE_MS = 5000
 
-/** Checks, all the time, that Baton ends and fences no NameNode that Hadoop's parts would spare. */
+/** Checks, all the time, that Baton ends, freezes and fences no NameNode that Hadoop's parts would spare. */
 export class HarmChecker {
   #site
 
@@ -20,6 +20,10 @@ export class HarmChecker {
     const site = this.#site
     // No NameNode of this world hangs, and Hadoop's controller kills only by a fencing method.
     if (kind === 'nameNodeSignalled' && signal === 'kill') return `the ${by} of ${node} killed it`
+    if (signal === 'stop' && !site.nameNodes.get(node).process.frozen) {
+      const { segmentSinceMs } = site.runningNameNodes.get(node)
+      if (site.hasJournalMajority(segmentSinceMs)) return `the ${by} of ${node} froze it`
+    }
     if (kind === 'fenceStarted') {
       const answersForMs = site.sim.now - site.runningNameNodes.get(target)?.answersSinceMs
       if (answersForMs > GRACEFUL_FENCE_MS) return `${by} fenced ${target}, which would step down`

@@ -236,8 +236,8 @@ export class NameNode {
   }
 
   /** Serves one write of a client. */
-  write(kind) {
-    return this.#asWriter(() => this.#site.clients.write(this, kind))
+  write() {
+    return this.#asWriter(() => this.#site.clients.write(this))
   }
 
   /** `hdfs dfsadmin -rollEdits` */

@@ -10,9 +10,18 @@ export async function install(operator) {
   await operator.formatZk()
   await formatAndStart(operator, 'CID-first')
   await operator.untilServing()
-  // Every later routine meets a closed file, an open file and a stale replica.
-  for (const kind of ['create', 'create', 'close', 'close', 'append', 'close', 'close', 'create'])
-    await operator.finish(kind, operator.active.write(kind))
+  await operator.until(async () => {
+    await operator.finish('write', operator.active.write())
+    return !hasEveryKindOfFile(operator) && 'the clients leave no open file and no stale replica'
+  }, 20)
+}
+
+/** True if there is an open file, and a closed one with a stale replica. */
+function hasEveryKindOfFile({ site, active }) {
+  const blocks = [...active.namespace.blocks]
+  const hasStaleReplica = ([id, { isOpen, stamp }]) =>
+    !isOpen && site.dataNodes.some(({ replicas }) => replicas.get(id) < stamp)
+  return blocks.some(hasStaleReplica) && blocks.some(([, { isOpen }]) => isOpen)
 }
 
 async function formatAndStart(operator, clusterId) {
