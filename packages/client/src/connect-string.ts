@@ -1,7 +1,7 @@
 import { commaList, messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { describeValue } from './core/options.ts'
-import { pathProblem } from './core/paths.ts'
+import { describeRepeatedChroot, pathProblem } from './core/paths.ts'
 
 /** The port that is used if a connect string gives none. */
 export const DEFAULT_PORT = 2181
@@ -27,7 +27,8 @@ export function parseConnectString(text: string): ConnectString {
   const chroot = path === '/' ? '' : path
   const problem = chroot === '' ? undefined : pathProblem(chroot)
   if (problem !== undefined) {
-    throw new RangeError(`connect string "${text}": chroot "${chroot}" ${problem}`)
+    const mistake = describeRepeatedChroot(chroot) ?? `chroot "${chroot}" ${problem}`
+    throw new RangeError(`connect string "${text}": ${mistake}`)
   }
   const parts = commaList(hosts)
   if (parts.length === 0) throw new RangeError(`connect string "${text}" names no server`)

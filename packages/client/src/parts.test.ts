@@ -66,6 +66,7 @@ describe('a connect string', () => {
       ['a:99999', 'port 99999'],
       ['a:x', '"a:x" is not host:port'],
       ['a:1/x/', 'chroot "/x/" ends with /'],
+      ['a:1/x/,b:1/x/', 'repeats its chroot after each server'],
     ] as const) {
       expect(() => parseConnectString(text)).toThrow(words)
     }

@@ -26,8 +26,20 @@ function isForbidden(unit: number): boolean {
   return (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0
 }
 
+/** Names the mistake in a connect string such as `h1:2181/app,h2:2181/app`, if it has been made. */
+export function describeRepeatedChroot(chroot: string): string | undefined {
+  if (!/,[^/]+\//.test(chroot)) return undefined
+  return (
+    'the connect string repeats its chroot after each server. Write the chroot only once, after ' +
+    'the last server, as in zk1:2181,zk2:2181/app'
+  )
+}
+
 export function describeMissingChroot(prefix: string): string {
-  return `the chroot ${prefix} of the connect string does not exist; create it with a client that has no chroot`
+  return (
+    describeRepeatedChroot(prefix) ??
+    `the chroot ${prefix} of the connect string does not exist; create it with a client that has no chroot`
+  )
 }
 
 export class Chroot {
