@@ -27,6 +27,7 @@ import type {
   MultiOpResult,
   MultiReadOp,
   MultiReadResult,
+  Operation,
   OperationOf,
   Reconfiguration,
   Reply,
@@ -37,6 +38,8 @@ import type {
 import { callProblem, pathOf } from './core/operation-table.ts'
 import { CALL_OPTIONS, checkOptions, describeValue, optionsProblem } from './core/options.ts'
 import type { OptionNames } from './core/options.ts'
+import { blameLoss, isWrite, refusedWrite } from './locked-writes.ts'
+import type { CallerLock } from './locked-writes.ts'
 import { onAbort } from './on-abort.ts'
 import { Chroot } from './core/paths.ts'
 import type { BeginSaslLogin } from './sasl.ts'
@@ -190,6 +193,8 @@ export class ZooKeeper {
   readonly runtime: ClientRuntime
   /** @internal Paces every operation that sends one request for each of many znodes. */
   readonly budget: Budget
+  /** @internal The recipes set this function. It returns the lock under which the caller runs. */
+  findCallerLock: ((zk: ZooKeeper) => CallerLock | undefined) | undefined
   readonly #core: ClientCnxn
   readonly #driver: SessionDriver
   readonly #chroot: string
@@ -367,6 +372,9 @@ export class ZooKeeper {
 
   /** Submits an operation with a callback. The promise-based methods below are built on this. */
   submit<K extends Kind>(operation: OperationOf<K>, reply: Reply<Results[K]>): void {
+    const lock = this.#lockOf(operation)
+    if (lock !== undefined && lock.sessionId !== this.session?.id)
+      return queueMicrotask(() => reply(refusedWrite(operation, lock), undefined))
     this.#driver.fromUser({
       kind: 'submit',
       operation: withDefaults(operation, this.#defaultAcl),
@@ -374,12 +382,20 @@ export class ZooKeeper {
     })
   }
 
+  #lockOf(operation: Operation): CallerLock | undefined {
+    return isWrite(operation) ? this.findCallerLock?.(this) : undefined
+  }
+
   #ask<K extends Kind>(operation: OperationOf<K>, options?: CallOptions): Promise<Results[K]> {
     const problem = options && callProblem(operation.kind, options)
     if (problem !== undefined) return refused(problem, operation.kind, pathOf(operation))
     if (options?.signal?.aborted === true)
       return notSent(options.signal, operation.kind, pathOf(operation))
-    return this.#promise(reply => this.submit<K>(operation, reply), options)
+    return this.#promise(
+      reply => this.submit<K>(operation, reply),
+      options,
+      this.#lockOf(operation),
+    )
   }
 
   /**
@@ -630,13 +646,17 @@ export class ZooKeeper {
     return this.#promise(run, options)
   }
 
-  #promise<T>(run: (reply: Reply<T>) => void, options?: CallOptions): Promise<T> {
+  #promise<T>(
+    run: (reply: Reply<T>) => void,
+    options?: CallOptions,
+    lock?: CallerLock,
+  ): Promise<T> {
     const answered = new Promise<T>((resolve, reject) => {
       let release: Cancel = () => {}
       const reply: Reply<T> = (error, value) => {
         release()
         if (error === undefined) resolve(value as T)
-        else reject(error)
+        else reject(blameLoss(error, lock))
       }
       run(reply)
       const { signal, timeoutMs } = options ?? NO_OPTIONS

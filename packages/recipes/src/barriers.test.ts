@@ -50,22 +50,59 @@ test('after all members of a round have died, the next round waits for all of it
   expect(await world.tree()).toEqual(['/round'])
 })
 
-test('a late member joins a round that is under way, and the others wait for it', async () => {
-  const world = new World()
-  const log = []
-  const work =
-    (name, workMs) =>
-    async ({ barrier, wait }) => {
-      await wait(workMs)
-      log.push(`${name} leaves`)
-      await barrier.leave()
-      log.push('out')
+test.each([[['a']], [['a', 'b']]])(
+  'a member that restarts at once after the death of %j waits for the next round',
+  async killed => {
+    const world = new World()
+    for (const name of ['a', 'b']) {
+      const member = startMember(world, name, 0, ({ barrier, wait }) =>
+        wait(1_000).then(() => barrier.leave()),
+      )
+      if (killed.includes(name)) world.sim.schedule(500, () => member.kill())
     }
-  startMember(world, 'a', 0, work('a', 100))
-  startMember(world, 'b', 0, work('b', 1_000))
-  startMember(world, 'late', 500, work('late', 1_000))
+    const lastMs = 3 * SESSION_TIMEOUT_MS
+    const enteredAtMs = []
+    const work = ({ barrier }) => enteredAtMs.push(world.sim.now) && barrier.leave()
+    startMember(world, 'restarted', 600, work)
+    startMember(world, 'last', lastMs, work)
+    await world.end()
+    expect(enteredAtMs.map(atMs => atMs > lastMs)).toEqual([true, true])
+  },
+)
+
+test('of six members that come together, none passes a barrier for two alone', async () => {
+  const world = new World()
+  let insideCount = 0
+  for (const name of 'abcdef') {
+    world.run(name, async (zk, wait) => {
+      const barrier = new DistributedDoubleBarrier(zk, '/round', 2)
+      await wait(name.charCodeAt(0) - 97)
+      const hasEntered = await barrier.enter({ timeoutMs: 5_000 }).then(
+        () => true,
+        () => false,
+      )
+      if (!hasEntered) return
+      insideCount += 1
+      await wait(100)
+      expect(insideCount).toBeGreaterThan(1)
+      await wait(100)
+      insideCount -= 1
+      await barrier.leave()
+    })
+  }
   await world.end()
-  expect(log).toEqual(['a leaves', 'b leaves', 'late leaves', 'out', 'out', 'out'])
+})
+
+test('members that skip leave meet again', async () => {
+  const world = new World()
+  let metCount = 0
+  const work = async ({ barrier }) => {
+    await barrier.enter()
+    metCount += 1
+  }
+  for (const name of ['a', 'b']) startMember(world, name, 0, work)
+  await world.end()
+  expect(metCount).toBe(2)
 })
 
 test('a slow member leaves although a fast one already waits for the next round', async () => {

@@ -1,25 +1,29 @@
 /**
  * The znode in which a counter, a shared value or a configuration is stored. It may not exist yet,
- * or may be a container, which gets a pin before the first write. All methods wait during an outage.
+ * or may be blank, and then gets a pin before the first write. All methods wait during an outage.
  */
 import { CreateMode, ErrorCode, isCode, wasCreated, ZooKeeperError } from '@baton/client'
 import type { Data, Stat, ZooKeeper } from '@baton/client'
 import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
-import { createWithParents } from './own-znode.ts'
-import { isBlank, mayBeContainer, pin, statOf } from './pin.ts'
+import { createEmpty, createWithParents } from './own-znode.ts'
+import { isBlank, pin, pinIfBlank, statOf } from './pin.ts'
+import type { TreeCache } from './tree-cache.ts'
 import { Turns } from './turns.ts'
 
 export class DataZnode {
   readonly #zk: ZooKeeper
   readonly #path: string
+  readonly #view: TreeCache | undefined
   /** The `czxid` of the znode, once it is known that the servers will not delete it. */
   #lastingCzxid: number | undefined
   /** Keeps the order of writes while the first of them looks at the znode. */
   readonly #turns = new Turns()
 
-  constructor(zk: ZooKeeper, path: string) {
+  /** `view` shows when somebody has replaced the znode. */
+  constructor(zk: ZooKeeper, path: string, view?: TreeCache) {
     this.#zk = zk
     this.#path = path
+    this.#view = view
   }
 
   /**
@@ -30,23 +34,16 @@ export class DataZnode {
     return (await this.#keep(stat, signal))?.czxid === stat.czxid
   }
 
-  /** Creates the znode with `seed`, unless it exists and is more than the parent of other znodes. */
+  /** Creates the znode with `seed`, unless it exists. */
   async seed(seed: Data, signal: AbortSignal): Promise<void> {
-    const [zk, path] = [this.#zk, this.#path]
-    while (!(await this.#create(seed, signal))) {
-      try {
-        const stat = await this.#keep(await statOf(zk, path, signal), signal)
-        if (stat === undefined) continue
-        // The pin accounts for one change of the children.
-        const isParent = isBlank(stat) && stat.cversion > 1
-        if (isParent && seed?.length)
-          await ifThere(zk, () => zk.setData(path, seed, { version: 0, signal }))
-      } catch (error) {
-        // Another program has written first, or this one lacks a right, which its reads or writes report.
-        if (!isCode(error, 'badVersion', 'noAuth')) throw error
-      }
-      return
+    try {
+      if ((await statOf(this.#zk, this.#path, signal)) !== undefined) return
+    } catch (error) {
+      // The znode exists, but this program must not read it, which its view reports.
+      if (isCode(error, 'noAuth')) return
+      throw error
     }
+    await this.#create(seed, signal)
   }
 
   async overwrite(data: Data, signal: AbortSignal): Promise<void> {
@@ -89,11 +86,19 @@ export class DataZnode {
     }
   }
 
+  /** Like `writeIfAt`, for a znode that has no value yet, because it is absent or blank. */
+  async writeIfUnset(data: Data, signal: AbortSignal): Promise<boolean> {
+    if (await this.writeIfAt(undefined, data, signal)) return true
+    const stat = await this.#keep(await statOf(this.#zk, this.#path, signal), signal)
+    return stat !== undefined && isBlank(stat) && this.writeIfAt(0, data, signal)
+  }
+
   /** Pins the znode if needed. Returns false if it does not exist. */
   async #prepare(signal: AbortSignal): Promise<boolean> {
     const endTurn = await this.#turns.take(signal)
     try {
-      if (this.#lastingCzxid !== undefined) return true
+      const seenCzxid = this.#view?.get(this.#path)?.stat.czxid ?? 0
+      if (this.#lastingCzxid !== undefined && seenCzxid <= this.#lastingCzxid) return true
       return (await this.#keep(await statOf(this.#zk, this.#path, signal), signal)) !== undefined
     } finally {
       endTurn()
@@ -102,17 +107,24 @@ export class DataZnode {
 
   async #keep(stat: Stat | undefined, signal: AbortSignal): Promise<Stat | undefined> {
     if (stat === undefined || stat.czxid === this.#lastingCzxid) return stat
-    const kept = mayBeContainer(stat) ? await pin(this.#zk, this.#path, signal) : stat
+    const kept = await pinIfBlank(this.#zk, this.#path, stat, signal)
     this.#lastingCzxid = kept?.czxid
     return kept
   }
 
-  /** Like `keep`, after a write. Somebody may have deleted the known znode, and a lock made a new one. */
-  #keepWritten(stat: Stat, signal: AbortSignal): Promise<boolean> {
-    return this.keep(stat, signal).catch((cause: unknown) => {
+  /**
+   * Like `keep`, after a write. Somebody may have deleted the known znode, and a lock made a new
+   * one, which this write was the first to change.
+   */
+  async #keepWritten(stat: Stat, signal: AbortSignal): Promise<boolean> {
+    if (stat.czxid === this.#lastingCzxid || stat.version > 1 || stat.cversion === 0) return true
+    try {
+      this.#lastingCzxid = (await pin(this.#zk, this.#path, signal))?.czxid
+      return stat.czxid === this.#lastingCzxid
+    } catch (cause) {
       const { code = ErrorCode.systemError } = cause as Partial<ZooKeeperError>
       throw new ZooKeeperError(code, { path: this.#path, cause, isUnanswered: true })
-    })
+    }
   }
 
   /** Returns false if the znode exists, possibly because of an attempt whose reply was lost. */
@@ -121,6 +133,7 @@ export class DataZnode {
   }
 
   async #createOnce(data: Data, signal: AbortSignal): Promise<void> {
+    if (!data?.length) return createEmpty(this.#zk, this.#path, signal)
     const mode = CreateMode.persistent
     const { stat } = await createWithParents(this.#zk, this.#path, data, mode, { signal })
     this.#lastingCzxid = stat.czxid

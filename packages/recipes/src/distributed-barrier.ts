@@ -7,7 +7,7 @@ import type { CallOptions, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { afterSync, keepTrying, remove } from './keep-trying.ts'
 import { createIfAbsent, NO_DATA } from './own-znode.ts'
-import { pin, removePinned, statOf } from './pin.ts'
+import { isBlank, pin, removePinned, statOf } from './pin.ts'
 import { withCallOptions } from './call-options.ts'
 import { checkRecipe } from './report.ts'
 
@@ -55,16 +55,15 @@ export class DistributedBarrier {
   }
 
   /**
-   * The existing znode may be the container of a lock, which the servers would delete. Without
+   * A blank znode may be the container of a lock, which the servers would delete. Without
    * children it is replaced, because Curator could not remove a barrier that has a pin. Returns
    * false if the znode has changed meanwhile.
    */
   async #makeLasting(signal: AbortSignal): Promise<boolean> {
     const [zk, path] = [this.#zk, this.#path]
     const stat = await statOf(zk, path, signal)
-    if (stat === undefined || stat.cversion === 0) return stat !== undefined
-    if (stat.numChildren > 0 || stat.dataLength > 0)
-      return (await pin(zk, path, signal)) !== undefined
+    if (stat === undefined || stat.cversion === 0 || !isBlank(stat)) return stat !== undefined
+    if (stat.numChildren > 0) return (await pin(zk, path, signal)) !== undefined
     const replacement = zk.transaction().delete(path, stat.version).create(path, NO_DATA)
     try {
       await keepTrying(zk, () => replacement.commit({ signal }))

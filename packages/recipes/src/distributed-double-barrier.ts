@@ -5,14 +5,15 @@
  * Each member calls `enter` before the task and `leave` after it. `enter` resolves only when all
  * members have called it. `leave` resolves only when all members have called it or have died.
  *
- * The persistent znode `ready` opens the barrier, and stays behind if all members of a round die.
- * So a new member first deletes a `ready` that no member is left to use.
+ * The persistent znode `ready` opens the barrier for the members whose znodes are older than it.
+ * Any other member waits for the next round, because the earlier members may all be dead. It has no
+ * znode meanwhile, for which they would wait in `leave`.
  */
-import { CreateMode, describeValue, EventType, onAbort } from '@baton/client'
+import { CreateMode, describeValue, EventType, isCode, onAbort } from '@baton/client'
 import type { CallOptions, ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
 import { waitForAbsence, waitForChange } from './changes.ts'
-import { afterSync, childrenOf, ifThere, remove } from './keep-trying.ts'
-import { createIfAbsent, join, nameOf, uuid } from './own-znode.ts'
+import { afterSync, childrenOf, ifThere, keepTrying, remove } from './keep-trying.ts'
+import { createIfAbsent, createWithParents, join, nameOf, uuid } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 import { PIN, statOf } from './pin.ts'
 import { deleteInBackground } from './wait-queue.ts'
@@ -27,6 +28,7 @@ export class DistributedDoubleBarrier {
   #own: string
   /** The `czxid` of the `ready` znode that has let this member pass. */
   #openedZxid: number | undefined
+  #isInside = false
 
   constructor(zk: ZooKeeper, path: string, memberCount: number) {
     checkRecipe('DistributedDoubleBarrier', zk, path)
@@ -39,10 +41,15 @@ export class DistributedDoubleBarrier {
     this.#own = join(path, uuid(zk))
   }
 
-  /** Enters the barrier, and resolves when the required number of members have entered it. */
+  /**
+   * Enters the barrier, and resolves when the required number of members have entered it. If a
+   * round is under way, the call waits for the next one.
+   */
   async enter(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
-    const ready = join(this.#path, READY)
+    // A member that has skipped `leave` would wait for its own earlier round.
+    if (this.#isInside) deleteInBackground(zk, { path: this.#own })
+    this.#isInside = false
     // Use a new znode name for each call of `enter`. If an earlier call was aborted, its znode is
     // being deleted in the background. With the same name, that deletion could remove the new
     // znode.
@@ -52,28 +59,9 @@ export class DistributedDoubleBarrier {
     const subject = { operation: 'enter', path: this.#path, writes: 'inSteps' } as const
     try {
       await withCallOptions(zk, subject, options, async signal => {
-        await this.#closeIfAbandoned(signal)
-        const opening = {
-          path: ready,
-          signal,
-          read: (watched: ReadOptions) => zk.exists(ready, watched),
-          isDone: (stat: unknown) => stat !== undefined,
-          // The event that reports the creation of the `ready` znode proves that all members have
-          // arrived. Do not read the znode again to confirm it, because faster members may already
-          // have left the barrier and deleted the znode.
-          isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
-        }
-        do {
-          // Create this member's ephemeral znode on each attempt. The znode disappears if the
-          // session is lost, and the other members would then not count this member. The name is
-          // unique, so if the znode already exists, an earlier attempt of this call created it.
-          await createIfAbsent(zk, own, null, CreateMode.ephemeral, { signal })
-          if (membersIn(await childrenOf(zk, this.#path, { signal })).length >= this.#memberCount) {
-            await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal })
-            break
-          }
-        } while (!(await waitForChange(zk, opening)))
-        this.#openedZxid = (await statOf(zk, ready, signal))?.czxid ?? 0
+        do await this.#waitForEarlierRound(signal)
+        while (!(await this.#passOrWithdraw(own, signal)))
+        this.#isInside = true
       })
     } catch (error) {
       deleteInBackground(zk, { path: own })
@@ -89,6 +77,7 @@ export class DistributedDoubleBarrier {
   leave(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
     const own = this.#own
+    this.#isInside = false
     const subject = { operation: 'leave', path: this.#path, writes: 'inSteps' } as const
     return withCallOptions(zk, subject, options, async signal => {
       for (;;) {
@@ -110,10 +99,65 @@ export class DistributedDoubleBarrier {
     })
   }
 
-  async #closeIfAbandoned(signal: AbortSignal): Promise<void> {
-    const children = await this.#listAfterSync(signal)
-    if (children.includes(READY) && membersIn(children).length === 0)
-      await remove(this.#zk, join(this.#path, READY), { signal })
+  /** Waits until there is no `ready`. It deletes one whose members have all left or died. */
+  async #waitForEarlierRound(signal: AbortSignal): Promise<void> {
+    const [zk, path] = [this.#zk, this.#path]
+    const ready = join(path, READY)
+    const read = () => afterSync(zk, path, signal, () => zk.exists(ready, { signal }))
+    for (;;) {
+      const stat = await keepTrying(zk, read)
+      if (stat === undefined) return
+      const names = membersIn(await childrenOf(zk, path, { signal }))
+      const [member] = await this.#olderThan(stat.czxid, names, signal)
+      if (member === undefined) return remove(zk, ready, { signal })
+      await this.#waitForAnyAbsence([member, READY], signal)
+    }
+  }
+
+  /** Waits until the barrier opens. Returns false if it has opened just before this member came. */
+  async #passOrWithdraw(own: string, signal: AbortSignal): Promise<boolean> {
+    const [zk, path] = [this.#zk, this.#path]
+    const ready = join(path, READY)
+    const opening = {
+      path: ready,
+      signal,
+      read: (watched: ReadOptions) => zk.exists(ready, watched),
+      isDone: (stat: unknown) => stat !== undefined,
+      // The event that reports the creation of the `ready` znode proves that all members have
+      // arrived. Do not read the znode again to confirm it, because faster members may already
+      // have left the barrier and deleted the znode.
+      isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
+    }
+    let arrivedZxid = Infinity
+    do {
+      // The znode disappears with a lost session, so each attempt creates it.
+      arrivedZxid = Math.min(arrivedZxid, await this.#arrive(own, signal))
+      const children = await childrenOf(zk, path, { signal })
+      if (children.includes(READY)) {
+        const openedZxid = (await statOf(zk, ready, signal))?.czxid ?? 0
+        if (arrivedZxid < openedZxid) this.#openedZxid = openedZxid
+        else await remove(zk, own, { signal })
+        return arrivedZxid < openedZxid
+      }
+      if (membersIn(children).length >= this.#memberCount) {
+        await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal, container: path })
+        break
+      }
+    } while (!(await waitForChange(zk, opening)))
+    this.#openedZxid = (await statOf(zk, ready, signal))?.czxid ?? 0
+    return true
+  }
+
+  /** Creates this member's znode, unless an earlier attempt has done so, and returns its `czxid`. */
+  async #arrive(own: string, signal: AbortSignal): Promise<number> {
+    const [zk, options] = [this.#zk, { signal, container: this.#path }]
+    try {
+      const create = () => createWithParents(zk, own, null, CreateMode.ephemeral, options)
+      return (await keepTrying(zk, create)).stat.czxid
+    } catch (error) {
+      if (!isCode(error, 'nodeExists')) throw error
+      return (await statOf(zk, own, signal))?.czxid ?? Infinity
+    }
   }
 
   async #listAfterSync(signal: AbortSignal): Promise<readonly string[]> {
@@ -138,10 +182,13 @@ export class DistributedDoubleBarrier {
     const openedZxid = this.#openedZxid
     if (openedZxid === undefined || ready?.czxid === openedZxid)
       return { names, isOpen: ready !== undefined }
-    const read = (name: string) => statOf(zk, join(path, name), signal)
-    const stats = await zk.budget.map(names, read, { signal, isUrgent: true })
-    const isOlder = (_: string, at: number): boolean => (stats[at]?.czxid ?? Infinity) < openedZxid
-    return { names: names.filter(isOlder), isOpen: false }
+    return { names: await this.#olderThan(openedZxid, names, signal), isOpen: false }
+  }
+
+  async #olderThan(zxid: number, names: readonly string[], signal: AbortSignal): Promise<string[]> {
+    const read = (name: string) => statOf(this.#zk, join(this.#path, name), signal)
+    const stats = await this.#zk.budget.map(names, read, { signal, isUrgent: true })
+    return names.filter((_, at) => (stats[at]?.czxid ?? Infinity) < zxid)
   }
 
   /** Returns when one of these children is gone or may have changed. */

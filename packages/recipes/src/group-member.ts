@@ -10,7 +10,6 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { join } from './own-znode.ts'
 import { PersistentNode } from './persistent-node.ts'
-import { PIN } from './pin.ts'
 import { checkRecipe, Errors } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -46,7 +45,7 @@ export class GroupMember {
     this.id = id
     this.#zk = zk
     this.#path = path
-    this.#node = new PersistentNode(zk, join(path, id), options.data ?? null)
+    this.#node = new PersistentNode(zk, join(path, id), options.data ?? null).asMember()
     this.#errors = new Errors(zk, `GroupMember ${path}`)
     this.#listeners = this.#errors.listeners(options.onChange)
     this.#cache = new TreeCache(zk, path, { depthMax: 1 })
@@ -68,7 +67,7 @@ export class GroupMember {
 
   /** Maps the ID of each current member to its data. */
   get members(): Members {
-    const children = [...this.#cache.childrenOf(this.#path)].filter(([id]) => id !== PIN)
+    const children = [...this.#cache.childrenOf(this.#path)]
     return new Map(children.map(([id, { data }]) => [id, data]))
   }
 

@@ -5,16 +5,16 @@
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { InterProcessMutex } from './inter-process-mutex.ts'
-import type { Lease } from './lease.ts'
+import { InterProcessSemaphoreV2 } from './inter-process-semaphore.ts'
+import { Lease } from './lease.ts'
 import { QueueLock } from './lock.ts'
 import type { InterProcessLock } from './lock.ts'
-import { acquireFor, plainRequest, runFor } from './lock-calls.ts'
-import type { LockMethod, LockRequest } from './lock-calls.ts'
+import { acquireFor, runFor } from './lock-calls.ts'
+import type { Grant } from './lock-calls.ts'
 import { withLockOptions } from './call-options.ts'
 import { releaseInBackground } from './wait-queue.ts'
 import { checkRecipe } from './report.ts'
-import { runInScopes } from './scope.ts'
-import type { Scope } from './scope.ts'
+import { Scope } from './scope.ts'
 
 export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
@@ -38,7 +38,7 @@ export class InterProcessMultiLock {
   }
 
   acquire(options: CallOptions = {}): Promise<MultiLease> {
-    return acquireFor(this.#request('acquire'), options)
+    return acquireFor(this, options)
   }
 
   /**
@@ -46,44 +46,40 @@ export class InterProcessMultiLock {
    * lock. Rejects with a `LockLostError` if any lock may have been lost before `work` ended.
    */
   run<T>(work: (lease: MultiLease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    return runFor(this.#request('run'), work, options)
+    return runFor(this, work, options)
   }
 
-  #request(method: LockMethod): LockRequest<MultiLease> {
-    const requests = this.#locks.map(lock =>
-      lock instanceof QueueLock ? lock.request(method) : plainRequest(lock),
-    )
-    return {
-      scopes: requests.flatMap(request => request.scopes),
-      isInner: requests.some(request => request.isInner),
-      grant: options => this.#grantAll(requests, options),
-    }
-  }
-
-  async #grantAll(requests: readonly LockRequest[], options: CallOptions): Promise<MultiLease> {
+  /** @internal Each lock counts as nested in the earlier ones, so that it never waits for them. */
+  async grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant<MultiLease>> {
     const leases: Lease[] = []
+    const scopes: Scope[] = []
     try {
-      await withLockOptions(
-        this.#zk,
-        `${this.#locks.length} locks`,
-        options,
-        async (signal, mayWait) => {
-          const each = mayWait ? { signal } : { signal, timeoutMs: 0 }
-          let earlier: readonly Scope[] = []
-          for (const request of requests) {
-            // An inner call would otherwise wait for its own turn at a lock that it names twice.
-            const scopes = request.isInner ? earlier : []
-            leases.push(await runInScopes(scopes, () => request.grant(each)))
-            earlier = [...earlier, ...request.scopes]
-          }
-        },
-      )
+      await withLockOptions(this.#zk, `${this.#locks.length} locks`, options, async signal => {
+        const each = { signal, timeoutMs: options.timeoutMs }
+        for (const lock of this.#locks) {
+          const granted = await grantOne(lock, [...enclosing, ...scopes], each)
+          leases.push(granted.lease)
+          for (const scope of granted.scopes) scopes.push(scope)
+        }
+      })
     } catch (error) {
       for (const lease of leases) releaseInBackground(this.#zk, lease)
       throw error
     }
-    return new MultiLease(leases)
+    return { lease: new MultiLease(leases), scopes }
   }
+}
+
+async function grantOne(
+  lock: InterProcessLock,
+  enclosing: readonly Scope[],
+  options: CallOptions,
+): Promise<Grant> {
+  if (lock instanceof QueueLock || lock instanceof InterProcessSemaphoreV2)
+    return lock.grant(enclosing, options)
+  // The program's own kind of lock may have its own kind of lease.
+  const lease = await lock.acquire(options)
+  return { lease, scopes: lease instanceof Lease ? [new Scope(lock, lease)] : [] }
 }
 
 export class MultiLease {

@@ -45,13 +45,12 @@ test('a mutex can be acquired again inside run(), and is held until all of its l
   await world.end()
 })
 
-test('acquiring a mutex again inside run() rejects instead of waiting if the lock might have been lost', async () => {
+test('acquiring a mutex again inside run() rejects instead of waiting if the lock is lost', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
     const running = mutex.run(async outer => {
-      // The session survives the restart, and so does the lock's znode.
-      world.restartServer(3 * SESSION_TIMEOUT_MS)
+      await zk.delete(outer.path)
       while (!outer.signal.aborted) await wait(100)
       expect((await failure(mutex.acquire())).message).toContain('may be lost')
     })

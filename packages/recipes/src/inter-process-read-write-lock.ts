@@ -4,7 +4,7 @@
  * It has the guarantees of `InterProcessMutex`, and later readers do not overtake a waiting writer.
  * Code that runs inside `writeLock.run` gets the read lock immediately, and can keep it after the
  * write lock is released. The reverse does not work: a reader must release the read lock before it
- * requests the write lock, or it waits forever for its own read lock.
+ * requests the write lock, or the request fails.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { CreateMode } from '@baton/client'
@@ -12,10 +12,10 @@ import { withLockOptions } from './call-options.ts'
 import type { Lease } from './lease.ts'
 import { dataOf, QueueLock } from './lock.ts'
 import type { LockOptions } from './lock.ts'
-import type { LockMethod, LockRequest } from './lock-calls.ts'
-import { holdingInScope, Scope } from './scope.ts'
+import type { Grant } from './lock-calls.ts'
+import { innermost, Scope } from './scope.ts'
 import { samePlaceAs } from './sequence-order.ts'
-import { releaseInBackground } from './wait-queue.ts'
+import { acquireInQueue, releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 import { checkRecipe } from './report.ts'
 
@@ -43,6 +43,22 @@ export class InterProcessReadWriteLock {
   }
 }
 
+/** The write lock as a reader inside `writer` sees it. A nested writer must not wait for that reader. */
+class WriterInReader extends Scope {
+  readonly #writer: Scope
+  readonly #reader: Lease
+
+  constructor(writer: Scope, reader: Lease) {
+    super(writer.recipe, writer.lease, writer.turns.upgrades)
+    this.#writer = writer
+    this.#reader = reader
+  }
+
+  override get isOpen(): boolean {
+    return this.#writer.isOpen && !this.#reader.isReleased
+  }
+}
+
 class ReadLock extends QueueLock {
   readonly #writeLock: QueueLock
 
@@ -56,30 +72,24 @@ class ReadLock extends QueueLock {
   }
 
   /** Inside the write lock's `run`, readers take turns with the inner writers. */
-  override request(method: LockMethod): LockRequest {
-    if (holdingInScope(this.#writeLock) === undefined) return super.request(method)
-    const [reading, writing] = [new Scope(this), new Scope(this.#writeLock)]
-    const grant = (options: CallOptions): Promise<Lease> => {
-      const writer = holdingInScope(this.#writeLock)
-      if (writer === undefined) return this.enter(reading, method, options)
-      return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {
-        const { lease: share, endTurn } = await this.takeTurn(writer, signal, mayWait)
-        try {
-          const lease = await this.#enqueueBeside(share, signal)
-          if (method === 'run') reading.open(lease)
-          // A writer that is nested in this reader must not wait for it.
-          writing.open(writer.lease, () => writer.lasts() && !lease.isReleased, writer.upgrades)
-          lease.onRelease(() => writer.upgrades.whenIdle(endTurn))
-          return lease
-        } catch (error) {
-          endTurn()
-          throw error
-        } finally {
-          releaseInBackground(this.zk, share)
-        }
-      })
-    }
-    return { scopes: [reading, writing], isInner: true, grant }
+  override grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
+    const writer = innermost(enclosing, this.#writeLock)
+    if (writer === undefined) return super.grant(enclosing, options)
+    return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {
+      const { lease: share, endTurn } = await this.takeTurn(writer, signal, mayWait)
+      try {
+        const lease =
+          innermost(enclosing, this)?.lease.share() ?? (await this.#enqueueBeside(share, signal))
+        lease.onRelease(() => writer.turns.upgrades.whenIdle(endTurn))
+        const writing = new WriterInReader(writer, lease)
+        return { lease, scopes: [new Scope(this, lease), writing] }
+      } catch (error) {
+        endTurn()
+        throw error
+      } finally {
+        releaseInBackground(this.zk, share)
+      }
+    })
   }
 
   /**
@@ -87,15 +97,13 @@ class ReadLock extends QueueLock {
    * sequence number as the writer's znode, so that no other writer can be queued between them.
    */
   async #enqueueBeside(writer: Lease, signal: AbortSignal): Promise<Lease> {
-    const outer = holdingInScope(this)
-    if (outer !== undefined) return outer.lease.share()
     const number = await samePlaceAs(this.zk, writer.path, WRITE, { signal })
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
-    const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, { signal })
+    const lease = await acquireInQueue(this.zk, { ...queue, predecessor: () => undefined }, signal)
     // Check that the caller still holds the write lock. If the session expired while the reader's
     // znode was being created, another writer may now hold the lock.
     try {
-      writer.assertHeld()
+      await writer.confirm(signal)
       return lease
     } catch (error) {
       releaseInBackground(this.zk, lease)

@@ -8,17 +8,20 @@
 import { describeValue, isCode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForAbsence, waitForChange } from './changes.ts'
-import { InterProcessMutex } from './inter-process-mutex.ts'
-import { childrenOf } from './keep-trying.ts'
 import { Hold, Lease } from './lease.ts'
 import { dataOf } from './lock.ts'
 import type { InterProcessLock, LockOptions } from './lock.ts'
-import { plainRequest, runFor } from './lock-calls.ts'
+import { acquireFor, heldBy, refuseEndlessWait, runFor } from './lock-calls.ts'
+import type { Grant } from './lock-calls.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { notFree, orAbort, withCallOptions, withLockOptions } from './call-options.ts'
+import { Scope } from './scope.ts'
 import { listInOrder } from './sequence-order.ts'
-import { deleteInBackground, isOfThisSession, releaseInBackground } from './wait-queue.ts'
+import type { Sequence } from './sequence-order.ts'
+import { acquireInQueue, deleteInBackground, fifoQueue } from './wait-queue.ts'
+import { isOfThisSession, releaseInBackground } from './wait-queue.ts'
+import type { WaitQueue } from './wait-queue.ts'
 import { checkRecipe } from './report.ts'
 
 const LEASE = 'lease-'
@@ -34,7 +37,8 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
    * The mutex that puts the waiting programs in order. Only the program that holds the mutex waits
    * for a lease of the semaphore to become free. All other programs wait for the mutex.
    */
-  readonly #mutex: InterProcessMutex
+  readonly #mutex: WaitQueue
+  readonly #leases: Sequence
 
   constructor(zk: ZooKeeper, path: string, leasesMax: number, options?: LockOptions) {
     checkRecipe('InterProcessSemaphoreV2', zk, path)
@@ -47,14 +51,22 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
     this.#path = path
     this.#leasesMax = leasesMax
     this.#data = dataOf(`InterProcessSemaphoreV2 ${path}`, options)
-    this.#mutex = new InterProcessMutex(zk, join(path, 'locks'))
+    this.#mutex = { ...fifoQueue(join(path, 'locks'), 'lock-', null), container: path }
+    this.#leases = { directory: join(path, 'leases'), markers: [LEASE] }
   }
 
   acquire(options: CallOptions = {}): Promise<Lease> {
+    return acquireFor(this, options)
+  }
+
+  /** @internal */
+  grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
     return withLockOptions(this.#zk, this.#path, options, async (signal, mayWait) => {
+      if (heldBy(enclosing, this.#zk, this.#leases).length >= this.#leasesMax)
+        refuseEndlessWait(this.#path, options)
       for (;;) {
         const lease = await (mayWait ? this.#takeInTurn(signal) : this.#takeIfFree(signal))
-        if (lease !== undefined) return lease
+        if (lease !== undefined) return { lease, scopes: [new Scope(this, lease)] }
       }
     })
   }
@@ -64,15 +76,15 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
    * Rejects with a `LockLostError` if the lease may have been lost before `work` ended.
    */
   run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    return runFor(plainRequest(this), work, options)
+    return runFor(this, work, options)
   }
 
   /** Waits for room while it holds the semaphore's mutex, as Curator's clients expect. */
   async #takeInTurn(signal: AbortSignal): Promise<Lease | undefined> {
-    const first = await this.#mutex.acquire({ signal })
+    const first = await acquireInQueue(this.#zk, this.#mutex, signal)
     try {
-      return await this.#take(signal, async (directory, own) => {
-        return !first.signal.aborted && this.#waitForRoom(directory, own, signal)
+      return await this.#take(signal, async own => {
+        return !first.signal.aborted && this.#waitForRoom(own, signal)
       })
     } finally {
       releaseInBackground(this.#zk, first)
@@ -90,17 +102,16 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   async #takeIfFree(signal: AbortSignal): Promise<Lease | undefined> {
     const zk = this.#zk
     const refuseIfFull = async (): Promise<void> => {
-      const leases = await childrenOf(zk, join(this.#path, 'leases'), { signal })
+      const leases = await listInOrder(zk, this.#leases, { signal })
       if (leases.length >= this.#leasesMax) throw notFree(this.#path)
     }
-    const waiters = { directory: join(this.#path, 'locks'), markers: ['lock-'] }
-    const [[first]] = await Promise.all([listInOrder(zk, waiters, { signal }), refuseIfFull()])
+    const [[first]] = await Promise.all([listInOrder(zk, this.#mutex, { signal }), refuseIfFull()])
     if (first !== undefined) {
-      await this.#letGoAhead(join(waiters.directory, first), signal)
+      await this.#letGoAhead(join(this.#mutex.directory, first), signal)
       await refuseIfFull()
     }
-    return this.#take(signal, async (directory, own) => {
-      const names = await listInOrder(this.#zk, { directory, markers: [LEASE] }, { signal })
+    return this.#take(signal, async own => {
+      const names = await listInOrder(this.#zk, this.#leases, { signal })
       if (names.indexOf(own.name) >= this.#leasesMax) throw notFree(this.#path)
       return names.includes(own.name) && isOfThisSession(this.#zk, own)
     })
@@ -120,15 +131,15 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   /** Creates a lease znode. Returns undefined if `admits` finds that it or its session is lost. */
   async #take(
     signal: AbortSignal,
-    admits: (directory: string, own: OwnZnode) => Promise<boolean>,
+    admits: (own: OwnZnode) => Promise<boolean>,
   ): Promise<Lease | undefined> {
     const zk = this.#zk
-    const directory = join(this.#path, 'leases')
-    const request = { directory, name: LEASE, data: this.#data }
+    const { directory } = this.#leases
+    const request = { directory, container: this.#path, name: LEASE, data: this.#data }
     const leave = (own: OwnZnode): void => deleteInBackground(zk, own)
     const own = await orAbort(signal, createOwn(zk, request), leave)
     try {
-      if (await admits(directory, own)) return new Lease(new Hold(zk, own))
+      if (await admits(own)) return new Lease(new Hold(zk, own))
       leave(own)
       return undefined
     } catch (error) {
@@ -141,8 +152,9 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
    * Waits until the semaphore has room for this client's lease znode (`own`), and then returns
    * true. Returns false if that znode has disappeared because the session was lost.
    */
-  async #waitForRoom(directory: string, own: OwnZnode, signal: AbortSignal): Promise<boolean> {
-    const zk = this.#zk
+  async #waitForRoom(own: OwnZnode, signal: AbortSignal): Promise<boolean> {
+    const [zk, leases] = [this.#zk, this.#leases]
+    const { directory } = leases
     for (;;) {
       let isGone = false
       const isDone = await waitForChange(zk, {
@@ -150,7 +162,7 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
         signal,
         async read(options) {
           const { children = [] } = (await orAbsent(zk.getChildren(directory, options))) ?? {}
-          return listInOrder(zk, { directory, markers: [LEASE] }, { signal }, children)
+          return listInOrder(zk, leases, { signal }, children)
         },
         isDone: names => {
           isGone = !names.includes(own.name) || !isOfThisSession(zk, own)

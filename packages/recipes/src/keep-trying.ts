@@ -4,6 +4,7 @@
  */
 import { AbortError, isCode, orAbsent, ZooKeeperError } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
+import { LockLostError } from './lock-lost-error.ts'
 
 /** How long background work waits after an error that is not an outage, such as `noAuth`. */
 export const RETRY_MS = 2_000
@@ -19,8 +20,13 @@ export function mayPass(zk: ZooKeeper, error: unknown): boolean {
 
 /** True if the error is a lost connection or session from which the client will recover. */
 export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError {
-  if (zk.isOver) return false
+  if (zk.isOver || isUnderLostLock(error)) return false
   return isCode(error, 'connectionLoss', 'operationTimeout', 'sessionMoved', 'sessionExpired')
+}
+
+/** True if the client refuses the caller's writes from now on. */
+function isUnderLostLock(error: unknown): boolean {
+  return isCode(error, 'sessionExpired') && (error as Error).cause instanceof LockLostError
 }
 
 /**
@@ -34,8 +40,10 @@ export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promi
     } catch (error) {
       // An earlier attempt may have taken effect, even if the last one was never sent.
       const isCutShort =
-        error instanceof AbortError || (zk.isOver && error instanceof ZooKeeperError)
-      if (wasSent && isCutShort) Object.assign(error, { mayHaveHappened: true })
+        error instanceof AbortError ||
+        isUnderLostLock(error) ||
+        (zk.isOver && error instanceof ZooKeeperError)
+      if (wasSent && isCutShort) Object.assign(error as Error, { mayHaveHappened: true })
       if (!isOutage(zk, error)) throw error
       wasSent ||= error.mayHaveHappened
     }

@@ -107,7 +107,8 @@ export class LeaderLatch {
     let hasFailed = false
     const lead = this.#lead
     // The leadership outlasts the function, and may also end before it.
-    void hasLeaderFailed(this.#task, lease, () => lead?.(lease)).then(is => (hasFailed = is))
+    if (lead !== undefined)
+      void hasLeaderFailed(this.#task, lease, () => lead(lease)).then(is => (hasFailed = is))
     this.#elected.tell(lease)
     await untilAnyAborts(signal, lease.signal)
     this.#lease = undefined

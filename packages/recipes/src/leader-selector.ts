@@ -14,7 +14,7 @@ import type { Lease } from './lease.ts'
 import { pause } from './pause.ts'
 import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
-import { holdingInScope, runInScopes, Scope } from './scope.ts'
+import { currentScopes } from './scope.ts'
 import { Task } from './task.ts'
 import { acquireInQueue, checkReadable, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
@@ -84,7 +84,7 @@ export class LeaderSelector {
   async close(): Promise<void> {
     this.#lease?.requestRelease()
     const closed = this.#task.close()
-    if (holdingInScope(this) === undefined) await closed
+    if (!currentScopes().some(scope => scope.recipe === this.#task)) await closed
   }
 
   async #leadOnce(signal: AbortSignal): Promise<void> {
@@ -92,10 +92,7 @@ export class LeaderSelector {
     if (signal.aborted) return lease.release()
     this.#hasLed = true
     this.#lease = lease
-    const scope = new Scope(this)
-    scope.open(lease, () => this.#lease === lease)
-    const lead = (): Promise<unknown> => runInScopes([scope], () => this.#takeLeadership(lease))
-    const hasFailed = await hasLeaderFailed(this.#task, lease, lead)
+    const hasFailed = await hasLeaderFailed(this.#task, lease, () => this.#takeLeadership(lease))
     this.#lease = undefined
     await lease.release()
     if (hasFailed) await pause(this.#zk, PAUSE_AFTER_FAILURE_MS, signal)

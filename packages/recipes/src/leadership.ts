@@ -1,6 +1,7 @@
 /** The code that `LeaderLatch` and `LeaderSelector` share. */
 import type { Lease } from './lease.ts'
 import { wasClosed } from './report.ts'
+import { runInScopes, Scope } from './scope.ts'
 import type { Task } from './task.ts'
 
 /**
@@ -19,12 +20,13 @@ export function idToData(id: string | undefined): Buffer {
  * the lease's signal aborts, so that work which the function has left running stops too.
  */
 export async function hasLeaderFailed(
-  { zk, name, errors }: Task,
+  task: Task,
   lease: Lease,
   lead: () => unknown,
 ): Promise<boolean> {
+  const { zk, name, errors } = task
   try {
-    await lead()
+    await runInScopes([new Scope(task, lease)], lead)
     return false
   } catch (error) {
     // A leader that passes its signal on ends with the error of the abort, which is no failure.

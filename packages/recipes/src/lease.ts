@@ -9,15 +9,21 @@
  * new holder has a higher token, so the storage must reject a token that is lower than the highest
  * it has seen.
  */
-import { EventType } from '@baton/client'
+import { AsyncResource } from 'node:async_hooks'
+import { EventType, ZooKeeperError } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
+import { withCallOptions } from './call-options.ts'
 import { stopWatching } from './changes.ts'
 import { ifThere, keepTrying, mayPass, remove, RETRY_MS } from './keep-trying.ts'
+import { LockLostError } from './lock-lost-error.ts'
 import { pause } from './pause.ts'
 import type { OwnZnode } from './own-znode.ts'
 import { report } from './report.ts'
 import { SessionGuard } from './session-guard.ts'
+
+/** An async context that is outside every `run`. */
+const UNDER_NO_LOCK = new AsyncResource('Lease')
 
 export class Lease {
   /** The `czxid` of the holder's znode, which is greater than the token of every earlier holder. */
@@ -38,7 +44,7 @@ export class Lease {
 
   /**
    * A signal that aborts as soon as this lease might have been lost. From that moment, another
-   * process might hold the lock.
+   * process might hold the lock. It stays aborted even if the session turns out to have survived.
    */
   get signal(): AbortSignal {
     return this.#hold.lost.signal
@@ -46,7 +52,8 @@ export class Lease {
 
   /**
    * True while this process is known to hold the lease. It is false if the lease was released or
-   * its session might have expired, and the holder must then stop writing.
+   * its session might have expired, and the holder must then stop writing. It becomes true again if
+   * the session has survived.
    */
   get isHeld(): boolean {
     return !this.#isReleased && this.#hold.isHeld
@@ -60,10 +67,17 @@ export class Lease {
   async release(): Promise<void> {
     if (this.#isReleased) return
     this.#isReleased = true
-    this.#wasLost = !this.#hold.isHeld
-    this.#hold.count -= 1
+    const hold = this.#hold
+    this.#wasLost = !hold.isHeld
+    hold.count -= 1
     for (const run of this.#onRelease.splice(0)) run()
-    if (this.#hold.count === 0 && (await this.#hold.end()) === 'missing') this.#wasLost = true
+    if (hold.count > 0) {
+      if (this.#wasLost) this.#wasLost = !(await hold.survives())
+      return
+    }
+    // If this request deletes the znode, no other program can have had the lock.
+    const removal = await hold.end()
+    if (removal !== 'unknown') this.#wasLost = removal === 'missing'
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -80,26 +94,51 @@ export class Lease {
     return this.#wasLost ? this.path : undefined
   }
 
+  /** @internal */
+  get zk(): ZooKeeper {
+    return this.#hold.zk
+  }
+
+  /** @internal */
+  get sessionId(): bigint {
+    return this.#hold.own.stat.ephemeralOwner
+  }
+
+  /** @internal False once the holder has given up the lease in time, and goes on without it. */
+  get guardsWrites(): boolean {
+    return !this.#isReleased || this.#wasLost
+  }
+
+  /** @internal */
+  lossError(): Error {
+    return new LockLostError(this.path)
+  }
+
   /** @internal Calls `run` when the release begins. */
   onRelease(run: () => void): void {
     this.#onRelease.push(run)
   }
 
-  /** @internal Throws if the lease may have been lost. */
-  assertHeld(): void {
-    if (!this.isHeld)
-      throw new Error(`${this.path} may be lost, so a nested lock cannot be acquired`)
+  /** @internal Rejects unless the lease is held. During an outage, it waits for the answer. */
+  async confirm(signal: AbortSignal): Promise<void> {
+    await this.#hold.clearDoubt(signal)
+    if (!this.isHeld) throw this.#nestingError()
   }
 
   /** @internal Aborts the lease's `signal`, which asks the holder to stop and release the lease. */
   requestRelease(): void {
-    this.#hold.lost.abort(new Error(`${this.path} should be released`))
+    this.#hold.revoke(`${this.path} should be released`)
   }
 
   /** @internal Creates another lease on the same znode, which is deleted when both are released. */
   share(): Lease {
-    this.assertHeld()
+    if (!this.#hold.mayBeHeld) throw this.#nestingError()
     return new Lease(this.#hold)
+  }
+
+  #nestingError(): Error {
+    const cause = this.lossError()
+    return new Error(`${this.path} may be lost, so a nested lock cannot be acquired`, { cause })
   }
 }
 
@@ -113,14 +152,15 @@ export class Hold {
   readonly own: OwnZnode
   readonly lost = new AbortController()
   count = 0
-  readonly #zk: ZooKeeper
+  readonly zk: ZooKeeper
   readonly #guard: SessionGuard
   readonly #stop: Cancel
   #hasEnded = false
+  #isRevoked = false
 
   constructor(zk: ZooKeeper, own: OwnZnode) {
     this.own = own
-    this.#zk = zk
+    this.zk = zk
     this.#guard = SessionGuard.of(zk)
     this.#stop = this.#guard.onLoss(() => this.lost.abort(new Error(`${own.path} may be lost`)))
     this.#checkAndWatch()
@@ -134,46 +174,83 @@ export class Hold {
 
   #checkAndWatch(): void {
     const { path } = this.own
-    const read = keepTrying(this.#zk, () => this.#zk.exists(path, this.#watch))
+    const read = keepTrying(this.zk, () => this.zk.exists(path, this.#watch))
     const onFailure = (error: unknown): void => {
-      if (!this.#hasEnded && !this.#zk.isOver) report(this.#zk, `watching ${path}`, error)
+      if (!this.#hasEnded && !this.zk.isOver) report(this.zk, `watching ${path}`, error)
     }
     read.then(stat => (stat === undefined ? this.#onAbsent() : undefined), onFailure)
   }
 
   #onAbsent(): void {
     // The read has set a watch for the creation of the znode, which would never fire.
-    void stopWatching(this.#zk, [this.own.path], this.#watch)
+    void stopWatching(this.zk, [this.own.path], this.#watch)
     this.#onDeleted()
   }
 
   #onDeleted(): void {
     if (this.#hasEnded) return
-    this.lost.abort(
-      new Error(`${this.own.path} was deleted, so another program may now hold the lock`),
+    this.revoke(`${this.own.path} was deleted, so another program may now hold the lock`)
+  }
+
+  revoke(reason: string): void {
+    this.#isRevoked = true
+    this.lost.abort(new Error(reason))
+  }
+
+  /** False if the lock is known to be lost. */
+  get mayBeHeld(): boolean {
+    return (
+      !this.#isRevoked && !this.zk.isOver && this.own.stat.ephemeralOwner === this.zk.session?.id
     )
   }
 
   get isHeld(): boolean {
-    return !this.lost.signal.aborted && this.#guard.isAlive
+    return this.mayBeHeld && this.#guard.isAlive
+  }
+
+  /** If it is unknown whether the lock is still held, waits until a server has answered. */
+  async clearDoubt(signal: AbortSignal): Promise<void> {
+    if (this.isHeld || !this.mayBeHeld) return
+    const stat = await keepTrying(this.zk, () => this.zk.exists(this.own.path, { signal }))
+    if (stat === undefined) this.#onDeleted()
+  }
+
+  /** True if a server confirms within a session timeout that the lock is still held. */
+  async survives(): Promise<boolean> {
+    const subject = { operation: 'release', path: this.own.path }
+    const options = { timeoutMs: this.zk.negotiatedTimeoutMs }
+    try {
+      await withCallOptions(this.zk, subject, options, signal => this.clearDoubt(signal))
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+    }
+    return this.isHeld
   }
 
   async end(): Promise<Removal> {
     this.#hasEnded = true
     this.#stop()
-    this.#zk.unwatch(this.own.path, this.#watch)
-    return removeUnique(this.#zk, this.own.path)
+    this.zk.unwatch(this.own.path, this.#watch)
+    return removeUnique(this.zk, this.own.path)
   }
 }
 
-/** `missing` means that somebody else had deleted the znode, which its watch may not show yet. */
-type Removal = 'missing' | 'done'
+/**
+ * `missing` means that somebody else had deleted the znode, which its watch may not show yet. After
+ * an outage, it can be `unknown` who has deleted the znode, and when.
+ */
+type Removal = 'deleted' | 'missing' | 'unknown'
 
 /**
  * Like `removeOwn`, for a znode whose name is never used again. If the server refuses the deletion,
- * it is also repeated in the background, because the znode blocks all waiters behind it.
+ * it is also repeated in the background, because the znode blocks all waiters behind it. The deletion
+ * can harm no other program, so it is also allowed under a lost lock.
  */
-export async function removeUnique(zk: ZooKeeper, path: string): Promise<Removal> {
+export function removeUnique(zk: ZooKeeper, path: string): Promise<Removal> {
+  return UNDER_NO_LOCK.runInAsyncScope(() => removeInsistently(zk, path))
+}
+
+async function removeInsistently(zk: ZooKeeper, path: string): Promise<Removal> {
   const retry = async (error: unknown): Promise<void> => {
     if (mayPass(zk, error) && (await pause(zk, RETRY_MS))) void remove(zk, path).catch(retry)
   }
@@ -195,13 +272,13 @@ export function removeOwn(zk: ZooKeeper, path: string): Promise<Removal> {
     let isLate = false
     const onLate = (): void => {
       isLate = true
-      resolve('done')
+      resolve('unknown')
     }
     const cancel = zk.runtime.clock.after(zk.negotiatedTimeoutMs, onLate)
     const onFailure = (error: unknown): void => {
       // The client has ended for good, and so has its session. The servers delete the session's
       // ephemeral znodes, so the failed deletion is not an error.
-      if (zk.isOver) resolve('done')
+      if (zk.isOver) resolve('unknown')
       else if (isLate) report(zk, `deleting ${path}`, error)
       else reject(error as Error)
     }
@@ -209,11 +286,11 @@ export function removeOwn(zk: ZooKeeper, path: string): Promise<Removal> {
     const attempt = async (): Promise<Removal> => {
       attemptCount += 1
       await zk.delete(path)
-      return 'done'
+      return 'deleted'
     }
     // After an outage, an earlier attempt or the end of the session may have deleted the znode.
     const onAnswer = (removal?: Removal): void =>
-      resolve(removal ?? (attemptCount === 1 ? 'missing' : 'done'))
+      resolve(removal ?? (attemptCount === 1 ? 'missing' : 'unknown'))
     void ifThere(zk, attempt).then(onAnswer, onFailure).finally(cancel)
   })
 }

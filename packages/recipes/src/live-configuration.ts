@@ -43,7 +43,6 @@ export class LiveConfiguration<T> {
     checkOptions(name, options, { initial: true, parse: true, onChange: true, onBad: true })
     this.#zk = zk
     this.#path = path
-    this.#znode = new DataZnode(zk, path)
     this.#initial = options.initial
     this.#value = options.initial
     this.#parse = options.parse ?? (json => json as T)
@@ -51,6 +50,7 @@ export class LiveConfiguration<T> {
     this.#listeners = this.#errors.listeners(options.onChange)
     this.#onBad = this.#errors.listeners(options.onBad)
     this.#cache = new TreeCache(zk, path, { depthMax: 0 })
+    this.#znode = new DataZnode(zk, path, this.#cache)
     this.#cache.onError(error => this.#errors.tell(error))
     this.#cache.onChange(() => this.#read(this.#cache.get(path)))
   }

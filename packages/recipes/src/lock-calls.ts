@@ -1,69 +1,40 @@
-/** The methods `acquire` and `run`, as all locks and the semaphore have them. */
-import type { CallOptions } from '@baton/client'
+/** The code that `acquire` and `run` of all locks and of the semaphore share. */
+import { ErrorCode, ZooKeeperError } from '@baton/client'
+import type { CallOptions, ZooKeeper } from '@baton/client'
 import type { Lease } from './lease.ts'
+import { LockLostError } from './lock-lost-error.ts'
+import { nameOf, parentOf } from './own-znode.ts'
 import { checkListener } from './report.ts'
-import { continueInScopes, runInScopes } from './scope.ts'
+import { currentScopes, runInScopes } from './scope.ts'
 import type { Scope } from './scope.ts'
+import type { Sequence } from './sequence-order.ts'
 
-export type LockMethod = 'acquire' | 'run'
-
-type Held = Pick<Lease, 'release' | 'lostPath'>
-
-/** The function of `run` has returned, but another program may have had the lock meanwhile. */
-export class LockLostError extends Error {
-  override readonly name = 'LockLostError'
-  /** The function has run to its end. Check its effects before you repeat it. */
-  readonly mayHaveHappened = true
-  /** The znode of the lost lease. */
-  readonly path: string
-  readonly #result: unknown
-
-  /** @internal */
-  constructor(path: string, result: unknown) {
-    super(
-      `the lock ${path} may have been lost before the function of run ended. The work may have ` +
-        'happened while another program held the lock, so check its effects before you repeat it',
-    )
-    this.path = path
-    this.#result = result
-  }
-
-  /** The value that the function has returned. A log of the error does not show it. */
-  get result(): unknown {
-    return this.#result
-  }
-}
-
-/** One call of a lock. Its scopes open when `grant` has got the lease. */
-export interface LockRequest<L = Lease> {
+/** A lease, and the scopes in which a function runs with it. */
+export interface Grant<L = Lease> {
+  readonly lease: L
   readonly scopes: readonly Scope[]
-  /** True if the call is nested in another one, from which it gets the lock. */
-  readonly isInner: boolean
-  grant(options: CallOptions): Promise<L>
 }
 
-/** Returns the request for a lock that is not re-entrant. */
-export function plainRequest(lock: { acquire: LockRequest['grant'] }): LockRequest {
-  return { scopes: [], isInner: false, grant: options => lock.acquire(options) }
+interface Lock<L> {
+  /** Gets a lease for a call that is nested in `enclosing`. */
+  grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant<L>>
 }
 
-/** Carries out `acquire`. Inside `run`, the calls that follow it count as nested in it. */
-export async function acquireFor<L>(request: LockRequest<L>, options: CallOptions): Promise<L> {
-  if (request.isInner) continueInScopes(request.scopes)
-  return grant(request, options)
+export async function acquireFor<L>(lock: Lock<L>, options: CallOptions): Promise<L> {
+  return (await lock.grant(currentScopes(), options)).lease
 }
 
 /** Carries out `run`. If `work` throws, its error outranks the loss of the lock. */
-export async function runFor<L extends Held, T>(
-  request: LockRequest<L>,
+export async function runFor<L extends Pick<Lease, 'release' | 'lostPath'>, T>(
+  lock: Lock<L>,
   work: (lease: L) => Promise<T> | T,
   options: CallOptions,
 ): Promise<T> {
   checkListener(work, 'the first argument of run')
-  const lease = await grant(request, options)
+  const { lease, scopes } = await lock.grant(currentScopes(), options)
   let result: T
   try {
-    result = await runInScopes(request.scopes, () => work(lease))
+    result = await runInScopes(scopes, () => work(lease))
   } finally {
     await lease.release()
   }
@@ -71,10 +42,20 @@ export async function runFor<L extends Held, T>(
   return result
 }
 
-async function grant<L>(request: LockRequest<L>, options: CallOptions): Promise<L> {
-  try {
-    return await request.grant(options)
-  } finally {
-    for (const scope of request.scopes) scope.isPending = false
-  }
+/** Returns the names of the znodes in `sequence` that the calls of `enclosing` hold. */
+export function heldBy(enclosing: readonly Scope[], zk: ZooKeeper, sequence: Sequence): string[] {
+  return enclosing
+    .filter(({ isOpen, lease }) => isOpen && lease.zk === zk)
+    .filter(({ lease }) => parentOf(lease.path) === sequence.directory)
+    .map(({ lease }) => nameOf(lease.path))
+    .filter(name => sequence.markers.some(marker => name.includes(marker)))
+}
+
+/** Rejects a call that would wait for a lease in which it is nested, unless its wait has an end. */
+export function refuseEndlessWait(path: string, { timeoutMs }: CallOptions): void {
+  if (timeoutMs !== undefined) return
+  const detail =
+    'this call would wait for itself, because the run or multi-lock that makes it holds this lock. ' +
+    'Make the call after that has ended, or pass timeoutMs if that does not wait for the call'
+  throw new ZooKeeperError(ErrorCode.badArguments, { operation: 'acquire', path, detail })
 }

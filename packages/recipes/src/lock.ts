@@ -3,10 +3,9 @@ import { checkOptions, toData } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import type { Lease } from './lease.ts'
 import { notFree, withLockOptions } from './call-options.ts'
-import { acquireFor, runFor } from './lock-calls.ts'
-import type { LockMethod, LockRequest } from './lock-calls.ts'
-import { holdingInScope, Scope } from './scope.ts'
-import type { Holding } from './scope.ts'
+import { acquireFor, heldBy, refuseEndlessWait, runFor } from './lock-calls.ts'
+import type { Grant } from './lock-calls.ts'
+import { innermost, Scope } from './scope.ts'
 import { acquireInQueue, releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
@@ -51,12 +50,10 @@ export class QueueLock implements InterProcessLock {
 
   /**
    * Waits for the lock. Inside this object's `run`, the call shares the lock of that `run`, and
-   * waits only for parallel inner calls. If that lock might have been lost, this method rejects.
-   * It does not join the queue of waiters, because the znode of that lock might still be ahead in
-   * the queue, and the call would then wait forever.
+   * takes turns with the other inner calls. No call counts as nested in `acquire`.
    */
   acquire(options: CallOptions = {}): Promise<Lease> {
-    return acquireFor(this.request('acquire'), options)
+    return acquireFor(this, options)
   }
 
   /**
@@ -65,35 +62,25 @@ export class QueueLock implements InterProcessLock {
    * `LockLostError` if the lock may have been lost before `work` ended.
    */
   run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    return runFor(this.request('run'), work, options)
+    return runFor(this, work, options)
   }
 
   /** @internal */
-  request(method: LockMethod): LockRequest {
-    const scope = new Scope(this)
-    return {
-      scopes: [scope],
-      isInner: holdingInScope(this) !== undefined,
-      grant: options => this.enter(scope, method, options),
-    }
-  }
-
-  /** @internal Gets a lease, and opens `scope` with it. */
-  protected async enter(scope: Scope, method: LockMethod, options: CallOptions): Promise<Lease> {
-    const outer = holdingInScope(this)
-    if (outer === undefined) {
-      const lease = await this.enqueue(this.queue, options)
-      if (method === 'run') scope.open(lease)
-      return lease
-    }
-    return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {
+  grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
+    const { zk, queue } = this
+    return withLockOptions(zk, queue.directory, options, async (signal, mayWait) => {
+      const outer = innermost(enclosing, this)
+      if (outer === undefined) {
+        const held = heldBy(enclosing, zk, queue)
+        if (queue.predecessor(held, held.length)) refuseEndlessWait(queue.directory, options)
+        const lease = await acquireInQueue(zk, { ...queue, mayWait }, signal)
+        return { lease, scopes: [new Scope(this, lease)] }
+      }
       const { lease, endTurn } = await this.takeTurn(outer, signal, mayWait)
-      // `acquire` is re-entrant only inside `run`, even if its lease outlives that `run`.
-      const lasts = (): boolean => !lease.isReleased && (method === 'run' || outer.lasts())
-      const { turns } = scope.open(lease, lasts)
+      const scope = new Scope(this, lease)
       // Calls that were started inside this one may outlive it.
-      lease.onRelease(() => turns.whenIdle(endTurn))
-      return lease
+      lease.onRelease(() => scope.turns.whenIdle(endTurn))
+      return { lease, scopes: [scope] }
     })
   }
 
@@ -104,7 +91,7 @@ export class QueueLock implements InterProcessLock {
 
   /** @internal Waits for the parallel calls inside `outer`, and returns a share of its lease. */
   protected async takeTurn(
-    outer: Holding,
+    outer: Scope,
     signal: AbortSignal,
     mayWait: boolean,
   ): Promise<{ readonly lease: Lease; readonly endTurn: () => void }> {
@@ -115,7 +102,7 @@ export class QueueLock implements InterProcessLock {
     try {
       if (!mayWait && !outer.turns.isFree(this.isShared)) throw notFree(this.queue.directory)
       endTurn = await outer.turns.take(signal, this.isShared)
-      lease.assertHeld()
+      await lease.confirm(signal)
       return { lease, endTurn }
     } catch (error) {
       endTurn()
@@ -133,15 +120,8 @@ export class QueueLock implements InterProcessLock {
     this.zk.runtime.logger.error(
       {},
       `a call inside run of the lock ${this.queue.directory} has waited ${LONG_WAIT_MS / 1000} s for ` +
-        'another inner call. If that one waits for it, or is an acquire whose lease its caller has got ' +
-        'from another function, the wait never ends. Nest such calls with run',
-    )
-  }
-
-  /** @internal */
-  protected enqueue(queue: WaitQueue, options: CallOptions): Promise<Lease> {
-    return withLockOptions(this.zk, queue.directory, options, (signal, mayWait) =>
-      acquireInQueue(this.zk, { ...queue, mayWait }, signal),
+        'another inner call. If that one is an acquire whose lease is released only after this call, ' +
+        'the wait never ends. Use run in place of that acquire',
     )
   }
 }

@@ -130,7 +130,7 @@ test('a writer that has lost its session cannot get the read lock while another 
     })
     await work.then(
       () => log.push('a reads'),
-      error => log.push(error.message.replace(/.*-/, '')),
+      error => log.push(error.cause.name),
     )
   })
   world.run('b', async (zk, wait) => {
@@ -144,8 +144,7 @@ test('a writer that has lost its session cannot get the read lock while another 
     })
   })
   await world.end()
-  const refused = '__WRIT__0000000000 may be lost, so a nested lock cannot be acquired'
-  expect(log).toEqual(['b writes', refused, 'b ends'])
+  expect(log).toEqual(['b writes', 'LockLostError', 'b ends'])
 })
 
 test.each([

@@ -33,6 +33,14 @@ test("if the client's chroot path does not exist, a recipe fails with noNode ins
   await world.end()
 })
 
+test('a chroot that is repeated after each server is named as the mistake', async () => {
+  const world = new World()
+  const create = zk =>
+    expect(zk.create('/a', null)).rejects.toThrow('repeats its chroot after each')
+  world.run('a', create, { connectString: 'zk:2181/app,zk2:2181/app' })
+  await world.end()
+})
+
 test('recipes store empty data instead of null, because Curator cannot handle null data', async () => {
   const world = new World()
   world.run('a', async zk => {
@@ -47,7 +55,7 @@ test('recipes store empty data instead of null, because Curator cannot handle nu
     }
     expect(await holds()).toEqual([0, 0, 0, 0])
     await Promise.all([member.setData(null), shared.setValue(null)])
-    expect(await shared.trySetValue({ value: null, version: 1 }, null)).toBe(true)
+    expect(await shared.trySetValue(shared.versioned, null)).toBe(true)
     expect(await holds()).toEqual([0, 0, 0, 0])
     shared.close()
     await member.close()

@@ -7,7 +7,7 @@
  * search for among the parent's children.
  */
 import { CreateMode, isCode, orAbsent, wasCreated } from '@baton/client'
-import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
+import type { CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
 import { isOutage, keepTrying } from './keep-trying.ts'
 
 /**
@@ -19,6 +19,15 @@ export const NO_DATA: Uint8Array = new Uint8Array()
 
 type ModeOption = NonNullable<CreateOptions['mode']>
 
+interface ParentOptions {
+  readonly signal?: AbortSignal | undefined
+  /**
+   * The znode of a lock, an election or a group, which the servers are to delete when it is empty.
+   * It and the parents below it are created as containers, and all other parents as persistent.
+   */
+  readonly container?: string | undefined
+}
+
 export interface OwnZnode {
   readonly path: string
   /** The znode's name, which is the last component of its path. */
@@ -28,6 +37,8 @@ export interface OwnZnode {
 
 export interface OwnZnodeRequest {
   readonly directory: string
+  /** The recipe's own znode. The default is `directory`. */
+  readonly container?: string
   /** The part of the name after the random ID, such as `lock-`. */
   readonly name: string
   readonly data: Data
@@ -36,11 +47,19 @@ export interface OwnZnodeRequest {
 }
 
 export async function createOwn(zk: ZooKeeper, request: OwnZnodeRequest): Promise<OwnZnode> {
-  const { directory, name, data, mode = CreateMode.ephemeralSequential } = request
+  const {
+    directory,
+    container = directory,
+    name,
+    data,
+    mode = CreateMode.ephemeralSequential,
+  } = request
   const id = `_c_${uuid(zk)}-`
   for (;;) {
     try {
-      const { path, stat } = await createWithParents(zk, join(directory, id + name), data, mode)
+      const { path, stat } = await createWithParents(zk, join(directory, id + name), data, mode, {
+        container,
+      })
       return { path, name: nameOf(path), stat }
     } catch (error) {
       if (!isOutage(zk, error)) throw error
@@ -71,37 +90,53 @@ async function findOwn(
 }
 
 /**
- * Creates a znode and its missing parents. The parents are container znodes, which the servers
- * delete when they become empty. The function sends no create request for an ancestor that already
- * exists, because the program might lack the permission for that request.
+ * Creates a znode and its missing parents. The function sends no create request for an ancestor
+ * that already exists, because the program might lack the permission for that request.
  */
 export function createWithParents(
   zk: ZooKeeper,
   path: string,
   data: Data,
   mode: ModeOption,
-  options: CallOptions = {},
+  options: ParentOptions = {},
 ): Promise<{ readonly path: string; readonly stat: Stat }> {
-  const create = () => zk.create2(path, data ?? NO_DATA, { ...options, mode })
+  const create = () => zk.create2(path, data ?? NO_DATA, { signal: options.signal, mode })
   return withParents(zk, path, create, options)
 }
 
+/**
+ * Creates a persistent znode without data. A write in the same txn raises its version, so that it
+ * is not mistaken for a blank parent.
+ */
+export async function createEmpty(zk: ZooKeeper, path: string, signal: AbortSignal): Promise<void> {
+  const both = zk.transaction().create(path, NO_DATA, CreateMode.persistent).setData(path, NO_DATA)
+  await withParents(zk, path, () => both.commit({ signal }), { signal })
+}
+
 /** Like `createWithParents`, for any request that creates the znode at `path`. */
-export async function withParents<T>(
+async function withParents<T>(
   zk: ZooKeeper,
   path: string,
   create: () => Promise<T>,
-  options: CallOptions,
+  options: ParentOptions,
 ): Promise<T> {
+  const parent = parentOf(path)
+  const isOwn = options.container !== undefined && parent.length >= options.container.length
   for (;;) {
     try {
       return await create()
     } catch (error) {
       // Do not try to create `/` as a parent. If `/` does not exist, the client uses a chroot path
       // that is missing on the servers, and the user has to create that path.
-      if (!isCode(error, 'noNode') || parentOf(path) === '/') throw error
+      if (!isCode(error, 'noNode') || parent === '/') throw error
     }
-    await createIfAbsent(zk, parentOf(path), null, CreateMode.container, options)
+    await createIfAbsent(
+      zk,
+      parent,
+      null,
+      isOwn ? CreateMode.container : CreateMode.persistent,
+      options,
+    )
   }
 }
 
@@ -111,7 +146,7 @@ export async function withParents<T>(
  */
 export function createIfAbsent(
   zk: ZooKeeper,
-  ...what: [string, Data, ModeOption, CallOptions?]
+  ...what: [string, Data, ModeOption, ParentOptions?]
 ): Promise<boolean> {
   return wasCreated(keepTrying(zk, () => createWithParents(zk, ...what)))
 }

@@ -10,9 +10,9 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForAbsence } from './changes.ts'
 import { ifThere, isOutage } from './keep-trying.ts'
 import { removeOwn } from './lease.ts'
-import { createWithParents, NO_DATA } from './own-znode.ts'
+import { createWithParents, NO_DATA, parentOf } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
-import { mayBeContainer, pin, removePinned, statOf } from './pin.ts'
+import { pinIfBlank, removePinned, statOf } from './pin.ts'
 import { checkRecipe, report } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
 import { Task } from './task.ts'
@@ -39,6 +39,7 @@ export class PersistentNode {
   #isThere = false
   /** True if this object has made the znode, and `close` has not deleted it yet. */
   #mustRemove = false
+  #container: string | undefined
 
   constructor(
     zk: ZooKeeper,
@@ -54,6 +55,12 @@ export class PersistentNode {
     this.#mode = options.mode ?? CreateMode.ephemeral
     this.#task = new Task(zk, `PersistentNode ${path}`)
     this.#made = this.#task.errors.listeners()
+  }
+
+  /** @internal Makes this znode a member of a group, whose znode goes with its last member. */
+  asMember(): this {
+    this.#container = parentOf(this.path)
+    return this
   }
 
   /**
@@ -153,7 +160,7 @@ export class PersistentNode {
     for (let mayExist = false; ;) {
       const data = this.#data
       try {
-        await createWithParents(zk, this.path, data, this.#mode)
+        await createWithParents(zk, this.path, data, this.#mode, { container: this.#container })
         // `setData` may have changed the data while the parents were being created. In that case,
         // loop again to write the new data.
         if (data === this.#data) return
@@ -175,7 +182,6 @@ export class PersistentNode {
   async #pinIfNeeded(): Promise<boolean> {
     if (this.#mode !== CreateMode.persistent && this.#mode !== 'persistent') return true
     const stat = await statOf(this.#zk, this.path)
-    if (stat === undefined) return false
-    return !mayBeContainer(stat) || (await pin(this.#zk, this.path)) !== undefined
+    return (await pinIfBlank(this.#zk, this.path, stat)) !== undefined
   }
 }

@@ -23,7 +23,6 @@ async function withShared(zk, use) {
 const WRITES = {
   'a counter': zk => new recipes.DistributedAtomicLong(zk, '/app/it').increment(),
   'a configuration': zk => new recipes.LiveConfiguration(zk, '/app/it', { initial: 0 }).set(1),
-  'the seed of a shared count': zk => withShared(zk, shared => expect(shared.count).toBe(7)),
   'a shared count': zk => withShared(zk, shared => shared.trySetCount(shared.versioned, 8)),
 }
 
@@ -38,15 +37,62 @@ describe.each(Object.entries(WRITES))('%s', (_, write) => {
     }),
   )
 
-  test('can be deleted with a plain request if its znode has had no children', () =>
-    inWorld(async ({ zk, wait }) => {
+  test('adds no child to a znode that was created with data', () =>
+    inWorld(async ({ zk }) => {
       await write(zk)
+      await zk.create('/app/it/worker', null)
       await write(zk)
-      await zk.delete('/app/it')
-      await wait(CLEANUP_MS)
-      expect(await zk.exists('/app')).toBeUndefined()
+      expect((await zk.getChildren('/app/it')).children).toEqual(['worker'])
     }))
 })
+
+test('a shared count that is only read leaves a blank znode as it is, and shows its seed', () =>
+  inWorld(async ({ zk }) => {
+    await zk.create('/app/it/worker', null, { parents: true })
+    const before = await zk.exists('/app/it')
+    await withShared(zk, shared => expect(shared.count).toBe(7))
+    expect(await zk.exists('/app/it')).toEqual(before)
+  }))
+
+test('a queue, a barrier, a persistent node and a configuration add no child to a znode with data', () =>
+  inWorld(async ({ zk }) => {
+    const live = new recipes.LiveConfiguration(zk, '/it', { initial: 0 })
+    await live.start()
+    await live.set(1)
+    await zk.transaction().delete('/it').create('/it', '2').create('/it/worker', null).commit()
+    await live.start()
+    await live.set(3)
+    live.close()
+    const queue = new recipes.SimpleDistributedQueue(zk, '/it')
+    await queue.offer('item').then(() => queue.take())
+    await new recipes.DistributedBarrier(zk, '/it').setBarrier()
+    await new recipes.PersistentNode(zk, '/it', '4', { mode: 'persistent' }).start()
+    expect((await zk.getChildren('/it')).children).toEqual(['worker'])
+  }))
+
+test('data above a lock, an election or a group stays, and their own znodes go', () =>
+  inWorld(async ({ zk, wait }) => {
+    const member = new recipes.GroupMember(zk, '/app/group', 'me')
+    const latch = new recipes.LeaderLatch(zk, '/app/latch').start()
+    const slots = new recipes.InterProcessSemaphoreV2(zk, '/app/slots', 1)
+    const round = new recipes.DistributedDoubleBarrier(zk, '/app/round', 1)
+    const locks = new recipes.InterProcessMultiLock(zk, ['/app/key', slots])
+    await Promise.all([member.start(), latch.untilLeader(), round.enter()])
+    await locks.run(() => zk.setData('/app', 'kept'))
+    await Promise.all([member.close(), latch.close(), round.leave()])
+    await wait(CLEANUP_MS)
+    expect([await zk.getText('/app'), (await zk.getChildren('/app')).children]).toEqual([
+      'kept',
+      [],
+    ])
+  }))
+
+test("the parent of another lock is no waiter, even if its name sorts before a waiter's number", () =>
+  inWorld(async ({ zk }) => {
+    await new recipes.InterProcessMutex(zk, '/shards/0/lock').run(() => {})
+    const lease = await new recipes.InterProcessMutex(zk, '/shards').acquire({ timeoutMs: 0 })
+    expect(lease.isHeld).toBe(true)
+  }))
 
 test('a counter outlasts a container that gets its first child after the write', () =>
   inWorld(async ({ zk, wait }) => {
@@ -58,7 +104,7 @@ test('a counter outlasts a container that gets its first child after the write',
     expect(await counter.get()).toBe(1n)
   }))
 
-test('a counter that Curator has written into a container is saved by the next change', () =>
+test('a counter that a plain client has written above a lock stays', () =>
   inWorld(async ({ zk, wait }) => {
     const counter = new recipes.DistributedAtomicLong(zk, '/it')
     await new recipes.InterProcessMutex(zk, '/it/lock').run(async () => {
@@ -103,7 +149,7 @@ test('a consumer empties a queue that has reached its hard quota', () =>
     expect(String(await new recipes.SimpleDistributedQueue(zk, '/jobs').take())).toBe('item')
   }))
 
-test('an election, a group and service discovery do not list the pin', () =>
+test('an election, a group, a cache and service discovery do not list the pin', () =>
   inWorld(async ({ zk }) => {
     const latch = new recipes.LeaderLatch(zk, '/latch', { id: 'me' }).start()
     const member = new recipes.GroupMember(zk, '/group', 'me')
@@ -115,6 +161,10 @@ test('an election, a group and service discovery do not list the pin', () =>
     expect(await discovery.names()).toEqual(['web'])
     await member.setData('settled')
     expect([...member.members.keys()]).toEqual(['me'])
+    const cache = new recipes.TreeCache(zk, '/group')
+    await cache.start()
+    expect([...cache.entries().keys()]).toEqual(['/group', '/group/me'])
+    cache.close()
     await Promise.all([latch.close(), member.close(), discovery.close()])
   }))
 

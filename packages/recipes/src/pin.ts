@@ -1,10 +1,10 @@
 /**
  * Keeps the servers from deleting a znode that a recipe needs.
  *
- * Locks create their znode and its ancestors as containers, here and in Curator. The servers delete
- * a container together with its data once its last child is gone. A client can neither see that a
- * znode is a container nor change its mode. So a recipe gives a znode that may be one a persistent
- * child, the pin.
+ * A lock's own znode is a container, and so are its ancestors if Curator has created them. The
+ * servers delete a container together with its data once its last child is gone. A client can
+ * neither see that a znode is a container nor change its mode. So before a recipe writes to a blank
+ * znode, it gives that znode a persistent child, the pin.
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { Stat, ZooKeeper } from '@baton/client'
@@ -20,15 +20,20 @@ export function isBlank({ version, dataLength }: Stat): boolean {
   return version === 0 && dataLength === 0
 }
 
-/** A container is blank at first, and gets its first child a moment later. */
-export function mayBeContainer(stat: Stat): boolean {
-  return isBlank(stat) || stat.cversion !== 0
+/**
+ * Pins the znode that `stat` describes if that is blank, and returns its Stat. That may belong to a
+ * newer znode than the caller has seen. Returns undefined if there is none.
+ */
+export async function pinIfBlank(
+  zk: ZooKeeper,
+  path: string,
+  stat: Stat | undefined,
+  signal?: AbortSignal,
+): Promise<Stat | undefined> {
+  return stat !== undefined && isBlank(stat) ? pin(zk, path, signal) : stat
 }
 
-/**
- * Pins the znode, if it exists, and returns its Stat. The znode may be a newer one than the caller
- * has seen. Returns undefined if there is none.
- */
+/** Like `pinIfBlank`, for a znode that is known to need the pin. */
 export async function pin(
   zk: ZooKeeper,
   path: string,

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { LOCKS } from '../test/contract-table.ts'
 import { SESSION_TIMEOUT_MS, World } from '../test/world.ts'
 import { InterProcessMultiLock, InterProcessMutex, InterProcessReadWriteLock } from './index.ts'
-import { LockLostError } from './index.ts'
+import { InterProcessSemaphoreV2, LockLostError } from './index.ts'
 
 async function inWorld(program) {
   const world = new World()
@@ -36,19 +36,34 @@ describe.each(REENTRANT)('inside run of %s', (_, make) => {
       expect(account.balance).toBe(9)
     }))
 
-  test('parallel calls of acquire take turns, and the calls that follow one enter', () =>
+  test('run and acquire take turns, whichever begins first', () =>
     inWorld(async ({ zk, wait }) => {
       const [lock, account] = [make(zk), makeAccount(wait)]
-      const worker = async () => {
-        for (let round = 0; round < 2; round += 1) {
-          const leases = [await lock.acquire(), await lock.acquire()]
-          await lock.run(account.deposit)
-          for (const lease of leases) await lease.release()
-        }
+      const withAcquire = async () => {
+        const lease = await lock.acquire()
+        await account.deposit()
+        await lease.release()
       }
-      await lock.run(() => times(3, worker))
-      await lock.run(() => times(3, at => wait(5 * at).then(worker)))
+      const withRun = () => wait(5).then(() => lock.run(account.deposit))
+      const all = () => Promise.all([withAcquire(), withRun(), withAcquire(), withRun()])
+      await lock.run(all)
+      await lock.run(() => times(2, () => lock.run(all)))
       expect(account.balance).toBe(12)
+    }))
+
+  test('a call enters after an outage that the session has survived', () =>
+    inWorld(async ({ zk, wait, world }) => {
+      const lock = make(zk)
+      const outage = async () => {
+        world.restartServer(1.5 * SESSION_TIMEOUT_MS)
+        await wait(1.2 * SESSION_TIMEOUT_MS)
+      }
+      await lock.run(async lease => {
+        await outage()
+        expect(lease.isHeld).toBe(false)
+        await lock.run(outage)
+        expect(lease.isHeld).toBe(true)
+      })
     }))
 
   test('calls that outlive their run exclude each other and other holders', () =>
@@ -94,10 +109,21 @@ test('readers inside a writer run together, but not with an inner writer, which 
       await Promise.all([use(readLock, 'r'), use(readLock, 'r'), use(writeLock, 'w')])
       await times(2, () => readLock.run(() => use(writeLock, 'w')))
       const reader = await readLock.acquire()
-      await use(writeLock, 'w')
-      await reader.release()
+      await Promise.all([
+        use(writeLock, 'w'),
+        wait(100).then(() => log.push('/acquired') && reader.release()),
+      ])
     })
-    expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w w /w')
+    expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w /acquired w /w')
+  }))
+
+test('writers take turns, however many inner readers they are nested in', () =>
+  inWorld(async ({ zk, wait }) => {
+    const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/l')
+    const account = makeAccount(wait)
+    const deep = () => readLock.run(() => readLock.run(() => writeLock.run(account.deposit)))
+    await writeLock.run(() => times(3, deep))
+    expect(account.balance).toBe(3)
   }))
 
 test("a multi-lock inside a writer's run enters, although its locks share their turns", () =>
@@ -114,7 +140,7 @@ test('a long wait of inner calls for their turn is logged once', () =>
     const mutex = new InterProcessMutex(zk, '/l')
     const logged = vi.spyOn(zk.runtime.logger, 'error')
     await mutex.run(async () => {
-      const lease = await wait(1).then(() => mutex.acquire())
+      const lease = await mutex.acquire()
       const waiting = times(2, () => mutex.run(() => {}))
       await wait(61_000)
       await Promise.all([lease.release(), waiting])
@@ -122,7 +148,41 @@ test('a long wait of inner calls for their turn is logged once', () =>
     expect(logged.mock.calls).toEqual([[{}, expect.stringContaining('/l has waited 60 s')]])
   }))
 
+test('a call that would wait for itself fails at once, unless it has a time-out', () =>
+  inWorld(async ({ zk }) => {
+    const both = new InterProcessReadWriteLock(zk, '/both')
+    const slots = new InterProcessSemaphoreV2(zk, '/slots', 2)
+    const mutex = () => new InterProcessMutex(zk, '/l')
+    const uses = [
+      options => both.readLock.run(() => both.writeLock.acquire(options)),
+      options => mutex().run(() => mutex().run(() => {}, options)),
+      options => mutex().run(() => new InterProcessMultiLock(zk, ['/k', '/l']).acquire(options)),
+      options => slots.run(() => slots.run(() => slots.acquire(options))),
+      options => new InterProcessMultiLock(zk, [both.readLock, both.writeLock]).acquire(options),
+    ]
+    for (const use of uses) {
+      await expect(use({})).rejects.toThrow('would wait for itself')
+      await expect(use({ timeoutMs: 100 })).rejects.toMatchObject({ codeName: 'requestTimeout' })
+    }
+    await both.readLock.run(() => new InterProcessReadWriteLock(zk, '/both').readLock.run(() => {}))
+    expect(await zk.getEphemerals()).toEqual([])
+  }))
+
 describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
+  test('resolves after an outage that its session has survived', () =>
+    inWorld(async ({ zk, wait, world }) => {
+      const work = async () => {
+        world.restartServer(1.5 * SESSION_TIMEOUT_MS)
+        await wait(1.2 * SESSION_TIMEOUT_MS)
+      }
+      await make(zk).run(work)
+      await make(zk).run(async () => {
+        await work()
+        while (zk.state !== 'connected') await wait(100)
+        await zk.create('/written', null)
+      })
+    }))
+
   test('rejects if its program was suspended for longer than the session', () =>
     inWorld(async ({ zk, wait, self, world }) => {
       const running = make(zk).run(async () => {

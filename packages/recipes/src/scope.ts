@@ -1,81 +1,67 @@
 /**
- * Tells whether the current code is nested in a call that has got a recipe's lease.
+ * Tells which leases the current code runs under: those of the functions in which it is nested.
+ * Only a function that a recipe calls has such a scope, so nothing reaches the recipe's caller.
  *
  * Before Node 24, each enabled `AsyncLocalStorage` slows every `await` of the process. So all
  * recipes share one, which is disabled while no function runs with a lease.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import type { ZooKeeper } from '@baton/client'
 import type { Lease } from './lease.ts'
 import { Turns } from './turns.ts'
 
-/** The rights of the code that is nested in one call. */
-export interface Holding {
+/** The lease of one call of a recipe, as the code that is nested in that call sees it. */
+export class Scope {
+  readonly recipe: object
   readonly lease: Lease
   /** The calls that are nested directly in this call take turns here. */
   readonly turns: Turns
-  /** The turns of calls for the write lock that are nested in inner readers. */
-  readonly upgrades: Turns
-  /** False once the nested code has lost these rights. */
-  readonly lasts: () => boolean
-}
+  /** False once the function has ended. A timer that it has set still has the scope. */
+  isRunning = true
 
-/** The scope of one call of a recipe. It has no `holding` while that call waits, or has failed. */
-export class Scope {
-  readonly recipe: object
-  holding: Holding | undefined
-  isPending = true
-
-  constructor(recipe: object) {
+  constructor(recipe: object, lease: Lease, turns = new Turns()) {
     this.recipe = recipe
+    this.lease = lease
+    this.turns = turns
   }
 
-  /** Gives `lease` to the nested code, as long as `lasts` returns true. */
-  open(lease: Lease, lasts = (): boolean => !lease.isReleased, turns = new Turns()): Holding {
-    this.isPending = false
-    this.holding = { lease, turns, upgrades: new Turns(), lasts }
-    return this.holding
-  }
-
+  /** True if nested calls share the lease. */
   get isOpen(): boolean {
-    return this.holding?.lasts() === true
+    return this.isRunning && !this.lease.isReleased
   }
 }
 
 const storage = new AsyncLocalStorage<readonly Scope[]>()
 let runningCount = 0
 
-/** Calls `work` inside `scopes`. */
+/** Calls `work` inside `scopes`. Its writes are refused once the session of a lease has ended. */
 export async function runInScopes<T>(
   scopes: readonly Scope[],
   work: () => Promise<T> | T,
 ): Promise<T> {
-  if (scopes.length === 0) return work()
+  for (const { lease } of scopes) lease.zk.findCallerLock = findCallerLock
   runningCount += 1
   try {
-    return await storage.run(extendedBy(scopes), work)
+    return await storage.run([...currentScopes(), ...scopes], work)
   } finally {
+    for (const scope of scopes) scope.isRunning = false
     runningCount -= 1
     if (runningCount === 0) storage.disable()
   }
 }
 
-/**
- * Puts the code that follows in the caller inside `scopes`. This is for `acquire`, which has no
- * function to call. It must be called before the first `await`.
- */
-export function continueInScopes(scopes: readonly Scope[]): void {
-  storage.enterWith(extendedBy(scopes))
+/** Returns the scopes of the running functions in which the caller is nested, outermost first. */
+export function currentScopes(): readonly Scope[] {
+  return storage.getStore()?.filter(scope => scope.isRunning) ?? []
 }
 
-/** Returns the innermost call of `recipe` whose rights the current code has. */
-export function holdingInScope(recipe: object): Holding | undefined {
-  return storage.getStore()?.findLast(scope => scope.recipe === recipe && scope.isOpen)?.holding
+/** Returns the innermost of `scopes` whose lease a call of `recipe` shares. */
+export function innermost(scopes: readonly Scope[], recipe: object): Scope | undefined {
+  return scopes.findLast(scope => scope.recipe === recipe && scope.isOpen)
 }
 
-function extendedBy(scopes: readonly Scope[]): readonly Scope[] {
-  // Closed scopes would pile up in a program in which each run schedules the next one. A call of
-  // the same recipe that still waits is parallel to the new call, which is not nested in it.
-  const isKept = ({ isOpen, isPending, recipe }: Scope): boolean =>
-    isOpen || (isPending && !scopes.some(scope => scope.recipe === recipe))
-  return [...(storage.getStore() ?? []).filter(isKept), ...scopes]
+function findCallerLock(zk: ZooKeeper): Lease | undefined {
+  const guards = ({ isRunning, lease }: Scope): boolean =>
+    isRunning && lease.zk === zk && lease.guardsWrites
+  return storage.getStore()?.find(guards)?.lease
 }

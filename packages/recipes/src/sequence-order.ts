@@ -8,7 +8,6 @@
 import type { CallOptions, Stat, ZooKeeper } from '@baton/client'
 import { childrenOf, keepTrying } from './keep-trying.ts'
 import { join } from './own-znode.ts'
-import { PIN } from './pin.ts'
 
 export interface Sequence {
   readonly directory: string
@@ -22,7 +21,10 @@ const EXHAUSTED = /^(?:2147483647|-\d+)(?:@(\d+))?$/
 /** A counter cannot advance this far between two requests of one client. */
 const COUNTER_MARGIN = 1_000_000
 
-/** Returns the znodes in order. `listed` saves the request for them. */
+/**
+ * Returns the znodes in order, without other children such as a pin or the parent of another lock.
+ * `listed` saves the request for them.
+ */
 export async function listInOrder(
   zk: ZooKeeper,
   { directory, markers }: Sequence,
@@ -32,7 +34,7 @@ export async function listInOrder(
   const list = (): Promise<readonly string[]> => childrenOf(zk, directory, options)
   for (let names = listed ?? (await list()); ; names = await list()) {
     const all = names
-      .filter(name => name !== PIN)
+      .filter(name => markers.some(marker => name.includes(marker)))
       .map(name => ({ name, key: numberIn(name, markers) }))
     const numbered = all.filter(({ key }) => !EXHAUSTED.test(key))
     const late = await zk.budget.map(

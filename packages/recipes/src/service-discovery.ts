@@ -58,7 +58,7 @@ export class ServiceDiscovery<T = unknown> {
       await writeAndSee(zk, subject, options, signal => known.node.setData(data, { signal }))
       return id
     }
-    const node = new PersistentNode(zk, path, data, { mode })
+    const node = new PersistentNode(zk, path, data, { mode }).asMember()
     node.onError(error => this.#errors.tell(error))
     this.#own.set(path, { node, mode })
     try {
@@ -188,8 +188,7 @@ export class ServiceCache<T = unknown> {
     this.#zk = zk
     this.#source = source
     tree.onSettled(() => {
-      this.#instances = [...tree.childrenOf(path)].flatMap(([id, node]) => {
-        if (id === PIN) return []
+      this.#instances = [...tree.childrenOf(path).values()].flatMap(node => {
         const parsed = this.#parsed.get(node) ?? this.#parse(node)
         this.#parsed.set(node, parsed)
         return parsed

@@ -12,6 +12,7 @@ export class SessionGuard {
   readonly #zk: ZooKeeper
   readonly #losses = new Set<() => void>()
   #cancel: Cancel = () => {}
+  #isClosing = false
 
   /**
    * Returns the `SessionGuard` of a client, and creates it on the first call. Each client has only
@@ -29,7 +30,10 @@ export class SessionGuard {
     this.#zk = zk
     zk.onState(state => this.#onState(state))
     // A successor can learn of the session's end before this client gets the server's reply.
-    zk.beforeClose(() => this.#lose())
+    zk.beforeClose(() => {
+      this.#isClosing = true
+      this.#lose()
+    })
   }
 
   /**
@@ -37,7 +41,7 @@ export class SessionGuard {
    * locks that this session acquired.
    */
   get isAlive(): boolean {
-    return !this.#zk.isOver && this.#zk.runtime.clock.now() < this.#aliveUntil
+    return !this.#isClosing && !this.#zk.isOver && this.#zk.runtime.clock.now() < this.#aliveUntil
   }
 
   /** Calls `run` once, when the session has expired or may have expired. */

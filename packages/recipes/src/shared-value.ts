@@ -9,6 +9,7 @@ import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { withCallOptions, writeAndSee } from './call-options.ts'
 import { DataZnode } from './data-znode.ts'
 import { NO_DATA } from './own-znode.ts'
+import { isBlank } from './pin.ts'
 import { checkListener, checkRecipe } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -18,7 +19,7 @@ export interface VersionedValue<T> {
   readonly version: number
 }
 
-/** The version number that this class reports while its znode does not exist. */
+/** The version number that this class reports while its znode does not exist or is blank. */
 const ABSENT = -1
 
 export class SharedValue {
@@ -29,16 +30,16 @@ export class SharedValue {
   readonly #cache: TreeCache
 
   /**
-   * `seed` is the initial value, which `start` writes if the znode does not exist, or has only been
-   * the parent of other znodes, such as those of a lock.
+   * `seed` is the initial value, which `start` writes if the znode does not exist. It is also the
+   * value of a znode that has never had data, such as the parent of a lock.
    */
   constructor(zk: ZooKeeper, path: string, seed: Data | string, onChange?: Listener<[Data]>) {
     checkRecipe('SharedValue', zk, path)
     this.#zk = zk
     this.#path = path
     this.#seed = toData(seed)
-    this.#znode = new DataZnode(zk, path)
     this.#cache = new TreeCache(zk, path, { depthMax: 0 })
+    this.#znode = new DataZnode(zk, path, this.#cache)
     if (onChange !== undefined) this.onChange(onChange)
   }
 
@@ -58,10 +59,8 @@ export class SharedValue {
   /** The value together with the version of its znode. Pass this object to `trySetValue`. */
   get versioned(): VersionedValue<Data> {
     const node = this.#cache.get(this.#path)
-    return {
-      value: node === undefined ? this.#seed : node.data,
-      version: node?.stat.version ?? ABSENT,
-    }
+    if (node === undefined || isBlank(node.stat)) return { value: this.#seed, version: ABSENT }
+    return { value: node.data, version: node.stat.version }
   }
 
   setValue(value: Data | string, options: CallOptions = {}): Promise<void> {
@@ -80,10 +79,13 @@ export class SharedValue {
     options: CallOptions = {},
   ): Promise<boolean> {
     const [zk, path, data] = [this.#zk, this.#path, toData(value ?? NO_DATA)]
-    // `ABSENT` is -1, which ZooKeeper would take to mean any version.
-    const version = seen.version === ABSENT ? undefined : seen.version
     const subject = { operation: 'trySetValue', path, view: this.#cache }
-    return writeAndSee(zk, subject, options, signal => this.#znode.writeIfAt(version, data, signal))
+    return writeAndSee(zk, subject, options, signal =>
+      // `ABSENT` is -1, which ZooKeeper would take to mean any version.
+      seen.version === ABSENT
+        ? this.#znode.writeIfUnset(data, signal)
+        : this.#znode.writeIfAt(seen.version, data, signal),
+    )
   }
 
   /**

@@ -16,6 +16,7 @@ import { stopWatching } from './changes.ts'
 import { ifThere, keepTrying, mayPass, RETRY_MS } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
 import { pause } from './pause.ts'
+import { PIN } from './pin.ts'
 import { ReadRounds } from './read-rounds.ts'
 import { checkRecipe, Errors, reportNotStarted, wasClosed } from './report.ts'
 import type { Listener, Listeners } from './report.ts'
@@ -313,13 +314,13 @@ export class TreeCache {
     this.#tell({ type: 'changed', node, previous })
   }
 
-  /** Stores the names of a znode's children, and returns the paths of the new ones. */
+  /** Stores the names of a znode's children except a pin, and returns the paths of the new ones. */
   #keepChildren(path: string, names: readonly string[]): readonly string[] {
     const known = this.#entries.get(path)?.children
     if (known === undefined) return []
     const present = new Set(names)
     for (const name of known) if (!present.has(name)) this.#drop(join(path, name))
-    const added = names.filter(name => !known.has(name))
+    const added = names.filter(name => name !== PIN && !known.has(name))
     for (const name of added) known.add(name)
     return added.map(name => join(path, name))
   }

@@ -13,6 +13,12 @@ export class Turns {
   /** The turns that run or wait, in their order. */
   readonly #turns = new Set<Turn>()
   readonly #onIdle: (() => void)[] = []
+  #upgrades: Turns | undefined
+
+  /** The turns of the calls that are nested in shared turns, and must not wait for those. */
+  get upgrades(): Turns {
+    return (this.#upgrades ??= new Turns())
+  }
 
   /** True if a new turn would begin at once. */
   isFree(isShared: boolean): boolean {

@@ -19,6 +19,8 @@ export interface WaitQueue extends Sequence {
   /** The part of a znode's name before the sequence number, such as `lock-`. */
   readonly name: string
   readonly data: Data
+  /** The recipe's own znode, if that is above `directory`. */
+  readonly container?: string
   readonly mode?: typeof CreateMode.ephemeral
   /** If false, the client leaves the queue with an error instead of waiting for a predecessor. */
   readonly mayWait?: boolean

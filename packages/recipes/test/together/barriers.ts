@@ -27,15 +27,17 @@ export function barrier({ random, anyPath, check }) {
   return { work }
 }
 
-/** Each job has three new programs, which meet twice. Some jobs end without `leave`. */
-export function doubleBarrier({ world, random, anyPath, libraryOf, check }) {
+/** Each job has three new programs, which meet twice. Some jobs die before `leave`. */
+export function doubleBarrier({ world, random, anyPath, libraryOf, stays, check }) {
   const path = `${anyPath()}/meeting`
+  // If all members of the last round have died, nobody deletes this znode.
+  stays(`${path}/ready`)
   const MEMBERS = ['m1', 'm2', 'm3']
 
   function startJob() {
     const rounds = [1, 2].map(() => ({ enteredCount: 0, insideCount: 0, leftCount: 0 }))
     const failing = random.pick([...rounds, undefined])
-    const member = host => async (zk, wait) => {
+    const member = host => async (zk, wait, self) => {
       const meeting = new (libraryOf(host).DistributedDoubleBarrier)(zk, path, MEMBERS.length)
       const inTime = call =>
         call({ timeoutMs: 20_000 }).then(
@@ -57,7 +59,7 @@ export function doubleBarrier({ world, random, anyPath, libraryOf, check }) {
         if (round === failing) {
           for (let left = 100; left > 0 && round.insideCount < MEMBERS.length; left -= 1)
             await wait(100)
-          return
+          return self.kill()
         }
         round.leftCount += 1
         const hasLeft = await inTime(options => meeting.leave(options))
@@ -69,17 +71,12 @@ export function doubleBarrier({ world, random, anyPath, libraryOf, check }) {
     return MEMBERS.map(host => world.run(host, member(host)))
   }
 
-  async function work({ zk, wait, repeat, host }) {
+  /** The next job starts at once, while the sessions of dead members still exist. */
+  async function work({ wait, repeat, host }) {
     if (host !== 'p3') return
-    /** A member counts as alive until its session has ended. */
-    const hasMembers = async () => {
-      const reads = [zk.sync(path), zk.getChildren(path)]
-      const [, { value, reason }] = await Promise.allSettled(reads)
-      return value?.children.some(name => name !== 'ready') ?? reason.codeName !== 'noNode'
-    }
     await repeat(500, async () => {
       const members = startJob()
-      while (members.some(one => one.alive) || (await hasMembers())) await wait(200)
+      while (members.some(one => one.alive)) await wait(200)
     })
   }
   return { work }

@@ -70,7 +70,7 @@ export function sharedCount({ random, dataPath, check }) {
     shared.close()
   }
   async function inspect({ zk, recipes }) {
-    const shared = new recipes.SharedCount(zk, path, 0)
+    const shared = new recipes.SharedCount(zk, path, written.length > 0 ? 0 : SEED)
     await shared.start()
     check('a shared count keeps its value', countOf(shared) >= SEED + written.length)
     shared.close()
@@ -126,8 +126,18 @@ function delayDeletions({ sim }, zk, host, servers) {
   }
 }
 
-export function queue({ world, servers, random, libraryOf, isBusy, dataPath, anyPath, check }) {
-  const path = random.chance(0.3) ? dataPath() : `${anyPath()}/jobs`
+export function queue({
+  world,
+  servers,
+  random,
+  libraryOf,
+  isBusy,
+  dataPath,
+  anyPath,
+  stores,
+  check,
+}) {
+  const path = random.chance(0.3) ? dataPath() : stores(`${anyPath()}/jobs`)
   const [offered, taken] = [[], new Set()]
   let itemCount = 0
   const itemIn = ({ data }) => Number(String(data).split(' ')[1])

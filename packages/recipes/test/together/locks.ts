@@ -3,7 +3,11 @@ import { SESSION_TIMEOUT_MS } from '../world.ts'
 
 const LEASES_MAX = 2
 
-export function locks({ world, random, anyPath, check }) {
+export function isLoss(error) {
+  return /may (be|have been) lost/.test(`${error.message} ${error.cause?.message}`)
+}
+
+export function locks({ world, random, anyPath, passes, check }) {
   const [mutexPath, bothPath, semaphorePath] = [anyPath(), anyPath(), anyPath()]
   /** The work under each lock. `isConfirmed` says that `run` has resolved. */
   const sections = { mutex: [], both: [], semaphore: [] }
@@ -15,17 +19,17 @@ export function locks({ world, random, anyPath, check }) {
     const mutex = new recipes.InterProcessMutex(zk, mutexPath)
     const { readLock, writeLock } = new recipes.InterProcessReadWriteLock(zk, bothPath)
     const semaphore = new recipes.InterProcessSemaphoreV2(zk, semaphorePath, LEASES_MAX)
-    const multi = new recipes.InterProcessMultiLock(zk, [mutex, '/bare/locks/second'])
+    const multi = new recipes.InterProcessMultiLock(zk, [mutex, passes('/bare/locks/second')])
     const confirmed = running =>
       running.then(
         () => true,
         error => {
-          if (!/may (be|have been) lost/.test(error.message)) throw error
+          if (!isLoss(error)) throw error
           return false
         },
       )
     /** A reader inside a writer has the place of that writer, whose token is `outerToken`. */
-    const hold = async (lock, name, outerToken) => {
+    const hold = async (lock, name, outerToken, call = act => lock.run(act)) => {
       const section = { isShared: lock === readLock }
       const act = async lease => {
         section.token = outerToken ?? (lease.leases?.[0] ?? lease).fencingToken
@@ -36,10 +40,19 @@ export function locks({ world, random, anyPath, check }) {
         await wait(1 + random.int(300))
         section.end = ++step
       }
-      section.isConfirmed = await confirmed(lock.run(act))
+      section.isConfirmed = await confirmed(call(act))
     }
     const nested = () => confirmed(mutex.run(() => hold(mutex, 'mutex')))
+    const withAcquire = async act => {
+      const lease = await mutex.acquire()
+      await act(lease)
+      const wasHeld = lease.isHeld
+      await lease.release()
+      if (!wasHeld) throw new Error('the lease may be lost')
+    }
+    const acquiring = () => hold(mutex, 'mutex', undefined, withAcquire)
     const uses = [
+      () => confirmed(mutex.run(() => Promise.all([acquiring(), wait(1).then(nested)]))),
       () => hold(mutex, 'mutex'),
       () => hold(multi, 'mutex'),
       () =>

@@ -7,6 +7,7 @@ import { QUICK_CLEANUP, SESSION_TIMEOUT_MS, World } from '../world.ts'
 import { barrier, doubleBarrier } from './barriers.ts'
 import { configuration, counter, queue, sharedCount } from './data.ts'
 import { group, latch, locks } from './locks.ts'
+import { account, workers } from './plain.ts'
 
 const SERVERS = ['zk1', 'zk2', 'zk3']
 const HOSTS = ['p1', 'p2', 'p3']
@@ -21,8 +22,10 @@ const WORKLOADS = [
   queue,
   barrier,
   doubleBarrier,
+  account,
+  workers,
 ]
-const BUSY_MS = 20_000
+const BUSY_MS = 22_000
 
 /**
  * Returns the broken guarantees, and how often each one was put to the test. `libraryOf(host)`
@@ -33,15 +36,31 @@ export async function runTogether(seed, libraryOf) {
   const random = new SimRandom(`together ${seed}`)
   const [problems, counts] = [new Set(), {}]
   const unused = [...PATHS]
+  const lasting = new Set()
   const context = {
     world,
     random,
     libraryOf,
     servers: SERVERS,
     isBusy: () => world.sim.now < BUSY_MS,
-    anyPath: () => random.pick(PATHS),
+    anyPath: () => context.stays(random.pick(PATHS)),
     /** A znode holds the data of one recipe, but any number of locks. */
-    dataPath: () => unused.splice(random.int(unused.length), 1)[0],
+    dataPath: () => context.stores(unused.splice(random.int(unused.length), 1)[0]),
+    /** Declares a znode that may stay, with its ancestors, and returns its path. */
+    stays(path) {
+      for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) lasting.add(at)
+      return path
+    },
+    /** Declares a znode in which a recipe stores something, and which may therefore get a pin. */
+    stores(path) {
+      context.stays(`${path}/zz-baton-pin`)
+      return path
+    },
+    /** Declares the znode of a lock or a group, of which only the ancestors may stay. */
+    passes(path) {
+      context.stays(path.slice(0, path.lastIndexOf('/')))
+      return path
+    },
     check(guarantee, holds) {
       counts[guarantee] = (counts[guarantee] ?? 0) + 1
       if (!holds) problems.add(guarantee)
@@ -60,16 +79,19 @@ export async function runTogether(seed, libraryOf) {
     })
   // Until the first election has ended, all programs would wait, and then start at the same time.
   await world.sim.runFor(1_000)
+  const operator = runAll('prepare', 'operator')
+  await world.sim.runUntil(() => !operator.alive)
   scheduleFaults(
     world,
     random,
     HOSTS.map(host => runAll('work', host)),
   )
   await world.end()
-  const left = await world.tree()
-  context.check('locks without data leave nothing behind', !left.includes('/bare'))
+  await world.sim.runFor(2 * SESSION_TIMEOUT_MS)
   runAll('inspect', 'inspector')
   await world.end()
+  for (const path of await world.tree())
+    context.check('nothing stays that no program has asked for', lasting.has(path))
   return { problems: [...problems], counts }
 }
 

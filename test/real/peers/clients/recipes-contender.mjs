@@ -39,7 +39,6 @@ void repeat(async () => {
   await hold('latch')
   await latch.close()
 })
-// On the mutex's path, the counter adds a pin among the waiters.
 const counter = new recipes.DistributedAtomicLong(zk, '/peers/mutex')
 void repeat(async () => {
   say('count try')

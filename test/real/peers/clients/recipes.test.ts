@@ -61,6 +61,14 @@ function problems() {
 
 test("Curator clients and Baton's recipes can share locks, a latch, a counter, a queue, a double barrier and service discovery, even when processes are killed", async () => {
   const server = await startCoordination('apache', { directory, teardown })
+  const zk = new ZooKeeper({
+    runtime: createNodeRuntime(),
+    connectString: server.connectString,
+    renewSession: true,
+  })
+  teardown.add(() => zk.close())
+  // The waiters of both libraries must ignore a pin.
+  await zk.create('/peers/mutex/zz-baton-pin', null, { parents: true })
   const running = {}
   const start = (kind, turn) => {
     const name = `${kind}${turn}`
@@ -100,11 +108,7 @@ test("Curator clients and Baton's recipes can share locks, a latch, a counter, a
   const items = taken.map(line => line.split(' ')[1])
   expect(items.filter((item, at) => items.indexOf(item) !== at)).toEqual([])
 
-  const runtime = createNodeRuntime()
-  const zk = new ZooKeeper({ runtime, connectString: server.connectString })
   const count = Number(Buffer.from((await zk.getData('/peers/mutex')).data).readBigInt64BE())
-  expect((await zk.getChildren('/peers/mutex')).children).toContain('zz-baton-pin')
-  await zk.close()
   expect(count).toBeGreaterThanOrEqual(said('count done', '').length)
   expect(count).toBeLessThanOrEqual(said('count try', '').length)
 })
