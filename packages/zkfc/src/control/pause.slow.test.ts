@@ -110,6 +110,7 @@ test('only an administrator may pause automatic failover, and must give a reason
 async function stoppedInSafeMode() {
   const world = new World()
   await world.startAll('nn1')
+  world.nameNodes.get('nn1').node.setSafeMode(true)
   const untilMs = wallTime(world) + 60 * MINUTE_MS
   const request = { namenodeId: 'nn1', reason: 'blocks are at risk', cause: 'safeMode', untilMs }
   for (const id of ['nn1', 'nn2']) await ask(world.sim, c => c.pause(at(id), request), 'hdfs')
