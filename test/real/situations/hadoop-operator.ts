@@ -131,23 +131,22 @@ export async function recoverJournals(cluster: HadoopCluster, dataNodes: DataNod
       }
     },
     'Only if there is no gap': step => follow(cluster, step, chosen()),
-    'with steps 4 to 10 of [Start from an old image]': () =>
-      followSteps(readSteps('backup.md', 'Start from an old image').slice(3, 10), instructions),
+    'with steps 4 to 8 of [Start from an old image]': () =>
+      followSteps(readSteps('backup.md', 'Start from an old image').slice(3), instructions),
     '`dfs.namenode.safemode.min.datanodes` to the number of DataNodes': () =>
       cluster.configure({ hdfs: { 'dfs.namenode.safemode.min.datanodes': '2' } }),
     'Start that NameNode': () => cluster.startNameNode(chosen()),
-    'Start its controller, and no other': () => cluster.startController('baton', chosen()),
-    'baton resume --force': async () => {
+    'Start its controller': async () => {
+      await cluster.startController('baton', chosen())
       if ((await cluster.baton('status', [])).text.includes('paused'))
         await cluster.baton('resume', ['--force'])
     },
     'When the NameNode is active, start all DataNodes': async () => {
       await cluster.untilActive(chosen())
       dataNodes.start()
+      // No edit is missing, so the NameNode must leave safe mode by itself.
+      await until('a client can write', () => cluster.probe.makeDirectory(chosen(), '/'))
     },
-    // No edit is missing, so the NameNode must leave safe mode by itself.
-    'generation stamps in future': () =>
-      until('a client can write', () => cluster.probe.makeDirectory(chosen(), '/')),
     '-bootstrapStandby': async step => {
       cluster.configure()
       await follow(cluster, step, otherThan(chosen()))

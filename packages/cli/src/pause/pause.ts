@@ -153,23 +153,32 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
     // A controller that has not reported its pauses may know one that protects safe mode.
     const earlier = before.find(one => one.address === address)?.answer
     if (earlier?.kind === 'silent' && !given.force) return earlier
-    return control.resume(address, pauseScope(given))
+    return control.resume(address, {
+      ...pauseScope(given),
+      ...(given.force && { givesUpEdits: true }),
+    })
   })
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
+  const loss = before.map(one => reportOf(one)?.failure).find(one => one?.kind === 'missingEdits')
   const head = !answered.some(({ answer }) => answer.kind === 'answered')
     ? `no controller of ${controllers.nameservice} accepted the request`
     : ending.length > 0
       ? `${whom} is not paused any more: failovers are possible again`
-      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
+      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}${loss && given.force ? '' : ': nothing has changed'}`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
   const foot = [
     ...(others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]),
     ...(ofFutureBlocks ? [PAUSED_AGAIN] : []),
+    ...(loss ? [loss.reason, given.force ? GIVEN_UP : STILL_WAITING] : []),
   ]
-  return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
+  const code = show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
+  return loss && !given.force ? EXIT.problem : code
 }
 
+const GIVEN_UP = 'These edits are given up, and a NameNode now becomes active without them'
+const STILL_WAITING =
+  'No NameNode becomes active until these edits return. To give them up for good, repeat this command with --force'
 const PAUSED_AGAIN =
   'If the active NameNode still protects newer blocks in a minute, the controllers pause failovers again'
 

@@ -8,7 +8,7 @@ export function resumeCommand(): BatonCommand {
     .argument('[namenode]', 'end only the pause of this NameNode')
     .option(
       '--force',
-      'also end a pause that keeps the protection of safe mode, which can delete blocks',
+      'also end a pause for safe mode, and give up missing edits. Both can delete blocks',
     )
     .addOption(nameserviceOption())
     .addOption(jsonOption('print the answer of each controller as JSON'))
@@ -19,7 +19,7 @@ The active NameNode stays active. If there is none, one becomes active some seco
 While safe mode protects blocks, the controllers may pause failovers by themselves. ${batonCmd('status')} says
 when that pause ends. ${batonCmdOnOne('resume')} ends it only with --force.`)
     .exitCodes(
-      '0; 1 if a controller could not be reached, or the pause protects safe mode; 2 for wrong arguments.',
+      '0; 1 if a controller could not be reached, the pause protects safe mode, or edits are missing; 2 for wrong arguments.',
     )
     .runsLazily(async () => (await import('../pause/pause.ts')).runResume)
 }

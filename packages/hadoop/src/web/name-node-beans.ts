@@ -90,10 +90,29 @@ export async function fetchConfirmedTxid(
   web: WebEndpoint,
   withinMs = READ_MS,
 ): Promise<number | undefined> {
+  return (await fetchCommitted(web, withinMs))?.txid
+}
+
+export interface Committed {
+  /** The last txid that a majority of the JournalNodes has confirmed. */
+  readonly txid: number
+  /** The first txid of the open segment. */
+  readonly segmentTxid: number | undefined
+}
+
+/** Resolves to undefined unless the NameNode is active. */
+export async function fetchCommitted(
+  web: WebEndpoint,
+  withinMs = READ_MS,
+): Promise<Committed | undefined> {
   const status = (await fetchText(web, JOURNAL_STATUS, withinMs)) ?? ''
   // Hadoop's `IPCLoggerChannel.appendReport` writes these words for each JournalNode.
   const confirmed = [...status.matchAll(/Written txid (\d+)/g)].map(([, digits]) => Number(digits))
-  return confirmed.sort((a, b) => b - a)[Math.floor(confirmed.length / 2)]
+  const txid = confirmed.sort((a, b) => b - a)[Math.floor(confirmed.length / 2)]
+  const segment = /beginning at txid (\d+)/.exec(status)?.[1]
+  return txid === undefined
+    ? undefined
+    : { txid, segmentTxid: segment ? Number(segment) : undefined }
 }
 
 export async function fetchProgress(

@@ -8,6 +8,8 @@ export interface JournalBean {
    * because every segment begins with an edit. One that has left an overwritten segment counts too.
    */
   readonly wasRestarted: boolean
+  /** True if it has noticed that its open segment was overwritten. Hadoop's never does. */
+  readonly hasLeftSegment: boolean
   readonly writerEpoch: number
   /** Always false for Hadoop's JournalNode, which does not report it. */
   readonly isDiskFull: boolean
@@ -23,8 +25,10 @@ export async function fetchJournalBean(
   const query = journalNodeBean(`Journal-${journalId}`)
   const { bean } = await readBean({ access: web, url }, query, withinMs)
   if (typeof bean?.['BatchesWritten'] !== 'number') return undefined
+  const hasLeftSegment = bean['SegmentLeft'] === 1
   return {
-    wasRestarted: bean['BatchesWritten'] === 0 || bean['SegmentLeft'] === 1,
+    wasRestarted: bean['BatchesWritten'] === 0 || hasLeftSegment,
+    hasLeftSegment,
     writerEpoch: Number(bean['LastWriterEpoch']),
     isDiskFull: bean['DiskFull'] === 1,
   }

@@ -133,6 +133,7 @@ export class ZkfcRpcServer {
         this.#act('resume', context, () => ({
           kind: 'resumeRequested',
           ...this.#subjectOf(request),
+          ...(request.givesUpEdits === true && { givesUpEdits: true }),
         })),
       ),
       announceSwitchover: implement(ControlProtocol.announceSwitchover, (request, context) =>

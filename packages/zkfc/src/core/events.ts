@@ -263,6 +263,8 @@ export type FailureKind =
   | 'unusableBreadcrumb'
   /** Our NameNode did not become active. */
   | 'notActivated'
+  /** Most JournalNodes lack committed edits, which an activation would lose. */
+  | 'missingEdits'
   /** A pause forbids the fencing. */
   | 'paused'
   | 'other'

@@ -1,5 +1,6 @@
 import type { ProgressSample, ServiceState, ServiceStatus } from '@baton/hadoop'
-import type { Pause, PauseRecord, PauseRequest } from './pause-requests.ts'
+import type { Pause, PauseRecord, PauseRequest, ResumeRequest } from './pause-requests.ts'
+import type { StoredMark } from './edit-log/mark.ts'
 import type { EventDetails, EventKind, Unreached } from './events.ts'
 import type { LeaseEffect, LeaseInput } from './lease/lease-messages.ts'
 import type { ProcessIdentity } from './name-node/process-identity.ts'
@@ -215,7 +216,7 @@ export type ServiceAction =
   | { readonly kind: 'cedeRequested'; readonly periodMs: number }
   | { readonly kind: 'failoverRequested' }
   | { readonly kind: 'pauseRequested'; readonly pause: Omit<Pause, 'sinceMs'> }
-  | { readonly kind: 'resumeRequested'; readonly namenodeId?: string }
+  | ({ readonly kind: 'resumeRequested' } & ResumeRequest)
   | { readonly kind: 'retryRequested' }
   | { readonly kind: 'switchoverAnnounced'; readonly isExpected: boolean }
 
@@ -363,6 +364,7 @@ export type Effect =
   | { readonly kind: 'takeoverJudged'; readonly takeover: TakeoverVerdict }
   /** If `pause` is present, it must reach the disk and the other controllers before the stop. */
   | { readonly kind: 'stopPrepared'; readonly pause?: PauseRequest }
+  | { readonly kind: 'storeMark'; readonly mark: StoredMark }
   /** The results of `rollEditLog` and `failOverTo` arrive as the input `called`. */
   | { readonly kind: 'rollEditLog'; readonly id: number }
   | {

@@ -40,4 +40,6 @@ export const PAUSE_MS_MAX = 7 * 24 * 3_600_000
 export interface ResumeRequest {
   /** The NameNode whose pause should end. If absent, all pauses end. */
   readonly namenodeId?: string
+  /** True if the operator also gives up the edits for which the controller is waiting. */
+  readonly givesUpEdits?: true
 }

@@ -44,6 +44,7 @@ const CARRY_OUT: Carriers = {
   },
   takeoverJudged: (p, e) => p.awaitingTakeover.splice(0).forEach(answer => answer(e.takeover)),
   stopPrepared: (p, e) => void sharePause(p, e.pause).then(() => p.owner.onStopPrepared()),
+  storeMark: (p, e) => void p.markZnode?.store(e.mark),
   rollEditLog: (p, e) => p.remoteNodes.rollEditLog(e.id, p.start.targets.local.address),
   failOverTo: (p, e) => p.remoteNodes.failOver(e),
   runFencing: (p, e) => p.fence.step(e),

@@ -1,7 +1,7 @@
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { HttpAccess, Result } from '@baton/runtime'
 import type { WritableJournals } from '../core/lease/unsynced-edits.ts'
-import type { SurveyedQuorum } from '../survey/surveyor.ts'
+import type { SurveyedQuorum } from '../survey/surveyed-quorum.ts'
 
 interface ProbeAges {
   /**

@@ -5,6 +5,7 @@ import {
   askServiceStatus,
   COMMON_KEYS,
   fetchCheckpoint,
+  fetchCommitted,
   fetchIsManual,
   fetchNumber,
   fetchPendingReportCount,
@@ -28,10 +29,9 @@ import {
 } from '@baton/hadoop'
 import type { BacklogGuard, IpcClient, IpcConnection, WebAccess } from '@baton/hadoop'
 import { fail, maxOf, NetworkError, succeed, within } from '@baton/runtime'
-import type { Address, HttpAccess, Result, Runtime } from '@baton/runtime'
+import type { Address, Result, Runtime } from '@baton/runtime'
 import type { HaServiceTarget, Targets } from '../config/ha-service-target.ts'
 import { ControlClient } from '../control/control-client.ts'
-import type { JournalNodeState } from '../core/edit-log/roll-decision.ts'
 import { namedIn } from '../core/session/active-breadcrumb.ts'
 import { ACL_REFUSALS } from '../core/session/zk-results.ts'
 import { NO_FACTS } from '../core/readiness/readiness.ts'
@@ -43,32 +43,14 @@ import { CRUMB_NAME } from '../zookeeper/election-znodes.ts'
 import { classifyCallError } from '../name-node/ha-service-client.ts'
 import type { HostsFile } from '../name-node/hosts-file.ts'
 import { findUnresolved, lookUp } from './journal-names.ts'
-import type { JournalWebPort } from './journal-web-ports.ts'
+import { fetchHistory, fetchMarkFacts } from './mark-facts.ts'
+import type { MarkSources } from './mark-facts.ts'
 import { fetchDenial, fetchMembership } from './refusal-facts.ts'
 import { fetchSafeModeCause, fetchSafeModeFacts } from './safe-mode-facts.ts'
 import { fetchServingFacts } from './serving-facts.ts'
 import type { FactSource } from './serving-facts.ts'
+import type { SurveyedQuorum } from './surveyed-quorum.ts'
 import type { LoadMeter } from './load-meter.ts'
-
-interface Limits {
-  readonly limitMs: number
-}
-
-export interface SurveyedQuorum {
-  readonly journalNodes: readonly Address[]
-  /** The addresses that a NameNode looks up again when it becomes active. */
-  readonly configured: readonly Address[]
-  /** Succeeds as soon as a majority of the JournalNodes has answered and reports no hung disk. */
-  awaitUsableMajority(ipc: IpcClient, limits: Limits): Promise<Result<unknown>>
-  /** Returns the web port of each of `journalNodes` that would count for such a majority. */
-  askEachUsable(ipc: IpcClient, limits: Limits): readonly Promise<JournalWebPort | undefined>[]
-  /** Returns the state of each JournalNode, or undefined for one that does not report it. */
-  survey(
-    ipc: IpcClient,
-    web: HttpAccess,
-    limits: Limits,
-  ): Promise<readonly (JournalNodeState | undefined)[]>
-}
 
 export interface Sources extends Targets {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'network'>
@@ -82,6 +64,7 @@ export interface Sources extends Targets {
   readonly hostsFile: Pick<HostsFile, 'has'> | undefined
   readonly searchDomains: readonly string[] | undefined
   readonly parentPath: string
+  readonly readMark: MarkSources['readMark']
   readonly loadMeter: Pick<LoadMeter, 'onSample'>
   readonly checkpointPeriodMs: number
   readonly client: () => ZooKeeper | undefined
@@ -110,6 +93,15 @@ type Fetcher<T> = (sources: Sources, limitMs: number) => Promise<T | undefined>
 /** Gives up a fact at its time limit, which a login or several requests in a row may exceed. */
 function strictly<T>(fetch: Fetcher<T>): Fetcher<T> {
   return (s, limitMs) => within(s.runtime.clock, limitMs, fetch(s, limitMs))
+}
+
+function withMarkSources<T>(
+  fetch: (sources: MarkSources, limitMs: number) => Promise<T | undefined>,
+): Fetcher<T> {
+  return async (s, limitMs) => {
+    const { journal, runtime } = s
+    return journal && fetch({ ...s, journal, clock: runtime.clock, web: webOf(s) }, limitMs)
+  }
 }
 
 const webOf = (s: Sources, { web: url } = s.local) => ({ access: s.access, url })
@@ -184,6 +176,10 @@ const FETCHERS: { readonly [Fact in keyof Facts]-?: Fetcher<Facts[Fact]> } = {
   journalMajority: strictly(
     async (s, limitMs) => s.journal?.awaitUsableMajority(s.ipc, { limitMs }) ?? succeed(undefined),
   ),
+  mark: strictly(s => s.readMark()),
+  committed: s => fetchCommitted(webOf(s)),
+  history: strictly(withMarkSources(fetchHistory)),
+  markFacts: withMarkSources(fetchMarkFacts),
   unresolved: findUnresolved,
   breadcrumb: strictly(readBreadcrumb),
   fencing: strictly(s => s.fencing()),

@@ -168,6 +168,11 @@ export const CONTROLLER_METRICS: readonly MetricRow[] = [
     ({ report }) => report.pauses.length > 0,
   ),
   row(
+    'baton_zkfc_edits_missing',
+    'Whether the controller activates no NameNode because most JournalNodes lack committed edits.',
+    ({ report }) => report.failure?.kind === 'missingEdits',
+  ),
+  row(
     'baton_zkfc_checkpoint_age_seconds',
     'The age of the newest image of the active NameNode.',
     s => (s.checkpoint ? Math.round(s.checkpoint.ageMs / 1000) : []),

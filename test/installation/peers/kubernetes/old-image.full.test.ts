@@ -84,9 +84,13 @@ async function backUpMetadata(): Promise<void> {
   await hdfs.inNameNode('namenode-0', 'hdfs dfsadmin -safemode leave')
 }
 
+/** Ends a pause, and gives up the missing edits, which a controller notices only after the pause. */
 async function resume(): Promise<void> {
-  const run = () => hdfs.exec('namenode-0', 'baton', 'resume', '--force')
-  await expect.poll(run, SLOWLY).toMatchObject({ exitCode: 0 })
+  const run = async () => {
+    await hdfs.exec('namenode-0', 'baton', 'resume', '--force')
+    return status()
+  }
+  await expect.poll(run, SLOWLY).toMatch(/namenode-\d is active/)
 }
 
 /**

@@ -119,3 +119,9 @@ function namesIn(data) {
     throw error
   }
 }
+
+/** Returns the mark that the coordination service has, with the version of its znode. */
+export function markInTree() {
+  const node = latestTree.get(`${PARENT}/BatonMark`)
+  return node && { ...JSON.parse(Buffer.from(node.data).toString()), mzxid: node.mzxid }
+}

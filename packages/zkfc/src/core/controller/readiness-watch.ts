@@ -67,6 +67,7 @@ export class ReadinessWatch {
       ...(others.length > 1 && successors.wanted),
       ...(needsCheckpoint && { checkpoint: QUERY_MS }),
       nameNodes: NAMENODES_MS,
+      mark: QUERY_MS,
     }
     const afterMs = Math.min(EVERY_MS, Math.max(1000, handoverAfterMs / 4 || Infinity))
     surveys.ask('readiness', wanted, afterMs)

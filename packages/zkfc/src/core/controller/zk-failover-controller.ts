@@ -19,6 +19,8 @@ import type { EndedCall } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import { StepContext } from '../step-context.ts'
 import { EditLogRoller } from '../survey/edit-log-roller.ts'
+import { MarkGuard } from '../survey/mark-guard.ts'
+import { MarkKeeper } from '../survey/mark-keeper.ts'
 import { ReadinessWatch } from './readiness-watch.ts'
 import { RefusalWatch } from '../survey/refusal-watch.ts'
 import { SafeModePause } from '../survey/safe-mode-pause.ts'
@@ -39,6 +41,7 @@ import { Shutdown } from './shutdown.ts'
  *
  *   ReadinessWatch, EditLogRoller, StopGuard    act on the surveys of the cluster
  *   SafeModePause                               pauses failovers while safe mode protects blocks
+ *   MarkKeeper                                  stores how far the edit log is committed
  *   StandstillHandover                          gives the role away after a long collection
  *   Shutdown, CedeRequests, GracefulFailover    serve signals and requests
  *   Candidacy                                   decides whether to be in the election
@@ -49,6 +52,7 @@ import { Shutdown } from './shutdown.ts'
  *   LocalNameNode, ZkSession, Pauses            send calls, and remember the answers
  *   Successors                                  judges who can take over
  *   RefusalWatch                                foresees that our standby would refuse the role
+ *   MarkGuard                                   finds out whether committed edits are missing
  *   Surveys                                     requests facts about the cluster
  *   HealthMonitor                               judges the NameNode's health
  *   ActiveProcess                               identifies the NameNode's process
@@ -74,6 +78,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
   readonly #candidacy: Candidacy
   readonly #cedes: CedeRequests
   readonly #surveys = new Surveys(this.#context)
+  readonly #markGuard = new MarkGuard(this.#surveys)
+  readonly #markKeeper = new MarkKeeper(this.#context, this.#surveys)
   readonly #refusals: RefusalWatch
   readonly #roller: EditLogRoller
   readonly #stopGuard: StopGuard
@@ -123,7 +129,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
       breadcrumb,
       refusals,
     }
-    const election = new Election(settings, base)
+    const election = new Election(settings, { ...base, markGuard: this.#markGuard })
     const candidacy = new Candidacy(settings, { ...base, election })
     this.election = election
     this.#candidacy = candidacy
@@ -188,6 +194,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
     return this.#hangFacts.canFailOver && isServing && !isStopping
   }
 
+  get #keepsMark(): boolean {
+    return this.election.isActive && this.nameNode.isActive
+  }
+
   get #roleFacts(): RoleFacts {
     const { isActive: holdsRole, activationStage: stage } = this.election
     return { holdsRole, stage, isWithdrawing: this.shutdown.isWithdrawing }
@@ -244,6 +254,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
     this.shutdown.advance()
     this.#refusals.advance()
     this.#safeModePause.advance()
+    this.#markKeeper.advance(this.#keepsMark)
     // The calls above only plan their surveys. This one sends those that are due.
     this.#surveys.advance()
     // The guard may write the breadcrumb, so it runs when the role and the lease are final.
@@ -268,6 +279,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
       case 'beginSurveys':
         this.#refusals.begin()
         this.#safeModePause.begin()
+        if (this.#settings.journalNodeCount > 0) {
+          this.#markGuard.begin()
+          this.#markKeeper.begin()
+        }
         if (this.#settings.rollsEdits) this.#roller.askLater(this.#standing)
         return this.readiness.begin(this.#standing, input.hasMetrics)
       case 'surveyed':
@@ -367,6 +382,8 @@ export class ZkFailoverController implements Core<Input, Effect> {
     switch (purpose) {
       case 'readiness':
         this.#safeModePause.onReadiness(facts)
+        this.#markGuard.onReadiness(facts)
+        this.#markKeeper.onReadiness(facts)
         return this.readiness.onReadiness(facts, this.#standing)
       case 'handover':
         return this.readiness.onPeers(facts, this.#standing)
@@ -381,6 +398,10 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#stopGuard.onSurveyed(facts, this.nameNode.observed.staysInactive)
       case 'safeModePause':
         return this.#safeModePause.onSurveyed(input, this.#standing)
+      case 'mark':
+        return this.#markKeeper.onSurveyed(facts, this.#keepsMark)
+      case 'markCheck':
+        return this.#onElectionNews(this.election.onMarkChecked(this.#markGuard.onSurveyed(facts)))
       case 'standstill':
         return this.#standstill.onSurveyed(input, this.#mayResign)
       case 'duringStandstill':
@@ -470,6 +491,7 @@ export class ZkFailoverController implements Core<Input, Effect> {
         return this.#answer(input)
       case 'resumeRequested':
         this.pauses.resume(input.namenodeId)
+        if (input.givesUpEdits && this.#markGuard.giveUp()) this.election.retryNow()
         return this.#answer(input)
       case 'retryRequested':
         if (this.#refuseWhilePaused('retry', input)) return

@@ -8,6 +8,7 @@ import type { EndedCall, LocalNameNode } from '../name-node/local-name-node.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { Activation } from './activation.ts'
+import type { MarkCheck } from './activation.ts'
 import { ActiveStandbyElector, HEAD_START_MS } from './active-standby-elector.ts'
 import type { ElectorRole } from './active-standby-elector.ts'
 import type { Breadcrumb } from './breadcrumb.ts'
@@ -17,7 +18,7 @@ import type { InactivityProof } from './breadcrumb-removal.ts'
 import { describeForeign, RECLAIM_ZNODE, SEPARATE_CLUSTERS } from './election-owner.ts'
 import type { Pauses } from './pauses.ts'
 import { RetryBackoff } from '../session/retry-backoff.ts'
-import type { FailedAttempt } from '../session/retry-backoff.ts'
+import type { FailedAttempt, Failure } from '../session/retry-backoff.ts'
 import { PausedElection } from './paused-election.ts'
 import { RoleResumption } from './role-resumption.ts'
 import type {
@@ -102,6 +103,7 @@ interface Parts {
   readonly breadcrumb: Breadcrumb
   readonly process: ActiveProcess
   readonly pauses: Pauses
+  readonly markGuard: MarkCheck
 }
 
 export class Election {
@@ -422,6 +424,10 @@ export class Election {
   /** Handles the end of a call to our NameNode that an activation has made. */
   onCalled(ended: EndedCall): ElectionNews | undefined {
     return this.#act(this.activation.onCalled(ended, this.#facts))
+  }
+
+  onMarkChecked(loss: Failure | undefined): ElectionNews | undefined {
+    return this.#act(this.activation.onMarkChecked(loss))
   }
 
   onFenced(input: Fenced): ElectionNews | undefined {

@@ -6,11 +6,13 @@
 import type {
   Channel,
   Checkpoint,
+  Committed,
   ObservedStatus,
   SafeModeCause,
   TailerSample,
 } from '@baton/hadoop'
 import type { Address, Result } from '@baton/runtime'
+import type { MarkFacts, StoredMark } from '../edit-log/mark.ts'
 import type { JournalNodeState } from '../edit-log/roll-decision.ts'
 import type { ServingFacts } from '../readiness/readiness.ts'
 import type { SafeModeFacts } from '../readiness/safe-mode-pause-end.ts'
@@ -59,6 +61,13 @@ export interface Facts {
     readonly state: JournalNodeState | undefined
   }[]
   readonly journalMajority?: Result<unknown>
+  readonly mark?: StoredMark
+  /** How far the edit log of our active NameNode is committed. */
+  readonly committed?: Committed
+  /** Which history our NameNode's txids belong to, and whether a rollback may still undo them. */
+  readonly history?: { readonly namespace: string; readonly isRollingUpgrade: boolean }
+  /** The mark, and how far the JournalNodes and our NameNode reach. */
+  readonly markFacts?: MarkFacts
   readonly unresolved?: readonly string[]
   readonly breadcrumb?: Result<readonly string[]>
   readonly fencing?: Readonly<Record<string, Fencing>>
@@ -111,6 +120,8 @@ export type Purpose =
   | 'standstill'
   | 'duringStandstill'
   | 'refusal'
+  | 'mark'
+  | 'markCheck'
 
 export interface Surveyed {
   readonly kind: 'surveyed'

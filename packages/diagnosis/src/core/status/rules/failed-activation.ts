@@ -43,6 +43,7 @@ const ADVISERS: Readonly<Partial<Record<FailureKind, Advise>>> = {
   unfenced: adviseOnFailedFence,
   oldAddress: adviseOnOldAddress,
   unusableBreadcrumb: adviseOnUnusableBreadcrumb,
+  missingEdits: (_, { failure }) => `${FAILURE_ADVICE.missingEdits}. ${failure.reason}`,
 }
 
 export function adviseOnFailure(view: View, failing: Failing): string {

@@ -1,0 +1,94 @@
+/*
+ * The mark is a txid that is known to be committed. The controllers keep it in the coordination
+ * service, which seldom goes back in time together with the JournalNodes.
+ *
+ * A committed edit is on a majority of the JournalNodes, so every other majority includes one that
+ * has it. If a majority lacks the mark, some of them have therefore returned with old files. A
+ * NameNode that became active might recover the journal with just these JournalNodes. That would make
+ * the loss final, and the NameNode would delete the newer blocks.
+ *
+ * Only this proof holds an activation back. A mark that is too low is never wrong.
+ */
+
+export interface Mark {
+  readonly txid: number
+  /** Changes with a new format, an upgrade and a rollback, which all begin another history. */
+  readonly namespace: string
+}
+
+/** `none` also stands for a mark that is damaged, or is that of other JournalNodes. */
+export type StoredMark = Mark | 'none'
+
+export interface JournalEnd {
+  readonly name: string
+  /** Undefined if the JournalNode has not answered, or would take no part in a recovery. */
+  readonly lastTxid: number | undefined
+}
+
+export interface MarkFacts {
+  readonly mark: StoredMark
+  readonly journalNodes: readonly JournalEnd[]
+  /** Our NameNode is asked only if a majority of the JournalNodes lacks the mark. */
+  readonly nameNode?: {
+    readonly namespace: string | undefined
+    readonly lastTxid: number | undefined
+    /** True if it runs with other JournalNodes than its controller does. */
+    readonly hasOtherJournal: boolean
+  }
+}
+
+export type MarkVerdict =
+  | { readonly kind: 'intact' | 'unknown' }
+  | { readonly kind: 'missing'; readonly mark: Mark; readonly text: string }
+
+const INTACT = { kind: 'intact' } as const
+const UNKNOWN = { kind: 'unknown' } as const
+
+function isMajority(some: readonly JournalEnd[], all: readonly JournalEnd[]): boolean {
+  return 2 * some.length > all.length
+}
+
+const having = (all: readonly JournalEnd[], txid: number): readonly JournalEnd[] =>
+  all.filter(({ lastTxid }) => lastTxid !== undefined && lastTxid >= txid)
+
+const lacking = (all: readonly JournalEnd[], txid: number): readonly JournalEnd[] =>
+  all.filter(({ lastTxid }) => lastTxid !== undefined && lastTxid < txid)
+
+export function isHeldByMajority(all: readonly JournalEnd[], txid: number): boolean {
+  return isMajority(having(all, txid), all)
+}
+
+export function isLackedByMajority(all: readonly JournalEnd[], txid: number): boolean {
+  return isMajority(lacking(all, txid), all)
+}
+
+/** Decides whether the activation of our NameNode could lose committed edits. */
+export function judgeMark(facts: MarkFacts | undefined): MarkVerdict {
+  if (facts === undefined) return UNKNOWN
+  const { mark, journalNodes, nameNode } = facts
+  if (mark === 'none') return INTACT
+  if (!isLackedByMajority(journalNodes, mark.txid)) {
+    const answered = journalNodes.filter(({ lastTxid }) => lastTxid !== undefined)
+    return isMajority(answered, journalNodes) ? INTACT : UNKNOWN
+  }
+  if (nameNode?.namespace === undefined || nameNode.lastTxid === undefined) return UNKNOWN
+  if (nameNode.namespace !== mark.namespace || nameNode.hasOtherJournal) return INTACT
+  // After `-initializeSharedEdits`, the edits may be only in the NameNode's image.
+  if (nameNode.lastTxid >= mark.txid) return INTACT
+  return { kind: 'missing', mark, text: describeLoss(mark, journalNodes) }
+}
+
+function describeLoss({ txid }: Mark, all: readonly JournalEnd[]): string {
+  const names = (some: readonly JournalEnd[]): string => some.map(({ name }) => name).join(', ')
+  const [behind, holders] = [lacking(all, txid), having(all, txid)]
+  const silent = all.filter(({ lastTxid }) => lastTxid === undefined)
+  const firstTxid = behind.reduce((most, { lastTxid = 0 }) => Math.max(most, lastTxid), 0) + 1
+  const loss = `The edit log has gone back in time: the committed edits ${firstTxid} to ${txid} are missing on ${names(behind)}`
+  if (holders.length > 0) {
+    const surplus = behind.slice(Math.floor(all.length / 2))
+    return `${loss}. They are on ${names(holders)}, which a recovery might not ask. So stop the JournalNode ${names(surplus)} until a NameNode is active`
+  }
+  return silent.length > 0
+    ? `${loss}. They may be on ${names(silent)}, which did not answer`
+    : `${loss}. They may be in newer copies of the JournalNodes' directories, or in the directory of the NameNode that was active`
+}

@@ -1,0 +1,154 @@
+import { NamenodeProtocol } from '@baton/hadoop'
+import { afterEach, expect, test } from 'vitest'
+import { RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
+import { JOURNAL_HOSTS } from './journal-quorum.ts'
+import { TakeoverCluster } from './takeover-cluster.ts'
+import { markInTree } from './tree-spy.ts'
+
+/* The JournalNodes return with old files, and the coordination service does not. */
+
+/** The controllers try again at least this often. */
+const RETRY_MS = 31_000
+let cluster
+afterEach(() => cluster.dispose())
+
+const until = (holds, limitMs) => cluster.sim.runUntil(holds, { limitMs })
+const untilActive = limitMs => until(() => cluster.activeNameNodes().length === 1, limitMs)
+
+async function start() {
+  const options = { seed: 'mark', nodes: ['nn1', 'nn2'], first: 'nn1', hasJvms: true }
+  cluster = new TakeoverCluster({ ...options, isQuiet: true })
+  await cluster.start()
+  for (const slot of cluster.slots) slot.supervised = false
+}
+
+/** Lets the client write, and waits until the mark covers its edits. */
+async function write() {
+  cluster.writer.process.resume()
+  await cluster.sim.runFor(2000)
+  cluster.writer.process.pause()
+  await cluster.sim.runFor(6000)
+}
+
+function copyOf(name) {
+  const { disk } = cluster.sim.host(name)
+  return disk.paths().map(path => [path, disk.peek(path)])
+}
+
+const copyAll = () => new Map(JOURNAL_HOSTS.map(name => [name, copyOf(name)]))
+
+function stop(...slots) {
+  for (const slot of slots) slot.process?.kill()
+}
+
+/** Restarts the NameNodes, and the JournalNodes of `copies` with these files. The others stay down. */
+async function restartWith(copies) {
+  stop(...cluster.nameNodes.values(), ...cluster.journalNodes.values())
+  for (const [name, files] of copies) {
+    const { disk } = cluster.sim.host(name)
+    disk.wipe()
+    for (const [path, bytes] of files) disk.put(path, bytes)
+    cluster.journalNodes.get(name).start()
+  }
+  await cluster.sim.runFor(1000)
+  for (const slot of cluster.nameNodes.values()) slot.start()
+}
+
+function tell(act) {
+  return cluster.asOperator(control =>
+    Promise.all(cluster.nodes.map(host => act(control, { host, port: ZKFC_PORT }))),
+  )
+}
+
+/** Checks that no NameNode becomes active or is fenced, and returns a controller's reason. */
+async function expectWait() {
+  await cluster.sim.runFor(RETRY_MS)
+  expect(cluster.activeNameNodes()).toEqual([])
+  expect([...cluster.nameNodes.values()].every(({ process }) => process?.alive)).toBe(true)
+  const reports = await tell((control, to) => control.getControllerStatus(to))
+  const failure = reports.map(({ value }) => value.failure).find(Boolean)
+  expect(failure.kind).toBe('missingEdits')
+  return failure.reason
+}
+
+test('no NameNode becomes active on old copies of the journal, and one does when the right files return', async () => {
+  await start()
+  const old = copyAll()
+  await write()
+  const right = copyAll()
+  const { txid } = markInTree()
+  await restartWith(old)
+  expect(await expectWait()).toMatch(new RegExp(`edits \\d+ to ${txid} are missing on j1.*j3`))
+
+  await restartWith(right)
+  await untilActive(RETRY_MS)
+  await cluster.end()
+})
+
+test('the wait outlasts a silence of the JournalNodes', async () => {
+  await start()
+  const old = copyAll()
+  await write()
+  await restartWith(old)
+  await expectWait()
+  stop(...cluster.journalNodes.values())
+  await expectWait()
+})
+
+test('the advice keeps edits that only a minority has', async () => {
+  await start()
+  const old = copyAll()
+  await write()
+  old.delete('j1')
+  await restartWith(old)
+  expect(await expectWait()).toMatch(/They may be on j1/)
+
+  cluster.journalNodes.get('j1').start()
+  const [, surplus] = /They are on j1.* stop the JournalNode (\w+)/.exec(await expectWait())
+  stop(cluster.journalNodes.get(surplus))
+  await untilActive(RETRY_MS)
+  await cluster.end()
+})
+
+test('only a resume by force gives the edits up, and it lowers the mark', async () => {
+  await start()
+  const old = copyAll()
+  await write()
+  const { txid } = markInTree()
+  await restartWith(old)
+  await expectWait()
+  await tell((control, to) => control.resume(to))
+  await expectWait()
+
+  await tell((control, to) => control.resume(to, { givesUpEdits: true }))
+  await untilActive(2000)
+  await until(() => markInTree().txid < txid, 1000)
+})
+
+test('the rolls of an idle cluster do not write the mark', async () => {
+  await start()
+  await write()
+  const before = markInTree()
+  for (let count = 0; count < 3; count++) {
+    cluster.ask('roll', ipc =>
+      ipc.call(
+        { host: 'nn1', port: RPC_PORT },
+        NamenodeProtocol.rollEditLog,
+        {},
+        { rpcTimeoutMs: 3000 },
+      ),
+    )
+    await cluster.sim.runFor(11_000)
+  }
+  expect(markInTree()).toEqual(before)
+  await write()
+  expect(markInTree().txid).toBeGreaterThan(before.txid + 6)
+})
+
+test('the lost host of the active NameNode and of a JournalNode delays no check of the mark', async () => {
+  await start()
+  await write()
+  cluster.sim.host('j1').crash()
+  stop(cluster.nameNodes.get('nn1'))
+  await until(() => cluster.activeNameNodes().includes('nn2'), 900)
+})
