@@ -74,6 +74,7 @@ export function webOf(nameNode) {
   const { clock } = nameNode.runtime
   const keys = new Map([
     ['dfs.ha.automatic-failover.enabled', 'true'],
+    ['dfs.namenode.shared.edits.dir', nameNode.sharedEdits],
     ['dfs.nameservice.id', NAMESERVICE],
     ['dfs.ha.namenode.id', nameNode.id],
   ])
@@ -85,7 +86,10 @@ export function webOf(nameNode) {
     return cached.bean
   }
   return async target => {
-    const name = /,name=(\w+)/.exec(target)?.[1]
-    return answerWeb(name in BEANS ? { [name]: read(name) } : {}, keys, target)
+    const [, name, attribute] = /,name=(\w+)(?:::(\w+))?/.exec(target) ?? []
+    const beans = name in BEANS ? { [name]: read(name) } : {}
+    const answer = answerWeb(beans, keys, target)
+    // `JMXJsonServlet` takes an attribute whose value is null for one that does not exist.
+    return beans[name]?.[attribute] === null ? { ...answer, status: 404 } : answer
   }
 }

@@ -18,7 +18,7 @@ import { simHttp } from '../journal/sim-http.ts'
 import { BlockManager } from './block-manager.ts'
 import { webOf } from './name-node-web.ts'
 import { Namespace, toOp } from './namespace.ts'
-import { WEB_PORT } from './site-files.ts'
+import { sharedEditsOf, WEB_PORT } from './site-files.ts'
 
 const HEARTBEAT_MS = 1000
 /** Hadoop's client tries ten times to connect to a JournalNode, once a second. */
@@ -49,6 +49,7 @@ export class NameNode {
     this.version = site.hadoopVersion
     this.startedMs = Math.floor(runtime.clock.wallTime())
     this.journalNodes = this.directory.journalNodes
+    this.sharedEdits = sharedEditsOf(site)
     const open = () => this.directory.openJournal(runtime, this.journalNodes)
     this.#shared = { open, batchBytesMax: 1024 * 1024 }
   }

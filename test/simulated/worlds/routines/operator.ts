@@ -43,6 +43,11 @@ export class Operator {
     return this.sim.runFor(this.random.between(maxMs / 2, maxMs))
   }
 
+  /** Lets the clients write, mostly for long enough that the controllers see the new txids. */
+  letClientsWork() {
+    return this.sim.runFor(this.random.between(2000, 12_000))
+  }
+
   /** Waits until `findLack` returns nothing, and fails with its last answer otherwise. */
   async until(findLack, everyMs = 100) {
     const untilMs = this.sim.now + WAIT_MS

@@ -38,6 +38,7 @@ async function formatAndStart(operator, clusterId) {
 async function newFormat(operator) {
   const { site, random } = operator
   const { clusterID } = operator.active.directory.storageInfo
+  await operator.letClientsWork()
   await prepareStop(operator)
   await stopHdfs(operator)
   if (random.chance(0.4)) {
@@ -82,6 +83,7 @@ async function initializeSharedEdits(operator) {
   const { active } = operator
   const controllers = unitsOf(site, 'controllers')
   const stepsDown = random.chance(0.5)
+  await operator.letClientsWork()
   operator.enterSafeMode()
   await operator.stopInAnyOrder(operator.standbyIds.map(id => site.nameNodes.get(id)))
   if (stepsDown || random.chance(0.5)) await operator.stopInAnyOrder(controllers)

@@ -8,9 +8,11 @@ export const WEB_PORT = 9870
 export const connectStringOf = ({ serverHosts }) =>
   serverHosts.map(host => `${host}:2181`).join(',')
 
+export const sharedEditsOf = ({ journalHosts }) =>
+  `qjournal://${journalHosts.map(host => `${host}:${JOURNAL_PORT}`).join(';')}/${NAMESERVICE}`
+
 export function siteEntries(site) {
   const { nodes, methods, tailsInProgress, onStop } = site.options
-  const journalNodes = site.journalHosts.map(host => `${host}:${JOURNAL_PORT}`)
   return [
     ['dfs.nameservices', NAMESERVICE],
     [`dfs.ha.namenodes.${NAMESERVICE}`, nodes.join(',')],
@@ -18,7 +20,7 @@ export function siteEntries(site) {
       [`dfs.namenode.rpc-address.${NAMESERVICE}.${id}`, `${id}:${RPC_PORT}`],
       [`dfs.namenode.http-address.${NAMESERVICE}.${id}`, `${id}:${WEB_PORT}`],
     ]),
-    ['dfs.namenode.shared.edits.dir', `qjournal://${journalNodes.join(';')}/${NAMESERVICE}`],
+    ['dfs.namenode.shared.edits.dir', sharedEditsOf(site)],
     ['dfs.journalnode.enable.sync', 'true'],
     ['dfs.ha.automatic-failover.enabled', 'true'],
     ['dfs.ha.fencing.methods', methods.join('\n')],

@@ -77,6 +77,7 @@ async function rollingDowngrade(operator) {
 async function rollingRollback(operator) {
   const { site, random } = operator
   const old = await beginRollingUpgrade(operator, random.int(3))
+  await operator.letClientsWork()
   const first = random.pick(site.options.nodes)
   await prepareStop(operator)
   await stopHdfs(operator)
@@ -113,7 +114,6 @@ async function beginUpgrade(operator) {
   const { txid } = site.directories.get(first).image
   await operator.untilServing()
   if (random.chance(0.5)) await operator.failOverTo(operator.standbyIds[0])
-  await operator.sim.runFor(random.between(0, 8000))
   return { first, old, txid }
 }
 
@@ -127,6 +127,7 @@ async function upgrade(operator) {
 async function rollback(operator) {
   const { site } = operator
   const { first, old, txid } = await beginUpgrade(operator)
+  await operator.letClientsWork()
   await prepareStop(operator)
   await stopHdfs(operator)
   site.hadoopVersion = old
