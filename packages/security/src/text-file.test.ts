@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { textOfFile } from './text-file.ts'
+import { decodeText, textOfFile } from './text-file.ts'
 
 test.each([
   ['UTF-8', Buffer.from('zk:é')],
@@ -15,4 +15,16 @@ test.each([
   ['Latin-1', Buffer.from('zk:é', 'latin1')],
 ])('textOfFile rejects a file in %s, and the error says which encoding to use', (_, bytes) => {
   expect(() => textOfFile(bytes)).toThrow('the file is not valid UTF-8: save it as UTF-8')
+})
+
+test.each([
+  ['ISO-8859-1', '\x80\xf0', '\x80ð'],
+  ['latin1', '\x96', '\x96'],
+  ['ISO-8859-9', '\x80\xf0', '\x80ğ'],
+  ['windows-1252', '\x80', '€'],
+  ['UTF-8', '<meta charset=iso-8859-1>\xc3\xa9', '<meta charset=iso-8859-1>é'],
+  [undefined, '<meta charset="koi8-r">\xc3\xa9', '<meta charset="koi8-r">é'],
+])('XML that declares the encoding %s is decoded as by Java', (encoding, content, expected) => {
+  const head = encoding === undefined ? '<a>' : `<?xml version="1.0" encoding="${encoding}"?><a>`
+  expect(decodeText(Buffer.from(head + content, 'latin1'), 'declared')).toBe(head + expected)
 })

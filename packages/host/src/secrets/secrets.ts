@@ -212,7 +212,7 @@ function spellingsOf(value: string): readonly string[] {
 
 /** The space keeps the first bytes from counting as a byte-order mark. */
 function readAsLatin1(bytes: Buffer): string {
-  return decodeText(Buffer.concat([Buffer.from(' '), bytes]), 'latin1').slice(1)
+  return decodeText(Buffer.concat([Buffer.from(' '), bytes]), 'windows-1252').slice(1)
 }
 
 function compile(values: ReadonlySet<string>, keyNames: string): readonly RegExp[] {

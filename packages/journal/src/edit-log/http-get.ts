@@ -84,7 +84,7 @@ async function describeErrorResponse({
 }: HttpReply): Promise<string> {
   let page = ''
   for await (const bytes of body) {
-    page = new TextDecoder('latin1').decode(bytes.subarray(0, 2_048))
+    page = Buffer.from(bytes.subarray(0, 2_048)).toString('latin1')
     break
   }
   const title = /<title>([^<\n]{1,500})/.exec(page)?.[1]

@@ -70,7 +70,7 @@ function dynamicFileStem(file: string, dynamicConfigFile: string): string {
 }
 
 /** Escapes a path for a properties file, so that it is valid in any encoding. */
-function escaped(path: string): string {
+export function escaped(path: string): string {
   return path.replace(
     /[^ -~]|\\/g,
     unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,

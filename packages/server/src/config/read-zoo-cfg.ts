@@ -2,6 +2,7 @@
  * Reads zoo.cfg and the files that belong to it: the dynamic configuration, `myid`, the scripts
  * with JVM flags, and the JAAS file.
  */
+import { isUtf8 } from 'node:buffer'
 import {
   DiskError,
   parentDirectory,
@@ -10,9 +11,10 @@ import {
   type Disk,
   type Exec,
 } from '@baton/runtime'
-import { decodeText, utf8OrLatin1 } from '@baton/security'
+import { decodeText } from '@baton/security'
 import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
+import { chooseDataPaths } from './data-paths.ts'
 import { DEBIAN_FILE, FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
 import { resolveJaas } from './jaas-config.ts'
 import { readMyId, withMyId } from './my-id.ts'
@@ -63,8 +65,9 @@ export async function readZooCfg(
     isForData = false,
   }: ReadZooCfgOptions = {},
 ): Promise<ServerConfig> {
-  const text = await readText(disk, file)
-  if (text === undefined) throw new DiskError('ENOENT', file, 'no such file')
+  const bytes = await readFile(disk, file, FILE_BYTES_MAX)
+  if (bytes === undefined) throw new DiskError('ENOENT', file, 'no such file')
+  const text = decode(bytes)
   const { scripts, skipped } = await readFlagFiles(disk, parentDirectory(file))
   // A script may change the working directory, so it needs an absolute path.
   const directory = scripts.size === 0 ? '' : await disk.realPath(parentDirectory(file))
@@ -72,7 +75,14 @@ export async function readZooCfg(
   const flags = await readJvmFlags({ directory, configName, scripts, environment, exec })
   const serverList = await readServerList(disk, file, text, isCopy)
   const mayLackFlags = isForData || lacksVariables || !flags.isExact
-  const others = { jvmFlags: flags.properties, mayLackFlags, overrides, serverList }
+  const given = new Map(overrides)
+  const paths = isCopy ? [] : await chooseDataPaths(disk, { file, bytes, text, overrides: given })
+  const others = {
+    jvmFlags: flags.properties,
+    mayLackFlags,
+    overrides: [...paths.map(({ key, path }) => [key, path] as const), ...given],
+    serverList,
+  }
   // The file says where `myid` is, and `myid` says which line of the file names the TLS port.
   const myId = isCopy ? undefined : await readMyId(disk, parseZooCfg(text, file, others))
   const parsed = parseZooCfg(text, file, { ...others, myId })
@@ -81,14 +91,20 @@ export async function readZooCfg(
     ...parsed,
     heapFlag: flags.heapFlag,
     mayLackFlags,
-    warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
+    warnings: [
+      ...skipped,
+      ...flags.warnings,
+      ...unread,
+      ...paths.flatMap(({ warning }) => warning ?? []),
+      ...parsed.warnings,
+    ],
   }
   if (isCopy) return config
   // ZooKeeper turns the lines of zoo.cfg into system properties, which replace the JVM's flags.
   const lines = parseProperties(text).map(
     ({ key, value }) => [`zookeeper.${key}`, value.trim()] as const,
   )
-  const properties = new Map([...flags.properties, ...lines, ...overrides])
+  const properties = new Map([...flags.properties, ...lines, ...given])
   const readsJaas = !isForData && (flags.isExact || guessesJaas)
   const withLogins = readsJaas ? await resolveJaas(disk, config, properties) : config
   return myId === undefined ? withLogins : withMyId(withLogins, myId)
@@ -148,8 +164,11 @@ async function readServerList(
 /** Returns the text of a file, or undefined if the file does not exist. */
 async function readText(disk: Disk, path: string): Promise<string | undefined> {
   const bytes = await readFile(disk, path, FILE_BYTES_MAX)
-  if (bytes === undefined) return undefined
+  return bytes && decode(bytes)
+}
+
+function decode(bytes: Uint8Array): string {
   // An editor that saves Latin-1 leaves the mark of UTF-8 in place, and ZooKeeper reads such a file.
   const content = UTF8_MARK.equals(bytes.subarray(0, 3)) ? bytes.subarray(3) : bytes
-  return decodeText(content, utf8OrLatin1(content), { isLossy: true })
+  return decodeText(content, isUtf8(content) ? 'utf-8' : 'iso-8859-1', { isLossy: true })
 }

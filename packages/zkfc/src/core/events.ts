@@ -1,4 +1,5 @@
 import { sentAdvice, type Stall } from '@baton/hadoop'
+import { minuteText } from '@baton/runtime'
 import { describeEndOfPause } from './pause-cause.ts'
 import type { Pause } from './pause-requests.ts'
 import type { FenceAttempt, FencingStep, RehearsalOutcome } from './fencing/fence-results.ts'
@@ -466,16 +467,8 @@ export function describePause(pause: Pause): string {
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; ${end}`
 }
 
-/** Formats a time as `2026-12-21 03:00`. */
-const MINUTES = new Intl.DateTimeFormat('sv-SE', {
-  dateStyle: 'short',
-  timeStyle: 'short',
-  timeZone: 'UTC',
-})
-
 export function pausedUntil({ untilMs, owner, reason }: Pause): string {
-  const until = MINUTES.format(untilMs)
-  return `paused until ${until} UTC by ${owner}: ${reason}`
+  return `paused until ${minuteText(untilMs)} UTC by ${owner}: ${reason}`
 }
 
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {

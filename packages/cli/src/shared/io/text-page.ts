@@ -38,9 +38,9 @@ const COLUMNS_MIN = 20
 const BREAK = /(?<=\S)(?<!\[-[^\]]{1,40}) +(?=\S)(?!(?<=\d )m?s\b)/g
 /**
  * The characters that may occupy more or less than one column: all but Latin letters and Baton's
- * own punctuation. The runs are short, because Node 20 needs quadratic time to segment a text.
+ * own punctuation.
  */
-const MEASURED_RUN = /[^\0-\u02ff…‹›→]{1,200}/gu
+const MEASURED_RUN = /[^\0-\u02ff…‹›→]+/gu
 
 /** Returns the page width to use for the width that a terminal reports. */
 export function pageWidth(columns: number | undefined): number {

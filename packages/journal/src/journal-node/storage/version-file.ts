@@ -35,7 +35,7 @@ function hex(char: string): string {
 
 /** Parses a VERSION file, or returns the reason why it is not valid for a JournalNode. */
 export function decodeVersion(bytes: Uint8Array): Result<StorageInfo> {
-  const lines = parseProperties(new TextDecoder('latin1').decode(bytes))
+  const lines = parseProperties(Buffer.from(bytes).toString('latin1'))
   const properties = new Map(lines.map(({ key, value }) => [key, value]))
   const type = properties.get('storageType')
   if (type !== undefined && type !== STORAGE_TYPE) {

@@ -31,9 +31,15 @@ function toOneLine(text: string): string {
   return text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
 }
 
+/**
+ * A character as a reader sees it, with its accents and joined emoji. `Intl.Segmenter` knows more
+ * rules, but it crashes a Node with small ICU.
+ */
+const CHARACTER = /\p{Regional_Indicator}{2}|.(?:\p{M}|\p{Emoji_Modifier}|\u200d.)*/gsu
+
 /** Cuts between two characters as a reader sees them, and marks the cut. */
 function shorten(text: string): string {
   if (text.length <= REASON_CHARS_MAX) return text
-  const cut = new Intl.Segmenter().segment(text).containing(REASON_CHARS_MAX - 1)
+  const cut = [...text.matchAll(CHARACTER)].findLast(({ index }) => index < REASON_CHARS_MAX)
   return `${text.slice(0, cut?.index)}…`
 }
