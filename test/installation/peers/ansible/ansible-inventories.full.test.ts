@@ -121,10 +121,11 @@ describe.runIf(canBoot)('a single ZooKeeper', () => {
     await host.mustRun('test ! -e /etc/baton/from-java-server.env')
   })
 
-  test('a stopped server is replaced', async () => {
+  test('a stopped server is replaced only if the inventory has its flags', async () => {
     await startUnit()
     await host.mustRun('systemctl stop zookeeper')
-    await expectRoundTrip()
+    expect((await ansible.play('from-java.yml')).text).toContain('in baton_jvm_flags')
+    await expectRoundTrip(`--extra-vars=${JSON.stringify({ baton_jvm_flags: { zookeeper: [] } })}`)
   })
 
   test('baton_zoo_cfg selects one of two servers, and the other keeps running', async () => {

@@ -32,5 +32,7 @@ baton_journalnode_unit: hadoop-hdfs-journalnode
 baton_zkfc_unit: hadoop-hdfs-zkfc
 # For Java parts without a unit: how root starts and stops them. README.md has an example.
 baton_java_commands: {}
+# For Java parts that are stopped or in a container: the -D flags of each. README.md has an example.
+baton_jvm_flags: {}
 # The names of the JVM's -D flags that Baton must not get, or of protections that it may lack.
 baton_ignored_flags: []

@@ -7,7 +7,9 @@
 #
 # CLASS is a pattern for the main class. SELECTOR is the path of zoo.cfg, or the account of a daemon
 # of Hadoop. IGNORED has the names of the flags and variables to leave out, separated by commas.
-# The exit code is 3 if a protection or the journal's directory would be lost, or if that account cannot be used.
+# If no JVM is found, the lines before this script must set the array `declared` to its flags, or
+# `carried` must name the file that an earlier run has written.
+# The exit code is 3 if a protection or the journal's directory may be lost, or if that account cannot be used.
 class=$1 selector=$2 ignored=$3 action=$4
 shift 4
 
@@ -20,7 +22,7 @@ refuse() {
 }
 is_server() { [[ $selector == /* ]]; }
 data_of() { [ -f "$1" ] && sed -n 's/[[:space:]]*$//; s/^[[:space:]]*dataDir *= *//p' "$1" | tail -n 1; }
-variable() { sed -zn "s/^$1=//p" "$process/environ" | tr -d '\0'; }
+variable() { [ -z "$process" ] || sed -zn "s/^$1=//p" "$process/environ" | tr -d '\0'; }
 
 # The daemon's account controls the settings, so no program of root may get them, not even runuser.
 # They pass through a pipe, because every account can read a command line.
@@ -58,19 +60,27 @@ while read -r file; do
   process=$candidate args=("${words[@]}")
 done < <(grep -lszE "^org[.]apache[.].*$class\$" /proc/[0-9]*/cmdline)
 
-if [ -z "$process" ]; then
-  echo "WARNING No JVM of this part was found, so its flags are unknown, also those for security. Add them as \"By hand\" in deploy/migrate.md describes." >&2
-  [ "$action" = write ] || run_as_daemon "$@"
-  exit 0
-fi
-
 # As the JVM does, xargs honors quotes.
 words_of() { for name; do variable "$name" | xargs -r printf '%s\0'; done; }
-mapfile -d '' flags < <(
-  words_of JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS
-  printf '%s\0' "${args[@]}" | sed -zE "/^org[.]apache[.].*$class\$/Q"
-  words_of _JAVA_OPTIONS
-)
+# The inventory's flags replace those of an earlier run only if that run had no JVM either.
+origin="# The flags of the JVM."
+if [ -n "$process" ]; then
+  mapfile -d '' flags < <(
+    words_of JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS
+    printf '%s\0' "${args[@]}" | sed -zE "/^org[.]apache[.].*$class\$/Q"
+    words_of _JAVA_OPTIONS
+  )
+elif declare -p declared &>/dev/null && { [ ! -f "${carried-}" ] || grep -q '^# .*baton_jvm_flags' "$carried"; }; then
+  origin="# The flags of baton_jvm_flags." flags=("${declared[@]}")
+  for flag in "${flags[@]}"; do
+    [[ $flag == -* && $flag != *[[:space:]]-D* ]] || refuse "Each entry of baton_jvm_flags must be one flag, such as -Dname=value."
+  done
+elif [ -f "${carried-}" ]; then
+  [ "$action" = write ] || run_as_daemon "$@"
+  exit 0
+else
+  refuse "No JVM of this part was found, so its flags are unknown, and they may require a login. List them in baton_jvm_flags, as deploy/ansible/README.md describes."
+fi
 
 # Baton does not fill a JVM's flags into the site files, so it would start in another directory.
 site=$(variable HADOOP_CONF_DIR)/hdfs-site.xml edits=
@@ -100,7 +110,8 @@ add HADOOP_CREDSTORE_PASSWORD "$(variable HADOOP_CREDSTORE_PASSWORD)"
 [ "$action" = write ] || run_as_daemon "$@"
 set -eo pipefail
 umask 077
+echo "$origin" >"$1"
 for setting in "${settings[@]}"; do
   printf '%s="%s"\n' "${setting%%=*}" "$(printf %s "${setting#*=}" | sed 's/["\\$`]/\\&/g')"
-done >"$1"
+done >>"$1"
 sync "$1"

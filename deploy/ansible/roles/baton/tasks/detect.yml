@@ -44,7 +44,7 @@
 - name: Look for the settings from the inventory, and for a record of the NameNode
   ansible.builtin.stat:
     path: '{{ item }}'
-  loop: ['{{ baton_drop_in }}', '{{ baton_records }}/namenode.json']
+  loop: ['{{ baton_drop_in }}', '{{ baton_records }}/namenode.json', '{{ baton_env_file }}']
   register: baton_files
 
 - name: Remember what earlier runs have left
@@ -52,6 +52,16 @@
     baton_has_drop_in: '{{ baton_files.results[0].stat.exists }}'
     baton_with_namenode: "{{ baton_part == 'zkfc' and baton_files.results[1].stat.exists }}"
     baton_namenode_refusals: []
+
+# inventory/check.yml would refuse too, but only after other hosts have changed.
+- name: Check that the flags of the Java part are known
+  ansible.builtin.fail:
+    msg: >-
+      The Java part of this host is stopped or runs in a container, so its flags are unknown, and they
+      may require a login. List them under {{ baton_part }} in baton_jvm_flags, as deploy/ansible/README.md describes.
+  when:
+    - baton_to == 'baton' and baton_part not in baton_jvm_flags and not baton_adopt_only | bool
+    - not (baton_daemons or baton_runs or baton_is_adopted or baton_files.results[2].stat.exists)
 
 - name: Prepare the way back
   when: baton_to == 'java'

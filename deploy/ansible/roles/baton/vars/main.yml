@@ -50,6 +50,13 @@ baton_jvm_settings:
   - '{{ baton_main_classes[baton_part] }}'
   - "{{ baton_zoo_cfg if baton_part == 'zookeeper' else baton_hdfs_user }}"
   - "{{ [baton_ignored_flags, baton_own_variables] | flatten | join(',') }}"
+# The flags of the inventory go through the standard input, because every account can read a command line.
+baton_jvm_script: |
+  carried={{ baton_env_file | quote }}
+  {% if baton_part in baton_jvm_flags %}
+  declared=({{ [baton_jvm_flags[baton_part]] | flatten | select | map('quote') | join(' ') }})
+  {% endif %}
+  {{ lookup('file', 'jvm-settings.sh') }}
 # A unit that systemd keeps restarting is `activating`.
 baton_running: ActiveState=(active|reloading)
 baton_runs: '{{ baton_shown is search(baton_running) }}'

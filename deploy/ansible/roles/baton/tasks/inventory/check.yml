@@ -48,7 +48,7 @@
 - name: Check the configuration files and the JVM's flags with baton check
   ansible.builtin.command:
     argv: "{{ baton_jvm_settings + ['run'] + (['baton', 'check', '--offline', baton_zoo_cfg] if baton_part == 'zookeeper' else baton_hdfs_env + ['baton', 'check']) }}"
-    stdin: "{{ lookup('file', 'jvm-settings.sh') }}"
+    stdin: '{{ baton_jvm_script }}'
   register: baton_check
   # Exit code 1 means that there are only warnings.
   failed_when: baton_check.rc > 1

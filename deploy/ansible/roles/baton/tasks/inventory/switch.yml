@@ -13,7 +13,7 @@
     - name: Copy the flags of the JVM into a private file
       ansible.builtin.command:
         argv: "{{ baton_jvm_settings + ['write', baton_env_file] }}"
-        stdin: "{{ lookup('file', 'jvm-settings.sh') }}"
+        stdin: '{{ baton_jvm_script }}'
       changed_when: true
 
     - name: Give Baton's unit the account and the files of the Java part
