@@ -35,8 +35,8 @@ export interface TlsOptions {
    */
   readonly checksClientName?: boolean
   /**
-   * If true, a client's certificate may also match the host name that a reverse DNS lookup finds
-   * for the client's IP address. This applies only if `checksClientName` is true.
+   * If true, a client's certificate may also match a host name that resolves to the client's IP
+   * address. This applies only if `checksClientName` is true.
    */
   readonly asksClientName?: boolean
 }

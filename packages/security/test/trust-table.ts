@@ -152,6 +152,22 @@ export const TRUST_TABLE = [
   row('a signature with MD5', NEVER, [peer({ by: root, digest: 'md5' })], BOTH_ROOTS),
 ]
 
+/** Servers that OpenSSL accepts, and so does Baton. */
+export const REFUSED_ONLY_BY_JAVA = [
+  row(
+    'a root without basic constraints',
+    NEVER,
+    [ofRoot],
+    [issue('root', { extensions: [SIGNS_CERTIFICATES] })],
+  ),
+  row(
+    'a key only for encipherment',
+    NEVER,
+    [peer({ by: root, more: [{ name: 'keyUsage', keyEncipherment: true }] })],
+    [root],
+  ),
+]
+
 const local = issue('local', { extensions: [NAMES] })
 /** The identity of the side that judges. */
 export const JUDGE = { key: local.key, certificates: local.pem }

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { applyRules, CERTIFICATE_RULES } from '@baton/diagnosis/check'
 import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
+import { parseZooCfg } from '@baton/server'
 import { afterAll, expect, test } from 'vitest'
-import { TRUST_TABLE } from '../../../security/test/trust-table.ts'
+import { REFUSED_ONLY_BY_JAVA, TRUST_TABLE } from '../../../security/test/trust-table.ts'
 import { readCertificates } from './read-certificates.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'baton-trust-stores-'))
@@ -14,7 +15,7 @@ const [keyFile, trustFile] = [join(root, 'keys.pem'), join(root, 'trusted.pem')]
 const rowOf = title => TRUST_TABLE.find(row => row.title === title)
 
 const peers = { keyStore: { file: keyFile }, trustStore: { file: trustFile } }
-const QUORUM = { servers: [{ isHere: true, config: { tls: { peers } } }] }
+const QUORUM = { servers: [{ isHere: true, config: { tls: { peers, toPeers: peers } } }] }
 const conf = Configuration.fromEntries([
   ['dfs.http.policy', 'HTTPS_ONLY'],
   ['ssl.server.keystore.location', keyFile],
@@ -53,4 +54,29 @@ test('check tells of an expired authority that is only in the trust store', asyn
       why: expect.stringContaining('CN=root has expired'),
     }),
   )
+})
+
+test.each(REFUSED_ONLY_BY_JAVA)(
+  'check finds on a web port what only Java refuses: $title',
+  async row => {
+    const found = (await check(WEB, row)).filter(one => one.severity !== 'notice')
+    expect(found).toMatchObject([{ rule: 'certificate-refused-by-java' }])
+  },
+)
+
+test.each([
+  ['localhost', '', []],
+  ['127.0.0.1', '', []],
+  ['zk1', '', ['certificate-for-other-host']],
+  ['10.0.0.1', '', ['certificate-for-other-host']],
+  ['zk1', 'ssl.quorum.hostnameVerification=false', []],
+  ['0.0.0.0', '', ['certificate-host-unknown']],
+])('check compares a certificate for localhost with server.1=%s %s', async (host, line, rules) => {
+  const text = `dataDir=/d\nclientPort=1\ninitLimit=5\nsyncLimit=2\nsslQuorum=true\n${line}
+    server.1=${host}:2:3\nserver.2=b:2:3\nserver.3=c:2:3
+    ssl.quorum.keyStore.location=${keyFile}\nssl.quorum.trustStore.location=${trustFile}`
+  const parsed = parseZooCfg(text, 'zoo.cfg')
+  const config = { ...parsed, quorum: { ...parsed.quorum, myId: 1 } }
+  const found = await check({ servers: [{ isHere: true, config }] }, rowOf('a trusted root, valid'))
+  expect(found.map(one => one.rule).filter(rule => rule.includes('host'))).toEqual(rules)
 })

@@ -7,9 +7,10 @@ import type { Certificate, Certificates, Files, Server, Site } from '@baton/diag
 import { ConfigurationError, httpPolicy, openTls } from '@baton/hadoop'
 import { openWebClientTls, openWebServerTls, type TlsRuntime } from '@baton/hadoop'
 import { silentLogger, type TlsOptions, type TlsSource } from '@baton/runtime'
-import { judgeChain, tlsFault } from '@baton/runtime/node'
+import { findJavaError, judgeChain, tlsFault } from '@baton/runtime/node'
 import { subjectOf, type StoreSettings } from '@baton/security'
 import { openZooKeeperTls } from '@baton/zkfc'
+import { findHostFault, type Fault } from './quorum-certificate.ts'
 
 const PEM_BLOCK = /-----BEGIN[^]+?-----END.*?-----/g
 
@@ -24,10 +25,16 @@ export async function readCertificates(
   ]
   const found = await Promise.all(stores.map(examine))
   return {
-    certificates: found.flatMap(one => one.certificates),
-    refused: found.flatMap(one => one.refused),
+    certificates: distinct(found.flatMap(one => one.certificates)),
+    refused: distinct(found.flatMap(one => one.refused)),
+    unfit: distinct(found.flatMap(one => one.unfit)),
     nowMs: clock.wallTime(),
   }
+}
+
+/** A coordination server usually presents the same certificate on both sides of its connections. */
+function distinct<Item>(items: readonly Item[]): readonly Item[] {
+  return [...new Map(items.map(item => [JSON.stringify(item), item])).values()]
 }
 
 interface Store {
@@ -40,8 +47,10 @@ interface Store {
 interface KeyStore extends Store {
   /** The trust store with which this host judges the certificates of its peers on that port. */
   readonly trustStore?: Store | undefined
-  /** True if the certificate meets that trust store not only as a server's, but also as a client's. */
-  readonly isAlsoClient?: boolean
+  /** The side of a connection that presents the certificate. The default is the server. */
+  readonly side?: 'client' | 'server'
+  /** Makes the further checks of the peers on that port. */
+  readonly findFault?: (pem: string, trusted?: readonly string[]) => Fault | undefined
 }
 
 interface OpenStore extends Pick<Certificate, 'key' | 'file'> {
@@ -63,6 +72,10 @@ function storesOfSite({ conf }: Site, runtime: TlsRuntime): readonly KeyStore[] 
       trustStore: store('ssl.client.truststore.location', () =>
         httpPolicy(conf).http ? undefined : openWebClientTls(conf, runtime),
       ),
+      findFault(pem, trusted) {
+        const fault = httpPolicy(conf).http ? undefined : findJavaError(pem, trusted)
+        return fault === undefined ? undefined : { kind: 'java', fault }
+      },
     },
     store('ssl.client.keystore.location', () =>
       httpPolicy(conf).https ? openWebClientTls(conf, runtime) : undefined,
@@ -71,37 +84,46 @@ function storesOfSite({ conf }: Site, runtime: TlsRuntime): readonly KeyStore[] 
   ]
 }
 
-function storesOfServer({ config: { tls } }: Server, runtime: TlsRuntime): readonly KeyStore[] {
+function storesOfServer({ config }: Server, runtime: TlsRuntime): readonly KeyStore[] {
   const store = (kind: 'keyStore' | 'trustStore', settings: StoreSettings | undefined): Store => ({
     key: settings?.name ?? '',
     findFile: () => settings?.file,
     open: () => openTls(runtime, { [kind]: settings }),
   })
-  const { clients, peers } = tls
+  const { clients, peers, toPeers } = config.tls
+  const asPeer = (side: 'client' | 'server'): KeyStore => {
+    const [presenter, judge] = side === 'server' ? [peers, toPeers] : [toPeers, peers]
+    return {
+      ...store('keyStore', presenter?.keyStore),
+      trustStore: store('trustStore', judge?.trustStore),
+      side,
+      findFault: pem => findHostFault(config, side, pem),
+    }
+  }
   return [
     // Clients may have another authority than the servers, so their trust store says nothing here.
     store('keyStore', clients?.keyStore),
-    {
-      ...store('keyStore', peers?.keyStore),
-      trustStore: store('trustStore', peers?.trustStore),
-      isAlsoClient: peers?.clientAuth !== 'none',
-    },
+    asPeer('server'),
+    ...(peers?.clientAuth === 'none' ? [] : [asPeer('client')]),
   ]
 }
 
 async function examine(keyStore: KeyStore): Promise<Omit<Certificates, 'nowMs'>> {
   const own = await openStore(keyStore)
   const pem = own?.tls.certificates
-  if (own === undefined || pem === undefined) return { certificates: [], refused: [] }
+  if (own === undefined || pem === undefined) return { certificates: [], refused: [], unfit: [] }
   const chain = (pem.match(PEM_BLOCK) ?? []).map(block => new X509Certificate(block))
   const certificates = chain.map(one => describe(own, one))
+  const leaf = certificates.slice(0, 1)
   const trust = keyStore.trustStore && (await openStore(keyStore.trustStore))
-  if (trust === undefined) return { certificates, refused: [] }
-  const { trusted } = trust.tls
-  let { authorities, error } = await judgeChain(pem, 'server', { trusted })
-  if (error === undefined && keyStore.isAlsoClient === true)
-    ({ authorities, error } = await judgeChain(pem, 'client', { ...own.tls, trusted }))
-  const refused = certificates.slice(0, error === undefined ? 0 : 1).map(certificate => ({
+  const trusted = trust?.tls.trusted
+  const fault = keyStore.findFault?.(pem, trusted)
+  const unfit = fault === undefined ? [] : leaf.map(certificate => ({ ...certificate, ...fault }))
+  if (trust === undefined) return { certificates, refused: [], unfit }
+  const { side = 'server' } = keyStore
+  const options = side === 'client' ? { ...own.tls, trusted } : { trusted }
+  const { authorities, error } = await judgeChain(pem, side, options)
+  const refused = (error === undefined ? [] : leaf).map(certificate => ({
     ...certificate,
     trustStoreFile: trust.file,
     fault: tlsFault(error),
@@ -110,7 +132,7 @@ async function examine(keyStore: KeyStore): Promise<Omit<Certificates, 'nowMs'>>
   const ofTrustStore = authorities
     .filter(({ raw }) => !chain.some(one => one.raw.equals(raw)))
     .map(one => ({ ...describe(trust, one), isAuthority: true }))
-  return { certificates: [...certificates, ...ofTrustStore], refused }
+  return { certificates: [...certificates, ...ofTrustStore], refused, unfit }
 }
 
 function describe({ key, file }: OpenStore, { raw, validTo }: X509Certificate): Certificate {

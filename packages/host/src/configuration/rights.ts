@@ -136,7 +136,8 @@ function resolveInConfDirectory(conf: Configuration, name: string): string {
 
 /** Lists the files that hold the key store passwords of a coordination server. */
 function serverSecrets({ file, tls }: ServerConfig): readonly Named[] {
-  return [tls.clients?.keyStore, tls.peers?.keyStore].flatMap(store => {
+  const stores = new Set([tls.clients, tls.peers, tls.toPeers].map(side => side?.keyStore))
+  return [...stores].flatMap(store => {
     if (store?.name === undefined) return []
     const { name, password = '', passwordFile } = store
     const what = 'password of the key store'

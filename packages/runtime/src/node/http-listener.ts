@@ -65,7 +65,6 @@ function behindTls(
   return new TlsAcceptor({
     tls,
     acceptsPlain: false,
-    reverse: ip => Promise.resolve(ip),
     onAccepted,
     onRefused: (remote, why) => {
       const fields = { address: formatAddress(address), remote: plainAddress(remote) }

@@ -12,8 +12,8 @@ export { childDirectory } from './child-directory.ts'
 export * from './create-logger.ts'
 export { nodeHttp } from './http-server.ts'
 export { LogFile } from './log-file.ts'
-export { tlsFault } from './node-tls.ts'
-export { judgeChain } from './trust-store.ts'
+export { findNameError, tlsFault } from './node-tls.ts'
+export { findJavaError, judgeChain } from './trust-store.ts'
 export { runInNode, startChild } from './start-child.ts'
 export { nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
 export type { NodeDiskOptions, NodeNetworkOptions }

@@ -87,7 +87,7 @@ export class NodeNetwork implements Network {
     const acceptor = new TlsAcceptor({
       tls: this.#tls.tls,
       acceptsPlain: this.#tls.acceptsPlain,
-      reverse: ip => this.reverse(ip),
+      names: this,
       onAccepted,
       onRefused: (remote, why) => {
         const from = { host: plainAddress(remote), port: 0 }

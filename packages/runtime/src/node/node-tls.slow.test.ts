@@ -1,9 +1,12 @@
 import { X509Certificate } from 'node:crypto'
-import { describe, expect, test } from 'vitest'
+import { createServer } from 'node:net'
+import { connect } from 'node:tls'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { networkAcceptance } from '../../../../test/support/acceptance/network-acceptance.ts'
 import { authority, expired, foreign, other, own } from '../../test/node/certificates.ts'
 import { makeNodeWorld } from '../../test/node/node-world.ts'
 import { NodeNetwork } from './node-network.ts'
+import { TlsAcceptor } from './node-tls.ts'
 
 const trusted = [authority]
 const HERE = { host: '127.0.0.1', port: 0 }
@@ -94,6 +97,38 @@ test('if client certificates are optional, the server accepts a client without a
   expect(await meet(wants, { trusted })).toEqual({ heard: 'hello', certificate: undefined })
   expect((await meet(wants, { ...foreign, trusted })).said).toHaveLength(1)
 })
+
+test.each([
+  ['that resolves to its address, without a reverse name', '127.0.0.1', '127.0.0.1', 'accepted'],
+  ['that only a reverse record claims', '10.0.0.1', 'other.example', 'refused'],
+])(
+  "with asksClientName, a client with a name %s is judged by the name's address",
+  async (_, address, reverse, expected) => {
+    const tls = {
+      ...own,
+      trusted,
+      clientAuth: 'need',
+      checksClientName: true,
+      asksClientName: true,
+    }
+    const outcome = await new Promise(resolve => {
+      const acceptor = new TlsAcceptor({
+        tls: () => tls,
+        acceptsPlain: false,
+        names: { resolve: async () => [address], reverse: async () => reverse },
+        onAccepted: () => resolve('accepted'),
+        onRefused: () => resolve('refused'),
+      })
+      const server = createServer(socket => acceptor.accept(socket)).listen(HERE, () => {
+        const options = { key: other.key, cert: other.certificates, ca: trusted }
+        const client = connect({ ...HERE, port: server.address().port, ...options })
+        client.on('error', () => {})
+        onTestFinished(() => void (client.destroy(), server.close()))
+      })
+    })
+    expect(outcome).toBe(expected)
+  },
+)
 
 test('with checksClientName, a client certificate must match the address of the client', async () => {
   const strict = { ...own, trusted, clientAuth: 'need', checksClientName: true }

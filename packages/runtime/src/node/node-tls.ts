@@ -4,9 +4,11 @@
  * This file verifies peers: the certificate must be trusted (`trust-store.ts`), and the host name
  * must match if that check is enabled. A connection is handed to the caller only after these checks.
  */
+import { X509Certificate } from 'node:crypto'
 import { isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect } from 'node:tls'
 import type { PeerCertificate, SecureContext, TLSSocket } from 'node:tls'
+import type { Network } from '../network.ts'
 import type { TlsOptions, TlsSource } from '../tls.ts'
 import { makeSecureContext } from './secure-context.ts'
 import { serveTls } from './tls-internals.ts'
@@ -75,10 +77,39 @@ function namesIn({ subject, subjectaltname = '' }: PeerCertificate) {
   return { commonNames, dnsNames }
 }
 
+/** Returns why the first certificate in `pem` is not valid for a host name or an IP address. */
+export function findNameError(pem: string, host: string): Error | undefined {
+  return checkServerIdentity(host, new X509Certificate(pem).toLegacyObject())
+}
+
+type Names = Pick<Network, 'resolve' | 'reverse'>
+
+/** A certificate that many hosts share can have hundreds of names. */
+const LOOKUPS_MAX = 8
+
+/**
+ * True if the certificate is valid for a host name that resolves to `ip`. Java tries only the
+ * reverse name. The certificate's own names are tried too, because the addresses of a server's peers
+ * stay known while DNS is away, but their reverse names may never have been asked.
+ */
+function namesAddress(certificate: PeerCertificate, ip: string, names: Names): Promise<boolean> {
+  const { commonNames, dnsNames } = namesIn(certificate)
+  const own = [...new Set([...dnsNames, ...commonNames])].filter(name => !name.includes('*'))
+  const confirm = async (candidate: string | Promise<string>): Promise<true> => {
+    const name = await candidate
+    const isValid = checkServerIdentity(name, certificate) === undefined
+    if (isValid && (await names.resolve(name)).includes(ip)) return true
+    throw new Error(`${name} is not the name of ${ip}`)
+  }
+  const candidates = [...own.slice(0, LOOKUPS_MAX), names.reverse(ip)]
+  return Promise.any(candidates.map(confirm)).catch(() => false)
+}
+
 export interface TlsAcceptorHost {
   readonly tls: TlsSource
   readonly acceptsPlain: boolean
-  readonly reverse: (ip: string) => Promise<string>
+  /** Is needed only for the option `asksClientName`. */
+  readonly names?: Names
   readonly onAccepted: (socket: Socket) => void
   readonly onRefused: (remote: string, why: string) => void
 }
@@ -187,8 +218,8 @@ export class TlsAcceptor {
     if (checksClientName !== true) return undefined
     const fault = checkServerIdentity(ip, certificate)
     if (fault === undefined) return undefined
-    const name = asksClientName === true ? await this.#host.reverse(ip) : ip
-    const isNamed = name !== ip && checkServerIdentity(name, certificate) === undefined
+    const { names } = this.#host
+    const isNamed = asksClientName === true && names && (await namesAddress(certificate, ip, names))
     return isNamed ? undefined : tlsFault(fault)
   }
 }

@@ -27,6 +27,9 @@ const VALIDITY =
 /** The field `version` follows the heads of two sequences in DER. Version 1 leaves it out. */
 // oxlint-disable-next-line no-control-regex -- these are the tags and lengths of DER
 const VERSION_3 = /^.{6,8}\xa0\x03\x02\x01\x02/s
+/** The extension `keyUsage` in DER. The group is its first byte of flags. */
+const KEY_USAGE = /\x06\x03\x55\x1d\x0f(?:\x01\x01.)?\x04.\x03[\x02\x03].(.)/s
+const DIGITAL_SIGNATURE = 0x80
 
 class TrustStore {
   readonly #options: TlsOptions
@@ -117,11 +120,31 @@ export async function judgeChain(
 ): Promise<Judgment> {
   const chain = parseCertificates([pem])
   const store = storeOf(options)
-  const error = await validateChain(chain, presenter, contextForValidation(options))
-  return {
-    authorities: store.signersOf(chain),
-    error: error && (await store.reconsider(chain, presenter, error)),
+  const authorities = store.signersOf(chain)
+  let context: SecureContext
+  try {
+    context = contextForValidation(options)
+  } catch (error) {
+    // OpenSSL does not even load a key whose certificate is too weak.
+    return { authorities, error: error as Error }
   }
+  const error = await validateChain(chain, presenter, context)
+  return { authorities, error: error && (await store.reconsider(chain, presenter, error)) }
+}
+
+/** Returns why Java refuses a server's chain `pem`, given that OpenSSL accepts it. */
+export function findJavaError(pem: string, trusted: readonly string[] = []): string | undefined {
+  const chain = parseCertificates([pem])
+  const anchors = parseCertificates(trusted)
+  const [own] = chain
+  if (own === undefined || anchors.some(({ raw }) => raw.equals(own.raw))) return undefined
+  const usage = KEY_USAGE.exec(own.raw.toString('latin1'))?.[1]?.charCodeAt(0)
+  if (usage !== undefined && (usage & DIGITAL_SIGNATURE) === 0)
+    return 'its keyUsage lacks digitalSignature'
+  const signers = anchors.filter(one => hasSigned(one, chain))
+  if (signers.length > 0 && !signers.some(isAuthority))
+    return 'the certificate of its trusted authority lacks basicConstraints with CA:TRUE'
+  return undefined
 }
 
 function contextForValidation(options: TlsOptions): SecureContext {

@@ -83,7 +83,10 @@ test('the ssl.* settings have the same meaning as in ZooKeeper', () => {
     'ssl.clientAuth': 'WANT',
     'ssl.hostnameVerification': 'false',
   }
-  const { settings, problems } = readZooKeeperTls('clients', new Map(Object.entries(keys)))
+  const { accepting: settings, problems } = readZooKeeperTls(
+    'clients',
+    new Map(Object.entries(keys)),
+  )
   expect([...problems]).toEqual([])
   expect(settings).toMatchObject({
     keyStore: { name: 'ssl.keyStore.location', file: '/k.jks', password: 'x' },
@@ -101,19 +104,27 @@ test.each([
   ['TLSv1.2', ['TLSv1.2']],
 ])('ssl.quorum.protocol=%s sets the newest allowed TLS version, as in Java', (value, versions) => {
   const keys = new Map([['ssl.quorum.protocol', value]])
-  expect(readZooKeeperTls('servers', keys)).toMatchObject({ settings: { versions } })
+  expect(readZooKeeperTls('servers', keys)).toMatchObject({ accepting: { versions } })
   keys.set('ssl.quorum.enabledProtocols', 'TLSv1.3')
-  expect(readZooKeeperTls('servers', keys).settings.versions).toEqual(['TLSv1.3'])
+  expect(readZooKeeperTls('servers', keys).accepting.versions).toEqual(['TLSv1.3'])
 })
 
-test('ssl.quorum.hostnameVerification=true takes effect, with a warning that ZooKeeper ignores it in FIPS mode', () => {
-  const keys = new Map([['ssl.quorum.hostnameVerification', 'true']])
-  const { settings, warnings } = readZooKeeperTls('servers', keys)
-  expect(settings.checksServerName).toBe(true)
-  expect([...warnings.keys()]).toEqual(['ssl.quorum.hostnameVerification'])
-  expect(
-    readZooKeeperTls('servers', new Map([...keys, ['fips-mode', 'false']])).warnings.size,
-  ).toBe(0)
+test.each([
+  [{}, true, true],
+  [{ 'ssl.quorum.clientHostnameVerification': 'false' }, true, false],
+  [{ 'ssl.quorum.hostnameVerification': 'false' }, false, false],
+])("servers verify each other's host names by default: %o", (keys, ofServer, ofClient) => {
+  const { accepting, connecting } = readZooKeeperTls('servers', new Map(Object.entries(keys)))
+  expect([connecting.checksServerName, accepting.checksClientName]).toEqual([ofServer, ofClient])
+})
+
+test('each separate store replaces the common one in only one direction', () => {
+  const stores = ['keyStore', 'trustStore', 'client.keyStore', 'server.trustStore']
+  const keys = new Map(stores.map(store => [`ssl.quorum.${store}.location`, store]))
+  expect(readZooKeeperTls('servers', keys)).toMatchObject({
+    accepting: { keyStore: { file: 'keyStore' }, trustStore: { file: 'server.trustStore' } },
+    connecting: { keyStore: { file: 'client.keyStore' }, trustStore: { file: 'trustStore' } },
+  })
 })
 
 test('each unsupported or invalid ssl.* setting is reported under its key', () => {
@@ -122,14 +133,10 @@ test('each unsupported or invalid ssl.* setting is reported under its key', () =
     'ssl.quorum.ocsp': 'false',
     'ssl.quorum.enabledProtocols': 'SSLv3',
     'ssl.quorum.keyStore.type': 'BCFKS',
+    'ssl.quorum.pins': 'x',
   }
-  const { problems, settings } = readZooKeeperTls('servers', new Map(Object.entries(keys)))
+  const { problems } = readZooKeeperTls('servers', new Map(Object.entries(keys)))
   expect([...problems.keys()].sort()).toEqual(
-    ['crl', 'enabledProtocols', 'keyStore.type'].map(key => `ssl.quorum.${key}`),
+    ['crl', 'enabledProtocols', 'keyStore.type', 'pins'].map(key => `ssl.quorum.${key}`),
   )
-  // By default, ZooKeeper does not verify host names between servers.
-  expect(settings).toMatchObject({ checksServerName: false, checksClientName: false })
-  const strict = readZooKeeperTls('servers', new Map([['fips-mode', 'false']]))
-  const all = { checksServerName: true, checksClientName: true, asksClientName: true }
-  expect(strict.settings).toMatchObject(all)
 })

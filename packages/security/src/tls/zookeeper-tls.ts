@@ -1,14 +1,16 @@
 /**
- * Reads ZooKeeper's TLS settings (3.9 `X509Util`). Keys for client connections start with `ssl.`,
+ * Reads ZooKeeper's TLS settings (3.10 `X509Util`). Keys for client connections start with `ssl.`,
  * and keys for connections between servers start with `ssl.quorum.`.
  */
 import { opensslCipher } from './cipher-suites.ts'
 import { TLS_VERSIONS } from './tls-settings.ts'
 import type { StoreSettings, TlsSettings, TlsVersion } from './tls-settings.ts'
 
+const STORES = ['keyStore', 'trustStore', 'client.keyStore', 'server.trustStore'] as const
+type StoreKind = (typeof STORES)[number]
+
 interface Draft {
-  readonly keyStore: Partial<Record<keyof StoreSettings, string>>
-  readonly trustStore: Partial<Record<keyof StoreSettings, string>>
+  readonly stores: Partial<Record<StoreKind, Partial<Record<keyof StoreSettings, string>>>>
   readonly rest: { -readonly [K in keyof TlsSettings]: TlsSettings[K] }
   hostNames?: boolean
   clientHostNames?: boolean
@@ -64,11 +66,11 @@ function readProtocol(draft: Draft, value: string): string | undefined {
   return undefined
 }
 
-function storeRows(kind: 'keyStore' | 'trustStore'): Record<string, Reader> {
+function storeRows(kind: StoreKind): Record<string, Reader> {
   const put =
     (name: keyof StoreSettings): Reader =>
     (draft, value) => {
-      draft[kind][name] = value
+      draft.stores[kind] = { ...draft.stores[kind], [name]: value }
       return undefined
     }
   return {
@@ -83,8 +85,7 @@ function storeRows(kind: 'keyStore' | 'trustStore'): Record<string, Reader> {
 }
 
 const ROWS: Readonly<Record<string, Reader>> = {
-  ...storeRows('keyStore'),
-  ...storeRows('trustStore'),
+  ...Object.fromEntries(STORES.flatMap(kind => Object.entries(storeRows(kind)))),
   protocol: readProtocol,
   // `enabledProtocols` must come after `protocol` in this table, so that it overrides `protocol`.
   enabledProtocols: readEnabled,
@@ -118,11 +119,12 @@ export const ZOOKEEPER_TLS_KEYS: readonly string[] = Object.values(PREFIXES).fla
 )
 
 export interface ZooKeeperTls {
-  readonly settings: TlsSettings
-  /** The error message for each key that has an invalid value. */
+  /** The settings for connections that this process accepts. */
+  readonly accepting: TlsSettings
+  /** The settings for connections that it opens. Without separate stores, this is `accepting`. */
+  readonly connecting: TlsSettings
+  /** The error message for each key that is unknown or has an invalid value. */
   readonly problems: ReadonlyMap<string, string>
-  /** The warning for each key for which Baton behaves differently from ZooKeeper. */
-  readonly warnings: ReadonlyMap<string, string>
 }
 
 /**
@@ -134,7 +136,7 @@ export function readZooKeeperTls(
   values: ReadonlyMap<string, string>,
 ): ZooKeeperTls {
   const prefix = PREFIXES[peers]
-  const draft: Draft = { keyStore: {}, trustStore: {}, rest: {} }
+  const draft: Draft = { stores: {}, rest: {} }
   const problems = new Map<string, string>()
   for (const [name, read] of Object.entries(ROWS)) {
     const key = `${prefix}${name}`
@@ -142,41 +144,39 @@ export function readZooKeeperTls(
     const problem = value === undefined || value === '' ? undefined : read(draft, value)
     if (typeof problem === 'string') problems.set(key, problem)
   }
-  const isFips = values.get('fips-mode')?.toLowerCase() !== 'false'
-  // ZooKeeper runs in FIPS mode by default, and in that mode it does not verify host names on
-  // connections between servers. Unless the operator has configured the check, Baton does the same.
-  const checksServerName = draft.hostNames ?? (peers === 'clients' || !isFips)
-  const byDefault = peers === 'servers' && !isFips
+  for (const key of values.keys()) {
+    const isOurs =
+      key.startsWith(prefix) && (peers === 'servers' || !key.startsWith(PREFIXES.servers))
+    if (isOurs && !ZOOKEEPER_TLS_KEYS.includes(key))
+      problems.set(key, 'unknown setting of TLS, which Baton does not ignore; correct or remove it')
+  }
+  const [keyStore, trustStore, clientKeyStore, serverTrustStore] = STORES.map(kind =>
+    buildStoreSettings(draft, kind, prefix),
+  )
+  const checksServerName = draft.hostNames ?? true
+  const shared: TlsSettings = {
+    ...draft.rest,
+    clientAuth: draft.rest.clientAuth ?? 'need',
+    keyStore,
+    trustStore,
+    checksServerName,
+    checksClientName: checksServerName && (draft.clientHostNames ?? peers === 'servers'),
+    // A server's certificate contains its host name, but an incoming connection reveals only the
+    // peer's IP address. So servers ask DNS by default, as in ZooKeeper 3.9.
+    asksClientName: draft.rest.asksClientName ?? peers === 'servers',
+  }
   return {
-    settings: {
-      ...draft.rest,
-      clientAuth: draft.rest.clientAuth ?? 'need',
-      keyStore: buildStoreSettings(draft, 'keyStore', prefix),
-      trustStore: buildStoreSettings(draft, 'trustStore', prefix),
-      checksServerName,
-      checksClientName: draft.hostNames !== false && (draft.clientHostNames ?? byDefault),
-      // A server's certificate contains its host name, but an incoming connection reveals only the
-      // peer's IP address. To compare the two on connections between servers, Baton by default
-      // looks up the host name of that address in reverse DNS.
-      asksClientName: draft.rest.asksClientName ?? peers === 'servers',
-    },
+    accepting: serverTrustStore ? { ...shared, trustStore: serverTrustStore } : shared,
+    connecting: clientKeyStore ? { ...shared, keyStore: clientKeyStore } : shared,
     problems,
-    warnings: new Map(
-      peers === 'servers' && isFips && draft.hostNames === true
-        ? [[`${prefix}hostnameVerification`, HOSTNAME_VERIFICATION_WARNING]]
-        : [],
-    ),
   }
 }
 
-const HOSTNAME_VERIFICATION_WARNING =
-  'Baton verifies the host names in certificates, but ZooKeeper servers do so only with fips-mode=false'
-
 function buildStoreSettings(
   draft: Draft,
-  kind: 'keyStore' | 'trustStore',
+  kind: StoreKind,
   prefix: string,
 ): StoreSettings | undefined {
-  const { file, ...rest } = draft[kind]
+  const { file, ...rest } = draft.stores[kind] ?? {}
   return file === undefined ? undefined : { ...rest, file, name: `${prefix}${kind}.location` }
 }

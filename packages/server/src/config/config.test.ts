@@ -96,7 +96,7 @@ ssl.clientAuth=none`
 
 test('quotes around a value or a trailing comment in zoo.cfg are reported, because they become part of the value', () => {
   expect(parse('dataLogDir="/logs"\nServer.3=c:1:2').warnings).toEqual([
-    'dataLogDir: the quotes are part of the value, so remove them',
+    'dataLogDir: the quotes are part of the value, so remove them. If that directory has data, stop the server and rename it too',
     'Server.3: unknown key, which is ignored; did you mean server.N?',
   ])
   expect(problems(`${MINIMAL}tickTime=2000 # ms`)).toEqual([
@@ -225,7 +225,7 @@ describe('TLS for clients', () => {
     const text = `${MINIMAL}client.portUnification=true\n${STORE}ssl.ocsp=true\nssl.keystore.type=JKS`
     expect(problems(text)).toEqual([
       'line 7: ssl.ocsp=true: OCSP is not supported; remove the line',
-      'line 8: ssl.keystore.type: unknown key, which is ignored;' +
+      'line 8: ssl.keystore.type: unknown key, which may be a protection, so correct or remove it;' +
         ' did you mean ssl.keyStore.type?',
     ])
   })
@@ -301,4 +301,31 @@ test.each([
   const { warnings } = parse(line)
   expect(warnings).toEqual([expect.stringContaining(text)])
   expect(warnings[0]).not.toContain('hunter2')
+})
+
+test.each([
+  'ssl.server.pinnedKeys',
+  'sasl.requireIntegrity',
+  'kerberos.allowedRealms',
+  'netty.tls.only',
+  'admin.auth.required',
+  'enforceAcl',
+])('the unknown key %s looks like a protection, and keeps the server from starting', key => {
+  const text = 'unknown key, which may be a protection'
+  expect(() => parse(`${key}=true`)).toThrow(`${key}: ${text}`)
+  const jvmFlags = [[`zookeeper.${key}`, 'true']]
+  expect(() => parseZooCfg(MINIMAL, 'zoo.cfg', { jvmFlags })).toThrow(`${key}: ${text}`)
+})
+
+test('a key from the tutorials, which no ZooKeeper reads, causes only a warning', () => {
+  expect(parse('requireClientAuthScheme=sasl').warnings).toEqual([
+    expect.stringContaining('set sessionRequireClientSASLAuth=true'),
+  ])
+})
+
+test('metrics that ZooKeeper serves only with TLS are not served without it', () => {
+  const lines =
+    'metricsProvider.className=PrometheusMetricsProvider\nmetricsProvider.httpsPort=7443'
+  expect(parse(lines).metricsAddress).toBeUndefined()
+  expect(parse(`${lines}\nmetricsProvider.httpPort=7001`).metricsAddress?.port).toBe(7001)
 })

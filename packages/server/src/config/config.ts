@@ -3,7 +3,8 @@
  *
  * Every key that Baton reads is a row in `server-settings.ts`, and may have the prefix
  * `zookeeper.`. ZooKeeper's other keys are in `zookeeper-keys.ts`, and cause a warning or an error.
- * Any other key is reported as a typing error. All errors are reported at once, each with its line.
+ * Any other key causes a warning, or an error if it looks like a protection. All errors are reported
+ * at once, each with its line.
  *
  * The same settings may be given as JVM flags. zoo.cfg overrides the flags, as in ZooKeeper, and
  * `baton -D` overrides both.
@@ -53,6 +54,7 @@ import {
   isFileOnlyKey,
   UNSUPPORTED_KEYS,
   findUnsupported,
+  looksLikeProtection,
   type UnsupportedGroup,
 } from './zookeeper-keys.ts'
 
@@ -325,7 +327,9 @@ function usableText(
     return text
   }
   const hint = quotingHint(given.value)
-  if (hint !== undefined) warn(draft, key, hint)
+  const isForData = key === 'dataDir' || key === 'dataLogDir'
+  const rename = isForData ? '. If that directory has data, stop the server and rename it too' : ''
+  if (hint !== undefined) warn(draft, key, hint + rename)
   return given.value
 }
 
@@ -364,7 +368,10 @@ function quotingHint(value = ''): string | undefined {
 function takeOther(draft: Draft, given: Given): void {
   const { key, value } = given
   const found = findUnsupported(key)
-  if (found === undefined) draft.unknown.push(given)
+  if (found === undefined && value !== '' && looksLikeProtection(key)) {
+    const text = 'unknown key, which may be a protection, so correct or remove it'
+    draft.problems.push(new Problem(given.line, `${nameOf(given)}: ${text}${suggest(key)}`, key))
+  } else if (found === undefined) draft.unknown.push(given)
   else if (value === '' || found.silentValues.includes(value.toLowerCase())) return
   else if (found.group.effect === 'refuse')
     draft.problems.push(invalidValue(given, found.group.text))
@@ -372,9 +379,16 @@ function takeOther(draft: Draft, given: Given): void {
 }
 
 function whyUnknown({ key }: Given): string {
+  return `unknown key, which is ignored${suggest(key)}`
+}
+
+function suggest(key: string): string {
   const near = nearest(key, KNOWN_KEYS)
-  const question = near === undefined ? '' : `; did you mean ${near}?`
-  return `unknown key, which is ignored${question}`
+  return near === undefined ? '' : `; did you mean ${near}?`
+}
+
+function hasEffect({ unsupported }: Draft, wanted: UnsupportedGroup['effect']): boolean {
+  return [...unsupported.keys()].some(({ effect }) => effect === wanted)
 }
 
 /** Reads all tables of settings. An invalid value is reported and replaced by its default. */
@@ -407,12 +421,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSetti
   const report = mayLackFlags
     ? (_: number, text: string) => void warnings.push(text)
     : reporter(draft)
-  const tls = buildTlsConfig({
-    values: values.tls,
-    listed: draft.tlsSettings,
-    report,
-    warn: (key, why, subject) => warn(draft, key, why, subject),
-  })
+  const tls = buildTlsConfig({ values: values.tls, listed: draft.tlsSettings, report })
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
   if (quorum === undefined) warnAboutOpenMetrics(draft)
@@ -423,9 +432,6 @@ function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSetti
     if (keys.length === 1) warn(draft, keys.join(), text)
     else warnings.push(`${keys.join(', ')}: ${text}`)
   }
-  const adminNeedsTls = [...draft.unsupported.keys()].some(
-    ({ effect }) => effect === 'disableAdminServer',
-  )
   return {
     ...values.server,
     connectionThrottle: values.connectionThrottle,
@@ -440,7 +446,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSetti
     metricsAddress: metricsAddress(draft, clients.defaultHosts[0]),
     peerFrameBytesMax: Math.max(frameBytesMax, values.peers.frameBytesMax ?? 0),
     fourLetterWords: fourLetterWords(draft),
-    adminEnabled: values.server.adminEnabled && !adminNeedsTls,
+    adminEnabled: values.server.adminEnabled && !hasEffect(draft, 'disableAdminServer'),
     adminUrl: values.server.adminUrl.replace(/^(?=[^/])/, '/'),
     auth: buildAuthConfig({
       values: values.auth,
@@ -475,6 +481,8 @@ function fourLetterWords(draft: Checked): ReadonlySet<string> {
 function metricsAddress(draft: Checked, defaultHost: string): Address | undefined {
   const { metricsProvider = '', metricsHost = defaultHost, metricsPort } = draft.values.server
   const name = metricsProvider.split('.').at(-1)
+  const hasPlainPort = draft.given.has(SERVER_KEYS.metricsPort.key)
+  if (hasEffect(draft, 'disableMetricsPort') && !hasPlainPort) return undefined
   if (name === 'PrometheusMetricsProvider') return { host: metricsHost, port: metricsPort }
   if (!['', 'DefaultMetricsProvider', 'NullMetricsProvider'].includes(name ?? '')) {
     warn(draft, 'metricsProvider.className', 'only PrometheusMetricsProvider is supported')

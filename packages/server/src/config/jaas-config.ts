@@ -37,11 +37,29 @@ export async function resolveJaas(
     const peers = logsInToPeers
       ? { accepts: file.server(auth.serverSection), logsInAs: file.client(auth.learnerSection) }
       : undefined
-    return { ...config, auth: { ...auth, sasl: serverIdentity(file, auth), peers } }
+    const sasl = serverIdentity(file, auth)
+    refuseDigestInFipsMode(config, properties, [sasl, peers?.accepts])
+    return { ...config, auth: { ...auth, sasl, peers } }
   } catch (error) {
     if (!(error instanceof JaasError)) throw error
     throw new ConfigError(config.file, [{ key: KEY, text: error.message }])
   }
+}
+
+/**
+ * ZooKeeper 3.9.6 admits no login with DIGEST-MD5 in FIPS mode, which is its default. Baton does so
+ * only on request, because the users in a JAAS file are meant to log in.
+ */
+function refuseDigestInFipsMode(
+  { file }: ServerConfig,
+  properties: ReadonlyMap<string, string>,
+  identities: readonly (ServerIdentity | undefined)[],
+): void {
+  if (properties.get('zookeeper.fips-mode')?.toLowerCase() !== 'true') return
+  if (!identities.some(one => one?.kind === 'digest' && one.passwords.size > 0)) return
+  const text =
+    'fips-mode=true forbids DIGEST-MD5, but the JAAS file has users with passwords; use Kerberos, or set fips-mode=false'
+  throw new ConfigError(file, [{ key: 'fips-mode', text }])
 }
 
 /**

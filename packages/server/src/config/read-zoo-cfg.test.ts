@@ -76,7 +76,7 @@ test('the SASL credentials are read from the JAAS file that a JVM flag names', a
   expect((await read()).auth.sasl).toBeUndefined()
 })
 
-const TEXT = 'dataDir=/d\u00e4ta\nclientPort=2181\n'
+const TEXT = 'dataDir=/data\nadmin.commandURL=/d\u00e4ta\nclientPort=2181\n'
 
 test.each([
   ['UTF-8 with a byte order mark', Buffer.from(`\ufeff${TEXT}`)],
@@ -87,8 +87,8 @@ test.each([
   ['the Windows format with CRLF line ends', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
 ])('a zoo.cfg in %s is read correctly', async (_, bytes) => {
   await write('zoo.cfg', bytes)
-  const { dataDir, clientAddress } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
-  expect([dataDir, clientAddress.port]).toEqual(['/d\u00e4ta', 2181])
+  const { dataDir, adminUrl, clientAddress } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
+  expect([dataDir, adminUrl, clientAddress.port]).toEqual(['/data', '/d\u00e4ta', 2181])
 })
 
 test('an inspection command, which does not run java.env, can still read a zoo.cfg that depends on JVM flags from that script', async () => {
@@ -183,4 +183,14 @@ test.each([
   await write('zoo.cfg', `dataDir=/data\nclientPort=2181\nautopurge.purgeInterval=${value}`)
   const read = readZooCfg(disk, join(directory, 'zoo.cfg'))
   expect(await read.then(config => config.purgeIntervalMs, String)).toEqual(expected)
+})
+
+test('fips-mode=true does not go together with passwords in the JAAS file', async () => {
+  await write(
+    'jaas.conf',
+    'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };',
+  )
+  const text = `dataDir=/d\nclientPort=1\njava.security.auth.login.config=${directory}/jaas.conf\n`
+  await write('zoo.cfg', `${text}fips-mode=true`)
+  await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow('forbids DIGEST-MD5')
 })

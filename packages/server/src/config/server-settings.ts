@@ -122,6 +122,9 @@ export const SERVER_KEYS = {
     row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
     'It works only as a JVM flag. Servers with different values can lose their leader',
   ),
+  /** The limits of one multiRead, whose small request can ask for gigabytes. 0 means no limit. */
+  multiReadOpsMax: row('multiRead.maxOps', intProperty(-1), 1000),
+  multiReadBytesMax: row('multiRead.maxResponseBytes', bytesProperty(-1), 64 * MIB),
   snapCount: row('snapCount', intProperty(2), 100_000),
   snapSizeBytesMax: row('snapSizeLimitInKb', inBytes(intProperty(-1)), 4_194_304),
   preAllocBytes: row('preAllocSize', inBytes(orDefault(whole())), 65_536),

@@ -8,6 +8,7 @@ import {
   ZOOKEEPER_TLS_KEYS,
   type TlsPeers,
   type TlsSettings,
+  type ZooKeeperTls,
 } from '@baton/security'
 import type { Hosts } from './default-hosts.ts'
 import type { TlsValues } from './server-settings.ts'
@@ -19,6 +20,8 @@ export interface TlsConfig extends TlsValues {
   readonly clients: TlsSettings | undefined
   /** The TLS options between servers, or undefined if servers neither use nor accept TLS. */
   readonly peers: TlsSettings | undefined
+  /** The options for connections to other servers. Without separate stores, this is `peers`. */
+  readonly toPeers: TlsSettings | undefined
 }
 
 const SETTINGS: ReadonlySet<string> = new Set([...ZOOKEEPER_TLS_KEYS, 'fips-mode'])
@@ -43,37 +46,41 @@ interface TlsDraft {
   /** The settings whose keys match `isTlsSetting`. */
   readonly listed: readonly Property[]
   readonly report: (line: number, text: string) => void
-  readonly warn: (key: string, why: string, subject: string) => void
 }
 
 export function buildTlsConfig({
   values,
   listed,
   report,
-  warn,
 }: TlsDraft): Omit<TlsConfig, 'isSecureOnly'> {
   const { secureClientPort, unifiesClientPort, sslQuorum, unifiesPeerPorts } = values
   const given = new Map(listed.map(({ key, value }) => [key, value]))
-  const readOptions = (peers: TlsPeers, cause: string): TlsSettings => {
-    const { settings, problems, warnings } = readZooKeeperTls(peers, given)
-    for (const [key, text] of warnings) warn(key, text, `${key}=${given.get(key)}`)
+  const readOptions = (peers: TlsPeers, cause: string): ZooKeeperTls => {
+    const tls = readZooKeeperTls(peers, given)
+    const { accepting, connecting, problems } = tls
     for (const [key, problem] of problems) {
       const line = listed.findLast(found => found.key === key)?.line ?? 0
       report(line, `${key}=${given.get(key)}: ${problem}`)
     }
     const location = peers === 'clients' ? 'ssl.keyStore.location' : 'ssl.quorum.keyStore.location'
-    if (settings.keyStore === undefined) report(0, `${location} is missing: ${cause} needs it`)
-    const needsTrustStore = peers === 'servers' || settings.clientAuth !== 'none'
-    if (settings.trustStore === undefined && needsTrustStore) report(0, TRUST_MISSING[peers])
-    return settings
+    if (accepting.keyStore === undefined) report(0, `${location} is missing: ${cause} needs it`)
+    const lacksTrustStore =
+      peers === 'servers'
+        ? connecting.trustStore === undefined
+        : accepting.trustStore === undefined && accepting.clientAuth !== 'none'
+    if (lacksTrustStore) report(0, TRUST_MISSING[peers])
+    return tls
   }
   const hasClients = secureClientPort >= 0 || unifiesClientPort
   const clientCause = secureClientPort >= 0 ? 'secureClientPort' : 'client.portUnification'
   const peerCause = sslQuorum ? 'sslQuorum' : 'portUnification'
+  const clients = hasClients ? readOptions('clients', clientCause) : undefined
+  const peers = sslQuorum || unifiesPeerPorts ? readOptions('servers', peerCause) : undefined
   return {
     ...values,
-    clients: hasClients ? readOptions('clients', clientCause) : undefined,
-    peers: sslQuorum || unifiesPeerPorts ? readOptions('servers', peerCause) : undefined,
+    clients: clients?.accepting,
+    peers: peers?.accepting,
+    toPeers: peers?.connecting,
   }
 }
 

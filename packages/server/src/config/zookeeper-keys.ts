@@ -1,6 +1,6 @@
 /**
  * The keys of ZooKeeper 3.4 to 3.10 that Baton does not support. Together with `server-settings.ts`,
- * this is the complete list, so any other key is a typing error.
+ * this is the complete list, so any other key is a typing error or belongs to another release.
  *
  * If ignoring a key would be unsafe, the server refuses to start or turns off the affected feature.
  * For the other keys, it prints one warning per group. A value that disables the feature causes no
@@ -12,10 +12,11 @@ export interface UnsupportedGroup {
   /** The message, which says what is not supported and what to do. */
   readonly text: string
   /** What the server does when one of these keys is set, in addition to showing the message. */
-  readonly effect: 'refuse' | 'warn' | 'disableAdminServer'
+  readonly effect: 'refuse' | 'warn' | 'disableAdminServer' | 'disableMetricsPort'
   /**
    * The keys of this group. Each maps to the values, in lower case, that are harmless and cause no
-   * message. A key that ends in a dot or an underscore stands for all keys with that prefix.
+   * message. A key that ends in a dot or an underscore stands for all keys with that prefix, except
+   * those that look like a protection, which need an entry of their own.
    */
   readonly keys: Readonly<Record<string, readonly string[]>>
 }
@@ -31,8 +32,8 @@ function warned(text: string, keys: UnsupportedGroup['keys']): UnsupportedGroup 
   return { text, effect: 'warn', keys }
 }
 
-function all(words: string): UnsupportedGroup['keys'] {
-  return Object.fromEntries(words.split(/\s+/).map(key => [key, ANY]))
+function all(words: string, prefix = ''): UnsupportedGroup['keys'] {
+  return Object.fromEntries(words.split(/\s+/).map(key => [prefix + key, ANY]))
 }
 
 const UNSUPPORTED: readonly UnsupportedGroup[] = [
@@ -61,6 +62,28 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
     'admin.portUnification': OFF,
     'admin.httpVersion': ['11'],
   }),
+  {
+    text:
+      "Baton's metrics port does not support TLS, so it opens only if metricsProvider.httpPort is" +
+      ' set. For TLS, set metricsProvider.httpHost=127.0.0.1 too, and put a web server in front of it',
+    effect: 'disableMetricsPort',
+    keys: { 'metricsProvider.httpsPort': OFF },
+  },
+  warned(
+    "ignored; Baton's metrics port does not support TLS",
+    all(
+      `keyStore.location keyStore.password keyStore.type trustStore.location trustStore.password
+      trustStore.type need.client.auth want.client.auth enabledProtocols ciphersuites`,
+      'metricsProvider.ssl.',
+    ),
+  ),
+  warned('ignored, as by ZooKeeper; to require a login, set sessionRequireClientSASLAuth=true', {
+    requireClientAuthScheme: ANY,
+  }),
+  warned('ignored, as by ZooKeeper; the name of this key ends in saslLoginContext', {
+    'quorum.auth.learner.loginContext': ANY,
+    'quorum.auth.server.loginContext': ANY,
+  }),
   warned('ignored; Baton collects metrics without a queue or worker threads', {
     'metricsProvider.': ANY,
   }),
@@ -74,12 +97,11 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   }),
   warned("ignored; the system's Kerberos library manages the tickets", {
     requireKerberosConfig: OFF,
-    ...all('jaasLoginRenew kerberos. kinit server.principal server.realm'),
+    ...all(`jaasLoginRenew kerberos.canonicalizeHostNames kerberos.minReLoginTimeMs
+      kerberos.shutdownTimeoutMs kinit server.principal server.realm`),
   }),
   warned('ignored, because Baton does not support this feature', {
     ensembleAuthName: ANY,
-    'multiRead.maxOps': ANY,
-    'multiRead.maxResponseBytes': ANY,
     'IPAuthenticationProvider.usexforwardedfor': OFF,
   }),
   warned('ignored; TTL znodes in the format of ZooKeeper 3.5.3 never expire', {
@@ -92,8 +114,9 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   }),
   warned(
     'ignored; these settings apply only to clients',
-    all(`client.secure clientCnxnSocket disableAutoWatchReset hostProvider. request.timeout sasl.
-      shuffleDnsResponse`),
+    all(`client.secure clientCnxnSocket disableAutoWatchReset hostProvider. request.timeout
+      sasl.client sasl.clientconfig sasl.client.allowReverseDnsLookup
+      sasl.client.canonicalize.hostname sasl.client.username shuffleDnsResponse`),
   ),
   warned(
     "ignored; these settings tune the threads, caches and timeouts of ZooKeeper's Java code",
@@ -132,9 +155,18 @@ export const UNSUPPORTED_KEYS: readonly string[] = [...found.keys()].filter(
   key => !/[._]$/.test(key),
 )
 
+/** The words in the names of ZooKeeper's keys for logins, ACLs and encryption. */
+const PROTECTION =
+  /ssl|tls|https|sasl|jaas|kerberos|krb5|x509|fips|auth|secur|acl(?!e)|cert|cipher|crypt|keystore|trust|login|passw|enforce|whitelist|allowlist/i
+
+/** Whether ignoring the key could admit clients or servers that the operator wants to keep out. */
+export function looksLikeProtection(key: string): boolean {
+  return PROTECTION.test(key)
+}
+
 /** Returns the entry of an unsupported key, or undefined if the key is not in the table. */
 export function findUnsupported(key: string): Found | undefined {
-  return found.get(matchKeyOrPrefix(found, key) ?? '')
+  return found.get(looksLikeProtection(key) ? key : (matchKeyOrPrefix(found, key) ?? ''))
 }
 
 /** Returns the key if `names` has it, or else the longest prefix of the key that `names` has. */

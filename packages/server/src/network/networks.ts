@@ -27,11 +27,12 @@ export async function openNetworks(
     (await TlsStores.open(settings, { read, clock, logger })).current
   const clients = tls.clients && (await open(tls.clients))
   const peers = tls.peers && (await open(tls.peers))
+  const toPeers = tls.toPeers === tls.peers ? peers : tls.toPeers && (await open(tls.toPeers))
   const { secureClientPort, unifiesClientPort: acceptsPlain } = tls
   return {
     clients: clients && acceptsPlain ? network.secured(clients, { acceptsPlain }) : network,
     secureClients: clients && secureClientPort >= 0 ? network.secured(clients) : undefined,
-    peers: peers === undefined ? network : peerNetwork(network, peers, tls),
+    peers: peers && toPeers ? peerNetwork(network, { peers, toPeers }, tls) : network,
   }
 }
 
@@ -42,12 +43,11 @@ export async function openNetworks(
  */
 function peerNetwork(
   network: Network,
-  peers: TlsSource,
+  { peers, toPeers }: Readonly<Record<'peers' | 'toPeers', TlsSource>>,
   { sslQuorum, unifiesPeerPorts: acceptsPlain }: ServerConfig['tls'],
 ): Network {
   const secured = network.secured(peers, { acceptsPlain })
-  if (sslQuorum) return secured
-  return wrapNetwork(network, {
+  return wrapNetwork(sslQuorum ? network.secured(toPeers) : network, {
     listen: (address, onConnection, options) => secured.listen(address, onConnection, options),
   })
 }

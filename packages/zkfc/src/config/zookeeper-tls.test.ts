@@ -38,3 +38,11 @@ test('an error in the TLS configuration names its key', async () => {
     /^hadoop\.zk\.ssl\.keystore\.location: .*key\.p12: the password is incorrect$/,
   )
 })
+
+test("the controller obeys the TLS flags of ZooKeeper's client, or refuses them", async () => {
+  const withFlag = async (key, value) =>
+    (await open({ ...STORES, 'hadoop.zk.ssl.enabled': 'true', [key]: value }))()
+  const strict = await withFlag('zookeeper.ssl.enabledProtocols', 'TLSv1.3')
+  expect(strict.minVersion).toBe('TLSv1.3')
+  await expect(withFlag('zookeeper.ssl.crl', 'true')).rejects.toThrow('revocation lists')
+})

@@ -1,7 +1,7 @@
 /** TLS for the connection to ZooKeeper, configured by the same keys as in Hadoop's controller. */
 import { getPassword, openTls, type Configuration, type TlsRuntime } from '@baton/hadoop'
 import type { Runtime, TlsSource } from '@baton/runtime'
-import type { StoreSettings } from '@baton/security'
+import { readZooKeeperTls, type StoreSettings, type TlsSettings } from '@baton/security'
 
 const ENABLED = 'hadoop.zk.ssl.enabled'
 const ENABLED_HERE = 'dfs.ha.zkfc.client.ssl.enabled'
@@ -18,16 +18,33 @@ export async function openZooKeeperTls(
     const remedy = `set ${ENABLED} and the stores hadoop.zk.ssl.* in core-site.xml`
     throw conf.problem(SECURE_FLAG, `this flag does not turn on TLS in Baton: ${remedy}`)
   }
-  for (const key of conf.keysWithPrefix('zookeeper.ssl.')) {
-    conf.warn(key, 'is ignored, because only the keys hadoop.zk.ssl.* configure TLS to ZooKeeper')
-  }
+  const flags = readFlags(conf)
   const [keyStore, trustStore] = await Promise.all(
     ['keystore', 'truststore'].map(kind => readStoreSettings(conf, kind, runtime.disk)),
   )
   if (trustStore === undefined) {
     throw conf.problem('hadoop.zk.ssl.truststore.location', `${ENABLED} needs this file`)
   }
-  return openTls(runtime, { keyStore, trustStore })
+  return openTls(runtime, { ...flags, keyStore: flags.keyStore ?? keyStore, trustStore })
+}
+
+/**
+ * Reads the flags `-Dzookeeper.ssl.*`, which ZooKeeper's client obeys in Hadoop's controller. Hadoop
+ * replaces the common stores with its own, and passes nothing on from the site files.
+ */
+function readFlags(conf: Configuration): TlsSettings {
+  const values = new Map<string, string>()
+  for (const key of conf.keysWithPrefix('zookeeper.ssl.')) {
+    const name = key.slice('zookeeper.'.length)
+    if (conf.sourceOf(key) !== '-D')
+      conf.warn(key, 'is ignored, because it works only as a -D flag')
+    else if (/^ssl\.(key|trust)Store\./.test(name))
+      conf.warn(key, 'is ignored, because the keys hadoop.zk.ssl.* name the stores for ZooKeeper')
+    else values.set(name, conf.getTrimmed(key) ?? '')
+  }
+  const { connecting, problems } = readZooKeeperTls('clients', values)
+  for (const [name, text] of problems) throw conf.problem(`zookeeper.${name}`, text)
+  return connecting
 }
 
 /**

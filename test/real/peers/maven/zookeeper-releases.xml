@@ -37,16 +37,21 @@
             <artifactItem>
               <groupId>org.apache.zookeeper</groupId>
               <artifactId>zookeeper</artifactId>
-              <version>3.8.4</version>
+              <version>3.8.8</version>
             </artifactItem>
             <artifactItem>
               <groupId>org.apache.zookeeper</groupId>
               <artifactId>zookeeper</artifactId>
-              <version>3.9.5</version>
+              <version>3.9.7</version>
             </artifactItem>
             <artifactItem>
               <groupId>org.apache.zookeeper</groupId>
               <artifactId>zookeeper</artifactId>
+              <version>3.10.0</version>
+            </artifactItem>
+            <artifactItem>
+              <groupId>org.apache.zookeeper</groupId>
+              <artifactId>zookeeper-prometheus-metrics</artifactId>
               <version>3.10.0</version>
             </artifactItem>
           </artifactItems>

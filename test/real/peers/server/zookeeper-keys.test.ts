@@ -17,7 +17,7 @@ test('for every setting of ZooKeeper 3.4 to 3.10, Baton either supports it, refu
   const folder = jarsOf('zookeeper-releases')
   const jars = readdirSync(folder).map(name => join(folder, name))
   const program = join(ROOT, 'test/real/peers/java/KeyNames.java')
-  const { stdout } = await run([...javaCommand([], program), ...jars])
+  const { stdout } = await run([...javaCommand('zookeeper', program), ...jars])
   const keys = new Set(
     stdout
       .trim()
@@ -26,6 +26,8 @@ test('for every setting of ZooKeeper 3.4 to 3.10, Baton either supports it, refu
       .filter(name => !NO_SETTINGS.test(name) && !/\.ssl\.(quorum\.)?$/.test(name)),
   )
   expect(keys.size).toBeGreaterThan(200)
+  expect([...keys]).toContain('zookeeper.ssl.quorum.server.trustStore.location')
+  expect([...keys]).toContain('metricsProvider.httpsPort')
   const unknown = [...keys].filter(name => !isKnownKey(name.replace(/^zookeeper\./, '')))
   expect(unknown).toEqual([])
 })

@@ -49,12 +49,12 @@ export async function openClientTls(
   { disk, clock, logger }: Pick<Runtime, 'disk' | 'clock' | 'logger'>,
 ): Promise<TlsSource | undefined> {
   if (properties.get('client.secure')?.toLowerCase() !== 'true') return undefined
-  const { settings, problems } = readZooKeeperTls('clients', properties)
+  const { connecting, problems } = readZooKeeperTls('clients', properties)
   const texts = [...problems].map(([key, text]) => `zookeeper.${key}: ${text}`)
   if (texts.length > 0) throw new UnusableArgument(texts.join('\n'))
   try {
     const read = (path: string) => readFile(disk, path, BYTES_MAX)
-    return (await TlsStores.open(settings, { read, clock, logger })).current
+    return (await TlsStores.open(connecting, { read, clock, logger })).current
   } catch (error) {
     if (error instanceof KeyStoreError) throw new UnusableArgument(`zookeeper.${error.message}`)
     throw error

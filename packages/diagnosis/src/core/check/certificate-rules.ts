@@ -25,9 +25,20 @@ export interface RefusedCertificate extends Pick<Certificate, 'key' | 'file' | '
   readonly hasTrustedAuthority: boolean
 }
 
+/** A key store's certificate that its peers refuse, or may refuse, although they trust it. */
+export interface UnfitCertificate extends Pick<Certificate, 'key' | 'file' | 'subject'> {
+  /**
+   * `java`: only Java refuses it. `host`: it does not name this coordination server. `unknown-host`:
+   * zoo.cfg does not say by which name the other servers know this one.
+   */
+  readonly kind: 'java' | 'host' | 'unknown-host'
+  readonly fault: string
+}
+
 export interface Certificates {
   readonly certificates: readonly Certificate[]
   readonly refused: readonly RefusedCertificate[]
+  readonly unfit: readonly UnfitCertificate[]
   readonly nowMs: number
 }
 
@@ -44,6 +55,20 @@ function describeRefusal(refused: RefusedCertificate, remedy: string): Found {
   return { key, files: [...new Set([file, trustStoreFile])], why, remedy }
 }
 
+function findUnfit(
+  wanted: UnfitCertificate['kind'],
+  effect: string,
+  remedy: string,
+): Rule<Certificates>['find'] {
+  return ({ unfit }) =>
+    unfit
+      .filter(({ kind }) => kind === wanted)
+      .map(({ key, file, subject, fault }) => {
+        const why = `${effect} the certificate of ${subject}: ${fault}`
+        return { key, files: [file], why, remedy }
+      })
+}
+
 export const CERTIFICATE_RULES: readonly Rule<Certificates>[] = [
   {
     name: 'certificate-refused',
@@ -56,6 +81,33 @@ export const CERTIFICATE_RULES: readonly Rule<Certificates>[] = [
     severity: 'warning',
     find: ({ refused }) =>
       refused.filter(one => !one.hasTrustedAuthority).map(one => describeRefusal(one, TRUST)),
+  },
+  {
+    name: 'certificate-refused-by-java',
+    severity: 'error',
+    find: findUnfit(
+      'java',
+      'NameNodes cannot use this web port, because Java refuses',
+      `have that certificate issued again without this fault. ${TAKES_EFFECT}`,
+    ),
+  },
+  {
+    name: 'certificate-for-other-host',
+    severity: 'error',
+    find: findUnfit(
+      'host',
+      'the other coordination servers refuse',
+      'put a certificate with that subjectAltName into this key store. Until then, set ssl.quorum.hostnameVerification=false on every server, which admits any certificate of a trusted authority',
+    ),
+  },
+  {
+    name: 'certificate-host-unknown',
+    severity: 'notice',
+    find: findUnfit(
+      'unknown-host',
+      'the other coordination servers may refuse',
+      "make sure that its subjectAltName has the host that the other servers' zoo.cfg names for this server",
+    ),
   },
   {
     name: 'certificate-expires',
