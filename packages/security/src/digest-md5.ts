@@ -131,6 +131,7 @@ export class DigestMd5Acceptance implements SaslAcceptance {
       of('nonce') === nonce &&
       of('nc') === NONCE_COUNT &&
       fields.realm === server &&
+      (fields.authzid ?? username) === username &&
       fields.uri.toLowerCase() === `${service}/${server}` &&
       (given.get('qop') ?? 'auth') === 'auth'
     const password = this.#passwords.get(username)

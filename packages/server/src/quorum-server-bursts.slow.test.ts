@@ -178,13 +178,18 @@ test('a follower with a slow disk accepts large writes only as fast as it logs t
     }
   }))
 
-test('a multiRead that asks for gigabytes fails, and its connection goes on', () =>
+test('a multiRead that asks for too much fails, and its connection goes on', () =>
   withServer(async world => {
     const client = await world.session()
     await client.call(OpCode.setData, setData('/', MEGABYTE))
-    const parts = times(10_000, () => ({ type: OpCode.getData, body: { path: '/', watch: false } }))
-    const { err } = await client.call(OpCode.multiRead, encode(jute.MultiRequest, parts))
-    expect(err).toBe(ErrorCode.marshallingError)
+    for (const [count, path] of [
+      [1000, '/'],
+      [1001, '/zookeeper'],
+    ]) {
+      const parts = times(count, () => ({ type: OpCode.getData, body: { path, watch: false } }))
+      const { err } = await client.call(OpCode.multiRead, encode(jute.MultiRequest, parts))
+      expect(err).toBe(ErrorCode.badArguments)
+    }
     expect((await client.call(OpCode.exists, read('/'))).err).toBe(ErrorCode.ok)
   }))
 

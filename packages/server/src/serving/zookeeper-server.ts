@@ -450,7 +450,7 @@ export class ZooKeeperServer implements Deliveries {
       onRead: (type, payload, bodyBytes) => this.#traffic.onRead(type, payload, bodyBytes),
       tree,
       aclRules: this.#aclRules,
-      frameBytesMax: this.#config.frameBytesMax,
+      readLimits: this.#config,
       audit: this.#options.audit,
       outstandingMax: this.#config.globalOutstandingMax,
       unsyncedBytes: this.#options.unsyncedBytes,
@@ -608,6 +608,8 @@ export class ZooKeeperServer implements Deliveries {
     }
     if (type === OpCode.sasl) return this.#logins.onToken(cnxn, payload)
     if (!mayRequest(cnxn, payload, this.#config)) return
+    // This operation is meant for the leader itself, so ZooKeeper's leader checks no permission.
+    if (type === OpCode.deleteContainer) return cnxn.reject('the client sent deleteContainer')
     const { session } = cnxn
     // Drop requests that follow a closeSession or belong to an expired session.
     if (cnxn.isEnding || session === undefined || session.closing) return

@@ -119,7 +119,7 @@ export class PipelineWorld {
     const { tree, sessions } = this
     const aclRules = { ...OWN_RULES, skipAcl: options.skipAcl ?? false }
     this.pipeline = new RequestPipeline({
-      frameBytesMax: FRAME_BYTES_MAX,
+      readLimits: { multiReadOpsMax: 1000, multiReadBytesMax: FRAME_BYTES_MAX },
       tree,
       aclRules,
       audit: options.audit,

@@ -13,7 +13,7 @@ import { clientOf, expectOneTree, startLedBy } from './stage.ts'
 const teardown = new Teardown()
 afterEach(() => teardown.run())
 
-test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.4', '3.10.0'])(
+test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.8', '3.10.0'])(
   'Baton leads two servers of ZooKeeper %s, and follows one of them after a snapshot sync',
   async release => {
     const java = { jars: `zookeeper@${release}` } as const

@@ -5,13 +5,18 @@ import { afterAll, expect, test } from 'vitest'
 import { run } from '../../../support/child.ts'
 import { javaCommand } from '../../../support/java.ts'
 import { ROOT, temporaryDirectory } from '../../../support/paths.ts'
-import { JUDGE, TRUST_TABLE } from '../../../../packages/security/test/trust-table.ts'
+import {
+  JUDGE,
+  REFUSED_ONLY_BY_JAVA,
+  TRUST_TABLE,
+} from '../../../../packages/security/test/trust-table.ts'
 
+const ROWS = [...TRUST_TABLE, ...REFUSED_ONLY_BY_JAVA]
 const { path: directory, remove } = temporaryDirectory('java-trust')
 afterAll(remove)
 
 test('Java gives the answers of the table on the web ports, the quorum and the client port', async () => {
-  const folders = TRUST_TABLE.map(({ identity, trusted }, at) => {
+  const folders = ROWS.map(({ identity, trusted }, at) => {
     const folder = join(directory, String(at))
     mkdirSync(folder)
     writeFileSync(join(folder, 'judge.pem'), JUDGE.key + JUDGE.certificates)
@@ -23,7 +28,7 @@ test('Java gives the answers of the table on the web ports, the quorum and the c
   const { stdout } = await run([...javaCommand(['zookeeper', 'hadoop'], program), ...folders])
   const ports = ['web', 'quorum', 'clientPort']
   const answers = stdout.match(/(?<=^answer ).*/gm)
-  const titled = (text, at) => `${TRUST_TABLE[Math.floor(at / ports.length)].title}: ${text}`
-  const pinned = TRUST_TABLE.flatMap(row => ports.map(port => [port, ...row.accepted].join(' ')))
+  const titled = (text, at) => `${ROWS[Math.floor(at / ports.length)].title}: ${text}`
+  const pinned = ROWS.flatMap(row => ports.map(port => [port, ...row.accepted].join(' ')))
   expect(answers.map(titled)).toEqual(pinned.map(titled))
 }, 240_000)

@@ -14,7 +14,6 @@ import {
   createContainer,
   createTtl,
   del,
-  deleteContainer,
   exists,
   getAcl,
   getAllChildrenNumber,
@@ -213,9 +212,9 @@ describe('extended types', () => {
         await a.do(multi(create(`/ttl/m${flags}`, { flags })), exists(`/ttl/m${flags}`))
       }
       const path = '/ttl/5-5000000-'
-      await a.do(setData(path), create(`${path}/x`), exists(path), deleteContainer(path))
+      await a.do(setData(path), create(`${path}/x`), exists(path))
       await a.do(create(`${path}/e`, { flags: 1 }), del(`${path}/x`), getChildren2(path))
-      await a.do(del(`${path}/e`), deleteContainer(path), getChildren2('/ttl'), closeSession())
+      await a.do(del(`${path}/e`), del(path), getChildren2('/ttl'), closeSession())
     })
   })
 })

@@ -113,7 +113,7 @@ describe('errors', () => {
           await a.do(create(`${path}/\0`), create(`${path}/\0/b`), create(`${path}//b`))
           await a.do(setAcl(path, list, 7), setAcl(`${path}/`, list), setAcl(path, list, 0))
         }
-        await a.do(setData(path, 'x', 9), del(path, 9), deleteContainer(path), del(`${path}/`))
+        await a.do(setData(path, 'x', 9), del(path, 9), del(`${path}/`))
         await a.do(exists(path), getData(path), getAcl(path), getChildren(path))
         await a.do(getChildren2(path), getAllChildrenNumber(path), getEphemerals(path), sync(path))
       }
@@ -151,7 +151,7 @@ describe('errors', () => {
         await a.do(del('/v/none', version), exists('/v'), multi(check('/v', version)))
       }
       for (const path of ['/', '', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']) {
-        await a.do(del(path), del(path, 5), deleteContainer(path), setData(path, 'x', 77))
+        await a.do(del(path), del(path, 5), setData(path, 'x', 77))
         await a.do(create(path), create(path, { flags: 1 }))
       }
       await a.do(setData('/', 'root'), getData(''), setData('', 'x'), getData('/'))
@@ -159,19 +159,6 @@ describe('errors', () => {
       await a.do(setAcl('/', OPEN, 0), setAcl('/', OPEN, 0), exists('/'), getAcl('/'))
       await a.do(setData('/zookeeper/config', 'x'), setData('/zookeeper/quota', 'q'))
       await a.do(getData('/zookeeper/quota'), reconfig(null), reconfig('server.1=h:1:2;3'))
-    })
-  })
-
-  it("a client's requests to delete a container znode get the same errors from Baton as from ZooKeeper", async () => {
-    await compare(pair, async side => {
-      const a = await side.connect('a')
-      await a.do(create('/box'), createContainer('/box/c', { flags: 4 }), exists('/box/c'))
-      await a.do(create('/box/c/x'), deleteContainer('/box/c'), del('/box/c/x'))
-      await a.do(deleteContainer('/box/c'), deleteContainer('/box/c'), exists('/box'))
-      await a.do(create('/box/e', { flags: 1 }), deleteContainer('/box/e'))
-      await a.do(create('/box/p'), deleteContainer('/box/p'), exists('/box/p'), exists('/box'))
-      await a.do(create('/box/f', { flags: 4 }), exists('/box/f'), deleteContainer('/box/f'))
-      await a.do(deleteContainer('/box/f'), deleteContainer('x'), deleteContainer('/none/x'))
     })
   })
 })

@@ -2,17 +2,14 @@
 import { OpCode } from '@baton/jute'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
-  acl,
   create,
   createContainer,
   createTtl,
-  deleteContainer,
   getData,
   multi,
   multiRead,
   ping,
   sasl,
-  setAcl,
 } from './differential/operations.ts'
 import { run, startPair, type Pair, type Script } from './differential/pair.ts'
 
@@ -46,18 +43,6 @@ describe('unlike in ZooKeeper', () => {
       await owner.do(ping())
     })
     expect(found).toEqual({ apache: ['owner < closed'], baton: ['owner < reply -2 zxid +1 err 0'] })
-  })
-
-  it('deleteContainer needs the same permission as delete', async () => {
-    const found = await answers(/^a < reply 4 /, async side => {
-      const a = await side.connect('a')
-      await a.do(create('/locked'), create('/locked/box'))
-      await a.do(setAcl('/locked', [acl(1, 'world', 'anyone')]), deleteContainer('/locked/box'))
-    })
-    expect(found).toEqual({
-      apache: ['a < reply 4 zxid +5 err 0'],
-      baton: ['a < reply 4 zxid +5 err -102'],
-    })
   })
 
   it('Baton refuses a createSession operation that a client sends as an ordinary request', async () => {

@@ -4,6 +4,7 @@ import {
   create,
   createContainer,
   del,
+  deleteContainer,
   getChildren2,
   getData,
   multi,
@@ -42,5 +43,28 @@ test('the quota znode zookeeper_stats has the same counts as in ZooKeeper, and a
     await a.do(multi(del('/q/c'), setData('/q', 'xx')), STATS, multi(create('/q/d'), del('/no')))
     await a.do(STATS, setData(LIMITS, 'count=2,bytes=-1'), create('/q/f'), create('/q/g'), STATS)
     await a.do(getChildren2(QUOTA), del(LIMITS), create('/q/h'), STATS)
+  })
+})
+
+test('malformed quotas are refused as by ZooKeeper', async () => {
+  await compare(pair, async side => {
+    const a = await side.connect('a')
+    const limits = '/zookeeper/quota/m/zookeeper_limits'
+    await a.do(create('/m'), create('/zookeeper/quota/m'), create(limits, { data: null }))
+    await a.do(
+      create('/zookeeper/quota/zookeeper_stats', text('count=0')),
+      create(limits, text('')),
+    )
+    const values = ['x', 'count=', 'count=1x', '=1', ',count=1', 'count=+1;', 'count==x', ';']
+    for (const value of [...values, `count=${2n ** 63n}`, `count=${-(2n ** 63n)}`])
+      await a.do(setData(limits, value))
+  })
+})
+
+test('a client that sends deleteContainer is disconnected, as by ZooKeeper', async () => {
+  await compare(pair, async side => {
+    const [a, b] = [await side.connect('a'), await side.connect('b')]
+    await a.do(create('/box'), deleteContainer('/box'))
+    await b.do(getData('/box'))
   })
 })

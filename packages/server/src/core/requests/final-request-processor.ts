@@ -14,6 +14,7 @@ import type { DataTree, TxnResult } from '../tree/data-tree.ts'
 import type { Txn } from '../tree/txn.ts'
 import type { Auditor } from './audit.ts'
 import { operationOf, type AnsweredOperation } from './operations.ts'
+import type { ReadLimits } from './read-operations.ts'
 import { bodyReader, type ClientCnxn, type Request } from './request.ts'
 import { writeResult } from './results.ts'
 
@@ -30,7 +31,7 @@ export interface FinalOptions {
   readonly tree: DataTree
   readonly applied: Applied
   readonly aclRules: AclRules
-  readonly frameBytesMax: number
+  readonly readLimits: ReadLimits
   /** The audit log, or undefined if auditing is off. */
   readonly audit?: Auditor | undefined
   /** Is called after each successful read, with the request and the size of the reply's body. */
@@ -42,7 +43,7 @@ export interface FinalOptions {
 export class FinalRequestProcessor {
   tree: DataTree
   readonly aclRules: AclRules
-  readonly frameBytesMax: number
+  readonly readLimits: ReadLimits
   readonly #applied: Applied
   readonly #audit: Auditor | undefined
   readonly #onRead: FinalOptions['onRead']
@@ -51,7 +52,7 @@ export class FinalRequestProcessor {
   constructor(options: FinalOptions) {
     this.tree = options.tree
     this.aclRules = options.aclRules
-    this.frameBytesMax = options.frameBytesMax
+    this.readLimits = options.readLimits
     this.#applied = options.applied
     this.#audit = options.audit
     this.#onRead = options.onRead

@@ -24,6 +24,7 @@ import type { Ensemble } from '../membership/reconfiguration.ts'
 import { fixupAcl } from '../tree/acl.ts'
 import { CONFIG_PATH } from '../tree/data-tree.ts'
 import { isSystemPath, pathProblem, sequentialPath } from '../tree/path.ts'
+import { isValidQuotaWrite } from '../tree/quotas.ts'
 import type { AclRoom, AclRules } from '../tree/acl.ts'
 import type { Txn } from '../tree/txn.ts'
 import { changed } from './outstanding-changes.ts'
@@ -167,6 +168,7 @@ export function create(
   if (pathProblem(path) !== undefined) return ErrorCode.badArguments
   if (prep.changes.get(path) !== undefined) return ErrorCode.nodeExists
   if (parent.kind === 'ephemeral') return ErrorCode.noChildrenForEphemerals
+  if (!isValidQuotaWrite(path, record.data)) return ErrorCode.badArguments
   const dataBytes = record.data?.length ?? 0
   if (!prep.quotas.hasRoom(path, 1, dataBytes)) return ErrorCode.quotaExceeded
 
@@ -234,8 +236,8 @@ export function remove(
 }
 
 /**
- * Prepares deleteContainer. It is meant for the server's `ContainerManager`, but clients can send
- * it too. ZooKeeper checks no permission then. Baton requires the same permission as for delete.
+ * Prepares deleteContainer. It is meant for the server's `ContainerManager`, but an older follower
+ * forwards it for a client too. That client needs the same permission as for delete.
  */
 export function removeContainer(
   prep: PrepState,
@@ -270,6 +272,7 @@ export function setData(
   const node = prep.changes.get(record.path)
   if (node === undefined) return ErrorCode.noNode
   if (!prep.allows(node.acl, rights, context)) return ErrorCode.noAuth
+  if (!isValidQuotaWrite(record.path, record.data)) return ErrorCode.badArguments
   const dataBytes = record.data?.length ?? 0
   const grown = dataBytes - node.dataBytes
   if (!prep.quotas.hasRoom(record.path, 0, grown)) return ErrorCode.quotaExceeded

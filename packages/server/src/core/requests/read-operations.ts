@@ -15,7 +15,14 @@ import type { ClientCnxn } from './request.ts'
 export interface ReadContext {
   readonly tree: DataTree
   readonly aclRules: AclRules
-  readonly frameBytesMax: number
+  readonly readLimits: ReadLimits
+}
+
+/** A limit below 1 is off. */
+export interface ReadLimits {
+  readonly multiReadOpsMax: number
+  /** The limit for the data and the names in the reply to a multiRead. */
+  readonly multiReadBytesMax: number
 }
 
 /** Handles one read. `rights` are the permissions from the operation's row in `operations.ts`. */
@@ -164,19 +171,15 @@ export const listIdentities: Answer = (_context, cnxn, _reader, writer) => {
 }
 
 /**
- * A small multiRead can ask for gigabytes, so it fails when its reply passes both this size and
- * `jute.maxbuffer`. By default, ZooKeeper's client accepts only 1 MiB.
- */
-const MULTI_READ_BYTES_MAX = 64 * 1024 * 1024
-
-/**
  * Answers a multiRead request. Each read in it gets its own result code. The watch flags of the
  * reads are ignored.
  */
 export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
-  const offsetMax = writer.offset + Math.max(MULTI_READ_BYTES_MAX, context.frameBytesMax)
-  for (const part of MultiRequest.read(reader)) {
-    if (writer.offset > offsetMax) return ErrorCode.marshallingError
+  const { multiReadOpsMax, multiReadBytesMax } = context.readLimits
+  const parts = MultiRequest.read(reader)
+  if (multiReadOpsMax > 0 && parts.length > multiReadOpsMax) return ErrorCode.badArguments
+  let bytes = 0
+  for (const part of parts) {
     if (part.type !== OpCode.getData && part.type !== OpCode.getChildren) {
       return ErrorCode.marshallingError
     }
@@ -187,11 +190,15 @@ export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
     }
     writeMultiHeader(writer, part.type, ErrorCode.ok)
     if (part.type === OpCode.getChildren) {
+      const start = writer.offset
       node.writeChildren(writer)
-      continue
+      bytes += writer.offset - start
+    } else {
+      node.writeData(writer)
+      node.writeStat(writer)
+      bytes += node.dataLength
     }
-    node.writeData(writer)
-    node.writeStat(writer)
+    if (multiReadBytesMax > 0 && bytes > multiReadBytesMax) return ErrorCode.badArguments
   }
   writeMultiEnd(writer)
   return ErrorCode.ok

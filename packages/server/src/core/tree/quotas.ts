@@ -114,6 +114,26 @@ export function isStatsPath(path: string): boolean {
   return path.startsWith(ROOT) && path.endsWith(STATS)
 }
 
+/**
+ * False if `path` is a quota's znode that may not have this data, or may not exist at all (ZooKeeper
+ * 3.9.6 `validateQuotaData`). Older releases of ZooKeeper crash at such a txn, also as followers.
+ */
+export function isValidQuotaWrite(path: string, data: Uint8Array | null): boolean {
+  if (!path.startsWith(`${ROOT}/`) || !(path.endsWith(LIMITS) || path.endsWith(STATS))) return true
+  if (data === null || path.lastIndexOf('/') === ROOT.length) return false
+  const text = Buffer.from(data)
+    .toString('utf8')
+    .replace(/(?<![,;])[,;]+$/, '')
+  return text === '' || text.split(/[,;]+/).every(isValidPair)
+}
+
+function isValidPair(pair: string): boolean {
+  const [key, value] = pair.replace(/(?<!=)=+$/, '').split('=')
+  if (!key || value === undefined) return false
+  if (value === '') return true
+  return /^[+-]?\d{1,19}$/.test(value) && BigInt.asIntN(64, BigInt(value)) === BigInt(value)
+}
+
 export function grow(usage: Usage, count: number, bytes: number): void {
   usage.count += count
   usage.bytes += bytes

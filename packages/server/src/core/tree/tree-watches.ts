@@ -92,8 +92,8 @@ export class TreeWatches {
 
   /**
    * Restores the watches of a client that has reconnected. A watch fires at once if it has missed a
-   * change since the client's last zxid. As in ZooKeeper, no ACL is checked: the client had the
-   * watch before, and the event reveals nothing that reading the znode again would not reveal.
+   * change since the client's last zxid. The client may never have had the watch, so the event
+   * carries the znode's ACL. A missing znode has none, and `exists` reveals that to everybody too.
    */
   rearm(request: SetWatches | SetWatches2, watcher: Watcher): void {
     const since = request.relativeZxid
@@ -150,9 +150,10 @@ export class TreeWatches {
     watcher: Watcher,
     missed: (node: Znode | undefined) => EventType | undefined,
   ): void {
-    const type = missed(this.#get(path))
+    const node = this.#get(path)
+    const type = missed(node)
     if (type === undefined) manager.add(path, watcher)
-    else watcher.process(createEvent(type, path, NO_ZXID, undefined))
+    else watcher.process(createEvent(type, path, NO_ZXID, node?.acl))
   }
 }
 

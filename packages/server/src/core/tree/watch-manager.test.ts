@@ -194,6 +194,17 @@ test('a watch event carries the ACL of its znode', () => {
   expect(listener.events.map(event => event.acl)).toEqual([acl, maker.tree.get('/')?.acl.list])
 })
 
+test('an event that setWatches reports carries the ACL of its znode', () => {
+  const maker = tree()
+  const acl = [{ perms: 31, id: { scheme: 'digest', id: 'owner:x' } }]
+  maker.create('/secret', null, { acl })
+  const listener = new Listener()
+  const paths = ['/secret']
+  const watches = { dataWatches: paths, existWatches: paths, childWatches: paths }
+  maker.tree.setWatches({ relativeZxid: 0, ...watches }, listener)
+  expect(listener.events.map(event => event.acl)).toEqual([acl, acl, acl])
+})
+
 test('a failed multi fires no watch', () => {
   const maker = tree()
   const listener = new Listener()

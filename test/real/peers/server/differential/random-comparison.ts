@@ -267,7 +267,15 @@ const ANSWERS = {
 }
 
 /** These operations never succeed in this comparison. */
-const REFUSED = new Set(['check', 'reconfig', 'sasl', 'createSession', 'notification', 'error'])
+const REFUSED = new Set([
+  'check',
+  'reconfig',
+  'sasl',
+  'createSession',
+  'deleteContainer',
+  'notification',
+  'error',
+])
 
 /**
  * The number of random request streams that a run needs before every operation can be expected to

@@ -15,7 +15,6 @@ import {
   createSession,
   createTtl,
   del,
-  deleteContainer,
   error,
   exists,
   getAcl,
@@ -196,9 +195,6 @@ const USUAL: Weighted = [
   [3, listedReads],
   [6, dice => setAcl(path(dice), dice.chance(50) ? OPEN : dice.one(LISTS), version(dice))],
   [2, dice => createTtl(path(dice), { flags: dice.one([5, 6]), ttl: dice.one([9e9, 0, 2 ** 41]) })],
-  // Use deleteContainer only on paths whose parent's ACL permits the delete. On other paths the
-  // servers differ on purpose: Baton refuses the request, and ZooKeeper allows it.
-  [2, dice => deleteContainer(dice.one(WATCHED))],
   [6, dice => exists(path(dice), dice.chance(60))],
   [6, dice => getData(path(dice), dice.chance(60))],
   [4, dice => getChildren(path(dice), dice.chance(60))],

@@ -1,4 +1,4 @@
-/** The cases in which Baton deliberately answers differently from Apache ZooKeeper 3.9.5. */
+/** The cases in which Baton deliberately answers differently from Apache ZooKeeper 3.9.7. */
 interface WantedDifference {
   readonly what: string
   readonly apache: string
@@ -19,7 +19,6 @@ export interface Seen {
   readonly baton: string
 }
 
-const NO_AUTH = '-102'
 const QUOTA_EXCEEDED = '-125'
 
 export const WANTED_DIFFERENCES: readonly WantedDifference[] = [
@@ -27,13 +26,6 @@ export const WANTED_DIFFERENCES: readonly WantedDifference[] = [
     what: 'connect request with a known session and a wrong password',
     apache: 'closes the connection that has the session, then refuses',
     baton: 'refuses: who only knows an id disturbs nobody',
-  },
-  {
-    what: '`deleteContainer` (20) sent by a client',
-    apache: 'asks for no permission',
-    baton: 'needs DELETE on the parent',
-    isSeen: ({ asked, apache, baton }) =>
-      asked.includes('deleteContainer') && / err 0/.test(apache) && / err -102/.test(baton),
   },
   {
     what: '`createSession` (-10) as an ordinary request',
@@ -73,13 +65,6 @@ export const WANTED_DIFFERENCES: readonly WantedDifference[] = [
     isSeen: ({ asked, apache, baton, isPipelined }) =>
       (isPipelined || asked.includes(' multi ')) &&
       apache.includes(QUOTA_EXCEEDED) !== baton.includes(QUOTA_EXCEEDED),
-  },
-  {
-    what: 'setACL, and in the same write a request for that znode',
-    apache: 'permits by the old list until the new one is in the tree',
-    baton: 'permits by the new one',
-    isSeen: ({ apache, baton, isPipelined }) =>
-      isPipelined && apache.includes(NO_AUTH) !== baton.includes(NO_AUTH),
   },
   {
     what: 'a number of 2^53 and more or as far below zero, and a list with a length below -1',
