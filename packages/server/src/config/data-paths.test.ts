@@ -51,11 +51,14 @@ test.each([
   expect(await read(lines, [snapshotIn('data'), logIn(log)])).toMatchObject({ data: 'data', log })
 })
 
-test('the line that the warning advises names the same directory, without a warning', async () => {
-  const files = [snapshotIn('größe')]
-  const [, line] = /Write (.*), which/.exec((await read('dataDir=@/größe', files)).warnings)
-  expect(await read(line, files)).toMatchObject({ data: 'größe', warnings: '' })
-})
+test.each(['città', asJava('città')])(
+  'the advised line names %s too, without a warning',
+  async name => {
+    const files = [snapshotIn(name)]
+    const [, line] = /Write (.*), which/.exec((await read('dataDir=@/città', files)).warnings)
+    expect(await read(line, files)).toMatchObject({ data: name, warnings: '' })
+  },
+)
 
 test.each([
   [['größe', asJava('größe')], /both ".*\/grÃ.*" and ".*\/größe" have data/],

@@ -48,10 +48,12 @@ export async function chooseDataPaths(disk: Disk, zooCfg: ZooCfg): Promise<reado
     if (spellings.length === 1 && foreignPart(written.join()) === undefined) continue
     const path =
       (await findData(disk, file, key, spellings)) ?? (await findPrepared(disk, forNewServer))
+    const line = `${key}=${escaped(path)}`
     const warning =
       `${key}: the server uses "${path}", but programs spell this path in different ways.` +
-      ` Write ${key}=${escaped(path)}, which means that directory to ZooKeeper too`
-    chosen.push({ key, path, warning: spellings.length > 1 ? warning : undefined })
+      ` Write ${line}, which means that directory to ZooKeeper too`
+    const isPlain = spellings.length === 1 || (path === zooKeepers && text.includes(line))
+    chosen.push({ key, path, warning: isPlain ? undefined : warning })
   }
   return chosen
 }
@@ -62,7 +64,9 @@ function readAsText(text: string): ReadonlyMap<string, string> {
 
 /** The byte 0xa0 ends letters such as `à`. Java keeps it, but `parseProperties` would trim it. */
 function readAsZooKeeper(bytes: Uint8Array): ReadonlyMap<string, string> {
-  const text = Buffer.from(bytes).toString('latin1').replaceAll('\xa0', '\uffff')
+  const text = Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/\xa0|\\u00a0/gi, '\uffff')
   return new Map(
     parseProperties(text).map(one => [one.key, one.value.replaceAll('\uffff', '\xa0')]),
   )
