@@ -75,8 +75,10 @@ test.each([
   const text = `dataDir=/d\nclientPort=1\ninitLimit=5\nsyncLimit=2\nsslQuorum=true\n${line}
     server.1=${host}:2:3\nserver.2=b:2:3\nserver.3=c:2:3
     ssl.quorum.keyStore.location=${keyFile}\nssl.quorum.trustStore.location=${trustFile}`
-  const parsed = parseZooCfg(text, 'zoo.cfg')
-  const config = { ...parsed, quorum: { ...parsed.quorum, myId: 1 } }
-  const found = await check({ servers: [{ isHere: true, config }] }, rowOf('a trusted root, valid'))
-  expect(found.map(one => one.rule).filter(rule => rule.includes('host'))).toEqual(rules)
+  const config = parseZooCfg(text, 'zoo.cfg')
+  for (const myId of [1, undefined]) {
+    const servers = [{ isHere: true, config, myId }]
+    const found = await check({ servers }, rowOf('a trusted root, valid'))
+    expect(found.map(one => one.rule).filter(rule => rule.includes('host'))).toEqual(rules)
+  }
 })

@@ -84,20 +84,20 @@ function storesOfSite({ conf }: Site, runtime: TlsRuntime): readonly KeyStore[] 
   ]
 }
 
-function storesOfServer({ config }: Server, runtime: TlsRuntime): readonly KeyStore[] {
+function storesOfServer(server: Server, runtime: TlsRuntime): readonly KeyStore[] {
   const store = (kind: 'keyStore' | 'trustStore', settings: StoreSettings | undefined): Store => ({
     key: settings?.name ?? '',
     findFile: () => settings?.file,
     open: () => openTls(runtime, { [kind]: settings }),
   })
-  const { clients, peers, toPeers } = config.tls
+  const { clients, peers, toPeers } = server.config.tls
   const asPeer = (side: 'client' | 'server'): KeyStore => {
     const [presenter, judge] = side === 'server' ? [peers, toPeers] : [toPeers, peers]
     return {
       ...store('keyStore', presenter?.keyStore),
       trustStore: store('trustStore', judge?.trustStore),
       side,
-      findFault: pem => findHostFault(config, side, pem),
+      findFault: pem => findHostFault(server, side, pem),
     }
   }
   return [

@@ -62,6 +62,7 @@ test.each([
     const disk = new MemoryDisk()
     const text = STATIC.replace('/data', '/daten/ä').replace('/c/old', files.dynamicConfigFile)
     disk.files.set(files.file, Buffer.from(text))
+    disk.files.set('/daten/ä/myid', Buffer.from('1'))
     await new DynamicConfig({ disk }, files).rewrite({ ...ensemble(3), version: 7 })
     expect(await readZooCfg(disk, files.file, { isCopy: true })).toMatchObject({
       dataDir: '/daten/ä',

@@ -76,7 +76,7 @@ export async function readZooCfg(
   const serverList = await readServerList(disk, file, text, isCopy)
   const mayLackFlags = isForData || lacksVariables || !flags.isExact
   const given = new Map(overrides)
-  const paths = isCopy ? [] : await chooseDataPaths(disk, { file, bytes, text, overrides: given })
+  const paths = await chooseDataPaths(disk, { file, bytes, text, overrides: given })
   const others = {
     jvmFlags: flags.properties,
     mayLackFlags,
