@@ -109,7 +109,9 @@ test.each([
   write('conf/hadoop-env.sh', script)
   const { storage, differences, steps } = await init()
   expect(storage).toMatchObject({ name: [`${base}/dfs/name`], data: [`${base}/dfs/data`] })
-  expect(JSON.stringify([differences, steps])).not.toMatch(/(name|data|tmp)\.dir|-format/)
+  expect(JSON.stringify([differences, steps])).not.toMatch(
+    /(name|data|tmp)\.dir(?!\.mycluster\.nn2)|-format/,
+  )
   expect(read('out/h1/hadoop-env.sh')).toContain(`${script}\n# Added`)
 })
 
@@ -220,6 +222,7 @@ test.each([
   [{ 'fs.defaultFS': 'viewfs://a' }, HOSTS, 'not HDFS'],
   [{ 'dfs.namenode.shared.edits.dir': 'file:///nfs' }, HOSTS, 'edits in a directory'],
   [{ 'dfs.namenode.name.dir': '${env.DISK}/name' }, HOSTS, 'Write the absolute path'],
+  [{ 'dfs.namenode.name.dir': '/tmp/a' }, [...HOSTS, '--new'], "may delete the NameNode's image"],
   [{ 'dfs.namenode.name.dir.mycluster.nn1': '/b' }, HOSTS, 'would move the name directories'],
   [{}, ['-D', 'dfs.datanode.data.dir=/b', ...HOSTS], 'would move the data directories'],
   [{ 'dfs.namenode.servicerpc-address': 'net5:8022' }, HOSTS, 'mycluster.nn2=HOST:PORT'],
@@ -447,7 +450,8 @@ export HDFS_NAMENODE_OPTS="-Xmx8g -Dpin=hush -javaagent:/a.jar --add-opens a/b=c
 test.each([
   [{}, '/data/dfs/name', '/tmp/hadoop-ada/dfs/data'],
   [{ base: '/own', 'hadoop.tmp.dir': '${base}' }, '/own/dfs/name', '/own/dfs/data'],
-  [{ 'dfs.namenode.name.dir': '/tmp/name' }, '/tmp/name', '/tmp/hadoop-ada/dfs/data'],
+  [{ 'dfs.namenode.name.dir': '/tmp/name' }, '/data/dfs/name', '/tmp/hadoop-ada/dfs/data'],
+  [{ 'dfs.namenode.name.dir': '/tmp/name,/own' }, '/own', '/tmp/hadoop-ada/dfs/data'],
 ])('a standby with %j stores its namespace in %s, and blocks in %s', async (keys, name, data) => {
   write('conf/core-site.xml', site({ ...SINGLE, base: '/data', 'hadoop.tmp.dir': '${base}' }))
   write('h2/core-site.xml', site({ ...SINGLE, ...keys }))
@@ -457,7 +461,18 @@ test.each([
     `${name}\n${data}\n`,
   )
   expect(notes).toContain(`namespace in: ${name}.`)
-  expect(notes.includes('A REBOOT MAY DELETE')).toBe(name.startsWith('/tmp'))
+})
+
+test.each([
+  [{}, {}, '/var/lib/hadoop/name'],
+  [{ 'dfs.name.dir': '/tmp/a' }, { 'dfs.name.dir': '/tmp/a' }, '/var/lib/hadoop/name'],
+  [{}, { 'hadoop.tmp.dir': '/own' }, '/own/dfs/name'],
+])('after a NameNode in /tmp with %j, a standby with %j uses %s', async (first, own, name) => {
+  write('conf/core-site.xml', site({ ...SINGLE, ...first }))
+  write('h2/core-site.xml', site({ ...SINGLE, ...own }))
+  await init()
+  expect(await mergeStandby()).not.toContain('A REBOOT MAY DELETE')
+  expect(read('merged/name-directories')).toBe(`${name}\n`)
 })
 
 test('the standby keeps its own options for an agent, because it must not load it twice', async () => {

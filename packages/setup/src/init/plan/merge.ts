@@ -24,7 +24,8 @@ import { SITE_FILES, textFile, textOf, withAttachFlag, withKeys } from './site.t
 import type { Files, Keys, Site } from './site.ts'
 import { carryFiles, differentKeys, lacksPath, requireFiles } from './standby.ts'
 import { standbyKeys, withPersistentNameDirectories } from './standby.ts'
-import { DATA_DIR, isTemporary, NAME_DIR, storageOf } from './storage.ts'
+import { DATA_DIR, imageDirectoriesOf, isTemporary, NAME_DIR } from './storage.ts'
+import { NEW_NAME_DIR, standbyNameKey, storageOf } from './storage.ts'
 
 /** The files of a DataNode's host may lack these keys, which a JournalNode and the commands need. */
 const DAEMON_KEYS =
@@ -77,7 +78,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
   if (!isBlank) requireNoLeak(host, keys, problems)
   let site = isBlank ? await copyOf(model, own) : await withKeys(own, keys)
   const further = isStandby ? await carryFiles(model, site, first?.files ?? []) : undefined
-  if (further) site = await withPersistentNameDirectories(model, own, further.site)
+  if (further) site = await withPersistentNameDirectories(model, further.site)
   else if (!isBlank) site = await withOpenPolicy(own, site)
   if (isNameNode) site = withAttachFlag(site)
   const carried = first && (await carryEnvironment(site, first, isStandby))
@@ -108,7 +109,7 @@ async function merge(host: Host, problems: Problems): Promise<Merged> {
     notes: [
       ...sentenceWithNames('nn2 keeps its namespace in', storage.name),
       ...sentenceWithNames(
-        `A REBOOT MAY DELETE these directories, so set ${NAME_DIR} on this host`,
+        `A REBOOT MAY DELETE these directories, so set dfs.namenode.edits.dir on this host`,
         storage.name.filter(isTemporary),
       ),
       ...sentenceWithNames('This host gets these keys and files of the first one', [
@@ -144,6 +145,13 @@ function chooseKeys({ own, model, role, isNew }: Host, planned: Keys): Keys {
   const inherited =
     role === 'nn2' ? standbyKeys(model, own) : [...keysOf(model)].filter(([key]) => isNeeded(key))
   const keys = new Map([...inherited, ...planned])
+  if (role === 'nn2') {
+    // The plan could not know that this host has chosen a directory of its own.
+    const nameservice = onlyNameServiceId(model.conf)
+    const key = standbyNameKey(nameservice)
+    const hasChosen = () => !imageDirectoriesOf(own.conf, nameservice, 'nn2').every(isTemporary)
+    if (keys.get(key) === NEW_NAME_DIR && hasChosen()) keys.delete(key)
+  }
   if (!isNew || role === 'nn1') return keys
   const { name, data } = storageOf(own.conf, '', '')
   const isChosen = (path: string): boolean => !isTemporary(path) || hasData(own, path)

@@ -8,6 +8,7 @@ import {
   isKerberosOn,
   promoteKeys,
   type Configuration,
+  effectiveKey,
 } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { InputError, UsageError } from '@baton/runtime/command-errors'
@@ -20,7 +21,8 @@ import { Problems } from './problems.ts'
 import { otherLayoutKeys, requirePlannedAddresses, requireSupported } from './refusals.ts'
 import { ownValue, withAttachFlag, withKeys, type Keys, type Site } from './site.ts'
 import { askForDataNodes, findWorkers, findZooKeepers } from './survey.ts'
-import { DATA_DIR, isTemporary, JOURNAL_DIR, NAME_DIR, storageOf, type Storage } from './storage.ts'
+import { DATA_DIR, imageDirectoriesOf, isTemporary, JOURNAL_DIR, NAME_DIR } from './storage.ts'
+import { NEW_NAME_DIR, standbyNameKey, storageOf, type Storage } from './storage.ts'
 
 const METHODS = 'dfs.ha.fencing.methods'
 export const QUORUM = 'ha.zookeeper.quorum'
@@ -87,7 +89,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
     const oldStorage = storageOf(old.conf, oldName, '')
     const recommended = [
       ...recommendedKeys(layout, old.installation.account, ownsFencing),
-      ...(kind === 'new' ? persistentStorageKeys(oldStorage) : []),
+      ...(kind === 'new' ? persistentStorageKeys(oldStorage) : standbyStorageKeys(given, layout)),
       ...ofKerberos,
     ].filter(([key]) => ownValue(given, key) === '')
     const edited = await withKeys(
@@ -101,6 +103,7 @@ export function makePlan({ args, options, overrides }: PlanRequest, old: Site): 
     await problems.attempt(() =>
       kind === 'new' ? requireNoData(old, oldStorage) : requireSameStorage(oldStorage, storage),
     )
+    if (kind === 'new') await problems.attempt(() => requirePersistentImage(site, nameservice))
     if ([...chosen.keys()].some(key => addresses.has(key)))
       await problems.attempt(() => requirePlannedAddresses(site, layout))
     requireValid(site)
@@ -186,9 +189,24 @@ function recommendedKeys(
 /** Hadoop's defaults are below /tmp, where a new cluster would lose its data at a reboot. */
 function persistentStorageKeys({ name, data }: Storage): Keys {
   const keys = new Map<string, string>()
-  if (name.some(isTemporary)) keys.set(NAME_DIR, 'file:///var/lib/hadoop/name')
+  if (name.some(isTemporary)) keys.set(NAME_DIR, NEW_NAME_DIR)
   if (data.some(isTemporary)) keys.set(DATA_DIR, 'file:///var/lib/hadoop/data')
   return keys
+}
+
+/** A conversion moves no data. But the standby's directory is new, and need not share that risk. */
+function standbyStorageKeys(conf: Configuration, { nameservice }: Layout): Keys {
+  const isAtRisk = imageDirectoriesOf(conf, nameservice, 'nn2').every(isTemporary)
+  return new Map(isAtRisk ? [[standbyNameKey(nameservice), NEW_NAME_DIR]] : [])
+}
+
+function requirePersistentImage({ conf }: Site, nameservice: string): void {
+  const path = imageDirectoriesOf(conf, nameservice, 'nn1').find(isTemporary)
+  if (path === undefined) return
+  throw new InputError(
+    `a reboot may delete the NameNode's image in ${path}:`,
+    `name another directory in ${effectiveKey(conf, NAME_DIR, nameservice, 'nn1')}`,
+  )
 }
 
 export function hasData({ machine }: Site, directory: string): boolean {

@@ -3,12 +3,12 @@
  * lists the keys and files that belong to a host, and never those that matter to a NameNode.
  */
 import { basename, join, relative } from 'node:path'
-import { onlyNameServiceId, promoteKeys, secretKeys } from '@baton/hadoop'
+import { effectiveKey, onlyNameServiceId, secretKeys } from '@baton/hadoop'
 import { FILES_FOLDER, incompleteFolder, readSmallFile } from './inheritance.ts'
 import type { Problems } from './problems.ts'
 import { keysOf, ownValue, readSite, withDefault, withKeys } from './site.ts'
 import type { FileContent, Keys, Site } from './site.ts'
-import { DATA_DIR, directoriesOf, isTemporary, NAME_DIR, storageOf } from './storage.ts'
+import { DATA_DIR, imageDirectoriesOf, isTemporary, NAME_DIR, NEW_NAME_DIR } from './storage.ts'
 
 /** These keys are for the DataNode of a host. A NameNode reads only the two exceptions. */
 const DATANODE_KEY =
@@ -53,20 +53,19 @@ export function standbyKeys(model: Site, own: Site): Keys {
   )
 }
 
-/** Gives the standby the first NameNode's directories, if its own would lie below /tmp unasked. */
-export async function withPersistentNameDirectories(
-  model: Site,
-  own: Site,
-  site: Site,
-): Promise<Site> {
+/**
+ * Keeps the standby's image out of /tmp. It gets the rest of its own directories, or else those of the
+ * first NameNode, or else the directory of new clusters.
+ */
+export async function withPersistentNameDirectories(model: Site, site: Site): Promise<Site> {
   const nameservice = onlyNameServiceId(site.conf)
-  const ofFirst = directoriesOf(promoteKeys(model.conf, nameservice, 'nn1'), NAME_DIR)
-  const isAtRisk = storageOf(site.conf, nameservice, 'nn2').name.some(isTemporary)
-  if (!isAtRisk || keysOf(own).has(NAME_DIR) || ofFirst.some(isTemporary)) return site
-  return withKeys(
-    site,
-    new Map([[NAME_DIR, ofFirst.map(path => `file://${encodeURI(path)}`).join()]]),
-  )
+  const own = imageDirectoriesOf(site.conf, nameservice, 'nn2')
+  if (!own.some(isTemporary)) return site
+  const uris = [own, imageDirectoriesOf(model.conf, nameservice, 'nn1')]
+    .map(paths => paths.filter(path => !isTemporary(path)).map(path => `file://${encodeURI(path)}`))
+    .find(list => list.length > 0)
+  const key = effectiveKey(site.conf, NAME_DIR, nameservice, 'nn2')
+  return withKeys(site, new Map([[key, uris?.join() ?? NEW_NAME_DIR]]))
 }
 
 interface CarriedFiles {

@@ -7,6 +7,9 @@ export const NAME_DIR = 'dfs.namenode.name.dir'
 export const DATA_DIR = 'dfs.datanode.data.dir'
 export const JOURNAL_DIR = 'dfs.journalnode.edits.dir'
 
+/** Hadoop's default is below /tmp, so a new NameNode gets this directory instead. */
+export const NEW_NAME_DIR = 'file:///var/lib/hadoop/name'
+
 export type Storage = Readonly<Record<'name' | 'data' | 'journal', readonly string[]>>
 
 /** Both ids are empty for a NameNode that has none. Throws `ConfigurationError`. */
@@ -16,6 +19,20 @@ export function storageOf(conf: Configuration, nameservice: string, namenodeId: 
     data: directoriesOf(conf, DATA_DIR),
     journal: directoriesOf(conf, effectiveKey(conf, JOURNAL_DIR, nameservice)),
   }
+}
+
+/** Returns the directories in which a NameNode keeps its image. */
+export function imageDirectoriesOf(
+  conf: Configuration,
+  nameservice: string,
+  namenodeId: string,
+): readonly string[] {
+  return directoriesOf(promoteKeys(conf, nameservice, namenodeId), NAME_DIR)
+}
+
+/** Returns the key that names the directories of the standby alone. */
+export function standbyNameKey(nameservice: string): string {
+  return `${NAME_DIR}.${nameservice}.nn2`
 }
 
 export function nameDirectoriesOf(conf: Configuration): readonly string[] {
