@@ -28,6 +28,8 @@ export class QuorumCluster {
   readonly cacheBytesMax: number
   /** Replaces parts of the configuration of the JournalNodes that start afterwards. */
   configChanges: Partial<JournalNodeConfig> = {}
+  /** The mount points that the hosts declare and have not mounted, by host. */
+  readonly missingMounts = new Map<string, string>()
   /** True if the JournalNodes copy segments from each other, and restore a lost journal. */
   readonly #isSynced: boolean
   #writerCount = 0
@@ -52,6 +54,7 @@ export class QuorumCluster {
         lockText: `${process.pid}@${name}`,
         hostName: name,
         version: 'test',
+        findMissingMount: async () => this.missingMounts.get(name),
       })
       this.nodes.set(name, { process, node })
       await node.start()

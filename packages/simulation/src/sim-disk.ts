@@ -151,6 +151,12 @@ export class SimDisk {
     return node instanceof SimInode ? node.read(0, node.size) : undefined
   }
 
+  /** True if a power loss would leave this name to the file that has it now. */
+  hasDurableName(path: string): boolean {
+    const { directory, name, node } = this.#find(path, path)
+    return node !== undefined && directory.durable.get(name) === node
+  }
+
   /** Creates a file and its parent directories, all of which are immediately durable. */
   put(path: string, bytes: Uint8Array): void {
     const parts = splitIntoParts(path)

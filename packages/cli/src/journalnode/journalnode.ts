@@ -1,6 +1,6 @@
 import { ConfigurationError } from '@baton/hadoop'
 import { httpFetch, JournalNode, moveLiteralDirectories } from '@baton/journal'
-import { collectBuffersEarly, nodeFigures } from '@baton/journal/node'
+import { collectBuffersEarly, findMissingMount, nodeFigures } from '@baton/journal/node'
 import { BUILD, DiskError, NetworkError } from '@baton/runtime'
 import { createLogger, NodeDisk } from '@baton/runtime/node'
 import { LOG_LEVEL } from '@baton/diagnosis/settings'
@@ -91,6 +91,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     get localAddresses() {
       return io.localAddresses()
     },
+    findMissingMount,
     version: BUILD.version,
     processFigures: nodeFigures(),
   })

@@ -30,6 +30,13 @@ export async function askJournalBeans(
     isOverwritten: journal['SegmentOverwritten'] === 1,
     hasLeftSegment: journal['SegmentLeft'] === 1,
     conflictFileCount: Number(journal['ConflictFiles'] ?? 0),
+    ...(journal['SegmentConflict'] === 1 && {
+      conflict: {
+        own: String(journal['ConflictSegment']),
+        peer: String(journal['ConflictPeer']),
+        ofPeer: String(journal['ConflictPeerSegment']),
+      },
+    }),
     areTicketsOverdue: journal['TicketsOverdue'] === 1,
     isWebUnprotected: journal['WebUnprotected'] === 1,
   }

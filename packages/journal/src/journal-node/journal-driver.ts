@@ -17,7 +17,8 @@ import type {
 import type { Journal } from '../core/journal-node/journal.ts'
 import { showsSkipping } from '../core/journal-node/awaited-writer.ts'
 import type { JournalState } from '../core/journal-node/journal-state.ts'
-import { hasLeftSegment } from '../core/journal-node/overwritten-segment.ts'
+import { hasLeftSegment, unrepaired } from '../core/journal-node/overwritten-segment.ts'
+import type { SegmentConflict } from '../core/journal-node/segment-overlaps.ts'
 import { DirectoryWatch } from './directory-watch.ts'
 import type { DiskWatch } from './storage/disk-watch.ts'
 import type { JNStorage } from './storage/jn-storage.ts'
@@ -83,6 +84,8 @@ export class JournalDriver {
    * syncer update it; use `restorationView` to read it.
    */
   readonly restoration: RestorationProgress
+  /** The first conflict with each peer, by its address, as the syncer has last seen it. */
+  readonly conflicts = new Map<string, SegmentConflict>()
   readonly directoryWatch: DirectoryWatch
   readonly recoveryGate: RecoveryGate
   readonly recoverySource: RecoverySource
@@ -221,6 +224,7 @@ export class JournalDriver {
   async #check(): Promise<void> {
     if (this.state.info !== undefined) await this.storage.checkDirectory()
     await this.#leaveIfOverwritten()
+    await this.#rememberOverwritten()
     if (this.outOfUse !== undefined) this.#onFailure()
     if (++this.#checkCount % CHECKS_PER_PROBE === 0) await this.storage.probeDisk()
     this.#isDiskFull = await this.#parts.diskWatch.disk.isFull(this.storage.directory)
@@ -237,6 +241,12 @@ export class JournalDriver {
       if (!(error instanceof JournalError)) throw error
       this.#parts.logger.warn({ error: error.message }, 'could not close an overwritten segment')
     }
+  }
+
+  async #rememberOverwritten(): Promise<void> {
+    const segment = unrepaired(this.state)
+    const { info } = this.state
+    if (segment && info) await this.storage.rememberOverwritten(segment, info.namespceID)
   }
 
   #onFailure(): void {
@@ -332,6 +342,7 @@ export class JournalDriver {
     if (storage.hasFailed !== undefined) this.#onFailure()
     if (this.#idle !== undefined) this.#idle()
     else run.step({ kind: 'outcome', outcome })
+    if (unrepaired(this.state) !== undefined) await this.#rememberOverwritten()
   }
 
   #onSynced(tookMs: number): void {

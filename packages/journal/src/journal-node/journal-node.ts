@@ -38,6 +38,8 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly isWebUnprotected?: boolean
   /** The IP addresses of this machine, used to find this JournalNode in a quorum's address list. */
   readonly localAddresses: readonly string[]
+  /** Finds a mount point above a directory that the host declares and has not mounted. */
+  readonly findMissingMount?: (directory: string) => Promise<string | undefined>
   /** The version that `/jmx` reports. */
   readonly version: string
   /**
@@ -62,7 +64,7 @@ export class JournalNode {
   readonly startedMs: number
 
   constructor(options: JournalNodeOptions) {
-    const { runtime, config, user, kerberos, authorize } = options
+    const { runtime, config, user, kerberos, authorize, findMissingMount } = options
     const { rpcAddress: address, requestBytesMax } = config
     this.options = options
     this.startedMs = runtime.clock.wallTime()
@@ -92,7 +94,7 @@ export class JournalNode {
         local: options.localAddresses,
       }),
     }
-    this.#syncers = new JournalSyncers(parts)
+    this.#syncers = new JournalSyncers({ ...parts, findMissingMount })
     this.readiness = new JournalReadiness(parts)
   }
 

@@ -284,3 +284,106 @@ test('a journal is restored after a reboot has emptied the default directory', a
   await sim.runFor(10_000)
   expect(cluster.segments('jn1')).toContain(finalizedName(1, 3))
 })
+
+/** jn3 lacks the edits 4 to 6, jn1 is down, and jn2 has noticed that a backup has removed them. */
+async function overwriteSecondCopy() {
+  const world = await start()
+  const { cluster, sim, restore, write } = world
+  sim.network.cut('nn1', 'jn3')
+  await write(4, 6)
+  cluster.kill('jn1')
+  restore('jn2')
+  await sim.runUntil(() => sim.host('jn2').disk.hasDurableName(pathOf('overwritten-segment')))
+  return world
+}
+
+test('a JournalNode remembers an overwritten segment after a power loss, until it is repaired', async () => {
+  const { cluster, sim, bean, takeOver } = await overwriteSecondCopy()
+  sim.host('jn2').crash()
+  sim.host('jn2').restart()
+  cluster.startNode('jn2')
+  await expect(takeOver()).rejects.toThrow()
+  expect(bean('jn2').SegmentOverwritten).toBe(1)
+  cluster.startNode('jn1')
+  await sim.runUntil(() => bean('jn2').SegmentOverwritten === 0)
+  cluster.kill('jn1')
+  await cluster.restart('jn2')
+  expect((await (await takeOver()).read(1)).lastTxid).toBe(6)
+  expect(cluster.files('jn2')).not.toContain('overwritten-segment')
+})
+
+test('a format ends the memory of an overwritten segment', async () => {
+  const { cluster, sim, writer, restore, write, bean } = await start({ isSynced: false })
+  await write(4, 6)
+  restore('jn1')
+  await sim.runFor(2_000)
+  expect(cluster.files('jn1')).toContain('overwritten-segment')
+  writer.process.kill()
+  await (await cluster.writer()).run(journal => journal.format(true))
+  await sim.runFor(2_000)
+  expect(cluster.files('jn1')).not.toContain('overwritten-segment')
+  expect(bean('jn1').SegmentOverwritten).toBe(0)
+})
+
+test.each([
+  ['its own disk', true, 'restart this JournalNode, so that it opens'],
+  ['an empty disk', false, undefined],
+])('a journal is not restored below a missing mount, until %s is there', async (_, isOwn, why) => {
+  const { cluster, sim, writer, restore } = await start()
+  cluster.configChanges = { majorityWaitMsMax: 0 }
+  cluster.missingMounts.set('jn1', '/edits')
+  sim.host('jn1').disk.wipe()
+  await cluster.restart('jn1')
+  const waitsFor = () => cluster.nodes.get('jn1').node.journals.get('j').state.waitsFor
+  const roll = async (firstTxid, lastTxid) => {
+    await sim.runFor(5_000)
+    await writer.run(journal => journal.finalizeLogSegment(firstTxid, lastTxid))
+    await writer.segment(lastTxid + 1, lastTxid + 2)
+    await sim.runFor(10_000)
+  }
+  await roll(1, 3)
+  expect(sim.host('jn1').disk.paths()).toEqual([])
+  expect(waitsFor()).toContain('/edits is not mounted')
+
+  cluster.missingMounts.clear()
+  if (isOwn) restore('jn1', 'put')
+  await roll(4, 5)
+  expect(waitsFor()).toEqual(why && expect.stringContaining(why))
+  expect(cluster.segments('jn1').includes(finalizedName(4, 5))).toBe(!isOwn)
+})
+
+test('a conflict between finalized segments is reported until the odd JournalNode is emptied', async () => {
+  const { cluster, sim, writer, restore, write, takeOver, bean } = await start()
+  sim.network.cut('nn1', 'jn3')
+  await write(4, 9)
+  await writer.run(journal => journal.finalizeLogSegment(1, 9))
+  cluster.kill('jn1')
+  cluster.kill('jn2')
+  sim.host('jn2').disk.wipe()
+  restore('jn2', 'put')
+  cluster.startNode('jn2')
+  await (await takeOver()).segment(4, 5)
+  cluster.startNode('jn1')
+  await sim.runFor(1_000)
+  expect(bean('jn1')).toMatchObject({ ConflictSegment: '1-9', ConflictPeerSegment: '1-3' })
+  await sim.runFor(250_000)
+  expect(ALL.map(host => bean(host).SegmentConflict)).toEqual([1, 1, 1])
+
+  sim.host('jn1').disk.wipe()
+  await cluster.restart('jn1')
+  await sim.runFor(25_000)
+  expect(ALL.map(host => bean(host).SegmentConflict)).toEqual([0, 0, 0])
+})
+
+test('a single edit that the copy of a peer lacks is kept', async () => {
+  const { cluster, sim, writer, takeOver, has } = await start()
+  for (const host of ['jn2', 'jn3']) sim.network.cut('nn1', host)
+  writer.begin(journal => journal.journal(4, 1, ops(4, 1)))
+  await sim.runFor(200)
+  cluster.kill('jn1')
+  sim.network.cut('nn2', 'jn1')
+  await (await takeOver()).segment(4, 5)
+  cluster.startNode('jn1')
+  await sim.runUntil(() => cluster.segments('jn1').includes(finalizedName(1, 3)))
+  expect(has('jn1', `${OPEN}.superseded`, 4)).toBe(true)
+})

@@ -1,2 +1,3 @@
 export { nodeFigures } from './process-figures.ts'
 export { collectBuffersEarly } from './collect-buffers.ts'
+export { findMissingMount } from './missing-mount.ts'

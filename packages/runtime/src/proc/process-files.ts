@@ -107,18 +107,23 @@ export function systemdGroupIn(text: string): string {
 
 export interface Mount {
   readonly id: number
+  readonly parentId: number
   /** The numbers of the device, such as `8:0`. */
   readonly device: string
+  /** The directory of the file system that is shown at `path`. Only a part of it may be mounted. */
+  readonly root: string
   readonly path: string
   /** The options of the mount, followed by the type, source and options of its file system. */
   readonly options: string
 }
 
 export function parseMountInfo(text: string): readonly Mount[] {
-  const rows = [...text.matchAll(/^(\d+) \d+ (\d+:\d+) \S+ (\S+) (.*)/gm)]
-  return rows.map(([, id, device = '', path = '', options = '']) => ({
+  const rows = [...text.matchAll(/^(\d+) (\d+) (\d+:\d+) (\S+) (\S+) (.*)/gm)]
+  return rows.map(([, id, parentId, device = '', root = '', path = '', options = '']) => ({
     id: Number(id),
+    parentId: Number(parentId),
     device,
+    root,
     path,
     options,
   }))

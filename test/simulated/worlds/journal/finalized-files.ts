@@ -10,9 +10,10 @@ export function lastFinalized(world, node) {
   return Math.max(0, ...ends)
 }
 
-/** Reports JournalNodes whose finalized segments have different edits for the same txids. */
+/** Reports JournalNodes whose finalized segments have different ends or edits for the same txids. */
 export function forks(world) {
   const known = new Map()
+  const ends = new Map()
   for (const node of world.names) {
     const { disk } = world.host(node)
     for (const path of disk.paths()) {
@@ -24,6 +25,9 @@ export function forks(world) {
       if (ops[0]?.txid !== first || ops.at(-1)?.txid !== last) {
         return `${node}: ${path} holds ${ops[0]?.txid}-${ops.at(-1)?.txid}`
       }
+      if ((ends.get(first) ?? last) !== last)
+        return `${node}: ${path} ends elsewhere on another node`
+      ends.set(first, last)
       if (ops[0].text !== START_TEXT) return `${node}: ${path} begins with "${ops[0].text}"`
       for (const { txid, text } of ops) {
         const other = known.get(txid)

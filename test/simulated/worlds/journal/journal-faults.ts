@@ -31,7 +31,7 @@ function anyPair(context) {
 function kill(context, name, downMs) {
   const { world, random } = context
   const slot = world.nodes.get(name) ?? world.writers.get(name)
-  if (slot?.process === undefined || name === world.overwrites.victim) return false
+  if (slot?.process === undefined || name === world.overwrites.unawareVictim) return false
   slot.restartAfterMs = downMs
   slot.process.kill({ sockets: random.chance(0.7) ? 'end' : 'reset' })
   return true
@@ -73,6 +73,27 @@ function loseAnswered(c) {
   return true
 }
 
+/** Copies a backup over an open segment. Its host often loses power before the repair. */
+function overwriteSegment(c) {
+  const { world, random } = c
+  const { overwrites, sim } = world
+  const name = anyNode(c)
+  const restore = overwrites.backUp(name)
+  if (restore === undefined) return false
+  const crashOnceAware = () => {
+    if (overwrites.victim !== name || world.isLoadOver) return
+    if (overwrites.unawareVictim === name) return sim.schedule(sim.now + 10, crashOnceAware)
+    world.crashHost(name, random.between(10, 2_000))
+    world.options.count('restart with an overwritten segment')
+  }
+  const crashes = random.chance(0.5)
+  c.undoAfter(random.between(1, 500), () => {
+    restore()
+    if (crashes) crashOnceAware()
+  })
+  return true
+}
+
 /** The faults that can be injected. Each returns true if it took effect. */
 export const JOURNAL_FAULTS = {
   ...hostFaults({ anyPair, anyHost, anyDisk: c => c.world.host(anyNode(c)).disk, sampleMs }),
@@ -107,10 +128,11 @@ export const JOURNAL_FAULTS = {
     return true
   },
   wipeDisk: c => c.world.wipe(anyNode(c)),
-  overwriteSegment: c => {
-    const restore = c.world.overwrites.backUp(anyNode(c))
-    if (restore !== undefined) c.undoAfter(c.random.between(1, 500), restore)
-    return restore !== undefined
+  overwriteSegment,
+  missMount: c => {
+    const mount = c.world.bootWithoutDisk(anyNode(c))
+    if (mount !== undefined) c.undoAfter(c.random.between(500, 12_000), mount)
+    return mount !== undefined
   },
   loseAnswered,
   diskFails: c => {

@@ -68,6 +68,8 @@ export class JournalWorldSim {
   readers = new Map()
   checker
   overwrites = new Overwrites(this, `${EDITS_DIRECTORY}/${JOURNAL_ID}/current`)
+  /** The hosts that run without the disk of their JournalNode. */
+  unmounted = new Set()
   #promises
   ends = []
   isLoadOver = false
@@ -109,6 +111,8 @@ export class JournalWorldSim {
         // Ignore the effects of a JournalNode whose host has lost power, because its answers are
         // never sent.
         if (!this.host(this.turnOf).up) return
+        // A JournalNode without its disk knows nothing, and must stay blank.
+        if (this.unmounted.has(this.turnOf) && core.state.info === undefined) return
         this.#promises.onEffects(this.turnOf, core, effects)
         this.overwrites.onEffects(this.turnOf, core, effects)
         spy?.onJournalEffects(core, effects)
@@ -205,7 +209,7 @@ export class JournalWorldSim {
 
   /** Cuts a host's power and restores it after `downMs`. */
   crashHost(name, downMs) {
-    if (name === this.overwrites.victim) return
+    if (name === this.overwrites.unawareVictim) return
     const host = this.host(name)
     host.crash()
     this.sim.schedule(this.sim.now + downMs, () => {
@@ -228,6 +232,25 @@ export class JournalWorldSim {
       slot?.start()
     })
     return true
+  }
+
+  /**
+   * Reboots a host without the disk of its JournalNode. Returns the function that reboots it with that
+   * disk, which then hides whatever was written below the mount point.
+   */
+  bootWithoutDisk(name) {
+    if (this.unmounted.has(name) || name === this.overwrites.unawareVictim) return undefined
+    const { disk } = this.host(name)
+    this.crashHost(name, 200)
+    const files = disk.paths().map(path => [path, disk.peek(path)])
+    disk.wipe()
+    this.unmounted.add(name)
+    return () => {
+      this.crashHost(name, 200)
+      disk.wipe()
+      for (const [path, bytes] of files) disk.put(path, bytes)
+      this.unmounted.delete(name)
+    }
   }
 
   /** Erases everything on a host's disk. */
@@ -289,6 +312,7 @@ export class JournalWorldSim {
         hostName: name,
         version: 'sim',
         growthBytes: GROWTH_BYTES,
+        findMissingMount: async () => (this.unmounted.has(name) ? EDITS_DIRECTORY : undefined),
       })
       await new Promise(() => {})
     } catch (error) {

@@ -1,12 +1,15 @@
 /*
  * Copies an older state of the open segment over that file, as the restore of a backup does.
  *
- * A JournalNode knows only in memory what its file lacks. If it restarts before the repair, it has
- * returned from an old copy, which counts as a lost disk. So does a copy over a closed segment. The
- * fault therefore hits only open segments, one at a time, and the other faults do not restart that
- * JournalNode or erase another copy until the file has its edits back.
+ * A JournalNode that restarts before it has noticed and stored what its file lacks has returned from
+ * an old copy, which nothing on its host reveals. So does a copy over a closed segment. The fault
+ * therefore hits only open segments, one at a time. The other faults restart that JournalNode only
+ * once it has stored the loss, and erase no other copy until the file has its edits back.
  */
-import { inProgressName } from '../../../../packages/journal/src/journal-node/storage/jn-files.ts'
+import {
+  inProgressName,
+  OVERWRITTEN_FILE,
+} from '../../../../packages/journal/src/journal-node/storage/jn-files.ts'
 
 export class Overwrites {
   #world
@@ -34,6 +37,23 @@ export class Overwrites {
     const { current, overwritten } = this.#seen.get(name).core.state
     if (current !== segment && overwritten?.isRepaired !== false) this.#victim = undefined
     return this.#victim?.name
+  }
+
+  /** The victim, while a restart would make it forget that it lacks edits. */
+  get unawareVictim() {
+    const name = this.victim
+    if (name === undefined) return undefined
+    const { disk } = this.#world.host(name)
+    const { firstTxid, lastTxid, writerEpoch } = this.#seen.get(name).core.state.overwritten ?? {}
+    const path = `${this.#directory}/${OVERWRITTEN_FILE}`
+    const isStored =
+      this.#world.unmounted.has(name) ||
+      (firstTxid === this.#victim.segment.firstTxid &&
+        disk.hasDurableName(path) &&
+        Buffer.from(disk.peek(path))
+          .toString()
+          .startsWith(`${firstTxid} ${lastTxid} ${writerEpoch} `))
+    return isStored ? undefined : name
   }
 
   /** Takes the backup, and returns the function that restores it if that is still possible. */

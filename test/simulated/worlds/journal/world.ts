@@ -13,13 +13,14 @@ const KINDS_MAX = 5
 export const journal = {
   faults: JOURNAL_FAULTS,
   sample: random => {
-    const usual = Object.keys(JOURNAL_FAULTS).filter(kind => kind !== 'overwriteSegment')
+    const usual = Object.keys(JOURNAL_FAULTS).filter(kind => !/^(overwrite|missMount)/.test(kind))
     const kinds = sampleKinds(random, usual, KINDS_MAX)
     // This fault often finds no open segment, so it is drawn more often than the others.
     if (random.fork('overwrites').chance(0.3)) kinds.push('overwriteSegment', 'overwriteSegment')
+    if (random.fork('mounts').chance(0.2)) kinds.push('missMount')
     // Make the run longer if disks can be lost, hang or be overwritten. A JournalNode needs seconds to restore its
     // journal or to notice the hang, and should get that far while faults are still being injected.
-    const moreMs = kinds.some(kind => /^(wipe|hang|overwrite)/.test(kind)) ? 6_000 : 0
+    const moreMs = kinds.some(kind => /^(wipe|hang|overwrite|missMount)/.test(kind)) ? 6_000 : 0
     return {
       kinds,
       nodeCount: random.chance(0.8) ? 3 : 5,

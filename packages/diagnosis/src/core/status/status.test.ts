@@ -940,6 +940,18 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning journalnode-kept-lost-edits jn1.example.com:8485',
     never: /its old name back/,
   },
+  'two JournalNodes have finalized different segments for the same txids': {
+    differs: {
+      journalNodes: [
+        journalNode(1, tell({ ...held, conflict: { own: '1-9', peer: 'jn2', ofPeer: '1-3' } })),
+        journalNode(2, tell({ ...held, conflict: { own: '1-3', peer: 'jn1', ofPeer: '1-9' } })),
+        journalNodes[2],
+      ],
+    },
+    outcome: 'ready',
+    says: SERVES,
+    finding: 'warning journalnode-segments-conflict jn1.example.com:8485',
+  },
   'the web port of a JournalNode trusts user names': {
     differs: {
       journalNodes: [

@@ -37,6 +37,8 @@ export interface OverwrittenSegment {
   readonly firstTxid: number
   /** The last edit that this JournalNode has confirmed in it. */
   readonly lastTxid: number
+  /** The epoch of the writer of these edits. */
+  readonly writerEpoch: number
   readonly isRepaired: boolean
 }
 
@@ -53,6 +55,8 @@ export interface StoredJournal {
   readonly rivals?: readonly Segment[]
   /** Present if a file that was moved aside begins after the newest segment. */
   readonly hasLaterFile?: true
+  /** Present if a segment was overwritten before the restart, and still lacks confirmed edits. */
+  readonly overwritten?: OverwrittenSegment
   /**
    * The recovery decisions that this JournalNode stored in `acceptRecovery`, for segments that are
    * not finalized yet. The file of each such segment is already the copy that the recovery chose.

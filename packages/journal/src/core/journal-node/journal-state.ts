@@ -75,7 +75,7 @@ export function toJournalState(stored: StoredJournal): JournalState {
     writerEpoch: stored.writerEpoch,
     committedTxid: stored.committedTxid,
     committedIn: committedInStored(stored),
-    overwritten: undefined,
+    overwritten: stored.overwritten,
     segments: stored.segments.slice(),
     rivals: stored.rivals ?? [],
     minTxidToKeep: 0,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { FORMATTED, JournalWorld, Writer } from '../../../test/journal-world.ts'
 import { parseSegments, showSegments } from '../../../test/segment-notation.ts'
 import { manifestOf, toJournalState } from './journal-state.ts'
-import { needsFromPeer } from './segment-overlaps.ts'
+import { findConflicting, needsFromPeer } from './segment-overlaps.ts'
 
 const REFUSED = /More than one segment file holds txid 4.*baton journal verify/
 
@@ -169,4 +169,21 @@ test("a peer's segment is installed before its rivals are renamed, and only if i
     world.call({ method: 'addFinalized', request: { startTxId, endTxId } })
   expect(world.kinds).toEqual(['addFinalized', 'listDirectory', 'keepAside', 'listDirectory'])
   expect([inUse(), kept()]).toEqual(['1-3 4-7', '4-9'])
+})
+
+test.each([
+  [4, 6, undefined],
+  [1, 3, undefined],
+  [7, 9, undefined],
+  [12, 14, undefined],
+  [4, 5, '4-6'],
+  [4, 9, '4-6'],
+  [6, 9, '4-6'],
+  [2, 4, '4-6'],
+])("a peer's finalized segment %i-%i conflicts with %s", (startTxId, endTxId, own) => {
+  const segments = [
+    { firstTxid: 4, lastTxid: 6, isInProgress: false },
+    { firstTxid: 7, lastTxid: 13, isInProgress: true },
+  ]
+  expect(findConflicting({ segments, rivals: [] }, { startTxId, endTxId })?.own).toBe(own)
 })

@@ -6,7 +6,7 @@
  * Hadoop's, this journal uses each file as its name says. If several files begin at one txid, it
  * refuses the calls that would have to choose, until the writer or a peer delivers that segment.
  */
-import { sentAdvice } from '@baton/hadoop'
+import { sentAdvice, type RemoteEditLog } from '@baton/hadoop'
 import type { Segment } from './inputs-and-effects.ts'
 import type { JournalContext } from './journal-context.ts'
 import type { Plan } from './journal-plan.ts'
@@ -73,4 +73,30 @@ export function needsFromPeer(state: JournalState, firstTxid: number, lastTxid: 
   if (current === undefined || writerEpoch !== promisedEpoch) return true
   if (current.firstTxid === firstTxid) return current.nextTxid - 1 <= lastTxid
   return current.firstTxid > lastTxid || current.nextTxid <= firstTxid
+}
+
+/** The txids of two finalized segments that overlap and are not the same, each as `first-last`. */
+export interface SegmentConflict {
+  readonly own: string
+  readonly ofPeer: string
+}
+
+/**
+ * Compares a peer's finalized segment with those here. All JournalNodes finalize a segment at the same
+ * txid, so another range means that a recovery has missed edits, or that a file is foreign. Rivals
+ * do not count, because a peer's copy settles them.
+ */
+export function findConflicting(
+  state: Pick<JournalState, 'segments' | 'rivals'>,
+  { startTxId, endTxId }: RemoteEditLog,
+): SegmentConflict | undefined {
+  const { segments } = state
+  const from = Math.max(0, indexFrom(segments, startTxId) - 1)
+  const found = segments
+    .slice(from, indexFrom(segments, endTxId + 1))
+    .find(({ firstTxid, lastTxid = 0, isInProgress }) => {
+      const isSame = firstTxid === startTxId && lastTxid === endTxId
+      return !isInProgress && !isSame && lastTxid >= startTxId && !hasRivals(state, firstTxid)
+    })
+  return found && { own: `${found.firstTxid}-${found.lastTxid}`, ofPeer: `${startTxId}-${endTxId}` }
 }

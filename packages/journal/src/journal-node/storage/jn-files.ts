@@ -9,6 +9,8 @@ export const VERSION_FILE = 'VERSION'
 export const PROMISED_FILE = 'last-promised-epoch'
 export const WRITER_FILE = 'last-writer-epoch'
 export const COMMITTED_FILE = 'committed-txid'
+/** Only Baton has this file: see `overwritten-record.ts`. */
+export const OVERWRITTEN_FILE = 'overwritten-segment'
 export const PAXOS_DIRECTORY = 'paxos'
 /** The name that the old `current` directory has while an upgrade is in progress. */
 export const PREVIOUS_TMP = 'previous.tmp'
@@ -112,7 +114,10 @@ export function parseEditsName(name: string): EditsFile | undefined {
 
 const FIXED_NAMES: ReadonlySet<string> = new Set([
   PAXOS_DIRECTORY,
-  ...[VERSION_FILE, PROMISED_FILE, WRITER_FILE, COMMITTED_FILE].flatMap(at => [at, `${at}.tmp`]),
+  ...[VERSION_FILE, PROMISED_FILE, WRITER_FILE, COMMITTED_FILE, OVERWRITTEN_FILE].flatMap(at => [
+    at,
+    `${at}.tmp`,
+  ]),
 ])
 
 /** True if a journal would read, replace or purge an entry of `current` that has this name. */

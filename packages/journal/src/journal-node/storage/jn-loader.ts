@@ -25,6 +25,7 @@ import type { EditsFile } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import { restoreLeftovers } from './left-over-segments.ts'
+import { withOverwritten } from './overwritten-record.ts'
 import { isSegment, nameOf, onePerTxid, toSegment } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
@@ -84,7 +85,7 @@ export class JournalLoader {
     }
     const newestTxid = segments.at(-1)?.firstTxid ?? Infinity
     const hasLaterFile = files.some(({ firstTxid }) => firstTxid > newestTxid)
-    return {
+    return withOverwritten(this.#directory, {
       info,
       ...(hasLaterFile && { hasLaterFile }),
       ...(await this.#readEpochs(segments.length > 0)),
@@ -92,7 +93,7 @@ export class JournalLoader {
       ...(rivals.length > 0 ? { rivals } : {}),
       accepted,
       committedTxid,
-    }
+    })
   }
 
   /** Returns 0 if no writer has started a segment since the format. */

@@ -239,3 +239,16 @@ function javaInfo(): {
 } {
   return { layoutVersion: -67, namespceID: 819564946, clusterID: 'c1', cTime: 1795362661197 }
 }
+
+test.each([
+  [false, '.superseded'],
+  [true, '.conflict.1'],
+])('a kept segment (conflict: %s) survives a power loss as %s', async (isConflict, suffix) => {
+  const world = filled()
+  const { storage } = await world.open()
+  await world.perform(storage, { kind: 'copyAside', txid: 7, isConflict })
+  const kept = `${CURRENT}/${inProgressName(7)}${suffix}`
+  expect(world.disk.hasDurableName(kept)).toBe(true)
+  world.crash()
+  expect(Buffer.from(world.disk.peek(kept))).toEqual(file(7, 8))
+})

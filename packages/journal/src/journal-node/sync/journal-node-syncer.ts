@@ -9,7 +9,8 @@ import { DiskError, formatAddress, inSlices, sleep, within } from '@baton/runtim
 import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { isUnrepaired, unrepaired } from '../../core/journal-node/overwritten-segment.ts'
-import { needsFromPeer } from '../../core/journal-node/segment-overlaps.ts'
+import { findConflicting, needsFromPeer } from '../../core/journal-node/segment-overlaps.ts'
+import type { SegmentConflict } from '../../core/journal-node/segment-overlaps.ts'
 import { segmentUrl, type HttpEndpoint } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError, isRefusalOfSegment } from '../../edit-log/http-get.ts'
@@ -29,6 +30,7 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
   readonly journal: JournalDriver
   readonly intervalMs: number
   readonly config: Pick<JournalNodeConfig, 'isRestored' | 'majorityWaitMsMax'>
+  readonly findMissingMount?: ((directory: string) => Promise<string | undefined>) | undefined
 }
 
 /**
@@ -36,6 +38,8 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
  * fetching missed segments, because the quorum lacks a member until the journal is restored.
  */
 const RESTORE_INTERVAL_MS = 3_000
+/** While finalized segments conflict, the rounds are this far apart, so that a repair shows soon. */
+const CONFLICT_INTERVAL_MS = 10_000
 /** Between two rounds, the syncer looks this often whether the next one should begin early. */
 const LOOK_INTERVAL_MS = 500
 /** A round begins after this long even if the directory is still being listed. */
@@ -52,6 +56,7 @@ export class JournalNodeSyncer {
   readonly #abort = new AbortController()
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
+  #hasMissedMount = false
   readonly #earlyRounds = new EarlyRounds()
   /** The data that `restore` keeps from one attempt to restore the journal to the next. */
   readonly #memory: RestoreMemory = {}
@@ -70,14 +75,19 @@ export class JournalNodeSyncer {
   }
 
   async #run(): Promise<void> {
-    const { clock, journal, intervalMs } = this.#options
+    const { clock, intervalMs } = this.#options
     const { signal } = this.#abort
     await sleep(clock, 0, signal)
     while (!signal.aborted) {
       await this.#round()
-      const isBlank = journal.state.info === undefined
-      await this.#pause(isBlank ? Math.min(RESTORE_INTERVAL_MS, intervalMs) : intervalMs)
+      await this.#pause(Math.min(this.#pauseMsMax, intervalMs))
     }
+  }
+
+  get #pauseMsMax(): number {
+    const { state, conflicts } = this.#options.journal
+    if (state.info === undefined) return RESTORE_INTERVAL_MS
+    return conflicts.size > 0 ? CONFLICT_INTERVAL_MS : Infinity
   }
 
   async #pause(pauseMs: number): Promise<void> {
@@ -106,10 +116,31 @@ export class JournalNodeSyncer {
     const { journal, peers, others, logger, clock, config } = this.#options
     const { isRestored, majorityWaitMsMax } = config
     if (!isRestored) return this.#waits(STAYS_BLANK)
+    const ofMount = await this.#checkMount()
+    if (ofMount !== undefined) return this.#waits(ofMount)
     const tools = { ...this.#tools, logger, clock, majorityWaitMsMax }
     const restoration = await restore(tools, journal, peers, others, this.#memory)
     const waiting = restoration.kind === 'waiting' ? restoration : undefined
     this.#waits(waiting?.why, waiting?.dueMs)
+  }
+
+  /**
+   * Says why the journal's own disk may still exist. A second journal below its mount point would
+   * confirm edits that vanish when the disk returns, and the JournalNode would then vote without them.
+   */
+  async #checkMount(): Promise<string | undefined> {
+    const { journal, findMissingMount } = this.#options
+    const { storage } = journal
+    const point = await findMissingMount?.(`${storage.directory}/current`)
+    this.#hasMissedMount ||= point !== undefined
+    if (point !== undefined) {
+      return (
+        `it is blank, and ${point} is not mounted: mount it, and restart this JournalNode. If that` +
+        ' disk is gone for good, remove it from /etc/fstab or remove its mount unit'
+      )
+    }
+    if (!this.#hasMissedMount || !(await storage.isFormattedOnDisk())) return undefined
+    return `its disk was mounted after its start: restart this JournalNode, so that it opens ${storage.directory}`
   }
 
   #waits(why: string | undefined, dueMs?: number): void {
@@ -138,18 +169,27 @@ export class JournalNodeSyncer {
     const request = { jid, nameServiceId, inProgressOk: false, oldestCount: PAGE_LENGTH }
     const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, signal: this.#abort.signal }
     const missing: RemoteEditLog[] = []
+    let conflict: SegmentConflict | undefined
+    const peer = formatAddress(address)
+    // A peer that does not answer may be under repair, and its last answer proves nothing any more.
+    const forget = (error: unknown): never => {
+      journal.conflicts.delete(peer)
+      throw error
+    }
     let answer: GetEditLogManifestResponse
     for (let sinceTxId = journal.state.minTxidToKeep; ;) {
-      answer = await manifestOf(client, address, { ...request, sinceTxId }, options)
+      answer = await manifestOf(client, address, { ...request, sinceTxId }, options).catch(forget)
       const { logs } = answer.manifest
       await inSlices(clock, logs, log => {
         if (this.#isMissing(log)) missing.push(log)
+        conflict ??= findConflicting(journal.state, log)
       })
       // Hadoop's JournalNode sends all segments at once.
       const last = logs.at(-1)
       if (last === undefined || logs.length !== PAGE_LENGTH || last.endTxId < sinceTxId) break
       sinceTxId = last.endTxId + 1
     }
+    this.#noteConflict(peer, conflict)
     // A copy that this peer cannot deliver must not keep the later segments from being fetched.
     let firstProblem: object | undefined
     let failedCount = 0
@@ -162,11 +202,24 @@ export class JournalNodeSyncer {
     }
     await this.#repair(address, answer)
     if (firstProblem === undefined) return
-    const fields = { from: formatAddress(address), ...firstProblem, failedCount }
+    const fields = { from: peer, ...firstProblem, failedCount }
     logger.warn(
       fields,
       'a JournalNode has no good copy of a missing segment; the next one is asked',
     )
+  }
+
+  #noteConflict(peer: string, conflict: SegmentConflict | undefined): void {
+    const { journal, logger } = this.#options
+    if (conflict === undefined) return void journal.conflicts.delete(peer)
+    if (!journal.conflicts.has(peer)) {
+      logger.warn(
+        { peer, ...conflict },
+        'another JournalNode has finalized a different segment for the same txids, so confirmed changes' +
+          ' may be missing. Follow "A JournalNode has kept lost edits" in deploy/runbook.md',
+      )
+    }
+    journal.conflicts.set(peer, conflict)
   }
 
   /**

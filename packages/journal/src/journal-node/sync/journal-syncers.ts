@@ -10,12 +10,12 @@ import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Journals } from '../journals.ts'
-import { JournalNodeSyncer } from './journal-node-syncer.ts'
+import { JournalNodeSyncer, type SyncerOptions } from './journal-node-syncer.ts'
 import { QuorumSearch } from './quorum-members.ts'
 import type { JournalPeers, OwnAddresses, Quorum } from './quorum-members.ts'
 import { throttledFetch } from './transfer-throttle.ts'
 
-export interface JournalSyncersOptions {
+export interface JournalSyncersOptions extends Pick<SyncerOptions, 'findMissingMount'> {
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'network'>
   readonly config: JournalNodeConfig
   readonly journals: Journals
@@ -102,7 +102,7 @@ export class JournalSyncers {
   }
 
   #synchronize(journal: JournalDriver, quorum: Quorum): void {
-    const { runtime, config, client } = this.#options
+    const { runtime, config, client, findMissingMount } = this.#options
     const { syncIntervalMs: intervalMs, syncedBytesPerSecMax } = config
     assert(
       intervalMs !== undefined,
@@ -120,6 +120,7 @@ export class JournalSyncers {
       fetch,
       intervalMs,
       config,
+      findMissingMount,
     })
     this.#syncers.push(syncer)
     syncer.start()

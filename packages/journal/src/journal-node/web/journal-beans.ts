@@ -157,11 +157,24 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
     SegmentOverwritten: unrepaired(state) === undefined ? 0 : 1,
     SegmentLeft: hasLeftSegment(state) ? 1 : 0,
     ConflictFiles: journal.storage.outsideChanges.conflictFiles.length,
+    ...conflictAttributes(journal),
     LeaseProbeAgeMillis: journal.leaseProbeAgeMs,
     TicketsOverdue: node.options.kerberos?.whyOverdue() === undefined ? 0 : 1,
     WebUnprotected: node.options.isWebUnprotected === true ? 1 : 0,
     Blank: state.info === undefined && isExpected(node, journal) ? 1 : 0,
     ...(state.committedTxid === INVALID_TXID ? {} : { CommittedTxId: state.committedTxid }),
+  }
+}
+
+function conflictAttributes({ conflicts }: JournalDriver): Record<string, string | number> {
+  const [first] = conflicts
+  if (first === undefined) return { SegmentConflict: 0 }
+  const [peer, { own, ofPeer }] = first
+  return {
+    SegmentConflict: 1,
+    ConflictSegment: own,
+    ConflictPeer: peer,
+    ConflictPeerSegment: ofPeer,
   }
 }
 

@@ -86,6 +86,7 @@ export interface JournalBeans {
   /** True if it has closed an overwritten segment, and has not begun another one. */
   readonly hasLeftSegment?: boolean
   readonly conflictFileCount?: number
+  readonly conflict?: NonNullable<JournalFacts['conflict']>
   readonly isWebUnprotected?: boolean
   readonly areTicketsOverdue?: boolean
   readonly software?: Software
@@ -173,6 +174,7 @@ export function judgeJournalNodes(
           unchecked,
           hasWritten: (jmx?.batchCount ?? 0) > 0,
           ...(jmx?.conflictFileCount ? { conflictFileCount: jmx.conflictFileCount } : {}),
+          ...(jmx?.conflict && { conflict: jmx.conflict }),
           ...web,
           ...tickets,
         },

@@ -172,7 +172,7 @@ export const JOURNAL_NODE_RULES = defineRules([
       ...withFault(view, 'overwritten').map(({ address }) => ({
         ...about('journalnode', address),
         why: `this JournalNode ${JOURNAL_FAULTS.overwritten.text}, so it accepts neither edits nor a new writer`,
-        remedy: `on ${hostOf(address)}: stop that program, such as the restore of a backup. Keep the JournalNode running, because it asks the others for the segment. If this finding stays, follow "A JournalNode's segment was overwritten" in deploy/runbook.md`,
+        remedy: `on ${hostOf(address)}: stop that program, such as the restore of a backup. The JournalNode then fetches the segment from the others. If this finding stays, follow "A JournalNode's segment was overwritten" in deploy/runbook.md`,
       })),
       ...(view.isJournalLost ? [] : withFault(view, 'leftSegment')).map(({ address }) => ({
         ...about('journalnode', address),
@@ -194,6 +194,26 @@ export const JOURNAL_NODE_RULES = defineRules([
           why: 'this JournalNode has set aside committed edits that the edit log no longer has, so confirmed changes may be missing from HDFS. That happens if another JournalNode returns from an old copy',
           remedy: `on ${hostOf(address)}: save the files edits_inprogress_*.conflict.* below dfs.journalnode.edits.dir, and follow "A JournalNode has kept lost edits" in deploy/runbook.md`,
           never: 'give such a file its old name back: later edits may have the same txids',
+          reason: { kind: 'ofRule' },
+        })),
+  },
+  {
+    name: 'journalnode-segments-conflict',
+    severity: 'warning',
+    check: 'warning',
+    stopsSwitchover: false,
+    // The segments of another cluster always conflict. Both sides report a conflict, and one suffices.
+    find: view =>
+      (withFault(view, 'otherCluster').length > 0 ? [] : (view.journalNodes ?? []))
+        .flatMap(({ address, answer }) => {
+          const conflict = valueOf(answer)?.conflict
+          return conflict === undefined ? [] : { address, ...conflict }
+        })
+        .slice(0, 1)
+        .map(({ address, own, peer, ofPeer }) => ({
+          ...about('journalnode', address),
+          why: `this JournalNode has finalized the segment ${own}, but ${peer} has finalized ${ofPeer}, so confirmed changes may be missing from HDFS. That happens if a JournalNode returns from an old copy`,
+          remedy: `find the JournalNode that differs from the others with ${batonCmd('journal compare')}. Save its files before the next checkpoint purges them, and follow "A JournalNode has kept lost edits" in deploy/runbook.md`,
           reason: { kind: 'ofRule' },
         })),
   },
