@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BY_SIGNAL } from '../../../support/child.ts'
+import type { Ended } from '../../../support/child.ts'
 import type { Cluster } from '../cluster.ts'
 import { operate } from '../operator.ts'
 import { isStopped } from '../watch.ts'
@@ -18,6 +19,14 @@ export function recordingFence(directory: string): string {
   const text = `#!/bin/sh\necho "$target_namenodeid" >>'${directory}/fences'\nexit 1\n`
   writeFileSync(script, text, { mode: 0o755 })
   return `shell(${script})`
+}
+
+/** Returns the errors and warnings of `baton status`, except the one that `shell(/bin/true)` always gets. */
+function alarmsIn({ exitCode, text }: Ended): string[] {
+  const lines = text.split('\n')
+  const findings = lines.filter(line => /^(CRITICAL|ERROR|WARNING) /.test(line))
+  const alarms = findings.filter(line => !/fences nothing.*lease is still awaited/.test(line))
+  return exitCode === 0 ? alarms : [lines[0], ...alarms]
 }
 
 /** Watches what happens to a cluster beside the operator's steps. */
@@ -53,7 +62,7 @@ export class Witness {
       ...pauses
         .filter(({ untilMs }) => untilMs > Date.now())
         .map(({ reason }) => ({ kind: 'paused', text: reason })),
-      ...(status.exitCode === 0 ? [] : [{ kind: 'alarm', text: status.text.split('\n')[0] }]),
+      ...alarmsIn(status).map(text => ({ kind: 'alarm', text })),
     ]
   }
 
