@@ -6,9 +6,12 @@ import { mustRun, Teardown } from '../../../support/child.ts'
 import type { ControllerKind } from '../../../support/hadoop-cluster.ts'
 import { readResults } from '../campaign.ts'
 import type { CampaignOptions } from '../campaign.ts'
-import { violationsOf } from './check.ts'
+import { isExcusable, violationsOf } from './check.ts'
 import type { Observation } from './check.ts'
 import { Play } from './play.ts'
+
+/** Chance decides which NameNode wins an election, and so whether the other one is fenced. */
+const HADOOP_RUNS_MAX = 3
 
 interface Named {
   readonly name: string
@@ -66,50 +69,57 @@ export async function playOnce(
 export async function playBatch(schedules: readonly Named[], options: Options): Promise<boolean> {
   const { controllers, deadline, results, tell } = options
   const commit = await commitOf(options.baton)
+  const isDue = (schedule: string, kind: ControllerKind): boolean => {
+    const { baton, hadoop, violations } = judge(results, schedule)
+    if (kind === 'baton') return !baton || (violations.length > 0 && baton.commit !== commit)
+    return hadoop.length < (violations.some(isExcusable) ? HADOOP_RUNS_MAX : 1)
+  }
   for (const each of schedules) {
     for (const kind of controllers) {
-      const { violations, ...runs } = judge(results, each.schedule)
-      const isOutdated = kind === 'baton' && violations.length > 0 && runs.baton.commit !== commit
-      if ((runs[kind] !== undefined && !isOutdated) || Date.now() > deadline) continue
-      tell(`# ${each.name} runs under ${kind === 'java' ? "Hadoop's" : "Baton's"} parts.`)
-      await playOnce(each, kind, options)
+      while (isDue(each.schedule, kind) && Date.now() < deadline) {
+        tell(`# ${each.name} runs under ${kind === 'java' ? "Hadoop's" : "Baton's"} parts.`)
+        await playOnce(each, kind, options)
+      }
     }
   }
-  const verdicts = [...new Set(readResults<Run>(results).map(run => run.schedule))].map(schedule =>
-    judge(results, schedule),
-  )
+  const played = new Set(readResults<Run>(results).map(run => run.schedule))
+  const verdicts = [...played].map(schedule => judge(results, schedule))
   for (const verdict of verdicts) tell(formatVerdict(verdict))
-  return verdicts.every(({ violations }) => violations.length === 0)
+  return verdicts.every(({ word }) => word !== 'FAILED')
 }
 
 const commitOf = async (checkout: string): Promise<string> =>
   (await mustRun(['git', '-C', checkout, 'rev-parse', '--short=9', 'HEAD'])).trim()
 
-/** Returns the latest runs of a schedule, and the violations in Baton's. */
+/** Compares Baton's latest run of a schedule with all of Hadoop's. */
 function judge(file: string, schedule: string) {
   const runs = readResults<Run>(file).filter(run => run.schedule === schedule)
-  const [baton, java] = ['baton', 'java'].map(kind =>
-    runs.findLast(run => run.controllers === kind),
-  )
-  return {
-    baton,
-    java,
-    violations: violationsOf(baton?.observations ?? [], java?.observations ?? []),
-  }
+  const baton = runs.findLast(run => run.controllers === 'baton')
+  const hadoop = runs.filter(run => run.controllers === 'java')
+  const theirs = hadoop.flatMap(run => run.observations)
+  const violations = violationsOf(baton?.observations ?? [], theirs)
+  const stuck = theirs.filter(({ kind }) => kind === 'stuck')
+  const hasFailed = violations.some(each => !isExcusable(each) || hadoop.length >= HADOOP_RUNS_MAX)
+  const hasPassed = baton !== undefined && hadoop.length > stuck.length && violations.length === 0
+  const word = hasFailed ? 'FAILED' : hasPassed ? 'passed' : 'open'
+  return { baton, hadoop, violations, stuck, word }
 }
 
-function formatVerdict({ baton, java, violations }: ReturnType<typeof judge>): string {
-  const { name, schedule, commit } = baton ?? java
+function formatVerdict({
+  baton,
+  hadoop,
+  violations,
+  stuck,
+  word,
+}: ReturnType<typeof judge>): string {
+  const { name, schedule, commit } = baton ?? hadoop[0]
   const steps = schedule.split('\n').filter(line => /^\s*[^\s#]/.test(line))
   const routines = steps.flatMap(line => /^routine (?!failover)(.*)/.exec(line)?.[1] ?? [])
-  const stuck = java?.observations.filter(({ kind }) => kind === 'stuck') ?? []
-  const isCompared = baton !== undefined && java !== undefined && stuck.length === 0
-  const word = violations.length > 0 ? 'FAILED' : 'passed'
+  const counts = `runs of Baton: ${baton ? 1 : 0}, of Hadoop: ${hadoop.length}`
   const describe = (side: string) => (each: Observation) =>
     `  ${side}, step ${each.step} (${steps[each.step - 1]}): ${each.kind}: ${each.text}`
   return [
-    `${name} (${routines.join(', ')}) at ${commit}: ${baton === undefined ? 'open' : word}` +
-      (isCompared ? '' : ', without two complete runs'),
+    `${name} (${routines.join(', ')}) at ${commit}: ${word}${word === 'open' ? `; ${counts}` : ''}`,
     ...violations.map(describe('Baton')),
     ...stuck.map(describe('Hadoop')),
   ].join('\n')

@@ -31,6 +31,8 @@ export interface Observation {
   readonly text: string
 }
 
+export const isExcusable = ({ kind }: Observation): boolean => KINDS[kind] !== 'never'
+
 /** Returns the observations of Baton's run that Hadoop's run does not excuse. */
 export function violationsOf(
   baton: readonly Observation[],
@@ -40,6 +42,6 @@ export function violationsOf(
     const place = KINDS[ours.kind]
     const isAlike = (theirs: Observation): boolean =>
       theirs.kind === ours.kind && theirs[place] === ours[place]
-    return place === 'never' || !hadoop.some(isAlike)
+    return !isExcusable(ours) || !hadoop.some(isAlike)
   })
 }
