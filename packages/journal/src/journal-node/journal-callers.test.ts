@@ -1,4 +1,4 @@
-import { Configuration, UserGroups } from '@baton/hadoop'
+import { Configuration, QJournalProtocol, UserGroups } from '@baton/hadoop'
 import { silentLogger } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { refuseOrdinaryUsers } from './journal-callers.ts'
@@ -33,7 +33,7 @@ async function admits(principal, { keys = {}, trustedHosts = 'none', from = '10.
     account: 'hdfs',
     trustedHosts,
   })
-  return check('protocol', {
+  return check(QJournalProtocol.name, {
     principal,
     user: shortNameOf(principal),
     remote: { host: from },
