@@ -205,7 +205,10 @@ function startFromFirst(random: SimRandom, hasControllers: boolean, options = ['
 function rollBack(random: SimRandom): string[] {
   const { stops, hasControllers } = stopHdfs(random)
   const starts = startFromFirst(random, hasControllers, ['-rollingUpgrade rollback', '-rollback'])
-  return [...upgrade(random), ...stops, 'forget-since-upgrade', ...starts]
+  // The old release returns on all machines. Without this restart, Hadoop's JournalNodes would keep
+  // serving the discarded edits from their cache.
+  const journalNodes = ['stop', 'start'].map(verb => `${verb} ${SERVICES.jn.join(' ')}`)
+  return [...upgrade(random), ...stops, ...journalNodes, 'forget-since-upgrade', ...starts]
 }
 
 function decommission(random: SimRandom): string[] {
