@@ -250,6 +250,7 @@ test('a controller whose NameNode is kept in safe mode pauses failover at its st
   await start(undefined, {
     onEvent: ({ namenodeId, kind }) => events.push(`${namenodeId} ${kind}`),
   })
+  cluster.runningNameNodes.get('nn1').setSafeMode(true)
   serveBeans('nn1', { nn1: 1 }, { Safemode: 'Safe mode is ON. It was turned on manually.' })
   await cluster.sim.runFor(100)
   const slot = cluster.controllers.get('nn1')
