@@ -373,7 +373,13 @@ export type Effect =
       readonly namenodeId: string
       readonly callerContext: string
     }
-  | { readonly kind: 'runFencing'; readonly id: number; readonly node: NodeRef }
+  | {
+      readonly kind: 'runFencing'
+      readonly id: number
+      readonly node: NodeRef
+      /** True if our NameNode writes the edit log already, as after a start with `-upgrade`. */
+      readonly isOursWriting?: boolean
+    }
   | { readonly kind: 'abortFencing'; readonly id: number }
   | { readonly kind: 'recordProcess'; readonly id: number }
   | { readonly kind: 'proveGone'; readonly id: number; readonly identity: ProcessIdentity }

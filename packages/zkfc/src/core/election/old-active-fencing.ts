@@ -10,6 +10,11 @@ type FenceVerdict =
   | { readonly kind: 'fenced' }
   | { readonly kind: 'failed'; readonly reason: Failure }
 
+interface FencingFacts {
+  readonly breadcrumbZxid: number | undefined
+  readonly isOursWriting: boolean
+}
+
 interface FencingState {
   /** The NameNodes that still have to be fenced, in order. */
   targets: readonly NodeRef[]
@@ -45,7 +50,7 @@ export class OldActiveFencing {
   }
 
   /** Asks the next target to step down, or runs the fencing methods against it. */
-  run(how: 'gracefulFence' | 'fence', breadcrumbZxid: number | undefined): void {
+  run(how: 'gracefulFence' | 'fence', { breadcrumbZxid, isOursWriting }: FencingFacts): void {
     const s = this.state
     const [node] = s.targets
     assert(node !== undefined, 'only a NameNode that the breadcrumb names may be fenced')
@@ -55,7 +60,7 @@ export class OldActiveFencing {
     s.isGraceful = how === 'gracefulFence'
     s.sinceMs = this.#context.now
     this.#record.setOldActive(target)
-    if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node })
+    if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node, isOursWriting })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
     this.#context.event({ kind: 'gracefulFenceStarted', target })
     this.#context.emit({ kind: 'gracefulFence', id, node, limitMs, breadcrumbZxid })

@@ -86,6 +86,8 @@ interface SequenceState {
   id: number
   stepDown: { readonly sinceMs: number; readonly limitMs: number }
   breadcrumbZxid: number | undefined
+  /** The lease is then of no use, because its new epoch would make our own NameNode exit. */
+  isOursWriting: boolean
   /** It outlives the attempts that fail or are called off, while the breadcrumb stays the same. */
   takeover: Takeover | undefined
   methods: readonly MethodTraits[]
@@ -124,6 +126,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
     id: 0,
     stepDown: { sinceMs: 0, limitMs: 0 },
     breadcrumbZxid: undefined,
+    isOursWriting: false,
     takeover: undefined,
     methods: [],
     nextIndex: 0,
@@ -180,6 +183,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
       case 'runFencing':
         assert(isSameAddress(input.node, this.context.node), 'a NameNode must be asked first')
         s.id = input.id
+        s.isOursWriting = input.isOursWriting === true
         this.lease.reset()
         return this.#enter('readingMethods')
       case 'abortFencing':
@@ -418,14 +422,14 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
 
   /** Keeps asking the old NameNode, and pursues its lease unless a gentler step has become possible. */
   #watch(): LeaseProgress {
-    const { methods, progress } = this.state
+    const { methods, progress, isOursWriting } = this.state
     const { old, lease } = this
     old.pollNameNode()
     if (old.wasUnreachable) old.pollHost()
     const hasEnded = old.comeback === 'inactive' || old.isPortClosed
     if (hasEnded && lease.proof !== undefined) return { kind: 'fenced' }
     const needsOperator = methods.some(method => method.leasePolicy === 'requiresOperator')
-    if (needsOperator || old.comeback !== undefined) return { kind: 'noLease' }
+    if (needsOperator || isOursWriting || old.comeback !== undefined) return { kind: 'noLease' }
     return lease.advance(progress)
   }
 
