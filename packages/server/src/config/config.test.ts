@@ -317,6 +317,23 @@ test.each([
   expect(() => parseZooCfg(MINIMAL, 'zoo.cfg', { jvmFlags })).toThrow(`${key}: ${text}`)
 })
 
+test.each([
+  'zookeeper.set.acl=true',
+  'maintain_connection_despite_sasl_failure=false',
+  'sasl.enabled=false',
+  'sasl.client.fallback=true',
+  'jmx.ssl=true',
+  'accessLog=true',
+  'ttlSeconds=3',
+  'author=ops',
+])('%s protects nothing, and causes only a warning', line => {
+  expect(parse(line).warnings).toEqual([expect.stringContaining('ignored')])
+})
+
+test('the value false may ask for a protection too', () => {
+  expect(() => parse('allowSaslFailedClient=false')).toThrow('may be a protection')
+})
+
 test('a key from the tutorials, which no ZooKeeper reads, causes only a warning', () => {
   expect(parse('requireClientAuthScheme=sasl').warnings).toEqual([
     expect.stringContaining('set sessionRequireClientSASLAuth=true'),

@@ -54,7 +54,7 @@ import {
   isFileOnlyKey,
   UNSUPPORTED_KEYS,
   findUnsupported,
-  looksLikeProtection,
+  mayAskForProtection,
   type UnsupportedGroup,
 } from './zookeeper-keys.ts'
 
@@ -368,7 +368,7 @@ function quotingHint(value = ''): string | undefined {
 function takeOther(draft: Draft, given: Given): void {
   const { key, value } = given
   const found = findUnsupported(key)
-  if (found === undefined && value !== '' && looksLikeProtection(key)) {
+  if (found === undefined && mayAskForProtection(key, value)) {
     const text = 'unknown key, which may be a protection, so correct or remove it'
     draft.problems.push(new Problem(given.line, `${nameOf(given)}: ${text}${suggest(key)}`, key))
   } else if (found === undefined) draft.unknown.push(given)

@@ -79,7 +79,12 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   ),
   warned('ignored, as by ZooKeeper; to require a login, set sessionRequireClientSASLAuth=true', {
     requireClientAuthScheme: ANY,
+    maintain_connection_despite_sasl_failure: ANY,
   }),
+  warned(
+    "ignored, as by ZooKeeper; these settings belong to Kafka's brokers",
+    all('set.acl ssl.client.enable'),
+  ),
   warned('ignored, as by ZooKeeper; the name of this key ends in saslLoginContext', {
     'quorum.auth.learner.loginContext': ANY,
     'quorum.auth.server.loginContext': ANY,
@@ -157,11 +162,24 @@ export const UNSUPPORTED_KEYS: readonly string[] = [...found.keys()].filter(
 
 /** The words in the names of ZooKeeper's keys for logins, ACLs and encryption. */
 const PROTECTION =
-  /ssl|tls|https|sasl|jaas|kerberos|krb5|x509|fips|auth|secur|acl(?!e)|cert|cipher|crypt|keystore|trust|login|passw|enforce|whitelist|allowlist/i
+  /ssl|tls|https|sasl|jaas|kerberos|krb5|x509|fips|auth(?!ors?\b)|secur|acl(?!e)|cert|cipher|crypt|key ?store|trust|login|passw|enforce|(?:white|allow) ?list/i
+/** The server has no JMX port and is no client, so these keys have nothing to protect. */
+const WITHOUT_OBJECT = /^(?:jmx|sasl\.client)\./
 
 /** Whether ignoring the key could admit clients or servers that the operator wants to keep out. */
-export function looksLikeProtection(key: string): boolean {
-  return PROTECTION.test(key)
+function looksLikeProtection(key: string): boolean {
+  // Without the spaces, `accessLog` would contain `ssl`.
+  const words = key.replace(/(?<=[a-z])(?=[A-Z][a-z])/g, ' ')
+  return PROTECTION.test(words) && !WITHOUT_OBJECT.test(key)
+}
+
+/**
+ * Whether an unknown setting may ask for a protection. Only a key such as `sasl.enabled` surely
+ * asks for none with `false`. For `allowPlainLogin`, that value would be the protection.
+ */
+export function mayAskForProtection(key: string, value: string): boolean {
+  const isOff = /enabled?$/i.test(key) && value.toLowerCase() === 'false'
+  return value !== '' && !isOff && looksLikeProtection(key)
 }
 
 /** Returns the entry of an unsupported key, or undefined if the key is not in the table. */
