@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -10,13 +10,15 @@ const asJava = text => Buffer.from(text).toString('latin1')
 const snapshotIn = name => `${name}/version-2/snapshot.0`
 const logIn = name => `${name}/version-2/log.1`
 
-/** `@` in `lines` stands for a new folder, which has the `files`. */
+/** `@` in `lines` stands for a new folder, which has the `files`. `a -> b` is a symbolic link. */
 async function read(lines, files, encoding = 'utf8') {
   const root = mkdtempSync(`${tmpdir()}/data-paths-`)
   onTestFinished(() => rmSync(root, { recursive: true }))
   for (const file of files) {
     mkdirSync(dirname(`${root}/${file}`), { recursive: true })
-    writeFileSync(`${root}/${file}`, '')
+    const [name, target] = file.split(' -> ')
+    if (target) symlinkSync(target, `${root}/${name}`)
+    else writeFileSync(`${root}/${name}`, '')
   }
   const text = `${lines.replaceAll('@', root)}\nclientPort=2181\nclientPortAddress=::1\n`
   writeFileSync(`${root}/zoo.cfg`, text, encoding)
@@ -30,6 +32,7 @@ test.each([
   ['the data of Baton 0.12', 'größe', [snapshotIn('größe'), `${asJava('größe')}/x`], 'größe'],
   ['a path that ends in the byte 0xa0', 'città', [snapshotIn(asJava('città'))], asJava('città')],
   ['a path that ends in a wide space', 'a\u3000', [logIn(asJava('a\u3000'))], asJava('a\u3000')],
+  ['a directory with both names', 'ö', [snapshotIn('ö'), `${asJava('ö')} -> ö`], asJava('ö')],
   ['the directory with myid', '数据', ['数据/myid', `${asJava('数据')}/x`], '数据'],
   ['a directory below one that exists', 'josé/a/b', ['josé/x'], 'josé/a/b'],
   ["ZooKeeper's directory if there is none", 'größe', [], asJava('größe')],

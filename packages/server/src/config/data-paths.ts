@@ -79,11 +79,15 @@ async function findData(
   key: Key,
   spellings: readonly string[],
 ): Promise<string | undefined> {
-  const used: string[] = []
+  // A symbolic link may give one directory both names.
+  const byRealPath = new Map<string, string>()
   for (const path of spellings) {
     const names = await namesIn(disk, `${path}/version-2`)
-    if (names.some(name => DATA_FILES[key].test(name))) used.push(path)
+    if (!names.some(name => DATA_FILES[key].test(name))) continue
+    const real = await disk.realPath(`${path}/version-2`)
+    if (!byRealPath.has(real)) byRealPath.set(real, path)
   }
+  const used = [...byRealPath.values()]
   if (used.length > 1) {
     const text =
       `${key}: both "${used.join('" and "')}" have data, because programs spell this path in` +
