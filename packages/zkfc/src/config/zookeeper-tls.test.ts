@@ -44,5 +44,6 @@ test("the controller obeys the TLS flags of ZooKeeper's client, or refuses them"
     (await open({ ...STORES, 'hadoop.zk.ssl.enabled': 'true', [key]: value }))()
   const strict = await withFlag('zookeeper.ssl.enabledProtocols', 'TLSv1.3')
   expect(strict.minVersion).toBe('TLSv1.3')
+  await expect(withFlag('zookeeper.ssl.keystore.location', '/unused')).resolves.toBeDefined()
   await expect(withFlag('zookeeper.ssl.crl', 'true')).rejects.toThrow('revocation lists')
 })

@@ -38,7 +38,7 @@ function readFlags(conf: Configuration): TlsSettings {
     const name = key.slice('zookeeper.'.length)
     if (conf.sourceOf(key) !== '-D')
       conf.warn(key, 'is ignored, because it works only as a -D flag')
-    else if (/^ssl\.(key|trust)Store\./.test(name))
+    else if (/^ssl\.(key|trust)Store\./i.test(name))
       conf.warn(key, 'is ignored, because the keys hadoop.zk.ssl.* name the stores for ZooKeeper')
     else values.set(name, conf.getTrimmed(key) ?? '')
   }
