@@ -28,10 +28,10 @@ const PATTERNS: readonly RegExp[] = [
 ]
 
 const SECRET_NAME =
-  /passw|passphrase|(?<!by)pass(?![a-z])|[._-]pwd?(?![a-z])|secret|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.job\.ugi$|\.sas\.|^user_(?!name$)/i
+  /passw|passphrase|(?<!by|com)pass(?![a-z])|[._-]pwd?(?![a-z])|secret(?![._-](?:manager|provider)\.)|token|credential|superdigest|community|webhook|cookie|^(?:authorization|delegation|sig)$|(?:api|access|account|private|encryption|session)[._-]?key|[._-](?:key|auth|pin)$|\.job\.ugi$|\.sas\.|^user_(?!name$)/i
 /** Such a setting says where a secret is, or how it is used. */
 const ABOUT_A_SECRET =
-  /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|class|impl|type|binding|\.ms)$/i
+  /(?:files?|path|location|provider|enabled?|interval|lifetime|validity|timeout|domain|class|impl|type|binding|\.alias|cookie\.name|\.ms)$/i
 
 /** True if the name of a key, a variable, an option or a field suggests a secret. */
 export function isSecretName(name: string): boolean {
@@ -59,7 +59,7 @@ export function secretKeys(conf: Keys): (key: string) => boolean {
   if (added instanceof SyntaxError) return key => key !== SENSITIVE
   const nameservices = splitTrimmed(conf.getRaw('dfs.nameservices') ?? '')
   const hasSecretName = (key: string): boolean => {
-    // No secret has a default, and a nameservice may be called "compass".
+    // No secret has a default, and a nameservice may be called "overpass".
     if (hadoopDefault(key) || !isSecretName(key) || WITH_FREE_NAME.test(key)) return false
     const parts = key.split('.').filter(part => !nameservices.includes(part))
     return isSecretName(parts.join('.'))

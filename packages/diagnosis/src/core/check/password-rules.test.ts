@@ -59,6 +59,7 @@ test.each([
   [METHODS, 'shell(/opt/off --password-file=/etc/bmc --password $BMC)'],
   [METHODS, 'shell(/opt/fence_nn.sh -p 8020; ssh -p 2222 root@$target_host halt)'],
   ['my.service.password', 'Pw-77'],
+  ['hadoop.registry.client.auth', 'kerberos'],
 ])('%s = %s publishes no password', async (key, value) => {
   expect(await check({ [key]: value })).toEqual([])
 })

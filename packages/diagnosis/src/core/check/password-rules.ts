@@ -11,8 +11,9 @@ const ZOOKEEPER_AUTH = /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/
 const INDIRECT_KEYS = [NOTIFY.key, REDIS_URL.key, SHELL_CHECKS.key]
 /** Other secret keys, such as an access key, may hold only a name. */
 const PASSWORD_KEY = /password$|secret$/i
-/** A switch, a small number, a variable, the path of a file or a Java class is no secret. */
-const NO_SECRET = /^(?:true|false|\d{0,3}|\$\{env\..*\}|(?:\/[\w.-]+){2,}|(?:org|com)\.[\w.$]+)$/i
+/** A switch, a kind of login, a small number, a variable, the path of a file or a Java class is no secret. */
+const NO_SECRET =
+  /^(?:true|false|kerberos|\d{0,3}|\$\{env\..*\}|(?:\/[\w.-]+){2,}|(?:org|com)\.[\w.$]+)$/i
 const CHANGE_PASSWORD = 'Then change the password, as "Passwords" in deploy/security.md describes'
 
 /** Matches the start of a value that is written out, and does not come from a variable or a file. */
