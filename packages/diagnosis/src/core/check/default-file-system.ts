@@ -30,6 +30,11 @@ function adviseDefault(conf: Configuration): string {
   return `set ${DEFAULT_FS} to hdfs://${nameservicesOf(conf)[0] ?? 'NAMESERVICE'} in core-site.xml`
 }
 
+/** A client may get the variable from its own environment, or from a flag of its JVM. */
+function hasOpenVariable(value: string): boolean {
+  return /\$\{.+\}/.test(value)
+}
+
 /** Finds the values on which every client fails. */
 export function findClientRefusals(conf: Configuration): readonly Found[] {
   const why = whyRefused(conf)
@@ -39,7 +44,8 @@ export function findClientRefusals(conf: Configuration): readonly Found[] {
 
 function whyRefused(conf: Configuration): string | undefined {
   const { scheme, host } = readDefault(conf)
-  if (conf.getTrimmed(DEFAULT_FS) === '') return undefined
+  const value = conf.getTrimmed(DEFAULT_FS) ?? ''
+  if (value === '' || hasOpenVariable(value)) return undefined
   if (scheme === '') return "has no scheme such as hdfs://, so Hadoop's client refuses it"
   if (scheme === 'hdfs') {
     if (host === '') return "names no nameservice after hdfs://, so Hadoop's client refuses it"
@@ -54,7 +60,7 @@ function whyRefused(conf: Configuration): string | undefined {
 function findMisspeltProvider(conf: Configuration, name: string): readonly Found[] {
   const key = `${PROVIDER}.${name}`
   const value = conf.getTrimmed(key) ?? ''
-  if (value === '' || PROVIDERS.includes(value)) return []
+  if (value === '' || hasOpenVariable(value) || PROVIDERS.includes(value)) return []
   const meant = PROVIDERS.find(one => one.endsWith(`.${value}`) || editDistance(one, value) <= 2)
   if (meant === undefined && /^[\w.$]+$/.test(value)) return []
   const remedy = `set it to ${meant ?? PROVIDERS[0]}`

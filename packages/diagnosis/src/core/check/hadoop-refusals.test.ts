@@ -39,6 +39,8 @@ test.each([
   [EDITS, 'qjournal://a:8485;b:8485;c:8485;/sales'],
   [EDITS, '/mnt/shared edits'],
   [FS, 'viewfs://sales'],
+  [FS, 'hdfs://${cluster}'],
+  [PROVIDER, '${provider}'],
   [FS, 's3a://my_bucket'],
   [FS, 'hdfs://router:8888/user'],
   [PROVIDER, `${PACKAGE}.AdaptiveFailoverProxyProvider`],

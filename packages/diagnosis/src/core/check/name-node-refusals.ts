@@ -1,6 +1,7 @@
 /**
  * The rules of `baton check` for values with which a NameNode does not start, although Baton's
- * daemons accept them. `test/real/peers/hadoop/site-mistakes.test.ts` compares them with Hadoop.
+ * daemons accept them. `test/real/peers/hadoop/site-mistakes.full.test.ts` compares them
+ * with Hadoop.
  */
 import { addressOf, effectiveKey, httpPolicy, type Configuration } from '@baton/hadoop'
 import { parseQuorumUri } from '@baton/journal'
