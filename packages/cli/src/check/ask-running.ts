@@ -19,7 +19,6 @@ import { read } from '@baton/host/access/readable-files'
 import { resolveHosts } from '@baton/host/resources/resolve-hosts'
 import {
   nameNodesOf,
-  type OpenZnode,
   parseServerLine,
   type Running,
   type RunningServer,
@@ -29,7 +28,7 @@ import { askClocks } from '@baton/diagnosis/node/ask-clocks'
 import type { Login } from '../shared/cluster/command-login.ts'
 import type { CliIo } from '../shared/io/cli-io.ts'
 import { queryStatuses, withWatches } from '../shared/cluster/watches.ts'
-import { findOpenZnodes } from './open-znodes.ts'
+import { askForOpenZnodes } from './open-znodes.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 
@@ -88,19 +87,6 @@ async function askServer(runtime: Runtime, address: Address): Promise<readonly R
     }),
   )
   return values.has('serverId') ? [{ address: formatAddress(address), values }] : []
-}
-
-async function askForOpenZnodes(
-  runtime: Runtime,
-  conf: Site['conf'],
-  credential: Login['credential'],
-): Promise<readonly OpenZnode[]> {
-  const views = new Map(nameNodesOf(conf).map(node => [node.nameserviceId, node.conf]))
-  const found = [...views].map(async ([nameservice, own]) => {
-    const config = await readElectionConfig(own, nameservice, runtime)
-    return config ? findOpenZnodes(runtime, withTicketLogin(config, credential)) : []
-  })
-  return (await Promise.all(found)).flat()
 }
 
 /** Lists the nameservices that have a znode. Returns undefined if the servers do not tell. */

@@ -1,14 +1,33 @@
-/** Reads the ACLs of a nameservice's znodes for `baton check`. */
+/** Reads the ACLs of the election's znodes for `baton check`. */
 import { ZooKeeper, ZooKeeperError } from '@baton/client'
-import type { OpenZnode } from '@baton/diagnosis/check'
+import { nameNodesOf, type OpenZnode } from '@baton/diagnosis/check'
+import { readElectionConfig } from '@baton/diagnosis/status'
+import { ConfigurationError, type Configuration } from '@baton/hadoop'
 import { Perms, type ACL } from '@baton/jute'
 import type { Runtime } from '@baton/runtime'
-import { zooKeeperAccess, type ZkfcConfig } from '@baton/zkfc'
+import { withTicketLogin, zooKeeperAccess, type ZkfcConfig } from '@baton/zkfc'
+import type { Login } from '../shared/cluster/command-login.ts'
 
 const LIMIT = { timeoutMs: 2_000 }
 
+export async function askForOpenZnodes(
+  runtime: Runtime,
+  conf: Configuration,
+  credential: Login['credential'],
+): Promise<readonly OpenZnode[]> {
+  const views = new Map(nameNodesOf(conf).map(node => [node.nameserviceId, node.conf]))
+  const found = [...views].map(async ([nameservice, own]) => {
+    const config = await readElectionConfig(own, nameservice, runtime).catch((error: unknown) => {
+      // This host may lack the files of another nameservice, which the status reports.
+      if (!(error instanceof ConfigurationError)) throw error
+    })
+    return config ? findOpenZnodes(runtime, withTicketLogin(config, credential)) : []
+  })
+  return (await Promise.all(found)).flat()
+}
+
 /** Returns those that everybody may change, of the nameservice's znode, its ancestors and its children. */
-export async function findOpenZnodes(runtime: Runtime, config: ZkfcConfig): Promise<OpenZnode[]> {
+async function findOpenZnodes(runtime: Runtime, config: ZkfcConfig): Promise<OpenZnode[]> {
   const { parentPath } = config
   const isAsConfigured = isOpen(config.acl)
   const zookeeper = new ZooKeeper({ runtime, ...zooKeeperAccess(config) })
