@@ -9,6 +9,7 @@ import type { JournalNodeConfig } from '@baton/journal'
 import type { Runtime, StartHttp, TlsSource } from '@baton/runtime'
 import { attachedNetworksOf, nodeHttp } from '@baton/runtime/node'
 import { userName, type CliIo } from '../io/cli-io.ts'
+import { refuseOtherSpellings } from './edits-spelling.ts'
 
 /** Reads the part of the configuration that needs no further file. */
 export function readJournalNodeSettings(
@@ -27,8 +28,9 @@ interface Options {
 
 /** Loads the key stores and logs in. The caller must close `kerberos`. */
 export async function prepareJournalNode(io: CliIo, options: Options) {
-  const { idleTimeoutMs } = options.config
-  const { logger } = options.runtime
+  const { idleTimeoutMs, editsDirectories } = options.config
+  const { logger, disk } = options.runtime
+  await refuseOtherSpellings(options.conf, editsDirectories, disk)
   const makeStart = (tls?: TlsSource): StartHttp => nodeHttp(logger, tls, { idleTimeoutMs })
   const { startHttp, httpsNetwork } = await openWebPorts({ ...options, makeStart })
   const host = {
