@@ -344,5 +344,6 @@ test('metrics that ZooKeeper serves only with TLS are not served without it', ()
   const lines =
     'metricsProvider.className=PrometheusMetricsProvider\nmetricsProvider.httpsPort=7443'
   expect(parse(lines).metricsAddress).toBeUndefined()
+  expect(parse(`${lines}\nclientPortAddress=127.0.0.1`).warnings.join()).not.toContain('is open')
   expect(parse(`${lines}\nmetricsProvider.httpPort=7001`).metricsAddress?.port).toBe(7001)
 })

@@ -424,7 +424,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags, myId }: OtherSetti
   const tls = buildTlsConfig({ values: values.tls, listed: draft.tlsSettings, report })
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
-  if (quorum === undefined) warnAboutOpenMetrics(draft)
+  if (quorum === undefined && !metricsNeedTls(draft)) warnAboutOpenMetrics(draft)
   warnAboutMaxBuffer(draft)
   warnAboutIneffectiveKeys(draft)
   for (const one of draft.unknown) warn(draft, one.key, whyUnknown(one), nameOf(one))
@@ -478,11 +478,14 @@ function fourLetterWords(draft: Checked): ReadonlySet<string> {
   return new Set([...listed, 'srvr', ...(quorum.readOnlyModeEnabled ? ['isro'] : [])])
 }
 
+function metricsNeedTls(draft: Draft): boolean {
+  return hasEffect(draft, 'disableMetricsPort') && !draft.given.has(SERVER_KEYS.metricsPort.key)
+}
+
 function metricsAddress(draft: Checked, defaultHost: string): Address | undefined {
   const { metricsProvider = '', metricsHost = defaultHost, metricsPort } = draft.values.server
   const name = metricsProvider.split('.').at(-1)
-  const hasPlainPort = draft.given.has(SERVER_KEYS.metricsPort.key)
-  if (hasEffect(draft, 'disableMetricsPort') && !hasPlainPort) return undefined
+  if (metricsNeedTls(draft)) return undefined
   if (name === 'PrometheusMetricsProvider') return { host: metricsHost, port: metricsPort }
   if (!['', 'DefaultMetricsProvider', 'NullMetricsProvider'].includes(name ?? '')) {
     warn(draft, 'metricsProvider.className', 'only PrometheusMetricsProvider is supported')
