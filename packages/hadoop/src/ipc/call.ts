@@ -81,7 +81,8 @@ export interface IpcServerOptions {
    */
   readonly callsPerConnectionMax?: number
   /**
-   * A connection is reset if more than this many response bytes wait to be sent. Default: 8 MiB.
+   * A connection is reset if more than this many response bytes wait to be sent, not counting its
+   * largest response. Default: 8 MiB.
    */
   readonly answerBytesMax?: number
 }

@@ -280,10 +280,25 @@ describe('a server enforces its limits', () => {
     expect(link.paused).toBe(true)
     link.onDrain()
     expect(link.paused).toBe(false)
-    link.queuedBytes = 1_001
+    link.queuedBytes = 2_000
     link.onData(call(2))
     await settled()
     expect(link.closed?.reason).toContain('does not read')
+  })
+
+  test('one response may be larger than the limit on unread responses', async () => {
+    const { server, link: connect } = await serve({ answerBytesMax: 1 })
+    registerRecorded(server, BOTH)
+    const link = connect()
+    link.send = bytes => {
+      link.queuedBytes = bytes.length
+      return false
+    }
+    link.onData(opening)
+    link.onData(call(1))
+    await settled()
+    expect(link.queuedBytes).toBeGreaterThan(1)
+    expect(link.closed).toBeUndefined()
   })
 
   test('the server closes a connection whose handshake times out, and closes idle connections only above a connection count threshold', async () => {

@@ -127,6 +127,8 @@ export class ServerConnection {
   #lastHeardMs: number
   #reading = true
   #draining = false
+  /** The size of the largest answer in the send queue. */
+  #largestAnswerBytes = 0
   #onDrained: (() => void) | undefined
   #reason: string | undefined
 
@@ -223,6 +225,7 @@ export class ServerConnection {
 
   #onDrain(): void {
     this.#draining = false
+    this.#largestAnswerBytes = 0
     this.#onDrained?.()
     this.proceed()
   }
@@ -491,7 +494,9 @@ export class ServerConnection {
     if (this.#link.send(bytes, this.#callsInFlight === 0)) return
     this.#draining = true
     const { answerBytesMax } = this.#options.limits
-    if (this.#link.queuedBytes <= answerBytesMax) return
+    // One answer of any size waits in the queue even for a peer that reads at once.
+    this.#largestAnswerBytes = Math.max(this.#largestAnswerBytes, bytes.length)
+    if (this.#link.queuedBytes - this.#largestAnswerBytes <= answerBytesMax) return
     this.reset(`the peer does not read its answers (${answerBytesMax} bytes are queued)`)
   }
 }
