@@ -45,6 +45,8 @@ export interface Disk {
 interface FileStatus {
   readonly size: number
   readonly isDirectory: boolean
+  /** Present for a FIFO, a socket or a device, on which a read may wait for ever. */
+  readonly isSpecial?: true
   /** The wall time of the last change of content, name or owner (`ctime`). Only real disks have it. */
   readonly changedMs?: number
   /**

@@ -17,12 +17,15 @@ export function parseProperties(text: string): readonly Property[] {
   const lines = text.split(/\r\n|\n|\r/)
   for (let at = 0; at < lines.length; at++) {
     const line = at + 1
-    let logical = (lines[at] ?? '').trimStart()
-    if (logical === '' || logical.startsWith('#') || logical.startsWith('!')) continue
-    while (endsInOddBackslashes(logical) && at + 1 < lines.length) {
+    let piece = (lines[at] ?? '').trimStart()
+    if (piece === '' || piece.startsWith('#') || piece.startsWith('!')) continue
+    const pieces: string[] = []
+    while (endsInOddBackslashes(piece) && at + 1 < lines.length) {
+      pieces.push(piece.slice(0, -1))
       at++
-      logical = logical.slice(0, -1) + (lines[at] ?? '').trimStart()
+      piece = (lines[at] ?? '').trimStart()
     }
+    const logical = pieces.join('') + piece
     const match = /^((?:\\.|[^\\=:\s])*)(?:\s*[=:]\s*|\s+|$)(.*)$/s.exec(logical)
     if (match === null) continue
     found.push({ key: unescape(match[1] ?? ''), value: unescape(match[2] ?? '').trimEnd(), line })
@@ -31,8 +34,9 @@ export function parseProperties(text: string): readonly Property[] {
 }
 
 function endsInOddBackslashes(text: string): boolean {
-  const run = /\\+$/.exec(text)
-  return run !== null && run[0].length % 2 === 1
+  let count = 0
+  while (text[text.length - 1 - count] === '\\') count++
+  return count % 2 === 1
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' }

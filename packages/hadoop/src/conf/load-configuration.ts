@@ -191,7 +191,7 @@ class ConfigurationLoader {
 
   /** Loads one file. Returns false if the file does not exist. */
   async addFile(path: string, special?: SpecialFile): Promise<boolean> {
-    const root = await this.#read(path, special)
+    const root = await this.#read(path, { depth: 0, special })
     if (root === undefined) return false
     if (root === 'broken') return true
     if (root.name !== 'configuration') {
@@ -203,10 +203,14 @@ class ConfigurationLoader {
 
   async #read(
     path: string,
-    special: SpecialFile | undefined,
+    { special, depth }: Omit<IncludePosition, 'path'>,
   ): Promise<XmlElement | 'broken' | undefined> {
     try {
       const { disk, intercept } = this.#request
+      if (depth > 0 && (await disk.stat(path))?.isSpecial) {
+        this.problems.add(problemOfFile(path, 'is included, but is no regular file'))
+        return 'broken'
+      }
       const stored = await readFile(disk, path, XML_BYTES_MAX)
       const bytes = intercept === undefined ? stored : intercept(path, stored)
       if (bytes === undefined) return undefined
@@ -285,9 +289,10 @@ class ConfigurationLoader {
 
   async #includeFirst(named: string, element: XmlElement, at: IncludePosition): Promise<void> {
     for (const path of this.#candidates(named, at)) {
-      const root = await this.#read(path, at.special)
+      const inner = { ...at, path, depth: at.depth + 1 }
+      const root = await this.#read(path, inner)
       if (root === 'broken') return
-      if (root !== undefined) return this.#walk([root], { ...at, path, depth: at.depth + 1 })
+      if (root !== undefined) return this.#walk([root], inner)
     }
     const fallback = element.children.find(child => child.name === 'fallback')
     if (fallback !== undefined) return this.#walk(fallback.children, at)

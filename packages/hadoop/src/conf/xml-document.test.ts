@@ -149,3 +149,8 @@ function errorOf(run: () => unknown): XmlError {
   }
   throw new Error('it was accepted')
 }
+
+test('unclosed comments in a DOCTYPE are read in linear time', { timeout: 20_000 }, () => {
+  const doctype = `<!DOCTYPE configuration [<!NOTATION n SYSTEM "${'<!--'.repeat(400_000)}">]>`
+  expect(parseXml(`${doctype}<configuration/>`).name).toBe('configuration')
+})

@@ -110,7 +110,7 @@ function localName(name: string): string {
 }
 
 const DECLARATION =
-  /<!--[\s\S]*?-->|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
+  /<!--[\s\S]*?(?:-->|$)|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
 
 /**
  * Parses the entity declarations in the DOCTYPE and adds them to `entities`. One size limit applies

@@ -160,6 +160,7 @@ export class NodeDisk implements Disk {
           size: found.size,
           isDirectory: found.isDirectory(),
           changedMs: found.ctimeMs,
+          ...(!found.isFile() && !found.isDirectory() && { isSpecial: true as const }),
         }
         return status.isDirectory ? { ...status, directoryId: `${found.dev}:${found.ino}` } : status
       } catch (error) {
