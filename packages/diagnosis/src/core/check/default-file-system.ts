@@ -27,7 +27,10 @@ function readDefault(conf: Configuration) {
 }
 
 function adviseDefault(conf: Configuration): string {
-  return `set ${DEFAULT_FS} to hdfs://${nameservicesOf(conf)[0] ?? 'NAMESERVICE'} in core-site.xml`
+  const name = nameservicesOf(conf)[0] ?? 'NAMESERVICE'
+  return isJavaHostName(name)
+    ? `set ${DEFAULT_FS} to hdfs://${name} in core-site.xml`
+    : `rename the nameservice ${name} in the clients' files, both in ${DEFAULT_FS} and in every key and value that names it`
 }
 
 /** A client may get the variable from its own environment, or from a flag of its JVM. */

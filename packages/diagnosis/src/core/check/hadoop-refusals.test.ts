@@ -30,6 +30,16 @@ test.each([
   expect(findKeys({ [key]: value })).toEqual([key])
 })
 
+test('the advice does not repeat a nameservice that clients refuse', () => {
+  const site = {
+    'dfs.nameservices': 'my_ha',
+    'dfs.ha.namenodes.my_ha': 'a,b',
+    [FS]: 'hdfs://my_ha',
+  }
+  const [found] = findClientRefusals(Configuration.fromEntries(Object.entries(site)))
+  expect(found.remedy).toContain('rename the nameservice my_ha')
+})
+
 test('a misspelt key of the default file system is reported', () => {
   expect(findKeys({ 'fs.defaultFs': 'hdfs://sales' })).toEqual([FS])
 })
