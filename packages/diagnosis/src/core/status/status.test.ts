@@ -2160,7 +2160,11 @@ test.each([
     {},
     /Stop all DataNodes, and then restart nn1.*nn2.*resume --force/,
   ],
-  ['no DataNode has reported', STARTING, /^(?!.*restart).*resume --force.*start the DataNodes/],
+  [
+    'no DataNode has reported',
+    STARTING,
+    /^(?!.*restart).*Stop all DataNodes.*check again.*resume --force.*start the DataNodes/,
+  ],
 ])(
   'in a pause for newer blocks, the status names steps for right and old files if %s',
   (_, more, steps) => {

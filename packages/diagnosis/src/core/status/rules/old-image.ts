@@ -41,7 +41,7 @@ export function adviseAfterNewerBlocks({ nameNodes }: View): string {
   )
   const informed = running.filter(node => !awaitsFirstReport(node))
   if (running.length > 0 && informed.length === 0)
-    return `${doubt}, because no DataNode has reported its blocks yet: ${resume}`
+    return `${doubt}. Stop all DataNodes that run, because they may report their blocks at any moment, and check again. If this advice stays, no report has arrived: ${resume}`
   const restart = running.length === 0 ? 'start a NameNode' : `restart ${joinIds(informed)}`
   return `${doubt}. Stop all DataNodes, and then ${restart}. If a NameNode leaves safe mode without them, set its dfs.namenode.safemode.min.datanodes to their number, and restart it again. Only then ${resume}`
 }
