@@ -277,6 +277,18 @@ test('the pause of a stop turns into the lasting one if its NameNode then finds 
   await until(() => pausedInTree().includes('nn1'), 3000)
 })
 
+test('a stop does not replace a pause for newer blocks that begins while it checks the standby', async () => {
+  await start()
+  cluster.oldImage.isCached = true
+  cluster.stopController('nn1', 'handOver')
+  await cluster.sim.runFor(3000)
+  expect(pausedInTree()).toEqual([])
+  cluster.oldImage.report('nn1')
+  await until(() => cluster.controllers.get('nn1').process === undefined, 15_000)
+  kill('nameNodes', 'nn1')
+  await expectNoActive()
+})
+
 test('the pause of a stop ends if it arrives after another NameNode has taken over', async () => {
   await start()
   cluster.oldImage.end()

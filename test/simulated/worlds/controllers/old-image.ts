@@ -15,6 +15,8 @@ export class OldImage {
   hasNewerBlocks = false
   /** If true, an administrator has entered safe mode too, so that its message hides those blocks. */
   isHidden = false
+  /** If true, the standbys hear DataNodes, but do not renew their caches of metrics. */
+  isCached = false
   /** The NameNodes whose `/jmx` refuses every request. */
   closedIds = new Set()
   #cluster
@@ -59,8 +61,10 @@ export class OldImage {
 
   #attributesOf(id) {
     const count = this.hasNewerBlocks ? NEWER_BLOCK_COUNT : 0
-    if (this.#cluster.runningNameNodes.get(id) !== this.#starting)
-      return { PendingDataNodeMessageCount: count, BytesWithFutureGenerationStamps: 0 }
+    if (this.#cluster.runningNameNodes.get(id) !== this.#starting) {
+      const cached = this.isCached && { MillisSinceLastLoadedEdits: 1, NumLiveDataNodes: 3 }
+      return { PendingDataNodeMessageCount: count, BytesWithFutureGenerationStamps: 0, ...cached }
+    }
     const message = this.hasNewerBlocks ? FROM_FUTURE : STARTING
     return { BytesWithFutureGenerationStamps: count, ...(!this.isHidden && { Safemode: message }) }
   }

@@ -45,7 +45,9 @@ export class StopGuard {
 
   /** A NameNode that has lost the role during the survey protects nothing any more. */
   onSurveyed(facts: Facts, staysInactive: boolean): void {
-    const { context, surveys } = this.#parts
+    const { context, surveys, pauses } = this.#parts
+    // A pause for newer blocks may have begun meanwhile, and the pause of a stop would replace it.
+    if (pauses.ours !== undefined) return context.emit({ kind: 'stopPrepared' })
     this.#facts = { ...this.#facts, ...facts }
     const { protection: own, standbys, emptyQueues } = this.#facts
     if (staysInactive || !own?.safeMode) return context.emit({ kind: 'stopPrepared' })
