@@ -15,6 +15,7 @@ import type { LockOptions } from './lock.ts'
 import type { Grant } from './lock-calls.ts'
 import { innermost, Scope } from './scope.ts'
 import { samePlaceAs } from './sequence-order.ts'
+import type { EndTurn } from './turns.ts'
 import { acquireInQueue, releaseInBackground } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 import { checkRecipe } from './report.ts'
@@ -48,8 +49,8 @@ class WriterInReader extends Scope {
   readonly #writer: Scope
   readonly #reader: Lease
 
-  constructor(writer: Scope, reader: Lease) {
-    super(writer.recipe, writer.lease, writer.turns.upgrades)
+  constructor(writer: Scope, reader: Lease, turn: EndTurn) {
+    super(writer.recipe, writer.lease, writer.turns, [...writer.within, turn])
     this.#writer = writer
     this.#reader = reader
   }
@@ -80,8 +81,8 @@ class ReadLock extends QueueLock {
       try {
         const lease =
           innermost(enclosing, this)?.lease.share() ?? (await this.#enqueueBeside(share, signal))
-        lease.onRelease(() => writer.turns.upgrades.whenIdle(endTurn))
-        const writing = new WriterInReader(writer, lease)
+        lease.onRelease(endTurn)
+        const writing = new WriterInReader(writer, lease, endTurn)
         return { lease, scopes: [new Scope(this, lease), writing] }
       } catch (error) {
         endTurn()

@@ -100,8 +100,9 @@ export class QueueLock implements InterProcessLock {
     let endTurn = (): void => {}
     const cancelReport = this.zk.runtime.clock.after(LONG_WAIT_MS, () => this.#reportLongWait())
     try {
-      if (!mayWait && !outer.turns.isFree(this.isShared)) throw notFree(this.queue.directory)
-      endTurn = await outer.turns.take(signal, this.isShared)
+      if (!mayWait && !outer.turns.isFree(this.isShared, outer.within))
+        throw notFree(this.queue.directory)
+      endTurn = await outer.turns.take(signal, this.isShared, outer.within)
       await lease.confirm(signal)
       return { lease, endTurn }
     } catch (error) {

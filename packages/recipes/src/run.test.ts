@@ -126,6 +126,21 @@ test('writers take turns, however many inner readers they are nested in', () =>
     expect(account.balance).toBe(3)
   }))
 
+test('a writer inside a reader inside a writer runs beside no other reader', () =>
+  inWorld(async ({ zk, wait }) => {
+    const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/l')
+    const log = []
+    const work = name => async () => {
+      log.push(name)
+      await wait(50)
+      log.push(`/${name}`)
+    }
+    const upgrade = () => readLock.run(() => writeLock.run(work('w')).then(work('after')))
+    const late = () => wait(75).then(() => readLock.run(work('late')))
+    await writeLock.run(() => Promise.all([upgrade(), upgrade(), readLock.run(work('r')), late()]))
+    expect(log.join(' ')).toMatch(/^r \/r w \/w after \/after w \/w (after late|late after) /)
+  }))
+
 test("a multi-lock inside a writer's run enters, although its locks share their turns", () =>
   inWorld(async ({ zk, wait }) => {
     const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/l')

@@ -9,6 +9,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ZooKeeper } from '@baton/client'
 import type { Lease } from './lease.ts'
 import { Turns } from './turns.ts'
+import type { EndTurn } from './turns.ts'
 
 /** The lease of one call of a recipe, as the code that is nested in that call sees it. */
 export class Scope {
@@ -16,13 +17,16 @@ export class Scope {
   readonly lease: Lease
   /** The calls that are nested directly in this call take turns here. */
   readonly turns: Turns
+  /** The shared turns among `turns` in which those calls are nested. */
+  readonly within: readonly EndTurn[]
   /** False once the function has ended. A timer that it has set still has the scope. */
   isRunning = true
 
-  constructor(recipe: object, lease: Lease, turns = new Turns()) {
+  constructor(recipe: object, lease: Lease, turns = new Turns(), within: readonly EndTurn[] = []) {
     this.recipe = recipe
     this.lease = lease
     this.turns = turns
+    this.within = within
   }
 
   /** True if nested calls share the lease. */
