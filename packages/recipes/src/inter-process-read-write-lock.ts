@@ -51,12 +51,17 @@ class WriterInReader extends Scope {
 
   constructor(writer: Scope, reader: Lease, turn: EndTurn) {
     super(writer.recipe, writer.lease, writer.turns, [...writer.within, turn])
+    this.outer = writer
     this.#writer = writer
     this.#reader = reader
   }
 
   override get isOpen(): boolean {
     return this.#writer.isOpen && !this.#reader.isReleased
+  }
+
+  override onRelease(run: () => void): void {
+    this.#reader.onRelease(run)
   }
 }
 
@@ -73,7 +78,7 @@ class ReadLock extends QueueLock {
   }
 
   /** Inside the write lock's `run`, readers take turns with the inner writers. */
-  override grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
+  override async grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
     const writer = innermost(enclosing, this.#writeLock)
     if (writer === undefined) return super.grant(enclosing, options)
     return withLockOptions(this.zk, this.queue.directory, options, async (signal, mayWait) => {

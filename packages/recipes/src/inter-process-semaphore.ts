@@ -60,7 +60,7 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   }
 
   /** @internal */
-  grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
+  async grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
     return withLockOptions(this.#zk, this.#path, options, async (signal, mayWait) => {
       if (heldBy(enclosing, this.#zk, this.#leases).length >= this.#leasesMax)
         refuseEndlessWait(this.#path, options)

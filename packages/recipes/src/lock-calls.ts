@@ -5,7 +5,7 @@ import type { Lease } from './lease.ts'
 import { LockLostError } from './lock-lost-error.ts'
 import { nameOf, parentOf } from './own-znode.ts'
 import { checkListener } from './report.ts'
-import { currentScopes, runInScopes } from './scope.ts'
+import { continueInScopes, currentScopes, runInScopes } from './scope.ts'
 import type { Scope } from './scope.ts'
 import type { Sequence } from './sequence-order.ts'
 
@@ -20,8 +20,10 @@ interface Lock<L> {
   grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant<L>>
 }
 
-export async function acquireFor<L>(lock: Lock<L>, options: CallOptions): Promise<L> {
-  return (await lock.grant(currentScopes(), options)).lease
+/** Carries out `acquire`, which must return this very promise. */
+export function acquireFor<L>(lock: Lock<L>, options: CallOptions): Promise<L> {
+  const enclosing = currentScopes()
+  return continueInScopes(enclosing, lock.grant(enclosing, options))
 }
 
 /** Carries out `run`. If `work` throws, its error outranks the loss of the lock. */

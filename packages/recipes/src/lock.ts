@@ -50,7 +50,7 @@ export class QueueLock implements InterProcessLock {
 
   /**
    * Waits for the lock. Inside this object's `run`, the call shares the lock of that `run`, and
-   * takes turns with the other inner calls. No call counts as nested in `acquire`.
+   * takes turns with the other inner calls. The code that awaits it then counts as nested in it.
    */
   acquire(options: CallOptions = {}): Promise<Lease> {
     return acquireFor(this, options)
@@ -66,7 +66,7 @@ export class QueueLock implements InterProcessLock {
   }
 
   /** @internal */
-  grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
+  async grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
     const { zk, queue } = this
     return withLockOptions(zk, queue.directory, options, async (signal, mayWait) => {
       const outer = innermost(enclosing, this)
@@ -78,6 +78,7 @@ export class QueueLock implements InterProcessLock {
       }
       const { lease, endTurn } = await this.takeTurn(outer, signal, mayWait)
       const scope = new Scope(this, lease)
+      scope.outer = outer
       // Calls that were started inside this one may outlive it.
       lease.onRelease(() => scope.turns.whenIdle(endTurn))
       return { lease, scopes: [scope] }
@@ -121,8 +122,8 @@ export class QueueLock implements InterProcessLock {
     this.zk.runtime.logger.error(
       {},
       `a call inside run of the lock ${this.queue.directory} has waited ${LONG_WAIT_MS / 1000} s for ` +
-        'another inner call. If that one is an acquire whose lease is released only after this call, ' +
-        'the wait never ends. Use run in place of that acquire',
+        'another inner call. If that one waits for it, or is an acquire whose lease its caller has not ' +
+        'awaited directly, the wait never ends. Use run in place of that acquire',
     )
   }
 }

@@ -51,6 +51,43 @@ describe.each(REENTRANT)('inside run of %s', (_, make) => {
       expect(account.balance).toBe(12)
     }))
 
+  test('the calls that follow an acquire enter, and parallel ones wait', () =>
+    inWorld(async ({ zk, wait }) => {
+      const [lock, account] = [make(zk), makeAccount(wait)]
+      const worker = async () => {
+        for (let round = 0; round < 2; round += 1) {
+          const leases = [await lock.acquire(), await lock.acquire().catch(expect.unreachable)]
+          await account.deposit()
+          await times(2, () => lock.run(() => lock.run(account.deposit)))
+          for (const lease of leases) await lease.release()
+        }
+      }
+      const sibling = at => wait(15 * at).then(() => lock.run(account.deposit))
+      await lock.run(() => Promise.all([times(3, worker), times(6, sibling)]))
+      expect(account.balance).toBe(24)
+    }))
+
+  test('a parallel call waits although the holder of an acquire has woken it', () =>
+    inWorld(async ({ zk, wait }) => {
+      const [lock, account] = [make(zk), makeAccount(wait)]
+      const shared = {}
+      const woken = new Promise(resolve => (shared.wake = resolve))
+      const holder = async () => {
+        const lease = await lock.acquire()
+        shared.promise = wait(1)
+        shared.wake()
+        await account.deposit()
+        await lease.release()
+      }
+      const sibling = async () => {
+        await woken
+        await shared.promise
+        await lock.run(account.deposit)
+      }
+      await lock.run(() => Promise.all([holder(), sibling()]))
+      expect(account.balance).toBe(2)
+    }))
+
   test('a call enters after an outage that the session has survived', () =>
     inWorld(async ({ zk, wait, world }) => {
       const lock = make(zk)
@@ -109,12 +146,10 @@ test('readers inside a writer run together, but not with an inner writer, which 
       await Promise.all([use(readLock, 'r'), use(readLock, 'r'), use(writeLock, 'w')])
       await times(2, () => readLock.run(() => use(writeLock, 'w')))
       const reader = await readLock.acquire()
-      await Promise.all([
-        use(writeLock, 'w'),
-        wait(100).then(() => log.push('/acquired') && reader.release()),
-      ])
+      await use(writeLock, 'w')
+      await reader.release()
     })
-    expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w /acquired w /w')
+    expect(log.join(' ')).toBe('r r /r /r w /w w /w w /w w /w')
   }))
 
 test('writers take turns, however many inner readers they are nested in', () =>
@@ -155,7 +190,7 @@ test('a long wait of inner calls for their turn is logged once', () =>
     const mutex = new InterProcessMutex(zk, '/l')
     const logged = vi.spyOn(zk.runtime.logger, 'error')
     await mutex.run(async () => {
-      const lease = await mutex.acquire()
+      const [lease] = await times(1, () => mutex.acquire())
       const waiting = times(2, () => mutex.run(() => {}))
       await wait(61_000)
       await Promise.all([lease.release(), waiting])
