@@ -62,8 +62,10 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   /** @internal */
   async grant(enclosing: readonly Scope[], options: CallOptions): Promise<Grant> {
     return withLockOptions(this.#zk, this.#path, options, async (signal, mayWait) => {
-      if (heldBy(enclosing, this.#zk, this.#leases).length >= this.#leasesMax)
-        refuseEndlessWait(this.#path, options)
+      const isBlockedBy = (scopes: readonly Scope[]): boolean =>
+        heldBy(scopes, this.#zk, this.#leases).length >= this.#leasesMax
+      if (options.timeoutMs === undefined && isBlockedBy(enclosing))
+        await refuseEndlessWait(this.#zk, this.#path, enclosing, isBlockedBy)
       for (;;) {
         const lease = await (mayWait ? this.#takeInTurn(signal) : this.#takeIfFree(signal))
         if (lease !== undefined) return { lease, scopes: [new Scope(this, lease)] }

@@ -5,7 +5,7 @@ import type { Lease } from './lease.ts'
 import { LockLostError } from './lock-lost-error.ts'
 import { nameOf, parentOf } from './own-znode.ts'
 import { checkListener } from './report.ts'
-import { continueInScopes, currentScopes, runInScopes } from './scope.ts'
+import { awaitingScopes, continueInScopes, currentScopes, runInScopes } from './scope.ts'
 import type { Scope } from './scope.ts'
 import type { Sequence } from './sequence-order.ts'
 
@@ -53,11 +53,19 @@ export function heldBy(enclosing: readonly Scope[], zk: ZooKeeper, sequence: Seq
     .filter(name => sequence.markers.some(marker => name.includes(marker)))
 }
 
-/** Rejects a call that would wait for a lease in which it is nested, unless its wait has an end. */
-export function refuseEndlessWait(path: string, { timeoutMs }: CallOptions): void {
-  if (timeoutMs !== undefined) return
+/**
+ * Rejects a call that `isBlockedBy` the scopes that await it. A call that they have only started
+ * gets the lock after them.
+ */
+export async function refuseEndlessWait(
+  zk: ZooKeeper,
+  path: string,
+  enclosing: readonly Scope[],
+  isBlockedBy: (scopes: readonly Scope[]) => boolean,
+): Promise<void> {
+  if (!isBlockedBy(await awaitingScopes(zk, enclosing))) return
   const detail =
-    'this call would wait for itself, because the run or multi-lock that makes it holds this lock. ' +
-    'Make the call after that has ended, or pass timeoutMs if that does not wait for the call'
+    'this call would wait for itself, because the run or multi-lock that awaits it holds this lock. ' +
+    'Await the call only after that has ended, or pass timeoutMs'
   throw new ZooKeeperError(ErrorCode.badArguments, { operation: 'acquire', path, detail })
 }

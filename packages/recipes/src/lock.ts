@@ -71,8 +71,12 @@ export class QueueLock implements InterProcessLock {
     return withLockOptions(zk, queue.directory, options, async (signal, mayWait) => {
       const outer = innermost(enclosing, this)
       if (outer === undefined) {
-        const held = heldBy(enclosing, zk, queue)
-        if (queue.predecessor(held, held.length)) refuseEndlessWait(queue.directory, options)
+        const isBlockedBy = (scopes: readonly Scope[]): boolean => {
+          const held = heldBy(scopes, zk, queue)
+          return queue.predecessor(held, held.length) !== undefined
+        }
+        if (options.timeoutMs === undefined && isBlockedBy(enclosing))
+          await refuseEndlessWait(zk, queue.directory, enclosing, isBlockedBy)
         const lease = await acquireInQueue(zk, { ...queue, mayWait }, signal)
         return { lease, scopes: [new Scope(this, lease)] }
       }

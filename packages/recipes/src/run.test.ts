@@ -218,6 +218,32 @@ test('a call that would wait for itself fails at once, unless it has a time-out'
     expect(await zk.getEphemerals()).toEqual([])
   }))
 
+test('a call that its run only starts gets the lock after that run', () =>
+  inWorld(async ({ zk, wait }) => {
+    const { readLock, writeLock } = new InterProcessReadWriteLock(zk, '/both')
+    const slot = new InterProcessSemaphoreV2(zk, '/slot', 1)
+    const mutex = path => new InterProcessMutex(zk, path)
+    const pairs = [
+      [readLock, writeLock],
+      [slot, slot],
+      [mutex('/l'), mutex('/l')],
+    ]
+    for (const [first, second] of pairs) {
+      const account = makeAccount(wait)
+      const direct = () => second.run(account.deposit)
+      const nested = () => mutex('/between').run(async () => await direct())
+      const started = []
+      await mutex('/around').run(() =>
+        first.run(async () => {
+          started.push(direct(), nested())
+          await wait(100).then(account.deposit)
+        }),
+      )
+      await Promise.all(started)
+      expect(account.balance).toBe(3)
+    }
+  }))
+
 describe.each(Object.entries(LOCKS))('run of %s', (_, make) => {
   test('resolves after an outage that its session has survived', () =>
     inWorld(async ({ zk, wait, world }) => {

@@ -9,6 +9,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ZooKeeper } from '@baton/client'
 import { Followers } from './followers.ts'
 import type { Lease } from './lease.ts'
+import { pause } from './pause.ts'
 import { Turns } from './turns.ts'
 import type { EndTurn } from './turns.ts'
 
@@ -28,6 +29,8 @@ export class Scope {
   outer: Scope | undefined
   /** The scope of an `acquire` has no function, and ends with this one at the latest. */
   endsWith: Scope | undefined
+  /** The number of nested functions, up to this scope's own. It is undefined without a function. */
+  depth: number | undefined
   hasEnded = false
 
   constructor(recipe: object, lease: Lease, turns = new Turns(), within: readonly EndTurn[] = []) {
@@ -62,10 +65,14 @@ export async function runInScopes<T>(
   scopes: readonly Scope[],
   work: () => Promise<T> | T,
 ): Promise<T> {
-  for (const { lease } of scopes) lease.zk.findCallerLock = findCallerLock
+  const enclosing = currentScopes()
+  for (const scope of scopes) {
+    scope.lease.zk.findCallerLock = findCallerLock
+    scope.depth = depthOf(enclosing) + 1
+  }
   runningCount += 1
   try {
-    return await storage.run([...currentScopes(), ...scopes], work)
+    return await storage.run([...enclosing, ...scopes], work)
   } finally {
     for (const scope of scopes) scope.hasEnded = true
     runningCount -= 1
@@ -101,6 +108,32 @@ export function continueInScopes<L>(
 export function currentScopes(): readonly Scope[] {
   const scopes = new Set([...(storage.getStore() ?? []), ...followers.current])
   return [...scopes].filter(scope => scope.isRunning).toSorted((a, b) => a.number - b.number)
+}
+
+/**
+ * Returns those of `enclosing` that are known to await the caller. V8's async stack trace lists the
+ * functions that do, and has a frame of `runInScopes` for each function with a lease.
+ */
+export async function awaitingScopes(
+  zk: ZooKeeper,
+  enclosing: readonly Scope[],
+): Promise<readonly Scope[]> {
+  // The callers must first reach their `await`.
+  await pause(zk, 0)
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = Infinity
+  const { stack = '' } = new Error('awaiting')
+  Error.stackTraceLimit = stackTraceLimit
+  const frameCount = stack.split(` ${runInScopes.name} `).length - 1
+  return enclosing.filter(({ depth, endsWith }) => {
+    // A multi-lock that is still taking its locks awaits each of them.
+    if (depth === undefined) return endsWith === undefined
+    return depth > depthOf(enclosing) - frameCount
+  })
+}
+
+function depthOf(scopes: readonly Scope[]): number {
+  return scopes.findLast(({ depth }) => depth !== undefined)?.depth ?? 0
 }
 
 /** Returns the innermost of `scopes` whose lease a call of `recipe` shares. */
