@@ -89,7 +89,8 @@ test('data above a lock, an election or a group stays, and their own znodes go',
 
 test("the parent of another lock is no waiter, even if its name sorts before a waiter's number", () =>
   inWorld(async ({ zk }) => {
-    await new recipes.InterProcessMutex(zk, '/shards/0/lock').run(() => {})
+    for (const name of ['0', 'block-0'])
+      await new recipes.InterProcessMutex(zk, `/shards/${name}/lock`).run(() => {})
     const lease = await new recipes.InterProcessMutex(zk, '/shards').acquire({ timeoutMs: 0 })
     expect(lease.isHeld).toBe(true)
   }))

@@ -13,6 +13,8 @@ export interface Sequence {
   readonly directory: string
   /** The texts after which a name has its number, such as `lock-`. */
   readonly markers: readonly string[]
+  /** Tells the members from other children. By default, they end with a marker and a number. */
+  readonly isMember?: (name: string) => boolean
 }
 
 const COUNTER_MAX = 2 ** 31 - 1
@@ -27,15 +29,13 @@ const COUNTER_MARGIN = 1_000_000
  */
 export async function listInOrder(
   zk: ZooKeeper,
-  { directory, markers }: Sequence,
+  { directory, markers, isMember = name => isNumbered(name, markers) }: Sequence,
   options: CallOptions,
   listed?: readonly string[],
 ): Promise<readonly string[]> {
   const list = (): Promise<readonly string[]> => childrenOf(zk, directory, options)
   for (let names = listed ?? (await list()); ; names = await list()) {
-    const all = names
-      .filter(name => markers.some(marker => name.includes(marker)))
-      .map(name => ({ name, key: numberIn(name, markers) }))
+    const all = names.filter(isMember).map(name => ({ name, key: numberIn(name, markers) }))
     const numbered = all.filter(({ key }) => !EXHAUSTED.test(key))
     const late = await zk.budget.map(
       all.filter(({ key }) => EXHAUSTED.test(key)),
@@ -77,6 +77,10 @@ async function findZxid(
 ): Promise<bigint> {
   const shared = EXHAUSTED.exec(number)?.[1]
   return BigInt(shared ?? (await keepTrying(zk, () => zk.exists(path, options)))?.czxid ?? -1)
+}
+
+function isNumbered(name: string, markers: readonly string[]): boolean {
+  return markers.some(marker => name.includes(marker)) && /\d{9}(@\d+)?$/.test(name)
 }
 
 /** As in Curator, a name without a marker is compared as a whole. */
