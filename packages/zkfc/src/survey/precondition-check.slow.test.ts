@@ -15,10 +15,10 @@ async function start(options = {}) {
   return cluster
 }
 
-async function askAsCommand(cluster) {
+async function askAsCommand(cluster, host = 'nn2') {
   const request = { checksTakeover: true, checksPreconditions: true }
   const answer = await cluster.asOperator(control =>
-    control.getControllerStatus({ host: 'nn2', port: ZKFC_PORT }, request),
+    control.getControllerStatus({ host, port: ZKFC_PORT }, request),
   )
   return answer.value.takeover
 }
@@ -139,4 +139,21 @@ test.each([
     ],
   })
   expect(await askAsCommand(cluster)).toMatchObject({ isPossible: true, obstacles: [] })
+})
+
+test('a standby that has stayed one in a failover compares its version with the new active NameNode', async () => {
+  const cluster = await start({ nodes: ['nn1', 'nn2', 'nn3'] })
+  const old = cluster.nameNodes.get('nn1')
+  old.supervised = false
+  old.process.kill()
+  await cluster.sim.runUntil(() => cluster.activeNameNodes().length === 1)
+  await cluster.sim.runFor(1000)
+  const [activeId] = cluster.activeNameNodes()
+  const readUnchecked = async () =>
+    (await askAsCommand(cluster, activeId === 'nn2' ? 'nn3' : 'nn2')).unchecked ?? []
+  const { process } = cluster.nameNodes.get(activeId)
+  process.pause()
+  expect(await readUnchecked()).toContain('the storage version')
+  process.resume()
+  expect(await readUnchecked()).not.toContain('the storage version')
 })

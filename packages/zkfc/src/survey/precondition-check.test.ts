@@ -12,6 +12,7 @@ const createCheck = (text, examineDirectory, clock = nodeClock, entries = []) =>
     access: { recent: { read: async () => ({ bean: { NameDirStatuses: text } }) } },
     servers: () => [],
     client: () => undefined,
+    readBreadcrumb: async () => undefined,
     examineDirectory,
   })
 

@@ -21,6 +21,7 @@ import type {
 } from '../core/readiness/preconditions.ts'
 import { TAKEOVER_CHECK_MS } from '../core/readiness/takeover.ts'
 import type { UnreachedMember } from '../core/readiness/takeover.ts'
+import type { Facts } from '../core/survey/facts.ts'
 import { decodeJson } from '../storage/stored-json.ts'
 import { WriteAccess, type WriteAccessConfig } from '../zookeeper/write-access.ts'
 import type { SessionRuntime } from '../zookeeper/zk-session-io.ts'
@@ -34,8 +35,8 @@ export interface PreconditionSources extends Pick<
   readonly runtime: SessionRuntime
   readonly config: WriteAccessConfig
   readonly servers: () => readonly Address[]
-  /** The id of the NameNode whose controller holds the lock. */
-  readonly lockHolder: () => string | null
+  /** Names the active NameNode. A waiting controller does not follow who holds the lock. */
+  readonly readBreadcrumb: () => Promise<Facts['breadcrumb']>
   /** Looks at a directory as our NameNode sees it. Resolves to undefined if its process is unknown. */
   readonly examineDirectory: (directory: string) => Promise<DirectoryFacts | undefined>
 }
@@ -149,7 +150,9 @@ async function readWebPorts(
 }
 
 async function readVersions(s: PreconditionSources): Promise<Asked<StorageVersions>> {
-  const active = s.others.find(({ ref }) => ref.namenodeId === s.lockHolder())
+  const breadcrumb = await s.readBreadcrumb()
+  if (!breadcrumb?.ok) return 'unanswered'
+  const active = s.others.find(({ ref }) => breadcrumb.value.includes(ref.namenodeId))
   if (active === undefined) return undefined
   const readStorage = async ({ address }: HaServiceTarget) => {
     const call = s.ipc.poll(address, NamenodeProtocol.versionRequest, {}, LIMITS)
