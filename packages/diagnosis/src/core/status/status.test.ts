@@ -2165,6 +2165,11 @@ test.each([
     STARTING,
     /^(?!.*restart).*Stop all DataNodes.*check again.*resume --force.*start the DataNodes/,
   ],
+  [
+    'no NameNode may become active in safe mode',
+    { ...STARTING, health: tell('configured to report UNHEALTHY to ZKFC in Safemode.') },
+    /restart nn1.*not-become-active-in-safemode.*false.*resume --force/,
+  ],
 ])(
   'in a pause for newer blocks, the status names steps for right and old files if %s',
   (_, more, steps) => {

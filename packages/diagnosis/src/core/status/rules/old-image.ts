@@ -39,13 +39,15 @@ export function adviseAfterNewerBlocks({ nameNodes }: View): string {
   const running = nameNodes.filter(
     ({ status }) => status.kind === 'answered' || mayServeOthers(status),
   )
-  const informed = running.filter(node => !awaitsFirstReport(node))
-  if (running.length > 0 && informed.length === 0)
+  const unfit = running.filter(node => !canProtectBlocks(node))
+  if (running.length > 0 && unfit.length === 0)
     return `${doubt}. Stop all DataNodes that run, because they may report their blocks at any moment, and check again. If this advice stays, no report has arrived: ${resume}`
-  const restart = running.length === 0 ? 'start a NameNode' : `restart ${joinIds(informed)}`
-  return `${doubt}. Stop all DataNodes, and then ${restart}. If a NameNode leaves safe mode without them, set its dfs.namenode.safemode.min.datanodes to their number, and restart it again. Only then ${resume}`
+  const restart = running.length === 0 ? 'start a NameNode' : `restart ${joinIds(unfit)}`
+  return `${doubt}. Stop all DataNodes, and then ${restart}, with dfs.ha.nn.not-become-active-in-safemode at its default of false. If a NameNode leaves safe mode without them, set its dfs.namenode.safemode.min.datanodes to their number, and restart it again. Only then ${resume}`
 }
 
-function awaitsFirstReport({ safeMode, dataNodes }: NameNodeFacts): boolean {
+/** True if the NameNode can become active in its startup safe mode, before any block report. */
+function canProtectBlocks({ safeMode, dataNodes, health }: NameNodeFacts): boolean {
+  if (isUnhealthyInSafeMode(valueOf(health) ?? '')) return false
   return classifySafeMode(valueOf(safeMode) ?? '') === 'startup' && dataNodes?.liveCount === 0
 }
