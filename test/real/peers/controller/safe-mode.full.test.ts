@@ -179,7 +179,12 @@ describe('after a start from an old image, with block reports only at the standb
     for (const name of JOURNAL_NODES) await lab.step(`until-listening ${name}`)
     await lab.step('cut datanodes host1')
     await lab.startNameNode('nn1')
-    await lab.untilActive('nn1')
+    // The controllers miss the newer edits, and activate no NameNode until those are given up.
+    const resume = async () => {
+      await lab.baton('resume --force')
+      return lab.cluster.probe.active()
+    }
+    await expect.poll(resume, SLOWLY).toEqual(['nn1'])
     lab.start('datanodes')
     await lab.startNameNode('nn2')
     await untilLive('nn2', 3)
