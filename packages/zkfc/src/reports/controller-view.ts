@@ -43,6 +43,8 @@ export interface ControllerView {
   /** The time until which the controller stays out of the election after a cedeActive request. */
   cededUntil?: number | undefined
   failure?: ActivationFailure | undefined
+  /** The latest failure, even if the controller has left the election or been a standby since. */
+  lastFailure?: ActivationFailure
   /** The NameNode that the controller is fencing now. */
   fencing?: RunningFence | undefined
   /** The NameNode that could not be fenced in the current attempt. */
@@ -166,16 +168,18 @@ function apply(view: ControllerView, event: ControllerEvent, nodes: NameNodeIds)
     case 'retryScheduled': {
       const decided = view.last.kind === 'decision' ? view.last : undefined
       // A reason that repeats is reported only once, and may be from before the last change of role.
-      const repeated = view.failure?.reason ?? 'the attempt failed like the last one'
+      const earlier = view.failure ?? view.lastFailure
+      const repeated = earlier?.reason ?? 'the attempt failed like the last one'
       view.failure = {
         sinceMs: view.failure?.sinceMs ?? at,
         reason: decided?.text.replaceAll('\n', ': ') ?? repeated,
-        kind: (decided === undefined ? view.failure?.kind : decided.failure) ?? 'other',
+        kind: (decided === undefined ? earlier?.kind : decided.failure) ?? 'other',
         nextTryAt: at + event.delayMs,
         triedCount: (view.failure?.triedCount ?? 0) + 1,
         unfenced: view.unfenced ?? null,
         output: view.fencingOutput,
       }
+      view.lastFailure = view.failure
       return
     }
     case 'paused':
