@@ -63,3 +63,18 @@ test('--force does not extend baton resume to the pauses of other NameNodes', as
   const requests = ControlClient.prototype.resume.mock.calls.map(([, request]) => request)
   expect(requests).toMatchObject([{ namenodeId: 'nn2' }, { namenodeId: 'nn2' }])
 })
+
+test.each([
+  ['standby', 1],
+  ['active', 0],
+])(
+  'with missing edits and a NameNode that is %s, baton resume exits with %i',
+  async (state, rc) => {
+    const status = reporting()
+    const failure = { kind: 'missingEdits', reason: 'edits 5 to 9 are missing' }
+    Object.assign(status.value, { failure, nameNode: { reported: state } })
+    const result = await resume(status)
+    expect(result.rc).toBe(rc)
+    expect(result.stdout.includes(failure.reason)).toBe(rc === 1)
+  },
+)

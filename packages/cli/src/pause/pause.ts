@@ -160,7 +160,7 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   })
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
-  const loss = before.map(one => reportOf(one)?.failure).find(one => one?.kind === 'missingEdits')
+  const loss = findLoss(before)
   const head = !answered.some(({ answer }) => answer.kind === 'answered')
     ? `no controller of ${controllers.nameservice} accepted the request`
     : ending.length > 0
@@ -174,6 +174,14 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   ]
   const code = show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
   return loss && !given.force ? EXIT.problem : code
+}
+
+/** A controller reports missing edits until its next try, even if another NameNode is active by now. */
+function findLoss(answered: readonly Answered[]): { readonly reason: string } | undefined {
+  const reports = answered.flatMap(one => reportOf(one) ?? [])
+  const loss = reports.map(({ failure }) => failure).find(one => one?.kind === 'missingEdits')
+  if (!loss || reports.some(({ nameNode }) => nameNode.reported === 'active')) return undefined
+  return loss
 }
 
 const GIVEN_UP = 'These edits are given up, and a NameNode now becomes active without them'

@@ -2416,6 +2416,12 @@ test('status does not advise deleting the breadcrumb once another controller has
   expect(findings.map(({ remedy }) => remedy).join()).not.toContain('delete the breadcrumb')
 })
 
+test('status reports no missing edits once another NameNode has become active', () => {
+  const nameNodes = [nn1, failing({ ...FAILURE, kind: 'missingEdits' })]
+  const { findings } = buildStatus({ ...well, nameNodes })
+  expect(findings.map(({ remedy }) => remedy).join()).not.toContain('missing edits')
+})
+
 test.each([
   ['garbageCollection', ['namenode-stalls']],
   ['logging', ['namenode-stalls', 'not-told']],

@@ -30,8 +30,9 @@ export function failuresIn({ nameNodes, active, electionState }: View): readonly
     if (!report?.failure) return []
     const { failure, retryAtMs, atMs } = report
     // A controller reports its failure until its next try. If another has taken over meanwhile, the
-    // breadcrumb is a new one, which nobody may be advised to delete.
-    if (failure.kind === 'oldAddress' && winner !== undefined && winner.id !== node.id) return []
+    // breadcrumb is a new one, which nobody may be advised to delete, and no edits are awaited.
+    const isSettledByWinner = failure.kind === 'oldAddress' || failure.kind === 'missingEdits'
+    if (isSettledByWinner && winner !== undefined && winner.id !== node.id) return []
     return [{ node, failure, retryInMs: retryAtMs === null ? undefined : retryAtMs - atMs }]
   })
 }
