@@ -43,6 +43,16 @@ test.each([
   ['nothing is declared', {}],
   ['it is mounted', FSTAB, '8:16 / @/disk'],
   ['another folder of the same disk is bound there', FSTAB, '8:1 /other @/disk'],
+  ['fstab binds it onto itself', { '/etc/fstab': '@/disk @/disk none bind' }, '8:1 @/disk @/disk'],
+  [
+    'it is a subvolume of the root file system',
+    {
+      '/etc/fstab': 'UUID=1 / btrfs defaults\nUUID=1 @/disk btrfs subvol=disk\n',
+      '/run/systemd/generator/-.mount': '[Mount]\nWhat=/dev/sdb\nWhere=/\n',
+      '/run/systemd/generator/disk.mount': UNIT,
+    },
+    '8:1 @/disk @/disk',
+  ],
   ['its line is a comment', { '/etc/fstab': ' #UUID=1 @/disk xfs\n# a @/disk\n' }],
   ['only its name begins alike', FSTAB, '', '@/disk2/jn/current'],
   ["a package's unit is not enabled", PACKAGED],

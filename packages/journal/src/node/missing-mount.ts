@@ -6,6 +6,11 @@ import { parseMountInfo, type Mount } from '@baton/runtime/proc/process-files'
 /** The folders in which an operator or a generator puts units, and enables those of packages. */
 const UNIT_FOLDERS = ['/etc/systemd/system', '/run/systemd/system', '/run/systemd/generator']
 
+interface DeclaredMount {
+  readonly source: string | undefined
+  readonly point: string
+}
+
 /**
  * Returns the outermost such mount point above `directory`, or the directory itself. A file that
  * cannot be read declares nothing. `top` is put before the paths of the host's files.
@@ -17,7 +22,7 @@ export async function findMissingMount(directory: string, top = ''): Promise<str
     mounts.filter(mount => !showsSamePlace(mount, mounts)).map(({ path }) => unescape(path)),
   )
   const isMissing = (point: string): boolean => point !== '/' && !mounted.has(point)
-  const declared = [...(await readFstab(top)), ...(await readMountUnits(top))]
+  const declared = pointsOfOtherDisks([...(await readFstab(top)), ...(await readMountUnits(top))])
   // Only missing mounts are resolved, because a look at a mounted one can hang, as with NFS.
   const points = await Promise.all(declared.filter(isMissing).map(resolveLinks))
   const path = await resolveLinks(directory)
@@ -33,20 +38,35 @@ function showsSamePlace(mount: Mount, mounts: readonly Mount[]): boolean {
   return join(parent.root, relative(parent.path, mount.path)) === mount.root
 }
 
-async function readFstab(top: string): Promise<readonly string[]> {
-  const entries = (await readText(`${top}/etc/fstab`)).matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)
-  return [...entries].map(([, point = '']) => resolve(unescape(point)))
+/**
+ * Leaves out a directory that is bound onto itself, and the subvolumes of the root file system. They
+ * have no disk that could be absent, and `showsSamePlace` can be true while they are mounted.
+ */
+function pointsOfOtherDisks(declared: readonly DeclaredMount[]): readonly string[] {
+  const ofRoot = new Set(declared.flatMap(({ source, point }) => (point === '/' ? source : [])))
+  return declared
+    .filter(({ source, point }) => source !== point && !ofRoot.has(source))
+    .map(({ point }) => point)
+}
+
+async function readFstab(top: string): Promise<readonly DeclaredMount[]> {
+  const entries = (await readText(`${top}/etc/fstab`)).matchAll(/^[ \t]*([^#\s]\S*)[ \t]+(\/\S*)/gm)
+  return [...entries].map(([, source = '', point = '']) => ({
+    source: unescape(source),
+    point: resolve(unescape(point)),
+  }))
 }
 
 /** A package's unit counts only if it is enabled, and a masked unit reads as empty. */
-async function readMountUnits(top: string): Promise<readonly string[]> {
+async function readMountUnits(top: string): Promise<readonly DeclaredMount[]> {
   const inFolders = await listAll(UNIT_FOLDERS.map(folder => top + folder))
   const enabled = await listAll(inFolders.filter(path => /\.(?:wants|requires)$/.test(path)))
   const units = [...inFolders, ...enabled].filter(path => path.endsWith('.mount'))
   const texts = await Promise.all(units.map(readText))
   return texts.flatMap(text => {
     const point = /^[ \t]*Where[ \t]*=[ \t]*(\/.*)/m.exec(text)?.[1]
-    return point === undefined ? [] : resolve(point.trim())
+    const source = /^[ \t]*What[ \t]*=(.*)/m.exec(text)?.[1]?.trim()
+    return point === undefined ? [] : { source, point: resolve(point.trim()) }
   })
 }
 
