@@ -57,7 +57,7 @@ test("if the server sends an empty challenge, the client's error says that the s
   await expect(login.evaluate(new Uint8Array(0))).rejects.toThrow('does not accept SASL logins')
 })
 
-test('a client whose SASL authorization ID names another user is logged in under its own user name', async () => {
+test('a client whose SASL authorization ID names another user is refused', async () => {
   const acceptance = new DigestMd5Acceptance(new Map([['bob', 'hunter2']]), options)
   const challenge = new TextDecoder().decode(await acceptance.evaluate(bytes('')))
   const [, nonce = ''] = /nonce="([^"]*)"/.exec(challenge) ?? []
@@ -67,8 +67,6 @@ test('a client whose SASL authorization ID names another user is logged in under
   }
   const response = computeResponseDigest(said, 'hunter2', 'AUTHENTICATE')
   const names = `username="bob",realm="${said.realm}",digest-uri="${said.uri}",authzid="super"`
-  await acceptance.evaluate(
-    bytes(`${names},nonce="${nonce}",cnonce="c",nc=00000001,qop=auth,response=${response}`),
-  )
-  expect(acceptance.user).toBe('bob')
+  const answer = `${names},nonce="${nonce}",cnonce="c",nc=00000001,qop=auth,response=${response}`
+  await expect(acceptance.evaluate(bytes(answer))).rejects.toThrow('Mismatched response')
 })

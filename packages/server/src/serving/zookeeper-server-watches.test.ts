@@ -10,7 +10,7 @@ import {
   type ServingWorld,
 } from '../../test/support/serving-world.ts'
 
-test('a watch that a client restores after reconnecting reports a missed change, even if the client may no longer read the znode', () =>
+test('a watch that a client restores after reconnecting reports no missed change of a znode that the client may not read', () =>
   withServing(async world => {
     const { client } = await settled(world)
     const since = world.server.tree.lastProcessedZxid
@@ -23,10 +23,7 @@ test('a watch that a client restores after reconnecting reports a missed change,
       childWatches: ['/secret'],
     })
     client.send(OpCode.setWatches, body, -8)
-    const { nodeDataChanged, nodeCreated, nodeChildrenChanged } = EventType
-    const events = [nodeDataChanged, nodeCreated, nodeChildrenChanged]
-    const told = events.map(type => `event ${type} /secret`)
-    expect(await taken(world, client)).toEqual([...told, '-8:0'])
+    expect(await taken(world, client)).toEqual(['-8:0'])
   }))
 
 describe('watches during an election', () => {

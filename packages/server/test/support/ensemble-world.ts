@@ -81,7 +81,10 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
       try {
         const text = `${this.#config}${own?.config ?? ''}`
         const parsed = parseZooCfg(text, 'zoo.cfg', this.#settings)
-        const config = await resolveQuorum(runtime.disk, await resolveJaas(runtime.disk, parsed))
+        const config = await resolveQuorum(
+          runtime.disk,
+          await resolveJaas(runtime.disk, parsed, new Map()),
+        )
         const clock = this.#clock?.(runtime.clock, sid) ?? runtime.clock
         const server = await startServer({ runtime: { ...runtime, clock }, config })
         this.running.set(sid, server)
