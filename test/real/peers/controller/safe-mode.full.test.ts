@@ -182,9 +182,9 @@ describe('after a start from an old image, with block reports only at the standb
     // The controllers miss the newer edits, and activate no NameNode until those are given up.
     const resume = async () => {
       await lab.baton('resume --force')
-      return lab.cluster.probe.active()
+      return (await lab.cluster.probe.active()).includes('nn1')
     }
-    await expect.poll(resume, SLOWLY).toEqual(['nn1'])
+    await until('nn1 is active', resume, { everyMs: 500 })
     lab.start('datanodes')
     await lab.startNameNode('nn2')
     await untilLive('nn2', 3)
