@@ -64,6 +64,7 @@ done < <(grep -lszE "^org[.]apache[.].*$class\$" /proc/[0-9]*/cmdline)
 words_of() { for name; do variable "$name" | xargs -r printf '%s\0'; done; }
 # The inventory's flags replace those of an earlier run only if that run had no JVM either.
 origin="# The flags of the JVM."
+# shellcheck disable=SC2154 # The lines before this script set `declared`.
 if [ -n "$process" ]; then
   mapfile -d '' flags < <(
     words_of JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS
