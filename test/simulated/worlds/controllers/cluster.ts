@@ -21,13 +21,14 @@ import { NewerBlocksChecker, OldImage } from './old-image.ts'
 import { OneActiveChecker } from './one-active.ts'
 import { RISKS } from './risks.ts'
 import { Slot } from '../slot.ts'
-import { lockWatchers, spyOnTree } from './tree-spy.ts'
+import { lockWatchers, pausedInTree, spyOnTree } from './tree-spy.ts'
 import { controllerMain, formatMain, journalNodeMain, nameNodeMain } from './programs.ts'
 import { serverMain } from './programs.ts'
 import { WatchdogChecker } from './watchdog.ts'
 import { runWriter } from './writer.ts'
 
 const CONVERGES_MS = 60_000
+const OPERATOR_MS = 15_000
 const POLL_MS = 250
 const WRITER_RESTART_MS = 1000
 const FORCED = { source: 'userForced' }
@@ -264,8 +265,15 @@ export class Cluster {
       if (process?.frozen && this.excuse(RISKS.frozenForGood)) process.kill()
     const healedMs = sim.now
     const why = () => whyNotConverged(this, healedMs)
+    let hasResumed = false
     while (why() !== undefined) {
       if (sim.now - healedMs > CONVERGES_MS) throw sim.failure(why())
+      // Without an active NameNode, only an operator can end the pause for newer blocks.
+      const isStuck = this.activeNameNodes().length === 0 && sim.now - healedMs > OPERATOR_MS
+      if (isStuck && !hasResumed && pausedInTree().length > 0) {
+        hasResumed = true
+        this.tellControllers('resume', (control, to) => control.resume(to))
+      }
       await sim.runFor(POLL_MS)
     }
     await this.end()
