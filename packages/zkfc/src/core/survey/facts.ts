@@ -64,7 +64,7 @@ export interface Facts {
   readonly mark?: StoredMark
   /** How far the edit log of our active NameNode is committed. */
   readonly committed?: Committed
-  /** Which history our NameNode's txids belong to, and whether a rollback may still undo them. */
+  /** The namespace of our NameNode, and whether a rollback may still undo its latest edits. */
   readonly history?: { readonly namespace: string; readonly isRollingUpgrade: boolean }
   /** The mark, and how far the JournalNodes and our NameNode reach. */
   readonly markFacts?: MarkFacts
