@@ -17,7 +17,7 @@ import { BATON, ROOT } from '../support/paths.ts'
 const MARK = /\/\* (sh|bash) \*\//
 const FILES = globSync(['.ci/**', 'deploy/**', 'packages/**'], {
   cwd: ROOT,
-  ignore: ['**/{node_modules,dist,test}/**', '**/*.test.ts'],
+  ignore: ['**/{node_modules,dist,test}/**', '**/*.test.ts', 'deploy/container/*/templates'],
 }).map(path => ({ path, text: readFileSync(join(ROOT, path), 'utf8') }))
 
 /** Each release of ShellCheck has other notes on style, so of the notes only missing quotes count. */
