@@ -3,7 +3,7 @@
 # change nothing.
 set -euo pipefail
 
-node=$(/etc/fencing/target-node.sh)
+node=$(/etc/fencing/target-node.sh --in-any-state)
 system=$(<"/etc/power-switches/$node")
 answer=$(curl -fsS --max-time 10 --config /etc/power-switches/curlrc "$system")
 if ! grep -q '"PowerState"' <<<"$answer"; then

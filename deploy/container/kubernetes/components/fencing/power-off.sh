@@ -1,9 +1,13 @@
 #!/bin/bash
-# Switches off the node of a NameNode through Redfish. Exits with 0 only if the power is off.
+# Switches off the node of a NameNode through Redfish. Exits with 0 only if the power is off, or if
+# the kubelet has ended the NameNode's pod.
 set -euo pipefail
 BATON_FENCING_LIMIT_SECONDS=25
 
-node=$(/etc/fencing/target-node.sh)
+node=$(/etc/fencing/target-node.sh) || case $? in
+  3) exit 0 ;;
+  *) exit 1 ;;
+esac
 system=$(<"/etc/power-switches/$node")
 redfish() { curl -fsS --max-time 4 --config /etc/power-switches/curlrc "$@"; }
 

@@ -1,6 +1,13 @@
 #!/bin/bash
-# Prints the node of the NameNode that is to be fenced. Fails if that is the controller's own node.
+# Prints the node that must be switched off to fence a NameNode. If the node must stay on, the script
+# fails: with 3 if the kubelet has ended the pod for good, and with 1 if the NameNode may still run.
+# With --in-any-state, it prints the node whatever the pod is doing, as a check needs it.
 set -euo pipefail
+
+# How long one run waits for the kubelet to end a pod.
+WAIT_SECONDS=10
+# A node counts as lost if its kubelet has not ended a pod this long after the grace period.
+OVERDUE_SECONDS=60
 
 pod=${target_namenodeid:?}
 account=/var/run/secrets/kubernetes.io/serviceaccount
@@ -8,18 +15,55 @@ account=/var/run/secrets/kubernetes.io/serviceaccount
 api=$KUBERNETES_SERVICE_HOST
 [[ $api != *:* ]] || api=[$api]
 
-description=$(echo "Authorization: Bearer $(<$account/token)" |
-  curl -fsS --max-time 2 --retry 2 --retry-delay 1 --header @- --cacert $account/ca.crt \
-    "https://$api:$KUBERNETES_SERVICE_PORT/api/v1/namespaces/$POD_NAMESPACE/pods/$pod?pretty=true")
-node=$(sed -n 's/^    "nodeName": "\(.*\)".*/\1/p' <<<"$description")
+read_pod() {
+  description=$(echo "Authorization: Bearer $(<$account/token)" |
+    curl -fsS --max-time 2 --retry 2 --retry-delay 1 --header @- --cacert $account/ca.crt \
+      "https://$api:$KUBERNETES_SERVICE_PORT/api/v1/namespaces/$POD_NAMESPACE/pods/$pod?pretty=true") ||
+    spare "the API server has not shown the pod $pod, so its node is unknown"
+  container=$(sed -n '/^    "containerStatuses"/,/^    ]/p' <<<"$description" |
+    sed -n '/^        "name": "namenode"/,/^      }/p')
+}
 
-if [[ $description == *'"phase": "Pending"'* ]]; then
-  echo "the pod $pod is new, so its node may not be that of the old NameNode" >&2
-  exit 1
+# Prints a text field of the pod's metadata, spec or status.
+field() { sed -n "s/^    \"$1\": \"\(.*\)\".*/\1/p" <<<"$description"; }
+
+# Succeeds if the kubelet reports this state of the NameNode's container.
+is_in_state() { [[ $container == *$'"state": {\n          "'$1'"'* ]]; }
+
+# Kubernetes also marks the pods of a deleted node as failed, but leaves their containers running.
+has_ended() { [[ $(field phase) =~ Succeeded|Failed ]] && is_in_state terminated; }
+
+is_being_stopped() {
+  local end
+  end=$(field deletionTimestamp)
+  [[ $end ]] && (($(date +%s) < $(date +%s --date "$end") + OVERDUE_SECONDS))
+}
+
+spare() {
+  echo "$1. No node is switched off" >&2
+  exit "${2:-1}"
+}
+
+read_pod
+node=$(field nodeName)
+
+if [[ ${1:-} != --in-any-state ]]; then
+  if is_being_stopped; then
+    until has_ended || ! is_being_stopped || ((SECONDS >= WAIT_SECONDS)); do
+      sleep 0.2
+      read_pod
+    done
+    has_ended || spare "Kubernetes is stopping or has replaced the pod $pod"
+  fi
+  ! has_ended || spare "the kubelet of $node has ended the pod $pod" 3
+  # A container is ready once its RPC port is open. The last report from a lost node stays as it is.
+  if ! is_in_state running || [[ $container != *'"ready": true'* ]]; then
+    spare "the NameNode in the pod $pod has exited or is starting"
+  fi
 fi
 
 case $node in
-  '') echo "the pod $pod has no node" >&2; exit 1 ;;
-  "$NODE_NAME") echo "the pod $pod is on $node, the node of this controller" >&2; exit 1 ;;
+  '') spare "the pod $pod has no node" ;;
+  "$NODE_NAME") spare "the pod $pod is on $node, the node of this controller" ;;
   *) echo "$node" ;;
 esac
