@@ -351,8 +351,12 @@ export type Effect =
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
   | { readonly kind: 'sampleProgress'; readonly id: number; readonly withThreads?: true }
-  /** `breadcrumbZxid` is the `mzxid` of the breadcrumb that names the NameNode. */
-  | (Question<'gracefulFence'> & { readonly breadcrumbZxid: number | undefined })
+  | (Question<'gracefulFence'> & {
+      /** The `mzxid` of the breadcrumb that names the NameNode. */
+      readonly breadcrumbZxid: number | undefined
+      /** Until this time, a closed port may belong to a NameNode that starts together with ours. */
+      readonly mayStartUntilMs: number
+    })
   /** Queries the HA state of another NameNode. The result arrives as the input `called`. */
   | Question<'askState'>
   /**

@@ -5,6 +5,14 @@ import type { StepContext } from '../step-context.ts'
 import { includes, nodeName } from '../session/active-breadcrumb.ts'
 import type { FailoverRecord } from './failover-record.ts'
 import type { Failure } from '../session/retry-backoff.ts'
+import type { ZkSession } from '../session/zk-session.ts'
+
+/**
+ * When a cluster starts, the breadcrumb may name a NameNode that has not opened its port yet. Hadoop's
+ * controller needs some seconds longer to join the election, and tries that port twice, so it spares
+ * a NameNode that is only a little late. Ours keeps asking for this long after it has joined.
+ */
+const LATE_START_MS = 5000
 
 type FenceVerdict =
   | { readonly kind: 'fenced' }
@@ -13,6 +21,7 @@ type FenceVerdict =
 interface FencingFacts {
   readonly breadcrumbZxid: number | undefined
   readonly isOursWriting: boolean
+  readonly session: Pick<ZkSession, 'connectedMs' | 'timeoutMs'>
 }
 
 interface FencingState {
@@ -50,7 +59,8 @@ export class OldActiveFencing {
   }
 
   /** Asks the next target to step down, or runs the fencing methods against it. */
-  run(how: 'gracefulFence' | 'fence', { breadcrumbZxid, isOursWriting }: FencingFacts): void {
+  run(how: 'gracefulFence' | 'fence', facts: FencingFacts): void {
+    const { breadcrumbZxid, isOursWriting, session } = facts
     const s = this.state
     const [node] = s.targets
     assert(node !== undefined, 'only a NameNode that the breadcrumb names may be fenced')
@@ -62,8 +72,17 @@ export class OldActiveFencing {
     this.#record.setOldActive(target)
     if (!s.isGraceful) return this.#context.emit({ kind: 'runFencing', id, node, isOursWriting })
     const limitMs = this.#settings.gracefulFenceTimeoutMs
+    // The lock is not checked between these requests, so they end long before it can expire.
+    const mayStartUntilMs = session.connectedMs + Math.min(LATE_START_MS, session.timeoutMs / 2)
     this.#context.event({ kind: 'gracefulFenceStarted', target })
-    this.#context.emit({ kind: 'gracefulFence', id, node, limitMs, breadcrumbZxid })
+    this.#context.emit({
+      kind: 'gracefulFence',
+      id,
+      node,
+      limitMs,
+      breadcrumbZxid,
+      mayStartUntilMs,
+    })
   }
 
   /** Returns undefined if the result belongs to an operation that was aborted. */

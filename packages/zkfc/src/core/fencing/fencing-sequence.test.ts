@@ -82,6 +82,7 @@ function run(changes) {
       node: w.node,
       limitMs: w.limitMs ?? 5000,
       breadcrumbZxid: w.zxid,
+      mayStartUntilMs: now + (w.mayStartForMs ?? 0),
     }))
   const end = ([ms, ok]) => later('method', ms, () => ({ kind: 'methodEnded', verdict: { ok } }))
   const endAttempt = how => {
@@ -734,3 +735,34 @@ test.each([
     '5 shell(true), 20 lock lost, 25 shell(true), 45 fenced',
   ],
 ])('%s', check)
+
+const COLD_START = {
+  host: CLOSED,
+  lease: { kind: 'none' },
+  methods: ['shell(always-fail.sh)'],
+  answers: { stepDown: [0, { ok: false, unreached: 'portClosed' }] },
+  mayStartForMs: 5000,
+}
+
+test.each([
+  [
+    'is not fenced if its port opens soon, although its answer then takes a while',
+    { ...COLD_START, at: { 4000: { answers: { stepDown: [3000, { ok: true }] } } } },
+    '7 stepped down, 7 fenced',
+  ],
+  [
+    'is awaited only in the first attempt',
+    { ...COLD_START, attemptCount: 2 },
+    '5 shell(always-fail.sh), 5 failed, 5 shell(always-fail.sh), 5 failed',
+  ],
+  [
+    'is not awaited by a controller that has long been in the election',
+    { ...COLD_START, mayStartForMs: 0 },
+    '0 shell(always-fail.sh), 0 failed',
+  ],
+  [
+    'is not awaited on a silent host',
+    { mayStartForMs: 5000 },
+    '0 sshfence, 0 epoch, 0 stop, 0 fenced',
+  ],
+])('a NameNode that may start together with ours %s', check)

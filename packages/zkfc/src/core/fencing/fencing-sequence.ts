@@ -5,7 +5,7 @@ import type { NodeRef } from '../inputs-and-effects.ts'
 import { SILENCE_CHECK_MS } from '../lease/lease-as-fence.ts'
 import { CALLED_OFF, HOST_IS_SILENT, LEASE_WAS_FIRST } from './fence-results.ts'
 import type { FencingStep, MethodTraits, MethodVerdict } from './fence-results.ts'
-import { FencingContext } from './fencing-context.ts'
+import { FencingContext, POLL_MS } from './fencing-context.ts'
 import type { Answered, FencingEffect, FencingInput, FencingResult } from './fencing-messages.ts'
 import { FencingRecord } from './fencing-record.ts'
 import { LeaseWait, NEW_EPOCH } from './lease-wait.ts'
@@ -84,7 +84,7 @@ interface SequenceState {
   phase: Phase
   /** The id of the election's order. */
   id: number
-  stepDown: { readonly sinceMs: number; readonly limitMs: number }
+  stepDown: { sinceMs: number; readonly limitMs: number; readonly mayStartUntilMs: number }
   breadcrumbZxid: number | undefined
   /** The lease is then of no use, because its new epoch would make our own NameNode exit. */
   isOursWriting: boolean
@@ -124,7 +124,7 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
   private readonly state: SequenceState = {
     phase: 'idle',
     id: 0,
-    stepDown: { sinceMs: 0, limitMs: 0 },
+    stepDown: { sinceMs: 0, limitMs: 0, mayStartUntilMs: 0 },
     breadcrumbZxid: undefined,
     isOursWriting: false,
     takeover: undefined,
@@ -178,7 +178,11 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
         // Another controller has held the lock since our last attempt, even if we did not see that.
         if (input.breadcrumbZxid !== s.breadcrumbZxid) s.takeover = undefined
         s.breadcrumbZxid = input.breadcrumbZxid
-        s.stepDown = { sinceMs: this.context.now, limitMs: input.limitMs }
+        s.stepDown = {
+          sinceMs: this.context.now,
+          limitMs: input.limitMs,
+          mayStartUntilMs: input.mayStartUntilMs,
+        }
         return this.#enter('steppingDown')
       case 'runFencing':
         assert(isSameAddress(input.node, this.context.node), 'a NameNode must be asked first')
@@ -257,21 +261,33 @@ export class FencingSequence implements Core<FencingInput, FencingEffect> {
 
   #stepDown(): void {
     const { context, old } = this
-    const { sinceMs, limitMs } = this.state.stepDown
+    const { stepDown } = this.state
     const answer = context.answers.stepDown
     if (answer?.ok) {
       context.emit({ kind: 'recordStepDown', node: context.node })
       return this.#end(answer)
     }
-    if (answer !== undefined) return this.#onStepDownFailed(answer)
+    if (answer !== undefined) {
+      if (!this.#mayBeStarting(answer)) return this.#onStepDownFailed(answer)
+      if (!context.isDue(stepDown.sinceMs + POLL_MS)) return
+      context.forget('stepDown')
+      stepDown.sinceMs = context.now
+    }
     context.sendOnce('stepDown')
     if (old.host !== 'answers') old.pollHost()
     if (this.lease.seemsExpired() && old.host === 'silent') {
       return this.#onStepDownFailed({ text: HOST_IS_SILENT, unreached: 'hostSilent' })
     }
-    if (context.isDue(sinceMs + limitMs)) {
-      this.#onStepDownFailed({ text: `no answer within ${limitMs} ms` })
+    if (context.isDue(stepDown.sinceMs + stepDown.limitMs)) {
+      this.#onStepDownFailed({ text: `no answer within ${stepDown.limitMs} ms` })
     }
+  }
+
+  /** Each further attempt of a takeover has a new session too, but is not the start of a cluster. */
+  #mayBeStarting({ unreached }: FencingResult): boolean {
+    const { takeover, stepDown } = this.state
+    const isEarly = this.context.now < stepDown.mayStartUntilMs
+    return unreached === 'portClosed' && takeover === undefined && isEarly
   }
 
   #onStepDownFailed({

@@ -34,6 +34,8 @@ interface ZkSessionState {
    */
   wanted: boolean
   heardMs: number
+  /** The time at which the session was last connected, after its opening or a disconnect. */
+  connectedMs: number
   /**
    * True after a disconnect from ZooKeeper or a change of the lock znode. The controller must then
    * read the lock again before it acts as its owner.
@@ -74,6 +76,7 @@ export class ZkSession {
     retryAtMs: Infinity,
     wanted: false,
     heardMs: -Infinity,
+    connectedMs: -Infinity,
     suspect: false,
     unwatched: true,
   }
@@ -178,6 +181,10 @@ export class ZkSession {
     return this.state.timeoutMs
   }
 
+  get connectedMs(): number {
+    return this.state.connectedMs
+  }
+
   #onChanged({ state, sessionId, timeoutMs, dataLoss }: SessionChanged): SessionNews | undefined {
     if (sessionId !== undefined) this.identify(sessionId)
     const why = dataLoss === undefined ? {} : { cause: dataLoss }
@@ -206,6 +213,7 @@ export class ZkSession {
     const { link } = s
     if (link === 'closing' || link === 'connected') return undefined
     s.link = 'connected'
+    s.connectedMs = this.#context.now
     s.timeoutMs = timeoutMs
     s.heardMs = Math.max(s.heardMs, this.#context.now)
     if (link !== 'connecting') return { kind: 'reconnected' }
