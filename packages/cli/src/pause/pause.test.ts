@@ -78,3 +78,24 @@ test.each([
     expect(result.stdout.includes(failure.reason)).toBe(rc === 1)
   },
 )
+
+test.each([
+  ['a stopped controller', 1, 0, 'These edits are given up'],
+  ['the only controller that waits', 0, 1, 'These edits are NOT given up'],
+])('if %s misses baton resume --force, it speaks only of the edits', async (_, at, rc, text) => {
+  const silent = { kind: 'silent', why: 'connection refused' }
+  const waiting = reporting()
+  const failure = { kind: 'missingEdits', reason: 'edits 5 to 9 are missing' }
+  Object.assign(waiting.value, { failure, nameNode: { reported: 'standby' } })
+  const idle = reporting()
+  Object.assign(idle.value, { nameNode: { reported: 'standby' } })
+  vi.spyOn(ControlClient.prototype, 'getControllerStatus')
+    .mockResolvedValueOnce(waiting)
+    .mockResolvedValueOnce(at === 1 ? silent : idle)
+  vi.spyOn(ControlClient.prototype, 'resume')
+    .mockResolvedValueOnce(at === 0 ? silent : idle)
+    .mockResolvedValueOnce(at === 1 ? silent : idle)
+  const result = await run([...CONFIGURATION, 'resume', '--force'])
+  expect(result).toMatchObject({ rc, stdout: expect.stringContaining(text) })
+  expect(result.stdout).not.toMatch(rc === 0 ? /pause/ : /end of the pause/)
+})

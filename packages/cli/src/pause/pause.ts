@@ -160,31 +160,54 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   })
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
-  const loss = findLoss(before)
+  const losses = listLosses(before)
+  const [loss] = losses
+  const isGivenUp =
+    given.force === true &&
+    answered.some(one => reportOf(one) && losses.some(lost => lost.namenodeId === one.namenodeId))
   const head = !answered.some(({ answer }) => answer.kind === 'answered')
     ? `no controller of ${controllers.nameservice} accepted the request`
     : ending.length > 0
       ? `${whom} is not paused any more: failovers are possible again`
-      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}${loss && given.force ? '' : ': nothing has changed'}`
+      : isGivenUp
+        ? `${controllers.nameservice} no longer waits for its missing edits`
+        : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
+  const outlook = isGivenUp ? GIVEN_UP : given.force ? NOT_GIVEN_UP : STILL_WAITING
   const foot = [
     ...(others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]),
     ...(ofFutureBlocks ? [PAUSED_AGAIN] : []),
-    ...(loss ? [loss.reason, given.force ? GIVEN_UP : STILL_WAITING] : []),
+    ...(loss ? [loss.reason, outlook] : []),
   ]
-  const code = show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
-  return loss && !given.force ? EXIT.problem : code
+  if (loss === undefined || ending.length > 0) {
+    const code = show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
+    return loss && !isGivenUp ? EXIT.problem : code
+  }
+  const describeProblem = (): string => (isGivenUp ? ONE_IS_ENOUGH : 'It continues as before')
+  show(io, given, { head, answered, foot, describeProblem })
+  return isGivenUp ? EXIT.ok : EXIT.problem
+}
+
+interface Loss {
+  readonly namenodeId: string
+  readonly reason: string
 }
 
 /** A controller reports missing edits until its next try, even if another NameNode is active by now. */
-function findLoss(answered: readonly Answered[]): { readonly reason: string } | undefined {
-  const reports = answered.flatMap(one => reportOf(one) ?? [])
-  const loss = reports.map(({ failure }) => failure).find(one => one?.kind === 'missingEdits')
-  if (!loss || reports.some(({ nameNode }) => nameNode.reported === 'active')) return undefined
-  return loss
+function listLosses(answered: readonly Answered[]): readonly Loss[] {
+  const losses = answered.flatMap(one => {
+    const failure = reportOf(one)?.failure
+    if (failure?.kind !== 'missingEdits') return []
+    return { namenodeId: one.namenodeId, reason: failure.reason }
+  })
+  const isActive = (one: Answered): boolean => reportOf(one)?.nameNode.reported === 'active'
+  return losses.length > 0 && answered.some(isActive) ? [] : losses
 }
 
 const GIVEN_UP = 'These edits are given up, and a NameNode now becomes active without them'
+const ONE_IS_ENOUGH = 'One controller is enough to give the edits up'
+const NOT_GIVEN_UP =
+  'These edits are NOT given up, because no controller that waits for them has confirmed the request'
 const STILL_WAITING =
   'No NameNode becomes active until these edits return. To give them up for good, repeat this command with --force'
 const PAUSED_AGAIN =

@@ -100,6 +100,19 @@ test.each([
     [seen('nn1', 8_800), STANDBY_RUNS],
     ['nn1', 5_500, 'most'],
   ],
+  [
+    'it was sent to standby after a start of the cluster, although it was a standby already',
+    [
+      ...active(0, 'nn1'),
+      event(60_000, 'nn1', 'controllerStarted'),
+      event(60_100, 'nn1', 'healthChanged', { from: 'initializing', to: 'healthy' }),
+      event(60_200, 'nn2', 'lockAcquired'),
+      event(60_300, 'nn1', 'standbyStarted'),
+      event(60_400, 'nn1', 'standbyEnded', { ok: true }),
+    ],
+    [{ ...seen('nn1', 9_000), aliveAtMs: 90_000 }, STANDBY_RUNS],
+    ['nn1', 9_000, 'most'],
+  ],
 ])(
   'the status determines which NameNode was active last, and until when, if %s',
   (_name, events, heartbeats, last) => {

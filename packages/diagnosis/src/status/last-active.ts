@@ -2,7 +2,7 @@
  * Finds the last active NameNode and the start of the outage, from the controllers' reports and
  * events and from this host's state files.
  */
-import { DiskError, type Runtime } from '@baton/runtime'
+import { DiskError, maxOf, type Runtime } from '@baton/runtime'
 import {
   findOutageStart,
   holderOf,
@@ -157,6 +157,8 @@ export function findLastActive(
   if (from !== undefined && start !== undefined) {
     const ended = { namenodeId: from, untilMs: start.at, precision: start.precision }
     const own = heard.filter(({ namenodeId }) => namenodeId === from)
+    if (isStaleStart(all, heartbeats, { namenodeId: from, changeAt: at, startAt: start.at }))
+      return newestOf(heard)
     if (start.earliestAt !== undefined && start.earliestAt < start.at) {
       // A NameNode that is cut off still answers its own controller, so `own` says nothing.
       const later = heard.filter(({ untilMs }) => untilMs > start.at)
@@ -182,6 +184,27 @@ export function findLastActive(
       ? []
       : [{ namenodeId: from, untilMs: at, precision: 'least' }]
   return newestOf([...heard, ...known, ...unsure])
+}
+
+/**
+ * True if the NameNode was a standby already when the last change began. A standby obeys a request to
+ * step down too, as after a start of the cluster, and that request does not date the outage.
+ */
+function isStaleStart(
+  events: readonly ControllerEvent[],
+  heartbeats: readonly HeartbeatRecord[],
+  { namenodeId, changeAt, startAt }: { namenodeId: string; changeAt: number; startAt: number },
+): boolean {
+  const own = heartbeats.filter(one => one.namenodeId === namenodeId && one.aliveAtMs >= startAt)
+  if (own.length === 0) return false
+  const activeAtMs = maxOf(own.map(one => one.activeAtMs ?? 0))
+  return events
+    .filter(event => event.namenodeId === namenodeId && event.at > activeAtMs)
+    .some(event =>
+      event.kind === 'healthChanged'
+        ? event.to === 'healthy' && event.at <= startAt
+        : event.kind === 'lockHeldByOther' && event.at < changeAt,
+    )
 }
 
 /** Describes a NameNode that was active at `atMs`, and may have been active for longer. */

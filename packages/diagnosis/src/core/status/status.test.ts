@@ -2416,6 +2416,31 @@ test('status does not advise deleting the breadcrumb once another controller has
   expect(findings.map(({ remedy }) => remedy).join()).not.toContain('delete the breadcrumb')
 })
 
+test('missing edits are in the headline, and have one finding that describes them once', () => {
+  const failure = { ...FAILURE, kind: 'missingEdits', unfenced: null, reason: 'Edits 5 to 9' }
+  const { verdict, findings } = buildStatus({
+    ...well,
+    nameNodes: ['nn1', 'nn2'].map(id => nameNode(id, 'standby', told(id, { failure }))),
+    journalNodes: [...journalNodes.slice(1), journalNode(1, tell({ ...held, isBehind: true }))],
+  })
+  expect(verdict.serving).toMatch(/^NO NameNode is active: committed edits are missing/)
+  const texts = listCauses(findings).flatMap(({ why, remedy, facts = [] }) => [
+    why,
+    remedy,
+    ...facts.map(({ text }) => text),
+  ])
+  expect(texts.filter(text => text.includes(failure.reason))).toHaveLength(1)
+  expect(findings.map(({ rule }) => rule)).not.toContain('journalnode-behind')
+})
+
+test('status promises no writes to a JournalNode that is behind while no NameNode is active', () => {
+  const found = findingOf('journalnode-behind', {
+    nameNodes: [nameNode('nn1', 'standby'), nn2],
+    journalNodes: [...journalNodes.slice(1), journalNode(1, tell({ ...held, isBehind: true }))],
+  })
+  expect(found?.remedy).toMatch(/^wait until a NameNode is active/)
+})
+
 test('status reports no missing edits once another NameNode has become active', () => {
   const nameNodes = [nn1, failing({ ...FAILURE, kind: 'missingEdits' })]
   const { findings } = buildStatus({ ...well, nameNodes })

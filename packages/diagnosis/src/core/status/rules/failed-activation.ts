@@ -37,6 +37,12 @@ export function failuresIn({ nameNodes, active, electionState }: View): readonly
   })
 }
 
+/** Returns a controller's words on the edits for which the controllers wait, if they do. */
+export function describeMissingEdits(view: View): string | undefined {
+  if (view.active.length > 0) return undefined
+  return failuresIn(view).find(({ failure }) => failure.kind === 'missingEdits')?.failure.reason
+}
+
 type Advise = (view: View, failing: Failing) => string
 
 /** The failures for which the state of the cluster gives better advice than `FAILURE_ADVICE`. */
@@ -44,7 +50,7 @@ const ADVISERS: Readonly<Partial<Record<FailureKind, Advise>>> = {
   unfenced: adviseOnFailedFence,
   oldAddress: adviseOnOldAddress,
   unusableBreadcrumb: adviseOnUnusableBreadcrumb,
-  missingEdits: (_, { failure }) => `${FAILURE_ADVICE.missingEdits}. ${failure.reason}`,
+  missingEdits: () => FAILURE_ADVICE.missingEdits,
 }
 
 export function adviseOnFailure(view: View, failing: Failing): string {

@@ -12,6 +12,7 @@ import {
 } from '../facts/answers.ts'
 import { adviseKill, adviseStatusOn, commandToRestart, runsJava } from '../advice/commands.ts'
 import { adviseOnBlankJournal } from './conversion.ts'
+import { describeMissingEdits } from './failed-activation.ts'
 import type { JournalFault, JournalNodeFacts, NameNodeFacts } from '../facts/facts.ts'
 import { faultsOf, isMissing, JOURNAL_FAULTS, lacksMajority } from '../evidence/journal-faults.ts'
 import { refusesEdits, refusesNewWriter } from '../evidence/journal-faults.ts'
@@ -236,13 +237,19 @@ export const JOURNAL_NODE_RULES = defineRules([
     stopsSwitchover: false,
     find: view =>
       (view.isJournalLost ? [] : (view.journalNodes ?? [])).flatMap(node => {
+        // The outage names the JournalNodes with old files, and no NameNode will bring them up to date.
+        if (describeMissingEdits(view) !== undefined) return []
         const [fault = valueOf(node.answer)?.isBehind ? 'outOfSync' : undefined] = faultsOf(node)
         if (fault !== 'outOfSync' && fault !== 'newerEpoch') return []
         const now = mayRoll(view) ? `, or at once after ${ROLL}` : ''
+        const next =
+          view.active.length === 0
+            ? 'wait until a NameNode is active, which then writes to it again'
+            : `the NameNode writes to it again from the next segment on, within dfs.ha.log-roll.period${now}`
         return {
           ...about('journalnode', node.address),
           why: `this JournalNode ${JOURNAL_FAULTS[fault].text}`,
-          remedy: `the NameNode writes to it again from the next segment on, within dfs.ha.log-roll.period${now}. If it stays behind, check its log and whether its disk is full`,
+          remedy: `${next}. If it stays behind, check its log and whether its disk is full`,
         }
       }),
   },

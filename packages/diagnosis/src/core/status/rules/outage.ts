@@ -32,6 +32,7 @@ import { listAnswers, type View } from '../view/view.ts'
 import {
   adviseOnFailure,
   adviseOnHadoopFence,
+  describeMissingEdits,
   failuresIn,
   type Failing,
 } from './failed-activation.ts'
@@ -157,7 +158,11 @@ export const OUTAGE_RULES = defineRules([
         view.election === undefined ? ', then check again' : '; a controller then acts by itself'
       const remedy =
         adviseOnOutage(view) ?? `${warnOfHeldReports(view)}correct the problems below${then}`
-      return [{ ...about('nameservice', nameservice), why, remedy, never: FORCED }]
+      const found = { ...about('nameservice', nameservice), why, remedy, never: FORCED }
+      const loss = describeMissingEdits(view)
+      if (loss === undefined) return [found]
+      const gist = 'committed edits are missing on the JournalNodes'
+      return [{ ...found, why: `${why}. ${loss}`, quoted: [loss], gist }]
     },
   },
 ])
