@@ -10,7 +10,7 @@ import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
  * step. A listener gets each event once and in order. It must return at once, and an error that it
  * throws does not affect the controller (see `EventSender`). Logs, the demo's live view and the
  * shared history are all built from events, so an event contains only plain JSON values. Its
- * only secret is the output of a script, which `history/script-output.ts` removes.
+ * only secret is the output of a script, which `reports/script-output.ts` removes.
  *
  * To add a kind, add a member to `EventDetails` and a row to `DESCRIPTIONS`. The compiler requires
  * both. Events are stored, so a field that is added to a kind must be optional.

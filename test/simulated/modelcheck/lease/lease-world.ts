@@ -158,6 +158,9 @@ export class LeaseWorld {
     if (keeper.freezer.phase === 'running') {
       Object.assign(keeper.freezer.state, { frozenMs: -Infinity, heldBackSinceMs: Infinity })
     }
+    // Either of these two facts has the same effect on a kill.
+    keeper.state.wasOwnEpochKnown ||= keeper.state.isOtherNamedFirst
+    keeper.state.isOtherNamedFirst = false
     const { nextEpoch } = keeper.state
     if (nextEpoch && observed.wasInactiveSince(nextEpoch.sinceMs)) nextEpoch.sinceMs = -Infinity
     observed.state.wasInactiveMs = -Infinity

@@ -4,6 +4,7 @@ import { Freezer } from './freezer.ts'
 
 const identity = { pid: 7, startTicks: '1', bootId: 'b' }
 const IDLE = { busyCount: 0, stuckCount: 0, deliveredCount: 0, answeredCount: 3, writableCount: 3 }
+const NOT_REPLACED = { hasEpochs: true, answerDueMs: null }
 const WALL_MS = 1_000_000
 
 /** A freezer with a lease time of 4 s and a write timeout of 20 s, whose clock shows 10 s. */
@@ -47,7 +48,7 @@ class Driven extends Freezer {
   /** Returns the time at which the freezer gives the NameNode up, if that is within a minute. */
   killedMs() {
     while (this.context.now < 70_000) {
-      this.at(this.context.now + 100).killIfJustified({ cannotContinue: this.cannotContinue })
+      this.at(this.context.now + 100).killIfJustified(NOT_REPLACED)
       if (this.done.includes('kill')) return this.context.now
     }
   }
@@ -88,8 +89,8 @@ describe('signals', () => {
   })
 
   test.each([
-    ['stop', {}],
-    ['kill', { newerEpoch: 7 }],
+    ['stop', NOT_REPLACED],
+    ['kill', { successorId: 'nn2' }],
   ])('the signal "%s" is repeated every 100 ms', (signal, facts) => {
     const freezer = new Driven().stopped()
     freezer.killIfJustified(facts)

@@ -2,13 +2,13 @@ import { assert, enterPhase } from '@baton/runtime'
 import type { PhaseTable } from '@baton/runtime'
 import { sentAdvice } from '@baton/hadoop'
 import type { ProcessIdentity } from '../inputs-and-effects.ts'
-import { reasonToKill } from '../kill-decision.ts'
-import type { KillFacts } from '../kill-decision.ts'
+import { reasonToKillFrozen } from '../kill-decision.ts'
+import type { SuccessionFacts } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import type { LeaseInput, LeaseSignal } from './lease-messages.ts'
-import { showsAnsweredWrite, showsWrite, whenSafeToContinue } from './unsynced-edits.ts'
-import type { FreezeCheck } from './unsynced-edits.ts'
+import { isSafeToContinue, showsAnsweredWrite, showsWrite } from './unsynced-edits.ts'
+import type { FreezeCheck, FreezeFacts } from './unsynced-edits.ts'
 import type { LeaseProblem } from '../lease-faults.ts'
 
 export type LeaseSettings = Pick<FailoverSettings, 'leaseMs' | 'writeTxnsMs' | 'journalNodeCount'>
@@ -173,7 +173,7 @@ export class Freezer {
     this.onEditsSampled({ askedMs, hasUnsyncedEdits: false })
     if (s.phase !== 'frozen' || askedMs < s.frozenMs) return false
     s.heldBackSinceMs = Math.min(s.heldBackSinceMs, this.#context.now)
-    return this.#whenSafe === 'now'
+    return isSafeToContinue(this.#facts)
   }
 
   onEditsSampled(sample: { readonly askedMs: number; readonly hasUnsyncedEdits: boolean }): void {
@@ -195,11 +195,11 @@ export class Freezer {
     s.hasUnsyncedEdits ||= !isActivating && showsWrite(check, this.#settings.journalNodeCount)
   }
 
-  get #whenSafe(): ReturnType<typeof whenSafeToContinue> {
+  get #facts(): FreezeFacts {
     const { hasUnsyncedEdits, check, writeSinceMs, continuedMs, heldBackSinceMs } = this.state
     const { writeTxnsMs: writeTimeoutMs, journalNodeCount } = this.#settings
     const { now } = this.#context
-    return whenSafeToContinue({
+    return {
       hasUnsyncedEdits,
       check,
       outageMs: now - writeSinceMs,
@@ -207,7 +207,7 @@ export class Freezer {
       heldBackMs: now - heldBackSinceMs,
       writeTimeoutMs,
       journalNodeCount,
-    })
+    }
   }
 
   thaw(cause: string): void {
@@ -223,15 +223,12 @@ export class Freezer {
     this.#report('thawed', cause, s.frozenMs)
   }
 
-  /** True if the frozen NameNode could never continue safely as the active one. */
-  get cannotContinue(): boolean {
-    return this.state.phase === 'frozen' && this.#whenSafe === 'never'
-  }
-
-  /** Kills a frozen NameNode if `reasonToKill` finds a reason in these facts. */
-  killIfJustified(facts: KillFacts): void {
-    if (this.state.phase !== 'frozen') return
-    const reason = reasonToKill(facts)
+  /** Kills a frozen NameNode if `kill-decision.ts` finds a reason in these facts and our own. */
+  killIfJustified(succession: SuccessionFacts): void {
+    const { phase, frozenMs } = this.state
+    if (phase !== 'frozen') return
+    const nowMs = this.#context.now
+    const reason = reasonToKillFrozen({ ...succession, ...this.#facts, frozenMs, nowMs })
     if (reason === undefined) return
     enterPhase(PHASES, this.state, 'killing')
     this.state.killReason = reason

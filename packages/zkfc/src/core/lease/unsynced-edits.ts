@@ -18,8 +18,7 @@
  * attempt has reached the NameNode, and is unsynced or will run after the freeze. Its client has
  * then left bytes or a close in a socket. The controllers' queries change nothing, and do not count.
  *
- * Staying frozen is always safe. So a NameNode that waits for silent JournalNodes in the second row
- * is given up only if they may be silent for this host alone, so that it keeps a successor waiting.
+ * `kill-decision.ts` decides when a NameNode that may not continue is given up.
  */
 
 /** What the kernel's tables show of a frozen NameNode. The counts are counts of JournalNodes. */
@@ -70,23 +69,24 @@ export interface FreezeFacts {
   readonly journalNodeCount: number
 }
 
-/**
- * Returns whether the NameNode can continue now, may be able to later, or never can. In the last
- * case it would have exited by itself, or would do so at its next write.
- */
-export function whenSafeToContinue(facts: FreezeFacts): 'now' | 'later' | 'never' {
-  const { hasUnsyncedEdits, check, writeTimeoutMs } = facts
+/** True if the NameNode would have exited by itself, had it not been frozen. */
+export function hasWriteTimedOut(facts: FreezeFacts): boolean {
+  return facts.hasUnsyncedEdits && facts.writeWaitMs >= facts.writeTimeoutMs
+}
+
+/** True if the second row applies, and the JournalNodes do not take writes. */
+export function mayLoseRepeatedCall(facts: FreezeFacts, check: FreezeCheck): boolean {
+  if (facts.hasUnsyncedEdits || !check.hasAbandonedCalls) return false
+  const isWritable = check.writableCount > facts.journalNodeCount / 2
+  return facts.outageMs >= facts.writeTimeoutMs && !isWritable
+}
+
+/** True if the NameNode can continue now without the risk of losing a change. */
+export function isSafeToContinue(facts: FreezeFacts): boolean {
+  const { check } = facts
+  if (check === null) return false
+  if (!facts.hasUnsyncedEdits) return !mayLoseRepeatedCall(facts, check)
   const isMajority = (count: number): boolean => count > facts.journalNodeCount / 2
-  const isOverdue = facts.outageMs >= writeTimeoutMs
-  if (hasUnsyncedEdits && facts.writeWaitMs >= writeTimeoutMs) return 'never'
-  if (check === null) return 'later'
-  const isWritable = isMajority(check.writableCount)
-  if (hasUnsyncedEdits) {
-    const isDelivered = check.stuckCount === 0 || isMajority(check.deliveredCount)
-    return isWritable && isDelivered ? 'now' : 'later'
-  }
-  if (!isOverdue || !check.hasAbandonedCalls || isWritable) return 'now'
-  const silentCount = facts.journalNodeCount - check.answeredCount
-  if (!isMajority(check.writableCount + silentCount)) return 'never'
-  return check.hasSuccessor === true && facts.heldBackMs >= writeTimeoutMs ? 'never' : 'later'
+  const isDelivered = check.stuckCount === 0 || isMajority(check.deliveredCount)
+  return isMajority(check.writableCount) && isDelivered && !hasWriteTimedOut(facts)
 }

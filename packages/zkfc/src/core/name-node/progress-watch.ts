@@ -1,11 +1,10 @@
 import { sentAdvice, type ProgressSample } from '@baton/hadoop'
 import { minOf } from '@baton/runtime'
-import { HANG_PROOFS } from '../events.ts'
 import type { EventDetails } from '../events.ts'
 import { GAP_MAX_MS, isComputing, isStuck, judgeSilence } from './hang-verdict.ts'
 import type { NameNodeSample } from './hang-verdict.ts'
 import type { ProcessIdentity, ProgressInput } from '../inputs-and-effects.ts'
-import { reasonToKill } from '../kill-decision.ts'
+import { reasonToKillSilent } from '../kill-decision.ts'
 import type { FailoverSettings } from '../settings.ts'
 import type { StepContext } from '../step-context.ts'
 import { NO_STANDSTILL, updateStandstill } from './standstill.ts'
@@ -533,8 +532,7 @@ export class ProgressWatch {
       s.sampleDueMs = nowMs
       return undefined
     }
-    const hung = killsHung && isProven && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
-    const reason = reasonToKill({ isPaused, ...(hung && { hung }) })
+    const reason = reasonToKillSilent({ verdict, heldLeftMs, hasSuccessor, isPaused, killsHung })
     const silence: Silence = {
       verdict: verdict.kind === 'hung' ? verdict.how : verdict.kind,
       isEnded: reason !== undefined,
