@@ -3,9 +3,10 @@ import { dirname, join } from 'node:path'
 import { globSync } from 'tinyglobby'
 import { expect } from 'vitest'
 
-const PAGES = `README backup clients commands convert failover federation fencing install limits
-  maintenance metrics migrate monitoring operation proxy releases runbook security settings tutorial
-  zookeeper`.split(/\s+/)
+const PAGES =
+  `README backup clients commands convert differences failover federation fencing install
+  limits maintenance metrics migrate monitoring operation proxy rare-cases releases runbook security
+  settings tutorial zookeeper`.split(/\s+/)
 const SAMPLES = ['core-site.xml', 'haproxy.cfg', 'hdfs-site.xml', 'zoo-ensemble.cfg', 'zoo.cfg']
 
 /**

@@ -55,7 +55,7 @@ export interface MemberList {
     /** The server has a rule that Baton cannot parse, so no count of the members proves anything. */
     readonly isUnparsable?: boolean
   }
-  /** The list that a leader shows, if that of its followers is assumed: see `status/leader-list.ts`. */
+  /** The list that a leader shows, if that of its followers is assumed: see `evidence/leader-list.ts`. */
   readonly shown?: MemberList
 }
 
