@@ -18,8 +18,9 @@ const PAGES = [
   ...['.', 'packages', ...PACKAGES].map(folder => join(folder, 'README.md')).filter(exists),
   ...['test', '.github'].filter(exists).flatMap(filesIn),
 ].filter(path => path.endsWith('.md'))
+const SOURCE_FOLDERS = ['src', 'test', 'page', 'bundle', 'package-formats']
 const FILES = [
-  ...PACKAGES.flatMap(folder => ['src', 'test', 'page'].map(name => join(folder, name))),
+  ...PACKAGES.flatMap(folder => SOURCE_FOLDERS.map(name => join(folder, name))),
   'test',
   'deploy',
 ]
@@ -101,12 +102,38 @@ test('every command and long option in the manual exists', () => {
   expect(wrong).toEqual([])
 })
 
-test('every source file that a page names exists', () => {
-  const isThere = (name: string): boolean => FILES.some(path => `/${path}`.endsWith(`/${name}`))
-  const wrong = findWrong(
-    PAGES,
-    /(?<=`)[\w/-]+(?:\.full|\.slow)?(?:\.test)?\.ts(?=`)/g,
-    ([name]) => name.includes('NAME') || isThere(name),
+test("the manual sends no operator to a developers' page", () => {
+  // The library's pages are for its users, and the benchmarks' page has the published figures.
+  const isForUsers = /^(deploy\/|(packages\/(client|recipes|diagnosis)|test\/bench)\/README)/
+  const wrong = findWrong(MANUAL, /\]\(([\w./-]+\.md)/g, ([, file], page) =>
+    isForUsers.test(join(dirname(page), file)),
+  )
+  expect(wrong).toEqual([])
+})
+
+test('every file that a page or a comment names exists', () => {
+  // A path may leave out its first folders, and `src`.
+  const endings = new Set(
+    [...FILES, ...PAGES]
+      .flatMap(path => [path, path.replace('/src/', '/')])
+      .flatMap(path => path.split('/').map((_, at, names) => names.slice(at).join('/'))),
+  )
+  const isThere = (name: string, from: string): boolean =>
+    /NAME|^example\./.test(name) ||
+    endings.has(name) ||
+    exists(name) ||
+    exists(join(dirname(from), name))
+
+  const inPage = /(?<=`)[\w.][\w./-]*\w\.(?:ts|mjs|md)(?=`)/g
+  expect(findWrong(PAGES, inPage, ([name], page) => isThere(name, page))).toEqual([])
+
+  // The test above checks the pages that a comment names, which may have their installed paths.
+  const inComment = /(?<=^|[\s`(])\w[\w./-]*\w\.(?:ts|mjs)\b|\b(?:packages|test)\/[\w./-]+\.\w+/g
+  const wrong = SOURCES.flatMap(source =>
+    (read(source).match(/^\s*(?:\/?\*|\/\/|\{?#).*/gm) ?? [])
+      .flatMap(comment => comment.match(inComment) ?? [])
+      .filter(name => !isThere(name, source))
+      .map(name => `${source}: ${name}`),
   )
   expect(wrong).toEqual([])
 })
